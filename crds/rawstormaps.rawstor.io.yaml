@@ -443,6 +443,36 @@ spec:
                       - state
                   maxItems: 64
                   x-kubernetes-list-type: atomic
+                source:
+                  description: "Set while mds fills a clone; no client may open it until then. Default: it is
+                    complete."
+                  type: object
+                  properties:
+                    filledBytes:
+                      description: Every current copy durably has the snapshot's content below this offset. Default 0.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    snapshotId:
+                      description: The snapshot.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                    totalBytes:
+                      description: "Size of the snapshot. Default: mds has not begun to copy it."
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    volumeId:
+                      description: The RawstorMap that lists the snapshot.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                  required:
+                    - snapshotId
+                    - volumeId
                 stripe:
                   description: "Its place in a striped volume. Default: it is a whole volume."
                   type: object
@@ -506,8 +536,8 @@ spec:
                 - policy
                 - sizeBytes
               x-kubernetes-validations:
-                - rule: "!has(self.lease) || has(self.lease.features) || !(has(self.features) || has(self.stripe) ||
-                    has(self.encryption))"
+                - rule: "!has(self.lease) || has(self.lease.features) || !(has(self.features) || has(self.source) ||
+                    has(self.stripe) || has(self.encryption))"
                   message: "the volume uses features that the lease holder lacks: upgrade mds and the driver"
             status:
               description: Work on the copies, reported by its client.
@@ -648,6 +678,9 @@ spec:
         - name: Node
           type: string
           jsonPath: .spec.lease.node
+        - name: Deleted
+          type: date
+          jsonPath: .metadata.deletionTimestamp
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp

@@ -22,6 +22,8 @@ import {
   withLossByPromotion,
   withNewerSnapshots,
 } from "./volume-snapshots.ts";
+import type { FillChange, ReaderChange } from "./volume-source.ts";
+import { changeFill, changeReaders } from "./volume-source.ts";
 import { isLaterStripe } from "./volume-stripes.ts";
 
 /** Finalizer of a RawstorMap: mds releases the objects on all targets, then takes it off. */
@@ -117,7 +119,13 @@ export interface NewerMap extends Pick<RawstorMapSpec, "features" | "snapshots">
 
 /** Any change. */
 export type MapChange =
-  MakingChange | WantedChange | HolderChange | AttachmentChange | SnapshotChange;
+  | MakingChange
+  | WantedChange
+  | HolderChange
+  | AttachmentChange
+  | SnapshotChange
+  | ReaderChange
+  | FillChange;
 
 /**
  * Why a change cannot be: `NotMade` its objects do not exist yet, `Made` they do; `InUse` another
@@ -204,6 +212,12 @@ export function changeMap(spec: RawstorMapSpec, change: MapChange): MapOutcome {
     case "request-snapshot":
     case "delete-snapshot":
       return changeSnapshots(spec, change);
+    case "add-reader":
+    case "remove-reader":
+      return changeReaders(spec, change);
+    case "fill":
+    case "filled":
+      return changeFill(spec, change);
     case "detach":
     case "fail":
     case "revoke":
@@ -397,6 +411,9 @@ function grow(spec: RawstorMapSpec, toBytes: number): MapOutcome {
 function open(spec: RawstorMapSpec, change: Extract<HolderChange, { kind: "open" }>): MapOutcome {
   const { holder, node, isBackground = false, attach } = change;
   if (spec.epoch === 0) return refused("NotMade", "its objects are being made");
+  if (spec.source !== undefined && !isBackground) {
+    return refused("NotMade", "it is still being filled from its source");
+  }
   const { lease } = spec;
   if (lease?.holder === holder) return same;
   const unsupported = refuseOlderClient(spec, change);

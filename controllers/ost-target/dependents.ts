@@ -2,6 +2,7 @@
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn, lastCopyTargets } from "#api/workload/volume-map.ts";
+import { isReleasing } from "#api/workload/volume-release.ts";
 import type { Index, Live, Reader, Tally } from "#controllers/runtime/index.ts";
 import { defineKind, watch } from "#controllers/runtime/index.ts";
 
@@ -14,13 +15,13 @@ const NAMED_MAX = 100;
 export const MAPS_BY_LAST_COPY: Index<RawstorMap> = {
   kind: MAP,
   name: "last-copy",
-  values: (map) => (isDeleted(map) ? [] : lastCopyTargets(map.spec)),
+  values: (map) => (isReleasing(map) ? [] : lastCopyTargets(map.spec)),
 };
 
 const LAST_COPIES = countByTarget("last-copies", MAPS_BY_LAST_COPY.values);
 const NEEDED_COPIES = countByTarget("needed-copies", neededTargets);
 const DELETED_COPIES = countByTarget("deleted-copies", (map) =>
-  isDeleted(map) ? map.spec.copies.map(({ target }) => target) : [],
+  isReleasing(map) ? map.spec.copies.map(({ target }) => target) : [],
 );
 
 function countByTarget(name: string, targetsOf: Index<RawstorMap>["values"]): Tally<RawstorMap> {
@@ -55,22 +56,18 @@ export function deletionsWaitingFor(target: string, reader: Reader): number {
 /** A volume with a single copy needs none: stopping other targets does it no further harm. */
 function neededTargets(map: Live<RawstorMap>): readonly string[] {
   const { copies, policy } = map.spec;
-  if (isDeleted(map) || policy.copies === 1) return [];
+  if (isReleasing(map) || policy.copies === 1) return [];
   const current = copiesIn(map.spec, "Current");
   return copies
     .map(({ target }) => target)
     .filter((target) => current.filter((one) => one.target !== target).length < policy.copies);
 }
 
-function isDeleted({ metadata }: Live<RawstorMap>): boolean {
-  return metadata.deletionTimestamp !== undefined;
-}
-
 function essenceOf(map: Live<RawstorMap>): string {
   const { spec } = map;
   return JSON.stringify([
     spec.volume?.uid,
-    isDeleted(map),
+    isReleasing(map),
     lastCopyTargets(spec),
     neededTargets(map),
   ]);

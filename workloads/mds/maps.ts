@@ -167,6 +167,10 @@ export class KubeMaps implements MapStore {
 
   async change(id: string, change: MapChange): Promise<RawstorMapSpec> {
     return this.#compareAndSwap(id, (map) => {
+      // The map of a deleted volume may stay for its snapshots, but only mds may still open it.
+      if (change.kind === "open" && change.isBackground !== true && isBeingDeleted(map)) {
+        throw new MapRefusedError("Missing", `volume ${id} is deleted`);
+      }
       const outcome = changeMap(map.spec, this.#withAddresses(change));
       if (outcome.kind === "refused") throw new MapRefusedError(outcome.reason, outcome.message);
       return outcome.kind === "same" ? undefined : { ...map, spec: outcome.spec };

@@ -1,5 +1,5 @@
 // The dependencies of the mds worker besides the map store: operations on targets, and repairs.
-import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapCopy, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 
 /** Operations on the object that holds a volume's replica on a storage target. */
 export interface TargetObjects {
@@ -29,4 +29,14 @@ export interface Repairs {
   run(volumeId: string, mustYield?: (isBlocked: boolean) => boolean): Promise<void>;
   /** Opens the volume in the background, which fences earlier clients, calls `then`, and closes. */
   takeOver(volumeId: string, then: () => Promise<void>): Promise<void>;
+}
+
+/** Fills the volumes whose maps have a `source`. */
+export interface Clones {
+  /** How long to wait for the snapshot or for another instance of mds; 0 or less: not at all. */
+  dueInMs(map: RawstorMap, nowMs: number): number;
+  /** Copies until the clone is complete, is deleted or is taken over. Throws why it is blocked. */
+  run(map: RawstorMap): Promise<void>;
+  /** Drops what is remembered about a volume that needs no filling. */
+  forget(volumeId: string): void;
 }

@@ -14,6 +14,7 @@ import { startHealthServer } from "#workloads/platform/http/index.ts";
 import { exposeExpiry, openTlsFolder } from "#workloads/platform/tls/index.ts";
 
 import { admitAccounts } from "./admission.ts";
+import { CloneFiller } from "./clones/filler.ts";
 import type { FindNode } from "./lost-nodes.ts";
 import { LostNodes } from "./lost-nodes.ts";
 import { KubeMaps } from "./maps.ts";
@@ -60,7 +61,8 @@ export async function startMds(config: MdsConfig, log: Logger): Promise<RunningM
   const keyOf = (volumeId: string): Uint8Array => volumeKeyOf(key, volumeId);
   const maps = await KubeMaps.open(cluster, log);
   const repair = new Repair(maps, { keyOf, node, log });
-  const worker = new Worker(maps, targetObjects(keyOf), repair, log);
+  const clones = new CloneFiller({ maps, keyOf, optionsOf: (id) => repair.optionsOf(id), log });
+  const worker = new Worker(maps, targetObjects(keyOf), repair, log, clones);
   worker.start();
   const lostNodes = new LostNodes(maps, findNodeIn(cluster), log);
   lostNodes.start();
@@ -78,7 +80,7 @@ export async function startMds(config: MdsConfig, log: Logger): Promise<RunningM
       worker.stop();
       lostNodes.stop();
       repair.isStopped = true;
-      await server.close(graceMs);
+      await Promise.all([server.close(graceMs), clones.stop()]);
       tls.tls?.folder.close();
       await maps.close();
       await health.close();

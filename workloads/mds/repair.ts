@@ -10,7 +10,7 @@ import { RawstorError } from "#workloads/rawstor/index.ts";
 import { connectWith, RETRY_FOR_MS, systemTime } from "#workloads/rawstor/volume/open-volume.ts";
 import type { Connect, MapService, VolumeView } from "#workloads/rawstor/volume/ports.ts";
 import { pause } from "#workloads/rawstor/volume/ports.ts";
-import type { RedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
+import type { RedundantVolumeOptions } from "#workloads/rawstor/volume/redundant-volume.ts";
 import { openRedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
 
 import type { MapStore } from "./maps.ts";
@@ -101,7 +101,9 @@ export class Repair {
   async run(volumeId: string, mustYield?: (isBlocked: boolean) => boolean): Promise<void> {
     const damage = this.#damageFingerprint(this.#maps.get(volumeId)?.spec, volumeId);
     const maps = new LocalMaps(this.#maps, volumeId);
-    const opened = await this.#open(volumeId, maps, this.#connectUnlessDown(volumeId));
+    const opened = await openRedundantVolume(
+      this.optionsOf(volumeId, maps, this.#connectUnlessDown(volumeId)),
+    );
     this.#log.info("repairing a volume that is not in use", { volume: volumeId });
     const isDone = (): boolean =>
       opened.isFullyRepaired || (maps.spec !== undefined && !this.needs(maps.spec, volumeId));
@@ -136,7 +138,7 @@ export class Repair {
    * Takes the volume over, which fences earlier clients, then calls `then` and closes the volume.
    */
   async takeOver(volumeId: string, then: () => Promise<void>): Promise<void> {
-    const opened = await this.#open(volumeId);
+    const opened = await openRedundantVolume(this.optionsOf(volumeId));
     try {
       await then();
     } finally {
@@ -144,14 +146,15 @@ export class Repair {
     }
   }
 
-  async #open(
+  /** The options with which mds opens a map in the background, each time as a new client. */
+  optionsOf(
     volumeId: string,
     maps: MapService = new LocalMaps(this.#maps, volumeId),
     connect: Connect = connectWith(() => this.#keyOf(volumeId)),
-  ): Promise<RedundantVolume> {
+  ): RedundantVolumeOptions {
     const volume = parseObjectId(volumeId);
     if (volume === undefined) throw new RawstorError("RAWSTOR_REFUSED", `${volumeId} is no UUID`);
-    return await openRedundantVolume({
+    return {
       maps,
       connect,
       time: systemTime,
@@ -162,7 +165,7 @@ export class Repair {
       retryForMs: RETRY_FOR_MS,
       timeoutMs: TIMEOUT_MS,
       rebuildBytesPerSecond: REBUILD_BYTES_PER_SECOND,
-    });
+    };
   }
 }
 

@@ -1,5 +1,6 @@
 // Public face of the kinds of rawstor.io/v1alpha1: types, identities, and what unset fields mean.
 export type * from "./map-access.ts";
+export type * from "./map-source.ts";
 export type * from "./map-stripe.ts";
 export type * from "./ost-target.ts";
 export type * from "./policy.ts";

@@ -13,6 +13,7 @@ import type {
 } from "../../meta/index.ts";
 
 import type { MapEncryption, MapExport, MapQos } from "./map-access.ts";
+import type { MapSource } from "./map-source.ts";
 import type { MapStripe } from "./map-stripe.ts";
 import type { FailureDomain } from "./policy.ts";
 
@@ -36,6 +37,7 @@ import type { FailureDomain } from "./policy.ts";
  *   {name: "Target", type: "string", jsonPath: ".spec.copies[0].target"},
  *   {name: "Stale", type: "string", jsonPath: ".spec.copies[?(@.state!='Current')].target"},
  *   {name: "Node", type: "string", jsonPath: ".spec.lease.node"},
+ *   {name: "Deleted", type: "date", jsonPath: ".metadata.deletionTimestamp"},
  *   {name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp"}
  * ]
  */
@@ -50,7 +52,7 @@ export interface RawstorMap extends KubeResource<RawstorMapSpec, RawstorMapStatu
  * @x-kubernetes-validations [
  *   {
  *     rule: "!has(self.lease) || has(self.lease.features) || \
- *       !(has(self.features) || has(self.stripe) || has(self.encryption))",
+ *       !(has(self.features) || has(self.source) || has(self.stripe) || has(self.encryption))",
  *     message: "the volume uses features that the lease holder lacks: upgrade mds and the driver",
  *   },
  * ]
@@ -91,6 +93,8 @@ export interface RawstorMapSpec {
    * @x-kubernetes-list-type atomic
    */
   readonly snapshots?: readonly MapSnapshot[];
+  /** Set while mds fills a clone; no client may open it until then. Default: it is complete. */
+  readonly source?: MapSource;
   /** The client that may write. Default: none. */
   readonly lease?: MapLease;
   /**

@@ -51,6 +51,8 @@ export interface StoredMap extends Pick<RawstorMapSpec, "features" | "snapshots"
   readonly sizeBytes: number;
   readonly stripe?: RawstorMapSpec["stripe"];
   readonly encryption?: RawstorMapSpec["encryption"];
+  /** Present while the volume is an incomplete clone. */
+  readonly source?: RawstorMapSpec["source"];
   readonly policy: RawstorMapSpec["policy"];
   readonly copies: readonly Pick<MapCopy, "target" | "state">[];
   readonly volume?: RawstorMapSpec["volume"];
@@ -402,6 +404,7 @@ export class Membership {
       ...(attachment === undefined ? {} : { attachment }),
       ...(encryption === undefined ? {} : { encryption }),
       ...storedSnapshots(this.spec),
+      ...(this.spec.source === undefined ? {} : { source: this.spec.source }),
       incarnations,
     };
     return { ...stored };

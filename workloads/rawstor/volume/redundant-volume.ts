@@ -160,6 +160,11 @@ export class RedundantVolume implements RemoteDevice {
     throw new RawstorError("RAWSTOR_FENCED", "mds refused to store the volume's key");
   }
 
+  /** Begins a new epoch, with which the replicas store the present map. */
+  async renew(): Promise<void> {
+    await this.#membership.change({ kind: "renew", holder: this.#options.holder }, this.#onFailed);
+  }
+
   /** True once another client has taken the volume over. All requests fail from then on. */
   get isFenced(): boolean {
     return this.#state.isFenced;

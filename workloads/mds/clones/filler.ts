@@ -1,0 +1,221 @@
+// Fills clones from their snapshots (docs/design/clones.md). mds opens the clone under a background
+// lease, so only one instance writes at a time, and records its progress in the clone's map, so any
+// instance can continue. Clients cannot open the clone until its map has lost `source`.
+import { randomUUID } from "node:crypto";
+
+import type { Logger } from "#api/base/index.ts";
+import { PlatformError } from "#api/base/index.ts";
+import type { MapSource, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { copiesIn } from "#api/workload/volume-map.ts";
+import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import { readObstacleOf } from "#api/workload/volume-source.ts";
+import { RawstorError } from "#workloads/rawstor/index.ts";
+import type { OpenedStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
+import { openStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
+import type { RedundantVolumeOptions } from "#workloads/rawstor/volume/redundant-volume.ts";
+
+import type { MapStore } from "../maps.ts";
+import { isBeingDeleted, MapRefusedError } from "../maps.ts";
+import type { Clones } from "../ports.ts";
+import { copySnapshot } from "./copy-snapshot.ts";
+import type { ReadySnapshot } from "./snapshot-reader.ts";
+import { SnapshotReader } from "./snapshot-reader.ts";
+
+/** How often mds looks at a snapshot that is still being taken, or at the lease of a peer. */
+const POLL_MS = 250;
+/** A write that no copy takes for this long ends the attempt, and frees its place for another. */
+const WRITE_TIMEOUT_MS = 60_000;
+
+/** The clone cannot be filled as its map or that of its source is now. */
+class CloneError extends PlatformError {
+  override readonly name = "CloneError";
+  override readonly code = "CLONE_BLOCKED";
+}
+
+/** The dependencies and settings of a {@link CloneFiller}. */
+export interface FillerParts {
+  readonly maps: MapStore;
+  readonly keyOf: (volumeId: string) => Uint8Array;
+  /** The options with which mds opens a map in the background. */
+  readonly optionsOf: (id: string) => RedundantVolumeOptions;
+  readonly log: Logger;
+  /** The interval at which progress is flushed and recorded. Default 5 s. */
+  readonly checkpointMs?: number;
+  /** Another instance that records no progress for this long counts as dead. Default 70 s. */
+  readonly peerTimeoutMs?: number;
+}
+
+/** Implements {@link Clones}. The worker limits how many clones are filled at a time. */
+export class CloneFiller implements Clones {
+  readonly #parts: FillerParts;
+  readonly #maps: MapStore;
+  /**
+   * For each clone under a lease, its holder and progress, and when these were first seen.
+   * `dueInMs` sets an entry, and `forget` deletes it.
+   */
+  readonly #peers = new Map<string, { readonly state: string; readonly sinceMs: number }>();
+  /** Ends each running attempt at once. */
+  readonly #aborts = new Set<() => void>();
+  readonly #attempts = new Set<Promise<void>>();
+  #isStopped = false;
+
+  constructor(parts: FillerParts) {
+    this.#parts = parts;
+    this.#maps = parts.maps;
+  }
+
+  dueInMs({ metadata, spec: { source, lease } }: RawstorMap, nowMs: number): number {
+    const { name: id = "" } = metadata;
+    const origin = this.#maps.get(source?.volumeId ?? "")?.spec ?? {};
+    if (snapshotOf(origin, source?.snapshotId ?? "")?.state === "Pending") return POLL_MS;
+    if (lease === undefined) return 0;
+    const state = `${lease.holder} ${String(source?.filledBytes)}`;
+    const known = this.#peers.get(id);
+    const seen = known?.state === state ? known : { state, sinceMs: nowMs };
+    this.#peers.set(id, seen);
+    return seen.sinceMs + (this.#parts.peerTimeoutMs ?? 70_000) - nowMs;
+  }
+
+  forget(id: string): void {
+    this.#peers.delete(id);
+  }
+
+  async run(map: RawstorMap): Promise<void> {
+    const { name: id = "" } = map.metadata;
+    const attempt = this.#attempt(id, map.spec);
+    this.#attempts.add(attempt);
+    try {
+      await attempt;
+    } catch (cause: unknown) {
+      if (this.#isStopped || this.#isDeleted(id)) return;
+      if (!isTakenOver(cause)) throw cause;
+      this.#parts.log.info("another instance fills the clone", { volume: id });
+    } finally {
+      this.#attempts.delete(attempt);
+    }
+  }
+
+  /** Ends all attempts and gives their leases back, so that another instance continues at once. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    for (const abort of this.#aborts) abort();
+    await Promise.allSettled(this.#attempts);
+  }
+
+  async #attempt(id: string, spec: RawstorMapSpec): Promise<void> {
+    if (spec.source === undefined) return;
+    if (await this.#wasFilled(id, spec)) {
+      await this.#maps.change(id, { kind: "filled" });
+      this.#parts.log.warn("the map of a filled clone is outdated", { volume: id });
+      return;
+    }
+    const snapshot = await this.#snapshotOf(spec.source);
+    const reader = new SnapshotReader(snapshot, this.#maps, this.#parts.keyOf);
+    try {
+      // Every lease costs an epoch, so none is taken while the snapshot is unreachable.
+      await reader.probe();
+      await this.#withClone(id, (clone) => this.#fill(id, clone, snapshot, reader));
+    } finally {
+      reader.close();
+    }
+  }
+
+  /**
+   * Whether a target knows that the clone was complete. Its map was then restored from a backup,
+   * and filling it again would overwrite what its users have written. Throws if no copy answers.
+   */
+  async #wasFilled(id: string, spec: RawstorMapSpec): Promise<boolean> {
+    const { connect, volume } = this.#parts.optionsOf(id);
+    const answers = await Promise.allSettled(
+      copiesIn(spec, "Current").map(async ({ address }) => {
+        const target = await connect({ address, volume, client: randomUUID(), epoch: 0 });
+        try {
+          return (await target.record())?.map ?? {};
+        } finally {
+          target.close();
+        }
+      }),
+    );
+    const documents = answers.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+    const failed = answers.find((one) => one.status === "rejected");
+    if (documents.length === 0 && failed !== undefined) throw failed.reason;
+    return documents.some((document) => "copies" in document && !("source" in document));
+  }
+
+  async #snapshotOf({ volumeId, snapshotId }: MapSource): Promise<ReadySnapshot> {
+    const { spec } = await this.#maps.read(volumeId);
+    const entry = snapshotOf(spec, snapshotId);
+    const { state, layer, sizeBytes } = entry ?? {};
+    if (state === "Ready" && layer !== undefined && sizeBytes !== undefined) {
+      return { volumeId, spec, layer, sizeBytes };
+    }
+    const why = entry === undefined ? "does not exist" : (readObstacleOf(entry) ?? "is not ready");
+    throw new CloneError(`snapshot ${snapshotId} ${why}`);
+  }
+
+  /** Opens all stripes of the clone for `use`, and aborts them if it is deleted or mds stops. */
+  async #withClone(id: string, use: (clone: OpenedStripes) => Promise<void>): Promise<void> {
+    const clone = await openStripes({
+      volumeId: id,
+      optionsOf: (one) => ({ ...this.#parts.optionsOf(one), requestTimeoutMs: WRITE_TIMEOUT_MS }),
+    });
+    const abort = (): void => clone.device.abort();
+    const unwatch = this.#maps.watch((changed) => {
+      if (changed === id && this.#isDeleted(id)) abort();
+    });
+    this.#aborts.add(abort);
+    try {
+      if (!this.#isStopped) await use(clone);
+    } finally {
+      this.#aborts.delete(abort);
+      unwatch();
+      await clone.device.close();
+    }
+  }
+
+  async #fill(
+    id: string,
+    { device, stripes: [first] }: OpenedStripes,
+    snapshot: ReadySnapshot,
+    reader: SnapshotReader,
+  ): Promise<void> {
+    // The map that came with the lease decides: the cached one may predate the end of the copy.
+    const { source, lease } = first.spec;
+    if (source === undefined || lease === undefined) return;
+    const { holder } = lease;
+    const totalBytes = snapshot.sizeBytes;
+    if (device.sizeBytes < totalBytes && (await device.resized()) < totalBytes) {
+      throw new CloneError(`the snapshot has ${String(totalBytes)} bytes: raise spec.size`);
+    }
+    const wrappedKey = snapshot.spec.encryption?.wrappedKey;
+    if (wrappedKey !== undefined) await first.storeKey(wrappedKey);
+    const fromBytes = source.filledBytes ?? 0;
+    this.#parts.log.info("filling a clone", { volume: id, fromBytes, totalBytes });
+    let recordedAtMs = -Infinity;
+    const reached = async (filledBytes: number): Promise<void> => {
+      if (this.#isStopped || this.#isDeleted(id)) throw new CloneError("the copy was ended");
+      if (performance.now() - recordedAtMs < (this.#parts.checkpointMs ?? 5_000)) return;
+      await device.flush();
+      await this.#maps.change(id, { kind: "fill", holder, filledBytes, totalBytes });
+      recordedAtMs = performance.now();
+    };
+    await reached(fromBytes);
+    await copySnapshot(reader, device, fromBytes, reached);
+    await device.flush();
+    await this.#maps.change(id, { kind: "filled", holder });
+    this.#parts.log.info("a clone is filled", { volume: id });
+    // The targets learn it with the next epoch, which is also that of a client that comes first.
+    await first.renew();
+  }
+
+  #isDeleted(id: string): boolean {
+    const map = this.#maps.get(id);
+    return map === undefined || isBeingDeleted(map);
+  }
+}
+
+function isTakenOver(cause: unknown): boolean {
+  if (cause instanceof MapRefusedError) return cause.reason === "Fenced";
+  const code = cause instanceof RawstorError ? cause.code : undefined;
+  return code === "RAWSTOR_FENCED" || code === "RAWSTOR_BUSY";
+}
