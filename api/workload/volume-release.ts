@@ -1,16 +1,20 @@
 // When the data of a deleted volume leaves the targets. Deleting a RawstorMap only marks it: its
 // finalizer keeps it, and its copies are still healed and moved, until it lists no snapshot.
 import type { RawstorMapSpec } from "../rawstor/v1alpha1/index.ts";
+import { isLaterStripe } from "./volume-stripes.ts";
 
 /** A RawstorMap as the API server returns it. */
 interface StoredMap {
   readonly metadata: object;
-  readonly spec: Pick<RawstorMapSpec, "snapshots">;
+  readonly spec: Pick<RawstorMapSpec, "snapshots" | "stripe">;
 }
 
-/** Whether the volume is deleted and has no snapshot left, so that mds releases its objects. */
+/**
+ * Whether the volume is deleted and has no snapshot left, so that mds releases its objects. The map
+ * of a later stripe is deleted only once that holds for stripe 0, so its own entries do not count.
+ */
 export function isReleasing(map: StoredMap): boolean {
-  return isDeleted(map) && (map.spec.snapshots?.length ?? 0) === 0;
+  return isDeleted(map) && (isLaterStripe(map.spec) || (map.spec.snapshots?.length ?? 0) === 0);
 }
 
 /** Whether the volume is deleted and its map stays only for its snapshots. */

@@ -5,12 +5,13 @@ import type { Logger } from "#api/base/index.ts";
 import { backoffMs, errorMessage, PlatformError } from "#api/base/index.ts";
 import type { MapCopy, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
+import { isReleasing } from "#api/workload/volume-release.ts";
 
 import { Fencing } from "./fencing.ts";
 import { Lane } from "./lane.ts";
 import type { MapStore } from "./maps.ts";
-import { isBeingDeleted, isMissing, uidOf } from "./maps.ts";
-import type { Repairs, TargetObjects } from "./ports.ts";
+import { isMissing, uidOf } from "./maps.ts";
+import type { Clones, Repairs, TargetObjects } from "./ports.ts";
 import { RepairQueue } from "./repair-queue.ts";
 import { followingChangeOf, laterIdsOf, STRIPE_POLL_MS, waitsForLaterStripes } from "./stripes.ts";
 
@@ -18,6 +19,8 @@ import { followingChangeOf, laterIdsOf, STRIPE_POLL_MS, waitsForLaterStripes } f
  * The interval for polling the targets' epochs while another client takes over a revoked volume.
  */
 const FENCE_POLL_MS = 1_000;
+/** The clones that one instance fills at a time. */
+const FILLS_MAX = 4;
 const RETRY_MIN_MS = 500;
 const RETRY_MAX_MS = 30_000;
 /** How many steps of one kind run at a time. Repairs have their own limit. */
@@ -64,6 +67,7 @@ export class Worker {
   readonly #maps: MapStore;
   readonly #objects: TargetObjects;
   readonly #repairs: Repairs;
+  readonly #clones: Clones | undefined;
   readonly #fencing: Fencing;
   readonly #log: Logger;
   readonly #repairQueue: RepairQueue;
@@ -71,6 +75,7 @@ export class Worker {
     create: new Lane(STEPS_MAX),
     delete: new Lane(STEPS_MAX),
     fence: new Lane(STEPS_MAX),
+    fill: new Lane(FILLS_MAX),
   };
   /** The volumes for which a step is running. */
   readonly #running = new Set<string>();
@@ -88,7 +93,15 @@ export class Worker {
   #unwatch: () => void = () => undefined;
   #stopped = false;
 
-  constructor(maps: MapStore, objects: TargetObjects, repairs: Repairs, log: Logger) {
+  /** Without `clones`, this worker leaves incomplete clones to other instances. */
+  constructor(
+    maps: MapStore,
+    objects: TargetObjects,
+    repairs: Repairs,
+    log: Logger,
+    clones?: Clones,
+  ) {
+    this.#clones = clones;
     this.#maps = maps;
     this.#objects = objects;
     this.#repairs = repairs;
@@ -128,6 +141,7 @@ export class Worker {
       return undefined;
     }
     const map = this.#maps.get(id);
+    if (map?.spec.source === undefined) this.#clones?.forget(id);
     const step = map === undefined ? this.#stepWithoutMap(id) : this.#nextStep(map);
     for (const lane of this.#allLanes) if (lane !== step?.lane) lane.remove(id);
     if (step === undefined) this.#failureCounts.delete(id);
@@ -162,7 +176,7 @@ export class Worker {
       this.#requeueAfter(nameOf(map), STRIPE_POLL_MS);
       return undefined;
     }
-    if (isBeingDeleted(map)) return { lane: lanes.delete, run: () => this.#deleteObjects(map) };
+    if (isReleasing(map)) return { lane: lanes.delete, run: () => this.#deleteObjects(map) };
     if (map.spec.epoch === 0) return { lane: lanes.create, run: () => this.#createObjects(map) };
     // The map is allocated, so the instance that deletes it will find its objects.
     this.#unconfirmed.delete(nameOf(map));
@@ -181,7 +195,18 @@ export class Worker {
     if (retired !== undefined) {
       return { lane: lanes.delete, run: () => this.#deleteCopy(map, retired) };
     }
-    return this.#repairStep(map);
+    // The client that fills a clone also repairs it.
+    return map.spec.source === undefined ? this.#repairStep(map) : this.#fillStep(map);
+  }
+
+  /** The filling of a clone if it is due. One that is due later requeues the volume. */
+  #fillStep(map: RawstorMap): Step | undefined {
+    const clones = this.#clones;
+    if (clones === undefined) return undefined;
+    const waitMs = clones.dueInMs(map, performance.now());
+    if (waitMs <= 0) return { lane: this.#lanes.fill, run: () => clones.run(map) };
+    this.#requeueAfter(nameOf(map), waitMs);
+    return undefined;
   }
 
   /** The repair of a volume if it is due. A repair that is due later requeues the volume. */
@@ -346,7 +371,7 @@ export class Worker {
     const copies = this.#onKnownTargets(map.spec.copies);
     const confirm = async (): Promise<void> => {
       const stored = await this.#maps.read(id);
-      if (!isBeingDeleted(stored) || uidOf(stored) !== uidOf(map)) throw new OutdatedError();
+      if (!isReleasing(stored) || uidOf(stored) !== uidOf(map)) throw new OutdatedError();
     };
     await forAllCopies(copies, (copy) => this.#objects.release(copy, id, confirm));
     await this.#maps.finish(id, uidOf(map));
