@@ -14,6 +14,9 @@ export const SNAPSHOT_NAMESPACES_MAX = 16;
 /** Limits what requesters write, because targets store the entries in a document of 64 KiB. */
 const REQUESTS_BYTES_MAX = 32 << 10;
 
+/** Begins the `failure` of a snapshot for which a target has too little free space. */
+export const NO_ROOM = "no room: ";
+
 const ID = /^[a-z0-9][-a-z0-9]{0,62}$/;
 const NAME = /^[ -~]{1,128}$/;
 const OWNER = /^[ -~]{0,400}$/;
@@ -53,6 +56,11 @@ interface TakenSnapshot {
   readonly time: string;
   /** True for a stripe other than stripe 0, whose map has no Pending entry. */
   readonly isFollower?: boolean;
+}
+
+/** Whether the `failure` of a snapshot says that a target has too little free space. */
+export function isNoRoomFailure(failure: string | undefined): boolean {
+  return failure?.startsWith(NO_ROOM) === true;
 }
 
 /** The entry of a snapshot. */

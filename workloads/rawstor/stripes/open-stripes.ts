@@ -8,6 +8,7 @@ import { stripeIdsOf } from "#api/workload/volume-stripes.ts";
 import { RawstorError } from "../errors.ts";
 import type { RedundantVolume, RedundantVolumeOptions } from "../volume/redundant-volume.ts";
 import { openRedundantVolume } from "../volume/redundant-volume.ts";
+import { SnapshotTaker } from "../volume/snapshot-taker.ts";
 import { StripedVolume } from "./striped-volume.ts";
 
 /** The volume to open, and the dependencies of each stripe's client. */
@@ -18,6 +19,8 @@ export interface OpenStripesOptions {
    * which is closed with its stripe or when opening fails. `attach` applies to the whole volume.
    */
   readonly optionsOf: (id: string) => RedundantVolumeOptions;
+  /** Writes back what is cached above the volume before each snapshot; see `SnapshotTaker`. */
+  readonly beforeSnapshot?: (() => Promise<void>) | undefined;
 }
 
 /** A volume whose stripes are all open. */
@@ -27,6 +30,8 @@ export interface OpenedStripes {
   /** In the order of their indexes. */
   readonly stripes: readonly [RedundantVolume, ...RedundantVolume[]];
   readonly attachmentNumber: number | undefined;
+  /** Takes and deletes the volume's snapshots until the device is closed. */
+  readonly snapshots: SnapshotTaker;
 }
 
 /**
@@ -36,6 +41,7 @@ export interface OpenedStripes {
 export async function openStripes({
   volumeId,
   optionsOf,
+  beforeSnapshot,
 }: OpenStripesOptions): Promise<OpenedStripes> {
   const options = optionsOf(volumeId);
   const { time } = options;
@@ -43,7 +49,13 @@ export async function openStripes({
   const first = await openOne(options);
   const { spec, attachmentNumber } = first;
   const { stripe } = spec;
-  if (stripe === undefined) return { device: first, stripes: [first], attachmentNumber };
+  const takerOf = (others: readonly RedundantVolume[]): SnapshotTaker => {
+    const stripes = [first.layers, ...others.map(({ layers }) => layers)] as const;
+    return new SnapshotTaker({ stripes, time, holder: options.holder, beforeSnapshot });
+  };
+  if (stripe === undefined) {
+    return { device: first, stripes: [first], attachmentNumber, snapshots: takerOf([]) };
+  }
   const attach = options.isBackground ? {} : { attach: laterAttachOf(spec, options.attach) };
   const results = await Promise.allSettled(
     stripeIdsOf(volumeId, spec)
@@ -58,7 +70,12 @@ export async function openStripes({
     throw failure;
   }
   const stripes = [first, ...later] as const;
-  return { device: new StripedVolume(stripe, stripes, time), stripes, attachmentNumber };
+  return {
+    device: new StripedVolume(stripe, stripes, time),
+    stripes,
+    attachmentNumber,
+    snapshots: takerOf(later),
+  };
 }
 
 async function openOne(

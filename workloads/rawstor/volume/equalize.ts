@@ -16,8 +16,8 @@ export interface Piece {
 
 /** Returns the parts of a range in which two replicas' checksums differ, in ascending order. */
 export async function findDifferences(
-  one: CopyLink,
-  other: CopyLink,
+  one: Pick<CopyLink, "checksums">,
+  other: Pick<CopyLink, "checksums">,
   { offset, lengthBytes }: Piece,
 ): Promise<readonly Piece[]> {
   const [a, b] = await Promise.all([one, other].map((link) => link.checksums(offset, lengthBytes)));

@@ -8,6 +8,8 @@ import type { CopyLink } from "./copy-link.ts";
 import { CopyError } from "./copy-link.ts";
 import type { Piece } from "./equalize.ts";
 import { findDifferences } from "./equalize.ts";
+import { allEnded } from "./layer-link.ts";
+import { LayerRebuild } from "./layer-rebuild.ts";
 import type { Membership } from "./membership.ts";
 import { pause } from "./ports.ts";
 import type { VolumeIo } from "./volume-io.ts";
@@ -19,6 +21,8 @@ const RETRY_MAX_MS = 60_000;
 const CLEAN_AFTER_MS = 30_000;
 const CLEAN_BATCH_SIZE = 64;
 const REPORT_INTERVAL_MS = 5_000;
+/** How often a rebuilt replica is checked again because the epoch changed before it was current. */
+const SYNCED_ATTEMPTS_MAX = 32;
 /** The size of the range whose checksums a rebuild compares in one request. */
 const COMPARE_BYTES = Math.min(64 << 20, CHECKSUMS_RANGE_BYTES_MAX);
 
@@ -104,10 +108,12 @@ export class Maintenance {
     if (batch.length === 0) return false;
     const locks: (() => void)[] = [];
     try {
-      // Lock in ascending order, so that two callers cannot deadlock.
-      for (const region of batch.sort((a, b) => a - b)) {
-        locks.push(await io.lock(region * REGION_BYTES, REGION_BYTES));
-      }
+      // Request all locks at once: a snapshot's lock that came between two of them would deadlock.
+      await allEnded(
+        batch
+          .sort((a, b) => a - b)
+          .map(async (region) => locks.push(await io.lock(region * REGION_BYTES, REGION_BYTES))),
+      );
       const links = this.#writeSetLinks();
       await Promise.all(links.map((link) => link.flush()));
       // Keep the marks if a replica has lost writes: the map may still list it as current.
@@ -186,7 +192,7 @@ export class Maintenance {
   /**
    * Rebuilds an out-of-date replica while the volume stays in use. The replica goes from `Out` to
    * `Syncing`, starts to receive new writes, is sent the blocks that differ from a current replica,
-   * is flushed, and becomes `Current`.
+   * and then those of the snapshots, is flushed, and becomes `Current`.
    */
   async #rebuild(copy: MapCopy): Promise<void> {
     const { membership, io, onFailed } = this.#parts;
@@ -208,15 +214,35 @@ export class Maintenance {
       else if (present.sizeBytes < sizeBytes) await one.resize(volume, sizeBytes);
     });
     link.reopen();
+    const onCopied = (piece: Piece, total: number): Promise<void> => this.#pace(piece, total);
+    const layers = new LayerRebuild({ membership, io, link, onCopied });
+    await layers.deleteDropped();
     const token = await this.#addToWriteSet(link, sizeBytes);
     await this.#copyDifferences(link, sizeBytes, (piece, data) =>
       link.runChange((object) => object.fill(token, piece.offset, data)),
     );
-    await link.flush();
-    await membership.change({ kind: "synced", holder, target }, onFailed);
+    await this.#makeCurrent(link, layers);
     io.handle({ kind: "members", ...membership.members });
     await link.run((object) => object.endFill(token));
     await this.#report(undefined);
+  }
+
+  /** Fills the layers, and again if a snapshot may have become Ready before the replica is current. */
+  async #makeCurrent(link: CopyLink, layers: LayerRebuild): Promise<void> {
+    const { membership, onFailed } = this.#parts;
+    const { holder } = membership.options;
+    const { target } = link;
+    for (let attempt = 0; attempt < SYNCED_ATTEMPTS_MAX; attempt += 1) {
+      const seenEpoch = await layers.fill();
+      await link.flush();
+      const answer = await membership.change(
+        { kind: "synced", holder, target, seenEpoch },
+        onFailed,
+      );
+      if (answer.kind === "ok") return;
+      if (answer.reason !== "Stale") throw new RawstorError("RAWSTOR_REFUSED", answer.message);
+    }
+    throw new RawstorError("RAWSTOR_BUSY", `${target}: the volume map keeps changing`);
   }
 
   /**
@@ -242,8 +268,7 @@ export class Maintenance {
     sizeBytes: number,
     write: (piece: Piece, data: Uint8Array) => Promise<void>,
   ): Promise<void> {
-    const { membership, io, rebuildBytesPerSecond } = this.#parts;
-    const { time } = membership.options;
+    const { membership, io } = this.#parts;
     for (let offset = 0; offset < sizeBytes; offset += COMPARE_BYTES) {
       const lengthBytes = Math.min(COMPARE_BYTES, sizeBytes - offset);
       if (membership.isClosing) throw new RawstorError("RAWSTOR_CLOSED", "the volume is closing");
@@ -251,10 +276,16 @@ export class Maintenance {
       for (const piece of await findDifferences(source, link, { offset, lengthBytes })) {
         // Use the normal read path, which picks any current replica and repairs damaged blocks.
         await write(piece, await io.request({ kind: "read", ...piece }));
-        await pause(time, (piece.lengthBytes / rebuildBytesPerSecond) * 1_000);
-        await this.#reportProgress(piece.offset, sizeBytes);
+        await this.#pace(piece, sizeBytes);
       }
     }
+  }
+
+  /** Keeps a rebuild to its rate limit after it has copied a piece, and reports its progress. */
+  async #pace(piece: Piece, totalBytes: number): Promise<void> {
+    const { membership, rebuildBytesPerSecond } = this.#parts;
+    await pause(membership.options.time, (piece.lengthBytes / rebuildBytesPerSecond) * 1_000);
+    await this.#reportProgress(piece.offset, totalBytes);
   }
 
   #pickSource(target: string): CopyLink {

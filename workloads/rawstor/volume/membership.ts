@@ -251,6 +251,10 @@ export class Membership {
     const { maps, time } = this.options;
     for (;;) {
       if (this.isClosed) throw new RawstorError("RAWSTOR_CLOSED", "the volume is closed");
+      // A change that names the epoch in which it was checked is not valid in a later one.
+      if ((change.seenEpoch ?? this.spec.epoch) !== this.spec.epoch) {
+        return { kind: "refused", reason: "Stale", message: "the copies have changed meanwhile" };
+      }
       // Check on every attempt: the other replicas may have failed while mds was unreachable.
       if (change.kind === "leave-out" && !(await this.#mayLeaveOut(change.target, onFailed))) {
         const message = `the copy on ${change.target} is needed: no other one has every write`;
@@ -309,6 +313,8 @@ export class Membership {
    */
   async #reacquireLease(view: VolumeView | undefined, onFailed: OnFailed): Promise<boolean> {
     if (view?.spec.lease !== undefined || view?.spec.epoch !== this.spec.epoch) return false;
+    // A change that was still in flight when the volume closed must not take the lease back.
+    if (this.isClosed) return false;
     const { maps, holder, node, isBackground } = this.options;
     const number = this.options.attach === undefined ? undefined : this.attachment?.number;
     const answer = await maps.change({

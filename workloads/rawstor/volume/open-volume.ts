@@ -50,6 +50,11 @@ export interface OpenVolumeOptions {
   readonly attach?: AttachRequest;
   /** Not if a client of another node has the volume: what is cached on this node is old then. */
   readonly isResumed?: boolean;
+  /**
+   * Writes back what is cached above the volume, before each snapshot. The snapshot waits for it at
+   * most 30 seconds, and is tried again later if it rejects.
+   */
+  readonly beforeSnapshot?: (() => Promise<void>) | undefined;
   /** Required for an encrypted volume, and refused for a plain one. */
   readonly keys?: VolumeKeys;
 }
@@ -94,6 +99,7 @@ export async function openVolume(options: OpenVolumeOptions): Promise<OpenedVolu
     if (options.isResumed === true) await assertNotTaken(first, options.node);
     const opened = await openStripes({
       volumeId,
+      beforeSnapshot: options.beforeSnapshot,
       optionsOf: (id) => {
         const maps = id === volumeId ? first : mapsOf(id);
         const stripe = stripeOptionsOf(options, { maps, volume: objectIdOf(id), holder });

@@ -38,6 +38,8 @@ export interface MapService {
 /** A monotonic clock in milliseconds, with timers. */
 export interface VolumeTime extends Scheduler {
   nowMs(): number;
+  /** Milliseconds since 1970, for the time of a snapshot. If absent, `nowMs` is used. */
+  dateMs?(): number;
 }
 
 /** Opens a connection to a target, or rejects with RawstorError. */

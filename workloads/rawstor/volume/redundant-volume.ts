@@ -15,6 +15,7 @@ import type { MembershipOptions } from "./membership.ts";
 import { Membership } from "./membership.ts";
 import { BlockRepair } from "./block-repair.ts";
 import { pause } from "./ports.ts";
+import { StripeLayers } from "./stripe-layers.ts";
 import { takeOver } from "./takeover.ts";
 import { Maintenance } from "./maintenance.ts";
 import { failureOf, VolumeIo } from "./volume-io.ts";
@@ -41,6 +42,8 @@ const GROWTH_POLL_MS = 100;
 const READ_BYTES_MAX = 1 << 20;
 const WRITE_BYTES_MAX = 16 << 20;
 const DISCARD_BYTES_MAX = 1 << 30;
+/** With snapshots a target copies what it discards, and must do so within a request's timeout. */
+const LAYERED_DISCARD_BYTES_MAX = 16 << 20;
 
 /**
  * Opens a volume: acquires its lease, fences the previous client and resyncs the replicas. Throws
@@ -70,6 +73,8 @@ export async function openRedundantVolume(
  *   state is permanent; the volume must be opened again.
  */
 export class RedundantVolume implements RemoteDevice {
+  /** The layers that hold the volume's snapshots. `openStripes` gives them to a `SnapshotTaker`. */
+  readonly layers: StripeLayers;
   readonly #options: RedundantVolumeOptions;
   readonly #membership: Membership;
   readonly #io: VolumeIo;
@@ -122,6 +127,12 @@ export class RedundantVolume implements RemoteDevice {
       rebuildBytesPerSecond: options.rebuildBytesPerSecond,
       onFailed: this.#onFailed,
     });
+    this.layers = new StripeLayers({
+      membership,
+      io: this.#io,
+      failure: () => (this.health.kind === "failed" ? this.health.reason : undefined),
+      onFailed: this.#onFailed,
+    });
     for (const region of regions) this.#dirtyRegions.set(region, -Infinity);
     this.#unsubscribes.push(options.maps.watch(() => (this.#isMapStale = true)));
     this.#tick();
@@ -172,7 +183,7 @@ export class RedundantVolume implements RemoteDevice {
 
   /** Whether no rebuild, growth, retirement or block repair remains to be done. */
   get isFullyRepaired(): boolean {
-    return this.#maintenance.isDone && this.#blockRepair.isDone;
+    return this.#maintenance.isDone && this.#blockRepair.isDone && this.layers.isDone;
   }
 
   get health(): DeviceHealth {
@@ -230,10 +241,13 @@ export class RedundantVolume implements RemoteDevice {
   async discard(offset: number, lengthBytes: number): Promise<void> {
     await this.#run(offset, lengthBytes, async () => {
       // Discard the pieces sequentially, so that each piece gets the full request timeout.
-      for (let from = offset; from < offset + lengthBytes; from += DISCARD_BYTES_MAX) {
-        const size = Math.min(DISCARD_BYTES_MAX, offset + lengthBytes - from);
+      for (let from = offset; from < offset + lengthBytes;) {
+        const most =
+          this.spec.snapshots === undefined ? DISCARD_BYTES_MAX : LAYERED_DISCARD_BYTES_MAX;
+        const size = Math.min(most, offset + lengthBytes - from);
         await this.#request({ kind: "discard", offset: from, lengthBytes: size });
         this.#recordWrite(from, size);
+        from += size;
       }
     });
   }
@@ -422,6 +436,7 @@ export class RedundantVolume implements RemoteDevice {
     if (this.#isMapStale) await this.#refreshMap();
     this.#followAddressChanges();
     this.#isCheckingMap = false;
+    this.layers.tick();
   }
 
   /**
@@ -450,8 +465,9 @@ export class RedundantVolume implements RemoteDevice {
     if (this.#membership.isClosed) return;
     this.#io.handle({ kind: "tick" });
     // While I/O is stalled, the maintenance loop may be blocked too. Check the map here, because it
-    // may show a takeover or a target's new address.
-    if (this.#calls.waitingForMs !== undefined) void this.#checkMap();
+    // may show a takeover or a target's new address. A long rebuild must not delay a snapshot either.
+    if (this.#calls.waitingForMs !== undefined || this.#isMapStale) void this.#checkMap();
+    this.layers.tick();
     this.#options.time.schedule(TICK_MS, () => this.#tick());
   }
 }

@@ -64,6 +64,11 @@ export class VolumeIo {
     this.#parts = parts;
   }
 
+  /** True once another client has taken the volume over. */
+  get isFenced(): boolean {
+    return this.#parts.state.isFenced;
+  }
+
   /** The name of the full target that requests are waiting for, or undefined if none is waiting. */
   get fullTarget(): string | undefined {
     const [target] = this.#waitingForSpace.values();
@@ -101,9 +106,13 @@ export class VolumeIo {
   }
 
   /** Acquires exclusive access to a byte range. Resolves to the function that releases the lock. */
-  async lock(offset: number, lengthBytes: number): Promise<() => void> {
+  async lock(
+    offset: number,
+    lengthBytes: number,
+    timeoutMs: number = this.#parts.timeoutMs,
+  ): Promise<() => void> {
     const id = this.#nextId;
-    await this.request({ kind: "lock", offset, lengthBytes });
+    await this.request({ kind: "lock", offset, lengthBytes }, { timeoutMs });
     return () => this.handle({ kind: "release", id });
   }
 

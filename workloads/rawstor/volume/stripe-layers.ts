@@ -1,0 +1,274 @@
+// The layers of one open stripe: the steps that `SnapshotTaker` runs on every stripe, and a regular
+// review that keeps the layers of the current replicas in line with the stripe's own map.
+import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { HolderChange } from "#api/workload/volume-map.ts";
+import { readyLayers } from "#api/workload/volume-snapshots.ts";
+import type { LayerIdentity, LayerInfo } from "#workloads/core/rawstor/ost/index.ts";
+import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+import { SerialQueue } from "#workloads/platform/serial/index.ts";
+
+import { RawstorError } from "../errors.ts";
+import { CopyError } from "./copy-link.ts";
+import type { LayerLink } from "./layer-link.ts";
+import { allEnded, currentLayerLinks, mayHaveLayers, readLayer } from "./layer-link.ts";
+import type { Membership } from "./membership.ts";
+import type { VolumeIo } from "./volume-io.ts";
+
+const REVIEW_INTERVAL_MS = 30_000;
+const REVIEW_RETRY_MS = 5_000;
+/** How long a snapshot waits for the requests in flight, while later requests wait behind it. */
+const LOCK_TIMEOUT_MS = 10_000;
+
+/** The dependencies of {@link StripeLayers}. */
+export interface StripeLayersParts {
+  readonly membership: Membership;
+  readonly io: VolumeIo;
+  /** Why the stripe has failed for good, such as by a fence or lost writes; else undefined. */
+  readonly failure: () => string | undefined;
+  /** Reports a replica that failed, so that it is left out of the map. */
+  readonly onFailed: (target: string, cause: CopyError) => void;
+}
+
+/** A layer that exists on `targets`, which were the current replicas in `seenEpoch`. */
+export interface Cut {
+  readonly targets: readonly string[];
+  readonly seenEpoch: number;
+  readonly sizeBytes: number;
+}
+
+interface Listing {
+  readonly copy: LayerLink;
+  readonly layers: readonly LayerInfo[];
+}
+
+type WithoutHolder<Change> = Change extends unknown ? Omit<Change, "holder"> : never;
+
+/** Methods throw RawstorError. A replica that fails is also reported to the volume. */
+export class StripeLayers {
+  /** Called on every tick of the volume and after each look at its map. The taker sets it. */
+  onTick: () => void = () => undefined;
+  /** True while the taker works on this stripe; a review would delete its uncommitted layer. */
+  isReserved = false;
+  readonly #parts: StripeLayersParts;
+  readonly #reviews = new SerialQueue();
+  /** When the next regular review is due. Infinity after the review of a map without snapshots. */
+  #reviewAtMs = -Infinity;
+  /** True once a regular review has succeeded. Reset by `reviewSoon`. */
+  #isReviewed = false;
+  #isReviewing = false;
+  /** The space that was last reported, serialized; undefined before the first report. */
+  #reportedSpace: string | undefined;
+
+  constructor(parts: StripeLayersParts) {
+    this.#parts = parts;
+  }
+
+  get spec(): RawstorMapSpec {
+    return this.#parts.membership.spec;
+  }
+
+  /** Whether the stripe is closing or has failed, so that no more work should start. */
+  get isStopped(): boolean {
+    return this.#parts.membership.isClosing || this.#parts.io.isFenced;
+  }
+
+  /** Whether the layers have been checked and repaired since the stripe was opened. */
+  get isDone(): boolean {
+    return !mayHaveLayers(this.spec) || (this.#isReviewed && !this.#isReviewing);
+  }
+
+  /** Starts the work that is due, in the background. */
+  tick(): void {
+    if (this.isStopped) return;
+    this.onTick();
+    const isDue = this.#parts.membership.options.time.nowMs() >= this.#reviewAtMs;
+    if (isDue && !this.isReserved && !this.#isReviewing && mayHaveLayers(this.spec)) {
+      void this.#review();
+    }
+  }
+
+  /** Commits a change of the stripe's map as the lease holder. */
+  async change(change: WithoutHolder<HolderChange>): Promise<void> {
+    const { membership, onFailed, io } = this.#parts;
+    const answer = await membership.change(
+      { ...change, holder: membership.options.holder },
+      onFailed,
+    );
+    if (answer.kind === "ok") return;
+    if (answer.reason === "Fenced") io.handle({ kind: "fenced" });
+    throw new RawstorError("RAWSTOR_REFUSED", answer.message);
+  }
+
+  /**
+   * Deletes the layers of no Ready snapshot from the current replicas, and deals with replicas that
+   * lack the layer of one.
+   */
+  async prune(): Promise<void> {
+    await this.#reviews.run(() => this.#prune());
+  }
+
+  /** Checks that every current replica can take a layer, and flushes it to keep the lock short. */
+  async prepare(): Promise<void> {
+    await this.#onAll(currentLayerLinks(this.#parts.membership), async (copy) => {
+      await copy.run(() => Promise.resolve());
+      await copy.link.flush();
+    });
+  }
+
+  /** Waits for the requests in flight and holds back later ones, also in space added by growth. */
+  lock(): Promise<() => void> {
+    return this.#parts.io.lock(0, Number.MAX_SAFE_INTEGER, LOCK_TIMEOUT_MS);
+  }
+
+  /** Flushes the current replicas and creates a layer on them. The caller must hold the lock. */
+  async cut(layer: Omit<LayerIdentity, "sizeBytes">): Promise<Cut> {
+    const { epoch: seenEpoch, sizeBytes } = this.spec;
+    const copies = currentLayerLinks(this.#parts.membership);
+    await this.#onAll(copies, async (copy) => {
+      await copy.link.flush();
+      await copy.run((layers, id) => layers.create(id, { ...layer, sizeBytes, state: "complete" }));
+    });
+    // After lost writes the replicas answer again, but lack data that was acknowledged.
+    const failure = this.#parts.failure();
+    if (failure !== undefined) throw new RawstorError("RAWSTOR_IN_DOUBT", failure);
+    return { targets: copies.map(({ target }) => target), seenEpoch, sizeBytes };
+  }
+
+  /** Makes a regular review due, so that the status shows a change of the snapshots soon. */
+  reviewSoon(): void {
+    this.#reviewAtMs = -Infinity;
+    this.#isReviewed = false;
+  }
+
+  async #review(): Promise<void> {
+    const { time } = this.#parts.membership.options;
+    this.#isReviewing = true;
+    this.#reviewAtMs = time.nowMs() + REVIEW_INTERVAL_MS;
+    try {
+      const listings = await this.#reviews.run(() => this.#prune());
+      await this.#reportSpace(listings);
+      for (const listing of listings) await this.#repair(listing);
+      this.#isReviewed = this.#reviewAtMs !== -Infinity;
+      if (this.#isReviewed && this.spec.snapshots === undefined) this.#reviewAtMs = Infinity;
+    } catch (cause: unknown) {
+      // A replica that failed has been reported. Anything else is found again by the next review.
+      if (!(cause instanceof RawstorError)) throw cause;
+      this.#reviewAtMs = time.nowMs() + REVIEW_RETRY_MS;
+    } finally {
+      this.#isReviewing = false;
+    }
+  }
+
+  async #prune(): Promise<readonly Listing[]> {
+    const required = readyLayers(this.spec);
+    const listings = await this.#onAll(currentLayerLinks(this.#parts.membership), async (copy) => {
+      return { copy, layers: await copy.list() };
+    });
+    await this.#handleMissing(required, listings);
+    const isDropped = ({ name }: LayerInfo): boolean => !readyLayers(this.spec).includes(name);
+    if (!listings.some(({ layers }) => layers.some(isDropped))) return listings;
+    // The new epoch proves that the map is the present one, keeps a late request from committing
+    // one of these layers, and stores the deletion on the targets before it begins.
+    await this.change({ kind: "renew" });
+    for (const { copy, layers } of listings) {
+      for (const { name } of layers.filter(isDropped)) {
+        await this.#on(copy, () => copy.run((all, id) => all.delete(id, name)));
+      }
+    }
+    return listings.map(({ copy, layers }) => ({
+      copy,
+      layers: layers.filter((one) => !isDropped(one)),
+    }));
+  }
+
+  /**
+   * A current replica lacks a Ready snapshot only after a promotion or a restored backup. It is
+   * rebuilt if another replica has the snapshot; otherwise the snapshot is Lost.
+   */
+  async #handleMissing(required: readonly string[], listings: readonly Listing[]): Promise<void> {
+    for (const { id, layer = "", state } of this.spec.snapshots ?? []) {
+      if (state !== "Ready" || !required.includes(layer)) continue;
+      const lacking = listings.filter(
+        ({ layers }) => !layers.some((one) => one.name === layer && one.state === "complete"),
+      );
+      const target = lacking[0]?.copy.target;
+      if (target === undefined) continue;
+      if (lacking.length < listings.length) {
+        const error = new CopyError("broken", target, `lacks snapshot ${id}`);
+        this.#parts.onFailed(target, error);
+        throw new RawstorError("RAWSTOR_IO", error.message);
+      }
+      const message = "no current copy has this snapshot";
+      await this.change({ kind: "fail-snapshot", id, message, isLost: true });
+    }
+  }
+
+  /** Rewrites the damaged blocks of a replica's layers from the other current replicas. */
+  async #repair({ copy, layers }: Listing): Promise<void> {
+    for (const { name } of layers.filter(({ damagedBlocks }) => damagedBlocks > 0)) {
+      for (let first = 0; !this.isStopped;) {
+        const from = first;
+        const blocks = await this.#on(copy, () =>
+          copy.runOn(name, (one) => one.damagedBlocks(from)),
+        );
+        const last = blocks.at(-1);
+        if (last === undefined) break;
+        for (const block of blocks) await this.#repairBlock(copy, name, block);
+        first = last + 1;
+      }
+    }
+  }
+
+  async #repairBlock(copy: LayerLink, name: string, block: number): Promise<void> {
+    const offset = block * CHECKSUM_BLOCK_BYTES;
+    const sources = currentLayerLinks(this.#parts.membership).filter(
+      ({ target }) => target !== copy.target,
+    );
+    try {
+      await this.#on(copy, async () => {
+        const data = await readLayer(sources, name, { offset, lengthBytes: CHECKSUM_BLOCK_BYTES });
+        await copy.runOn(name, (layer) => layer.repair(offset, data));
+      });
+    } catch (cause: unknown) {
+      // A block that no replica has intact stays in the target's report of damage.
+      if (!(cause instanceof RawstorError) || cause.code !== "RAWSTOR_DAMAGED") throw cause;
+    }
+  }
+
+  /** Reports for each snapshot the most space that it takes on any replica. */
+  async #reportSpace(listings: readonly Listing[]): Promise<void> {
+    const stored = listings.flatMap(({ layers }) => layers);
+    const space = (this.spec.snapshots ?? []).flatMap(({ id, layer }) => {
+      const sizes = stored.filter(({ name }) => name === layer).map((one) => one.storedBytes);
+      return sizes.length === 0 ? [] : [{ id, usedBytes: Math.max(...sizes) }];
+    });
+    const text = JSON.stringify(space);
+    if (text === this.#reportedSpace || this.spec.features === undefined) return;
+    try {
+      await this.#parts.membership.options.maps.reportSnapshots?.(space);
+      this.#reportedSpace = text;
+    } catch {
+      // mds is unreachable. The next review reports again, and repairs must not wait for it.
+      this.#reportedSpace = undefined;
+    }
+  }
+
+  #onAll<T>(
+    copies: readonly LayerLink[],
+    use: (copy: LayerLink) => Promise<T>,
+  ): Promise<readonly T[]> {
+    return allEnded(copies.map((copy) => this.#on(copy, () => use(copy))));
+  }
+
+  async #on<T>({ link }: LayerLink, use: () => Promise<T>): Promise<T> {
+    const { membership, onFailed } = this.#parts;
+    try {
+      return await use();
+    } catch (cause: unknown) {
+      if (!(cause instanceof CopyError)) throw cause;
+      // A link that was replaced meanwhile says nothing about the replica that is being rebuilt.
+      if (membership.links.get(cause.target) === link) onFailed(cause.target, cause);
+      throw new RawstorError("RAWSTOR_UNREACHABLE", cause.message, { cause });
+    }
+  }
+}
