@@ -20,6 +20,10 @@ export const csiParameters = {
   copies: "copies",
   /** What no two copies share: Target, Host, Rack or Zone. */
   failureDomain: "failureDomain",
+  /** Whole, or the size of the chunks that are spread over several targets, such as 4Mi. */
+  chunkSize: "chunkSize",
+  /** Stripes of each volume, up to 32; 0 lets the operator choose. Above 1 it needs chunkSize. */
+  targets: "targets",
   /** "true": volumes are encrypted with the passphrase in the class's node-stage Secret. */
   encrypted: "encrypted",
   /** Limit of each volume's operations per second. */

@@ -1,6 +1,11 @@
 // Whether the copies of a volume's stripes fit on the targets. A target may hold several stripes,
 // but no failure domain holds two copies of the same stripe.
-import { AUTOMATIC_STRIPES_MAX, STRIPE_BYTES_MAX } from "./volume-stripes.ts";
+import {
+  AUTOMATIC_STRIPES_MAX,
+  STRIPE_BYTES_MAX,
+  stripeBytesOf,
+  stripeCountsOf,
+} from "./volume-stripes.ts";
 
 /** The free bytes of each usable target, grouped by failure domain. */
 export type FreeByDomain = readonly (readonly number[])[];
@@ -59,4 +64,40 @@ export function stripeShortageOf(
   const apart = copies === 1 ? "" : `, each on ${String(copies)} ${failureDomain.toLowerCase()}s`;
   const room = `${String(totalSlotsOf(domains, demand))} of these ${String(count * copies)} copies`;
   return `${stripes} wanted${apart}, but the targets have room for ${room}${advice}`;
+}
+
+/** How the volumes of a class are spread. `targets` is the number of stripes, or 0 for automatic. */
+export interface StripePolicy {
+  readonly chunkBytes: number;
+  readonly targets: number;
+  readonly copies: number;
+  readonly failureDomain: string;
+}
+
+/** The size of the largest volume whose stripes are equal and fit. */
+export function largestVolumeBytes(domains: FreeByDomain, policy: StripePolicy): number {
+  const targetCount = domains.flat().length;
+  const counts = stripeCountsOf({ ...policy, sizeBytes: Infinity, targetCount });
+  const sizes = counts.map((count) => count * largestStripeBytes(domains, { ...policy, count }));
+  // A volume with fewer chunks than the wanted number of stripes has one stripe per chunk.
+  const demand = { ...policy, stripeBytes: policy.chunkBytes };
+  for (let count = 1; count < (counts[0] ?? 1); count++) {
+    const fits = totalSlotsOf(domains, { ...demand, count }) >= count * policy.copies;
+    if (fits) sizes.push(count * policy.chunkBytes);
+  }
+  // A volume below one chunk is whole.
+  const roomiest = domains.map((free) => Math.max(...free)).sort((a, b) => b - a);
+  return Math.max(...sizes, Math.min(policy.chunkBytes, roomiest[policy.copies - 1] ?? 0));
+}
+
+/** The stripes of a volume of this size at the highest number that the policy allows. */
+export function finestStripesOf(
+  domains: FreeByDomain,
+  policy: StripePolicy,
+  sizeBytes: number,
+): StripeDemand {
+  const targetCount = domains.flat().length;
+  const count = stripeCountsOf({ ...policy, sizeBytes, targetCount }).at(-1) ?? 1;
+  const stripeBytes = stripeBytesOf({ count, chunkBytes: policy.chunkBytes }, sizeBytes, 0);
+  return { count, copies: policy.copies, stripeBytes };
 }

@@ -51,6 +51,7 @@ const GUARDING_DATA: readonly E2eSuite[] = [
   { name: "grid", minutes: 7, about: GRID },
   { name: "shared-pods", minutes: 1, about: [...GRID, "controllers/opackage"] },
   { name: "claim", minutes: 6, about: [...CLAIMS, "docs/guides/volumes.md"] },
+  { name: "stripes", minutes: 5, about: CLAIMS },
   { name: "disaster", minutes: 4, about: BACKUPS },
   { name: "restore", minutes: 2, about: BACKUPS, cluster: "own" },
   { name: "claim-database", minutes: 12, about: [...CLAIMS, "docs/runbooks/wrong-disk.md"] },

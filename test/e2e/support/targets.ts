@@ -13,12 +13,14 @@ export interface TargetDisk {
   readonly name: string;
   readonly nodeName: string;
   readonly path: string;
+  /** How much of the disk may be used; all of it by default. */
+  readonly capacity?: string;
 }
 
 /** Applies one target. */
-export async function applyTarget(kube: Kube, { name, nodeName, path }: TargetDisk): Promise<void> {
+export async function applyTarget(kube: Kube, { name, ...spec }: TargetDisk): Promise<void> {
   const head = { apiVersion: "rawstor.io/v1alpha1", kind: "OstTarget", metadata: { name } };
-  await kube.apply(JSON.stringify({ ...head, spec: { nodeName, path } }));
+  await kube.apply(JSON.stringify({ ...head, spec }));
 }
 
 /** Applies targets and waits until all are ready. */

@@ -1,6 +1,14 @@
 // How much room there is for new volumes, by what targets say of themselves.
 import type { FailureDomain, OstTarget, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import { chunkSizeBytes, effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import type { StripePolicy } from "#api/workload/stripe-capacity.ts";
+import {
+  finestStripesOf,
+  largestVolumeBytes,
+  stripeShortageOf,
+  totalSlotsOf,
+} from "#api/workload/stripe-capacity.ts";
+import { STRIPE_BYTES_MAX, stripeBytesOf } from "#api/workload/volume-stripes.ts";
 
 import type { ClassPolicy } from "./parameters.ts";
 import { sizeText } from "./quantity.ts";
@@ -22,9 +30,34 @@ export function roomFor(policy: ClassPolicy, targets: readonly OstTarget[]): Vol
   const { copies = COPIES, failureDomain = DOMAIN } = policy;
   const domains = freeIn(failureDomain, targets);
   const largest = [...domains.values()].map((all) => Math.max(...all)).sort((a, b) => b - a);
-  const largestBytes = largest[copies - 1] ?? 0;
+  const striped = stripePolicyOf(policy);
+  const largestBytes =
+    striped === undefined
+      ? (largest[copies - 1] ?? 0)
+      : largestVolumeBytes([...domains.values()], striped);
   const sum = [...domains.values()].flat().reduce((all, free) => all + free, 0);
   return { totalBytes: largestBytes === 0 ? 0 : Math.floor(sum / copies), largestBytes };
+}
+
+/** Undefined for a class of whole volumes. */
+function stripePolicyOf(policy: ClassPolicy): StripePolicy | undefined {
+  const { copies = COPIES, failureDomain = DOMAIN, chunkSize = "Whole", targets = 0 } = policy;
+  const chunkBytes = chunkSizeBytes(chunkSize);
+  return chunkBytes === undefined ? undefined : { chunkBytes, targets, copies, failureDomain };
+}
+
+function missingStripeRoom(
+  policy: StripePolicy,
+  sizeBytes: number,
+  domains: readonly (readonly number[])[],
+): string | undefined {
+  const largestBytes = largestVolumeBytes(domains, policy);
+  if (sizeBytes <= largestBytes) return undefined;
+  const stripes = finestStripesOf(domains, policy, sizeBytes);
+  const demand = { ...policy, ...stripes, isAutomatic: policy.targets === 0 };
+  const largest = `the largest volume of this class that fits has ${sizeText(largestBytes)}`;
+  const fits = totalSlotsOf(domains, stripes) >= stripes.count * stripes.copies;
+  return fits ? largest : `${stripeShortageOf(domains, demand, sizeText)}; ${largest}`;
 }
 
 const DOMAINS_MAX = 8;
@@ -39,6 +72,10 @@ export function missingRoom(
   targets: readonly OstTarget[],
 ): string | undefined {
   const { copies = COPIES, failureDomain = DOMAIN } = policy;
+  const striped = stripePolicyOf(policy);
+  if (striped !== undefined) {
+    return missingStripeRoom(striped, sizeBytes, [...freeIn(failureDomain, targets).values()]);
+  }
   const rooms = [...freeIn(failureDomain, targets)]
     .map(([name, all]) => ({ name, free: Math.max(...all) }))
     .sort((a, b) => b.free - a.free || (a.name < b.name ? -1 : 1));
@@ -56,21 +93,35 @@ export function missingRoom(
   return `${need}, ${has}: ${[...most, ...rest].join(", ")}`;
 }
 
-/** Which targets of a volume lack the room to grow it to this size; undefined if none does. */
+/**
+ * Which targets lack the room to grow a volume to this size; undefined if none does. `maps` are
+ * those of its stripes, several of which may have a copy on the same target.
+ */
 export function missingGrowth(
-  map: RawstorMapSpec,
+  maps: readonly RawstorMapSpec[],
   sizeBytes: number,
   targets: readonly OstTarget[],
 ): string | undefined {
-  const moreBytes = sizeBytes - map.sizeBytes;
-  const short = map.copies.flatMap(({ target, state }) => {
+  const needs = new Map<string, number>();
+  for (const map of maps) {
+    const stripeBytes = stripeBytesOf(map.stripe, sizeBytes, map.stripe?.index ?? 0);
+    if (stripeBytes > STRIPE_BYTES_MAX) {
+      return `it holds at most ${sizeText((map.stripe?.count ?? 1) * STRIPE_BYTES_MAX)}`;
+    }
+    for (const { target } of map.copies.filter(({ state }) => state !== "Out")) {
+      needs.set(target, (needs.get(target) ?? 0) + stripeBytes - map.sizeBytes);
+    }
+  }
+  const short = [...needs].flatMap(([target, needed]) => {
     const { status } = targets.find(({ metadata }) => metadata.name === target) ?? {};
     const free = status?.capacity?.availableBytes;
-    if (state === "Out" || free === undefined || free >= moreBytes) return [];
-    return [`${target} has ${sizeText(free)}`];
+    if (free === undefined || free >= needed) return [];
+    return [{ needs: `needs ${sizeText(needed)} more`, has: `has ${sizeText(free)}`, target }];
   });
-  if (short.length === 0) return undefined;
-  return `each copy needs ${sizeText(moreBytes)} more, but ${short.join(", ")}`;
+  if (short[0] === undefined) return undefined;
+  if (maps.length > 1)
+    return short.map((one) => `${one.target} ${one.needs} and ${one.has}`).join(", ");
+  return `each copy ${short[0].needs}, but ${short.map((one) => `${one.target} ${one.has}`).join(", ")}`;
 }
 
 /** Free bytes of the targets that take volumes, by failure domain. */

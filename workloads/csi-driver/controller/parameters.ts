@@ -3,6 +3,8 @@ import type { FailureDomain } from "#api/rawstor/v1alpha1/index.ts";
 import { csiParameters } from "#api/workload/csi.ts";
 
 import { invalid } from "../refusals.ts";
+import type { ClassLayout } from "./layout-parameters.ts";
+import { parseLayout } from "./layout-parameters.ts";
 
 /** Added by external-provisioner with --extra-create-metadata. */
 export const CLAIM_NAMESPACE = "csi.storage.k8s.io/pvc/namespace";
@@ -13,7 +15,7 @@ const METADATA = "csi.storage.k8s.io/";
 const DOMAINS: readonly FailureDomain[] = ["Target", "Host", "Rack", "Zone"];
 
 /** What the parameters ask for. */
-export interface ClassPolicy {
+export interface ClassPolicy extends ClassLayout {
   readonly copies?: number;
   readonly failureDomain?: FailureDomain;
 }
@@ -36,6 +38,7 @@ export function parsePolicy(parameters: Readonly<Record<string, string>>): Class
     throw invalid(`parameters.failureDomain: "${failureDomain}" is none of ${DOMAINS.join(", ")}`);
   }
   return {
+    ...parseLayout(parameters),
     ...(copies === undefined ? {} : { copies: Number(copies) }),
     ...(domain === undefined ? {} : { failureDomain: domain }),
   };

@@ -15,10 +15,12 @@ import { VOLUME_ID_KEY } from "../source.ts";
 import { parseAccess, stageSecretOf } from "./access-parameters.ts";
 import { missingGrowth, roomFor } from "./capacity.ts";
 import { answered, failureOf, GROUP, volumePath } from "./kube-objects.ts";
+import { layoutPolicyOf } from "./layout-parameters.ts";
 import { findVolume, locate } from "./locate.ts";
 import { CLAIM_NAME, CLAIM_NAMESPACE, parsePolicy } from "./parameters.ts";
 import { bytesOf, quantityOf } from "./quantity.ts";
 import { discard, removeVolume } from "./removal.ts";
+import { readStripes, readVolumeBytes } from "./stripe-maps.ts";
 import type { KnownVolume, Volumes, WantedVolume } from "./volumes.ts";
 
 const POLL_MS = 500;
@@ -40,7 +42,7 @@ export function rawstorVolumes(kube: KubeClient): Volumes {
       if (volume !== undefined) return { ...knownOf(volume), volumeId };
       if (map === undefined) return undefined;
       const context = { [VOLUME_ID_KEY]: map.metadata.name };
-      return { volumeId, sizeBytes: map.spec.sizeBytes, context };
+      return { volumeId, sizeBytes: await readVolumeBytes(kube, map), context };
     },
     grow: (volumeId, sizeBytes) => grow(kube, volumeId, sizeBytes),
     list: async () => {
@@ -66,10 +68,11 @@ async function make(kube: KubeClient, wanted: WantedVolume): Promise<string> {
   if (namespace === undefined) {
     throw invalid(`parameters.${CLAIM_NAMESPACE} is missing: set --extra-create-metadata`);
   }
-  const { copies, failureDomain } = parsePolicy(parameters);
+  const { copies, failureDomain, ...layout } = parsePolicy(parameters);
   const { isEncrypted, qos } = parseAccess(parameters);
   const names = { namespace, claim, volume: name };
   const policy = {
+    ...layoutPolicyOf(layout),
     ...(isEncrypted ? { encryption: { secretRef: await stageSecretOf(kube, names) } } : {}),
     ...(copies === undefined ? {} : { redundancy: { copies } }),
     ...(failureDomain === undefined ? {} : { failureDomain }),
@@ -144,7 +147,8 @@ async function grow(kube: KubeClient, volumeId: string, sizeBytes: number): Prom
   const known = knownOf(volume);
   if (known.sizeBytes < sizeBytes) {
     // `spec.size` cannot be lowered again. OUT_OF_RANGE makes the resizer accept a smaller request.
-    const lack = map && missingGrowth(map.spec, sizeBytes, await listTargets(kube));
+    const lack =
+      map && missingGrowth(await readStripes(kube, map), sizeBytes, await listTargets(kube));
     if (lack !== undefined) {
       const text = `no room to grow: ${lack}; request less storage, or make room`;
       throw new GrpcFailure(status.OUT_OF_RANGE, "NO_ROOM", text);

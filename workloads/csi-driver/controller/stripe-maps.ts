@@ -1,0 +1,29 @@
+// Reads the maps of all stripes of a volume.
+import type { RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { stripeIdsOf, volumeBytesOf } from "#api/workload/volume-stripes.ts";
+import type { KubeClient } from "#workloads/platform/kube/index.ts";
+
+import type { Stored } from "./kube-objects.ts";
+import { mapPath, orMissing } from "./kube-objects.ts";
+
+/** The specs of the stripes that exist, in order; just that of `map` for a whole volume. */
+export async function readStripes(
+  kube: KubeClient,
+  map: Stored<RawstorMap>,
+): Promise<readonly RawstorMapSpec[]> {
+  const later = await Promise.all(
+    stripeIdsOf(map.metadata.name, map.spec)
+      .slice(1)
+      .map((id) => orMissing(kube({ method: "GET", path: mapPath(id) }))),
+  );
+  return [map.spec, ...later.flatMap((one) => (one as RawstorMap | undefined)?.spec ?? [])];
+}
+
+/** The size of the volume whose only map, or whose stripe 0, is `map`. */
+export async function readVolumeBytes(kube: KubeClient, map: Stored<RawstorMap>): Promise<number> {
+  const sizes: number[] = [];
+  for (const { stripe, sizeBytes } of await readStripes(kube, map)) {
+    sizes[stripe?.index ?? 0] = sizeBytes;
+  }
+  return volumeBytesOf(map.spec.stripe, sizes);
+}
