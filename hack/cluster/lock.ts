@@ -1,5 +1,6 @@
 // Mutual exclusion between processes of one machine. A lock is a listening socket: the kernel drops
 // it with its owner, so a killed process never leaves one behind and nothing has to be cleaned up.
+import { createHash } from "node:crypto";
 import { mkdirSync, rmSync } from "node:fs";
 import { createServer, connect } from "node:net";
 import type { Server } from "node:net";
@@ -9,6 +10,7 @@ import { PROGRESS_INTERVAL_MS } from "./progress.ts";
 import { waitFor } from "./wait.ts";
 
 const ABSTRACT = process.platform === "linux";
+const NAME_BYTES_MAX = 32;
 
 /**
  * Runs `body` while no other process of this machine holds the lock `name`. `onWait` is called when
@@ -39,7 +41,10 @@ export async function withLock<T>(
   }
 }
 
-function address(name: string): string {
+/** A socket's address holds about 100 bytes, so a longer name is replaced by its hash. */
+function address(wanted: string): string {
+  const isShort = Buffer.byteLength(wanted) <= NAME_BYTES_MAX;
+  const name = isShort ? wanted : createHash("sha256").update(wanted).digest("hex").slice(0, 32);
   if (ABSTRACT) return `\0oaas-operator/${name}`;
   const folder = join(tmpdir(), `oaas-operator-${userInfo().uid}`);
   mkdirSync(folder, { recursive: true });
