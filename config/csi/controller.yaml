@@ -119,6 +119,29 @@ spec:
           securityContext: *contained
           resources: *small
           volumeMounts: *socket
+        # On a cluster without the snapshot CRDs it waits for them, and stays ready meanwhile.
+        - name: snapshotter
+          image: registry.k8s.io/sig-storage/csi-snapshotter:v8.6.0
+          imagePullPolicy: IfNotPresent
+          args:
+            - --csi-address=/csi/csi.sock
+            - --leader-election
+            - --http-endpoint=:8083
+            - --timeout=120s
+            - --retry-interval-max=30s
+          livenessProbe:
+            httpGet: { path: /healthz/leader-election, port: 8083 }
+            initialDelaySeconds: 10
+            periodSeconds: 20
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /healthz/leader-election, port: 8083 }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          securityContext: *contained
+          resources: *small
+          volumeMounts: *socket
       volumes:
         - name: socket
           emptyDir: {}

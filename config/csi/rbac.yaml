@@ -21,10 +21,24 @@ rules:
   - apiGroups: [rawstor.io]
     resources: [rawstorvolumes]
     verbs: [get, list, watch, create, patch, delete]
-  # DeleteVolume removes the data also when the RawstorVolume went with its namespace.
+  # DeleteVolume removes the data also when the RawstorVolume went with its namespace. Snapshots
+  # are entries of a map.
   - apiGroups: [rawstor.io]
     resources: [rawstormaps]
-    verbs: [get, delete]
+    verbs: [get, list, update, delete]
+  # The provisioner puts a finalizer on a VolumeSnapshot while it is being restored.
+  - apiGroups: [snapshot.storage.k8s.io]
+    resources: [volumesnapshots]
+    verbs: [get, list, watch, update]
+  - apiGroups: [snapshot.storage.k8s.io]
+    resources: [volumesnapshotclasses]
+    verbs: [get, list, watch]
+  - apiGroups: [snapshot.storage.k8s.io]
+    resources: [volumesnapshotcontents]
+    verbs: [get, list, watch, update, patch]
+  - apiGroups: [snapshot.storage.k8s.io]
+    resources: [volumesnapshotcontents/status]
+    verbs: [update, patch]
   - apiGroups: [rawstor.io]
     resources: [osttargets]
     verbs: [get, list]

@@ -20,6 +20,7 @@ import { writeToClaim } from "./first-claim.ts";
 import { ensureHostPrograms, STORAGE_PROGRAMS } from "./host-packages.ts";
 import { deployMonitoring } from "./monitoring.ts";
 import { postWhenRouted } from "./start-call.ts";
+import { deploySnapshots } from "./snapshots.ts";
 import { deployStorage } from "./storage.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
@@ -103,6 +104,7 @@ async function run(
   }
   if (storage) {
     await deployStorage(cluster, images, say);
+    await deploySnapshots(cluster, say);
     const written = await writeToClaim(cluster, say);
     if (written !== undefined) process.stdout.write(`\n${written}`);
   }

@@ -19,7 +19,22 @@ export interface PublishedProgram {
   readonly name: string;
   readonly module: string;
   readonly version: string;
+  /**
+   * A module that go.mod replaces with a subfolder. Go publishes such a folder as a module of its
+   * own and leaves it out of this one, so the build takes the published module of the same version.
+   */
+  readonly nestedModule?: string;
 }
+
+/** The published modules of external-snapshotter; the nested one holds the CRDs. */
+export const EXTERNAL_SNAPSHOTTER = {
+  module: "github.com/kubernetes-csi/external-snapshotter/v8",
+  nestedModule: "github.com/kubernetes-csi/external-snapshotter/client/v8",
+  version: "v8.6.0",
+} as const;
+
+/** The controller that a cluster runs once, for the snapshots of all its CSI drivers. */
+export const SNAPSHOT_CONTROLLER = programOfSnapshotter("snapshot-controller");
 
 /** Those that `config/csi/controller.yaml` names, in these versions. */
 export const SIDECARS: readonly PublishedProgram[] = [
@@ -33,7 +48,13 @@ export const SIDECARS: readonly PublishedProgram[] = [
     module: "github.com/kubernetes-csi/external-resizer/v2",
     version: "v2.3.1",
   },
+  programOfSnapshotter("csi-snapshotter"),
 ];
+
+function programOfSnapshotter(name: string): PublishedProgram {
+  const { module, nestedModule, version } = EXTERNAL_SNAPSHOTTER;
+  return { name, module, nestedModule, version };
+}
 
 const BUILD_DEADLINE_MS = 40 * 60_000;
 
@@ -42,15 +63,19 @@ export function sidecarImage({ name, version }: PublishedProgram): string {
   return `registry.k8s.io/sig-storage/${name}:${version}`;
 }
 
-/** Path of an archive with all of them, as `ctr images import` takes it; made once. */
-export async function sidecarImages(runner: CommandRunner, say: Say): Promise<string> {
-  const versions = SIDECARS.map(({ name, version }) => `${name}-${version}`).join("-");
+/** Path of an archive with the programs, as `ctr images import` takes it; made once. */
+export async function sidecarImages(
+  runner: CommandRunner,
+  say: Say,
+  programs: readonly PublishedProgram[] = SIDECARS,
+): Promise<string> {
+  const versions = programs.map(({ name, version }) => `${name}-${version}`).join("-");
   const archive = join(cachesFolder(), "images", `${versions}-${process.arch}.tar`);
   if (existsSync(archive)) return archive;
   const onWait = (): void => say("waiting for another process that builds the CSI sidecars");
   await withLock(`build/${archive}`, { deadlineMs: BUILD_DEADLINE_MS, onWait }, async () => {
     const images = [];
-    for (const sidecar of SIDECARS) {
+    for (const sidecar of programs) {
       const data = readFileSync(await buildPublished(runner, say, sidecar));
       const files = [{ name: sidecar.name, data }];
       const entrypoint = [`/${sidecar.name}`];
@@ -62,24 +87,37 @@ export async function sidecarImages(runner: CommandRunner, say: Say): Promise<st
   return archive;
 }
 
+/** The read-only folder of a published module in Go's cache; downloaded once. */
+export async function downloadModule(
+  runner: CommandRunner,
+  module: string,
+  version: string,
+): Promise<string> {
+  const wanted = ["go", "mod", "download", "-json", `${module}@${version}`];
+  const { stdout } = await check(runner, wanted, { env: { GOFLAGS: "" } });
+  return (JSON.parse(stdout) as { readonly Dir: string }).Dir;
+}
+
 /** Path of the program; built once. */
 export async function buildPublished(
   runner: CommandRunner,
   say: Say,
-  { name, module, version }: PublishedProgram,
+  { name, module, version, nestedModule }: PublishedProgram,
 ): Promise<string> {
   const folder = join(cachesFolder(), "bin", `${name}-${version}-linux-${process.arch}`);
   const program = join(folder, name);
   if (existsSync(program)) return program;
   say(`building ${name} ${version} (once; cold: about 2 minutes)`);
-  const wanted = ["go", "mod", "download", "-json", `${module}@${version}`];
-  const { stdout } = await check(runner, wanted, { env: { GOFLAGS: "" } });
-  const { Dir: published } = JSON.parse(stdout) as { readonly Dir: string };
+  const published = await downloadModule(runner, module, version);
   const source = join(folder, "source.part");
   rmSync(source, { recursive: true, force: true });
   cpSync(published, source, { recursive: true });
   await check(runner, ["chmod", "-R", "u+w", source]);
   rmSync(join(source, "vendor"), { recursive: true, force: true });
+  if (nestedModule !== undefined) {
+    const replace = `-replace=${nestedModule}=${nestedModule}@${version}`;
+    await check(runner, ["go", "mod", "edit", replace], { cwd: source, env: { GOWORK: "off" } });
+  }
   const ldflags = `-s -w -X main.version=${version}`;
   await check(
     runner,

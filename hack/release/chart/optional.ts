@@ -1,5 +1,5 @@
-// Service, Ingress, HTTPRoute, PodMonitor and StorageClass as templates. What they say beside their
-// values is in config/ alone.
+// Service, Ingress, HTTPRoute, PodMonitor, StorageClass and VolumeSnapshotClass as templates. What
+// they say beside their values is in config/ alone.
 import { TLS_PORT, TLS_SECRET } from "./gateway-tls.ts";
 import type { Manifest } from "./manifest.ts";
 import type { TemplateText } from "./template-text.ts";
@@ -23,6 +23,8 @@ export function markOptional(text: TemplateText, manifest: Manifest): Manifest {
       return markRules(text, manifest, spec as unknown as RuleGroups);
     case "StorageClass rawstor":
       return markStorageClass(text, manifest as StorageClass);
+    case "VolumeSnapshotClass rawstor":
+      return markSnapshotClass(text, manifest as SnapshotClass);
     default:
       return manifest;
   }
@@ -172,6 +174,23 @@ function markStorageClass(text: TemplateText, manifest: StorageClass): Manifest 
       copies: value("copies"),
       failureDomain: value("failureDomain"),
     },
+  };
+  return marked;
+}
+
+interface SnapshotClass extends Manifest {
+  readonly deletionPolicy: string;
+}
+
+/** The values of an older chart lack `csi.snapshotClass`, so each has a default here. */
+function markSnapshotClass(text: TemplateText, manifest: SnapshotClass): Manifest {
+  const at = "($.Values.csi.snapshotClass)";
+  const isDefault = text.value(`ne (toString ${at}.isDefault) "false" | quote`);
+  const annotations = { "snapshot.storage.kubernetes.io/is-default-class": isDefault };
+  const marked: SnapshotClass = {
+    ...manifest,
+    metadata: { ...manifest.metadata, annotations },
+    deletionPolicy: text.value(`${at}.deletionPolicy | default "${manifest.deletionPolicy}"`),
   };
   return marked;
 }

@@ -37,6 +37,10 @@ export const PARTS: Readonly<Record<string, Part>> = {
     when: "$.Values.csi.enabled",
     needs: [RAWSTOR, "csi.enabled needs rawstor.enabled: its volumes are on Rawstor targets"],
   },
+  "snapshot-class": {
+    folders: ["optional/snapshots"],
+    when: 'and $.Values.csi.enabled (include "oaas-operator.snapshotClass" $)',
+  },
   openshift: {
     folders: ["optional/openshift"],
     when: 'and $.Values.csi.enabled (include "oaas-operator.openshift" $)',

@@ -221,6 +221,19 @@ function csi(pods: PodValues, images: Group["values"]): Group {
         failureDomain: value("No two copies share one.", oneOf(...FAILURE_DOMAINS), "Host"),
       },
     ),
+    snapshotClass: group("VolumeSnapshotClass rawstor. Needs the CRDs of external-snapshotter.", {
+      create: value(
+        "Whether it is installed; null installs it if the cluster has these CRDs.",
+        { type: ["boolean", "null"] },
+        null,
+      ),
+      isDefault: value("Whether snapshots of Rawstor claims take it by default.", SWITCH, true),
+      deletionPolicy: value(
+        "Whether the data goes with its VolumeSnapshot.",
+        oneOf("Delete", "Retain"),
+        "Delete",
+      ),
+    }),
   });
 }
 

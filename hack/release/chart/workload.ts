@@ -143,7 +143,7 @@ function withImage(text: TemplateText, container: ContainerPart): ContainerPart 
   const [, name] = OWN_IMAGE.exec(container.image) ?? [];
   const image = text.value(
     name === undefined
-      ? `$.Values.csi.sidecars.${container.name}`
+      ? `$.Values.csi.sidecars.${container.name} | default "${container.image}"`
       : `include "oaas-operator.image" (list $ "${name}")`,
   );
   return { ...container, image, imagePullPolicy: text.value("$.Values.image.pullPolicy") };

@@ -19,6 +19,13 @@
 {{- if ternary .Values.openshift $found (kindIs "bool" .Values.openshift) -}}true{{- end -}}
 {{- end -}}
 
+{{/* "true" if the VolumeSnapshotClass is wanted, otherwise empty. If its value is null, the cluster's APIs decide. */}}
+{{- define "oaas-operator.snapshotClass" -}}
+{{- $found := .Capabilities.APIVersions.Has "snapshot.storage.k8s.io/v1" -}}
+{{- $create := (.Values.csi.snapshotClass).create -}}
+{{- if ternary $create $found (kindIs "bool" $create) -}}true{{- end -}}
+{{- end -}}
+
 {{/*
 A pod's security context as JSON, from (list ROOT MANIFEST'S USER'S). OpenShift assigns the ids itself and
 refuses others. A field of the user's replaces the manifest's, and null removes it.

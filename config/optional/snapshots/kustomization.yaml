@@ -1,0 +1,8 @@
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+labels:
+  - pairs:
+      app.kubernetes.io/part-of: oaas-operator
+      app.kubernetes.io/managed-by: kustomize
+resources:
+  - snapshot-class.yaml
