@@ -11,6 +11,7 @@ resources:
   - storage-class.yaml
   - rbac.yaml
   - map-protection.yaml
+  - snapshot-protection.yaml
   - certificates.yaml
   - keeper.yaml
   - node.yaml

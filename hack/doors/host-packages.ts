@@ -66,11 +66,17 @@ export const BROWSER_PROGRAMS: readonly HostProgram[] = [
   { program: "chromium", package: "chromium", purpose: "calls the gateway from a web page" },
 ];
 
+/** Copies the files of a snapshot out of the cluster's volumes, as a backup tool does. */
+export const BACKUP_PROGRAMS: readonly HostProgram[] = [
+  { program: "restic", package: "restic", purpose: "backs up the snapshot of a claim" },
+];
+
 /** What `npm run e2e` installs besides the programs of the cluster. */
 export const TEST_PROGRAMS: readonly HostProgram[] = [
   ...PYTHON_PROGRAMS,
   ...STORAGE_PROGRAMS,
   ...TRACE_PROGRAMS,
+  ...BACKUP_PROGRAMS,
 ];
 
 /** The programs of the list that are not installed. `exists` and `path` are arguments for tests. */

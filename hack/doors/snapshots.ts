@@ -22,9 +22,7 @@ import { applyManifest } from "./deploy.ts";
 const CLASS = join(import.meta.dirname, "..", "..", "config", "optional", "snapshots");
 const GROUP = "snapshot.storage.k8s.io";
 const PLURALS = ["volumesnapshotclasses", "volumesnapshotcontents", "volumesnapshots"];
-
-/** The names of the CRDs that {@link deploySnapshots} installs. */
-export const SNAPSHOT_CRDS = PLURALS.map((plural) => `${plural}.${GROUP}`);
+const SNAPSHOT_CRDS = PLURALS.map((plural) => `${plural}.${GROUP}`);
 
 /** Installs the CRDs, the snapshot controller and the VolumeSnapshotClass, and waits for them. */
 export async function deploySnapshots(cluster: Cluster, say: Say): Promise<void> {
@@ -44,6 +42,13 @@ export async function deploySnapshots(cluster: Cluster, say: Say): Promise<void>
   const deployment = ["deployment/snapshot-controller", "--namespace=kube-system"];
   await cluster.kubectl(["rollout", "status", ...deployment, "--timeout=180s"]);
   say("kube-system/deployment/snapshot-controller is up");
+}
+
+/** Removes the CRDs with their objects, and the controller; fine if they are not installed. */
+export async function removeSnapshots(cluster: Cluster): Promise<void> {
+  const remove = ["delete", "--ignore-not-found", "--timeout=120s", "--namespace=kube-system"];
+  await cluster.kubectl([...remove, "crd", ...SNAPSHOT_CRDS]);
+  await cluster.kubectl([...remove, "deployment", "snapshot-controller"]);
 }
 
 /**

@@ -25,6 +25,13 @@ export interface DatabaseAddress {
   readonly host: () => Promise<string>;
 }
 
+/** A copy of the database, with the counts of acknowledged commits before and after it was made. */
+export interface DatabaseCopy {
+  readonly address: DatabaseAddress;
+  readonly before: readonly number[];
+  readonly after: readonly number[];
+}
+
 /** One connection. */
 class Session {
   readonly #process: ChildProcess;
@@ -98,6 +105,11 @@ export class Commits {
     return this.#counts.reduce((sum, one) => sum + one, 0);
   }
 
+  /** Of each client: how many commits have been acknowledged by now. */
+  get counts(): readonly number[] {
+    return [...this.#counts];
+  }
+
   /** Waits until every client has had so many further commits acknowledged. */
   async more(each = 10): Promise<void> {
     const before = [...this.#counts];
@@ -120,13 +132,18 @@ export class Commits {
     return seen;
   }
 
-  /** Every difference between what was acknowledged and what the database has. */
-  async differences(): Promise<readonly string[]> {
-    const acknowledged = [...this.#counts];
+  /**
+   * Every difference between what was acknowledged and what the database has. A copy must have
+   * every commit from before it was made, and none that began afterwards.
+   */
+  async differences(copy?: DatabaseCopy): Promise<readonly string[]> {
+    const acknowledged = copy?.before ?? this.counts;
     const query =
       "select jsonb_agg(t) from (select client, count(*) as rows, max(n) + 1 as next, " +
       `bool_and(body = ${BODY}) as good from commits group by client) t;`;
-    const text = await eventually("the database to be read", MORE_MS, () => this.#once(query));
+    const text = await eventually("the database to be read", MORE_MS, () =>
+      this.#once(query, copy?.address),
+    );
     const found = JSON.parse(text) as readonly {
       readonly client: number;
       readonly rows: number;
@@ -137,13 +154,14 @@ export class Commits {
       const one = found.find((row) => row.client === client);
       if (one === undefined) return count === 0 ? [] : [`client ${client}: all ${count} are lost`];
       const { rows, next, good } = one;
-      const isWell = good && rows === next && next >= count;
+      const most = (copy?.after[client] ?? Infinity) + 1;
+      const isWell = good && rows === next && next >= count && next <= most;
       return isWell ? [] : [`client ${client}: ${count} acknowledged, ${JSON.stringify(one)}`];
     });
   }
 
-  async #once(statement: string): Promise<string> {
-    const session = new Session(this.#address, await this.#address.host());
+  async #once(statement: string, address = this.#address): Promise<string> {
+    const session = new Session(address, await address.host());
     try {
       return await session.ask(statement);
     } finally {

@@ -56,6 +56,13 @@ function programOfSnapshotter(name: string): PublishedProgram {
   return { name, module, nestedModule, version };
 }
 
+/** The conformance suite of CSI drivers. */
+export const CSI_SANITY: PublishedProgram = {
+  name: "csi-sanity",
+  module: "github.com/kubernetes-csi/csi-test/v5",
+  version: "v5.6.0",
+};
+
 const BUILD_DEADLINE_MS = 40 * 60_000;
 
 /** The name under which Kubernetes publishes one. */

@@ -98,6 +98,7 @@ export function crdTemplate(crd: Manifest): string {
 }
 
 const KEEP = { "helm.sh/resource-policy": "keep" };
+const PROTECTIONS = ["rawstor-map-protection", "rawstor-snapshot-protection"];
 
 function documentOf(manifest: Manifest, isLooped: boolean): string {
   const text = new TemplateText();
@@ -131,7 +132,7 @@ function markObject(text: TemplateText, manifest: Manifest): Manifest {
   // With it go the CA, the data of targets and all that an admin has put there.
   if (kind === "Namespace") return withAnnotation(manifest, KEEP);
   // The maps stay after an uninstall. If one is deleted then, the next mds deletes its data.
-  if (metadata.name === "rawstor-map-protection") return withAnnotation(manifest, KEEP);
+  if (PROTECTIONS.includes(metadata.name)) return withAnnotation(manifest, KEEP);
   return markOptional(text, manifest);
 }
 

@@ -11,6 +11,30 @@ export interface ClaimUser {
   readonly size: string;
 }
 
+/** `dataSource` of a claim. */
+export interface DataSource {
+  readonly apiGroup?: string;
+  readonly kind: "VolumeSnapshot" | "PersistentVolumeClaim";
+  readonly name: string;
+}
+
+/** The claim `data-NAME-0`; a StatefulSet of that name takes it instead of making a blank one. */
+export function claimOf(
+  name: string,
+  size: string,
+  dataSource?: DataSource,
+  type = "rawstor",
+): string {
+  const spec = {
+    accessModes: ["ReadWriteOnce"],
+    storageClassName: type,
+    resources: { requests: { storage: size } },
+    dataSource,
+  };
+  const metadata = { name: `data-${name}-0` };
+  return JSON.stringify({ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata, spec });
+}
+
 /** The StatefulSet. */
 export function claimUser({ name, image, script, size }: ClaimUser): unknown {
   const labels = { app: name };

@@ -31,7 +31,16 @@ exec BIN/postgres -D /data/main -c 'listen_addresses=*' -c unix_socket_directori
 export const DATABASE_POD = `${NAME}-0`;
 
 /** Starts a database; answers how it is reached. */
-export async function startDatabase({ cluster, kube }: World): Promise<DatabaseAddress> {
+export async function startDatabase(world: World): Promise<DatabaseAddress> {
+  const start = await prepareDatabases(world);
+  return await start(NAME);
+}
+
+/** Loads the image. The function that it answers starts the pod `NAME-0` on `data-NAME-0`. */
+export async function prepareDatabases({
+  cluster,
+  kube,
+}: World): Promise<(name: string) => Promise<DatabaseAddress>> {
   const folder = dirname(await databasePrograms());
   const version = basename(folder);
   const library = (name: string): string => `${folder}/lib/${name}.so`;
@@ -45,13 +54,15 @@ export async function startDatabase({ cluster, kube }: World): Promise<DatabaseA
     folders: [`/usr/share/postgresql/${version}`],
   });
   const script = SCRIPT.replaceAll("BIN", `${folder}/bin`);
-  await kube.apply(JSON.stringify(claimUser({ name: NAME, image, script, size: "256Mi" })));
-  return {
-    psql: `${folder}/bin/psql`,
-    host: async () => {
-      const address = (await kube.get("pod", DATABASE_POD))?.status?.["podIP"];
-      if (typeof address === "string") return address;
-      throw new Error(`${DATABASE_POD} has no address`);
-    },
+  return async (name) => {
+    await kube.apply(JSON.stringify(claimUser({ name, image, script, size: "256Mi" })));
+    return {
+      psql: `${folder}/bin/psql`,
+      host: async () => {
+        const address = (await kube.get("pod", `${name}-0`))?.status?.["podIP"];
+        if (typeof address === "string") return address;
+        throw new Error(`${name}-0 has no address`);
+      },
+    };
   };
 }

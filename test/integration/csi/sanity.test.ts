@@ -1,5 +1,6 @@
 // csi-sanity, the conformance suite of CSI drivers, whole, against the real driver, keeper and target.
-// Objects of one target cannot grow: test/e2e/claim.test.ts has that, on a cluster.
+// Objects of one target cannot grow and have no snapshots: test/e2e/claim-sanity.test.ts runs the
+// suite on the volumes of a cluster.
 // Long: about a minute, and two more to build it the first time. Run it when workloads/csi-driver,
 // workloads/core/rawstor/fuse or workloads/platform/kernel changed.
 import { execFile } from "node:child_process";
@@ -7,16 +8,10 @@ import { writeFileSync } from "node:fs";
 
 import { afterEach, expect, it } from "@jest/globals";
 
-import { buildPublished } from "#hack/cluster/build/sidecars.ts";
+import { buildPublished, CSI_SANITY } from "#hack/cluster/build/sidecars.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 
 import { NodeOfTest } from "./driver-process.ts";
-
-const SUITE = {
-  name: "csi-sanity",
-  module: "github.com/kubernetes-csi/csi-test/v5",
-  version: "v5.6.0",
-};
 
 let node: NodeOfTest | undefined;
 
@@ -25,7 +20,7 @@ afterEach(async () => {
 });
 
 it("passes csi-sanity", async () => {
-  const program = await buildPublished(hostRunner, (line) => console.error(line), SUITE);
+  const program = await buildPublished(hostRunner, (line) => console.error(line), CSI_SANITY);
   node = new NodeOfTest();
   const { port } = await node.target();
   await node.keeper();

@@ -16,6 +16,7 @@ export function bothVolumes(published: Volumes, cluster: Volumes | undefined): V
     parseTargetObject(volumeId) === undefined ? (cluster ?? published) : published;
   return {
     canGrow: cluster !== undefined,
+    snapshots: cluster?.snapshots,
     create: (wanted) => byParameters(wanted.parameters).create(wanted),
     remove: (volumeId) => byId(volumeId).remove(volumeId),
     get: (volumeId) => byId(volumeId).get(volumeId),

@@ -1,7 +1,5 @@
 // Volumes as plain objects of one target, through the published protocol: for a rawstor-ost that
 // stands alone. One copy, a fixed size, and no owner in the cluster.
-import { createHash } from "node:crypto";
-
 import { csiParameters } from "#api/workload/csi.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
@@ -11,6 +9,7 @@ import { OstClient, RawstorError } from "#workloads/rawstor/index.ts";
 import { invalid, notFound } from "../refusals.ts";
 import { parseLocation, parseTargetObject } from "../source.ts";
 import { parseAccess } from "./access-parameters.ts";
+import { nameUuidOf } from "./names.ts";
 import type { KnownVolume, Volumes, WantedVolume } from "./volumes.ts";
 
 /** The caller tries again, so that a target that is away is told soon. */
@@ -21,7 +20,11 @@ export function publishedVolumes(): Volumes {
   const seen = new Set<string>();
   const volumes: Volumes = {
     canGrow: false,
-    create: async ({ name, sizeBytes, parameters }: WantedVolume) => {
+    create: async ({ name, sizeBytes, parameters, source }: WantedVolume) => {
+      if (source !== undefined) {
+        const fix = "use a StorageClass without location";
+        throw invalid(`volume_content_source: objects of a published target start blank: ${fix}`);
+      }
       const location = parameters[csiParameters.location] ?? "";
       const { isEncrypted, qos } = parseAccess(parameters);
       if (isEncrypted || qos !== undefined) {
@@ -104,9 +107,7 @@ function failureOf(cause: RawstorError): GrpcFailure {
 
 /** The same name is always the same object. */
 function idOf(name: string): ObjectId {
-  const hex = createHash("sha256").update(name).digest("hex");
-  const parts = [0, 8, 12, 16, 20, 32].map((at, index, all) => hex.slice(at, all[index + 1]));
-  const id = parseObjectId(parts.slice(0, 5).join("-"));
+  const id = parseObjectId(nameUuidOf(name));
   if (id === undefined) throw new Error("a hash is an id");
   return id;
 }

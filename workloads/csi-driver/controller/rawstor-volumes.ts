@@ -14,9 +14,12 @@ import { invalid, notFound } from "../refusals.ts";
 import { VOLUME_ID_KEY } from "../source.ts";
 import { parseAccess, stageSecretOf } from "./access-parameters.ts";
 import { missingGrowth, roomFor } from "./capacity.ts";
+import { assertAsWanted, prepareContent, sourceFailureOf } from "./content-source.ts";
 import { answered, failureOf, GROUP, volumePath } from "./kube-objects.ts";
 import { layoutPolicyOf } from "./layout-parameters.ts";
 import { findVolume, locate } from "./locate.ts";
+import { mapSnapshots } from "./map-snapshots.ts";
+import { volumeNameOf } from "./names.ts";
 import { CLAIM_NAME, CLAIM_NAMESPACE, parsePolicy } from "./parameters.ts";
 import { bytesOf, quantityOf } from "./quantity.ts";
 import { discard, removeVolume } from "./removal.ts";
@@ -35,6 +38,7 @@ const GONE_MS = 30_000;
 export function rawstorVolumes(kube: KubeClient): Volumes {
   return {
     canGrow: true,
+    snapshots: mapSnapshots(kube),
     create: async (wanted) => await allocated(kube, await make(kube, wanted)),
     remove: (volumeId) => removeVolume(kube, volumeId),
     get: async (volumeId) => {
@@ -63,7 +67,8 @@ async function listTargets(kube: KubeClient): Promise<readonly OstTarget[]> {
 
 /** Makes it unless it is there; its id. */
 async function make(kube: KubeClient, wanted: WantedVolume): Promise<string> {
-  const { name, sizeBytes, parameters } = wanted;
+  const { parameters } = wanted;
+  const name = volumeNameOf(wanted.name);
   const { [CLAIM_NAMESPACE]: namespace, [CLAIM_NAME]: claim = "" } = parameters;
   if (namespace === undefined) {
     throw invalid(`parameters.${CLAIM_NAMESPACE} is missing: set --extra-create-metadata`);
@@ -77,37 +82,40 @@ async function make(kube: KubeClient, wanted: WantedVolume): Promise<string> {
     ...(copies === undefined ? {} : { redundancy: { copies } }),
     ...(failureDomain === undefined ? {} : { failureDomain }),
   };
-  const body = {
-    apiVersion: "rawstor.io/v1alpha1",
-    kind: "RawstorVolume",
-    metadata: { name, ...claimVolumeMetadata(claim) },
-    // The reclaim policy of the PersistentVolume decides, through DeleteVolume.
-    spec: { size: quantityOf(sizeBytes), policy, qos, deletionPolicy: "Retain" },
-  };
-  await finishDiscarding(kube, `${namespace}/${name}`);
-  const path = `${GROUP}/namespaces/${namespace}/rawstorvolumes`;
-  try {
-    await kube({ method: "POST", path, body });
-  } catch (cause: unknown) {
-    const isThere = cause instanceof KubeError && cause.status === 409;
-    if (!isThere) throw failureOf(cause);
+  const volumeId = `${namespace}/${name}`;
+  // The source is not looked at again: it may have been deleted since the first call.
+  if (!(await isKept(kube, volumeId))) {
+    const { sizeBytes, source } = await prepareContent(kube, wanted, namespace);
+    const body = {
+      apiVersion: "rawstor.io/v1alpha1",
+      kind: "RawstorVolume",
+      metadata: { name, ...claimVolumeMetadata(claim) },
+      // The reclaim policy of the PersistentVolume decides, through DeleteVolume.
+      spec: { size: quantityOf(sizeBytes), policy, qos, source, deletionPolicy: "Retain" },
+    };
+    try {
+      await kube({ method: "POST", path: `${GROUP}/namespaces/${namespace}/rawstorvolumes`, body });
+    } catch (cause: unknown) {
+      const isThere = cause instanceof KubeError && cause.status === 409;
+      if (!isThere) throw failureOf(cause);
+    }
   }
-  const found = (await answered(kube({ method: "GET", path: `${path}/${name}` }))) as RawstorVolume;
-  if (bytesOf(String(found.spec.size)) !== sizeBytes) {
-    const text = `RawstorVolume ${namespace}/${name} exists with size ${String(found.spec.size)}`;
-    throw new GrpcFailure(status.ALREADY_EXISTS, "OTHER_SIZE", text);
-  }
-  return `${namespace}/${name}`;
+  const found = await answered(kube({ method: "GET", path: volumePath({ namespace, name }) }));
+  assertAsWanted(found as RawstorVolume, wanted);
+  return volumeId;
 }
 
-/** An earlier call may have given up a RawstorVolume of this name, which must not be handed out. */
-async function finishDiscarding(kube: KubeClient, volumeId: string): Promise<void> {
+/**
+ * Whether an earlier call has made the RawstorVolume and kept it. One that it has given up must not
+ * be handed out, so its deletion is finished first.
+ */
+async function isKept(kube: KubeClient, volumeId: string): Promise<boolean> {
   const until = performance.now() + GONE_MS;
   for (;;) {
     const volume = await findVolume(kube, volumeId);
-    if (volume === undefined) return;
+    if (volume === undefined) return false;
     if (volume.metadata.deletionTimestamp === undefined) {
-      if (!isDataDeleted(volume.metadata)) return;
+      if (!isDataDeleted(volume.metadata)) return true;
       await discard(kube, volume);
     } else if (performance.now() > until) {
       const text = `RawstorVolume ${volumeId} is still being deleted`;
@@ -117,18 +125,23 @@ async function finishDiscarding(kube: KubeClient, volumeId: string): Promise<voi
 }
 
 /**
- * Waits until its copies exist. Without room it is discarded: RESOURCE_EXHAUSTED is final for the
- * provisioner, which never calls DeleteVolume for it.
+ * Waits until its copies exist and hold the source's data. Without room or source it is discarded:
+ * these failures are final for the provisioner, which never calls DeleteVolume for it.
  */
 async function allocated(kube: KubeClient, volumeId: string): Promise<KnownVolume> {
   const allocation = ({ status: seen }: RawstorVolume) =>
     seen?.conditions?.find(({ type }) => type === conditions.ALLOCATED);
   const read: Read = async () => {
     const volume = await findVolume(kube, volumeId);
-    const found = volume && allocation(volume);
-    if (volume === undefined || found?.reason !== REASONS.Unschedulable) return volume;
+    if (volume === undefined) return undefined;
+    const found = allocation(volume);
+    const failure =
+      found?.reason === REASONS.Unschedulable
+        ? new GrpcFailure(status.RESOURCE_EXHAUSTED, "NO_ROOM", `no room: ${found.message}`)
+        : sourceFailureOf(volume);
+    if (failure === undefined) return volume;
     await discard(kube, volume);
-    throw new GrpcFailure(status.RESOURCE_EXHAUSTED, "NO_ROOM", `no room: ${found.message}`);
+    throw failure;
   };
   return await waitFor(volumeId, read, ALLOCATED_MS, (volume) => {
     const found = allocation(volume);

@@ -1,5 +1,5 @@
-// The Controller service of CSI: volumes are made, grown, listed and removed. Nothing is attached
-// to nodes here: a volume that is opened elsewhere is fenced off where it was, so that the
+// The Controller service of CSI: volumes are made, cloned, grown, listed and removed. Nothing is
+// attached to nodes here: a volume that is opened elsewhere is fenced off where it was, so that the
 // kubelet's calls are enough.
 import { create } from "@bufbuild/protobuf";
 
@@ -21,7 +21,8 @@ import type { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { XFS_BYTES_MIN } from "../node/file-system.ts";
 import { invalid, notFound, required, requiredUsage, usageOf } from "../refusals.ts";
-import type { KnownVolume, Volumes } from "./volumes.ts";
+import { snapshotService } from "./snapshot-service.ts";
+import type { ContentSource, KnownVolume, Volumes } from "./volumes.ts";
 
 const MIB = 1 << 20;
 const GIB = 1 << 30;
@@ -33,8 +34,18 @@ const CAPABILITIES = [
   Capability.SINGLE_NODE_MULTI_WRITER,
 ];
 
-function capabilitiesOf({ canGrow }: Volumes): readonly Capability[] {
-  return canGrow ? [...CAPABILITIES, Capability.EXPAND_VOLUME] : CAPABILITIES;
+const WITH_SNAPSHOTS = [
+  Capability.CREATE_DELETE_SNAPSHOT,
+  Capability.LIST_SNAPSHOTS,
+  Capability.CLONE_VOLUME,
+];
+
+function capabilitiesOf({ canGrow, snapshots }: Volumes): readonly Capability[] {
+  return [
+    ...CAPABILITIES,
+    ...(canGrow ? [Capability.EXPAND_VOLUME] : []),
+    ...(snapshots === undefined ? [] : WITH_SNAPSHOTS),
+  ];
 }
 
 /** The handlers of what is served. */
@@ -43,10 +54,14 @@ export function controllerService(
   serial: KeyedSerialQueue,
 ): Partial<ServiceHandlers<typeof Controller>> {
   return {
+    ...(volumes.snapshots && snapshotService(volumes.snapshots, serial)),
     createVolume: async (request) => {
       const name = required(request.name, "name");
       const volume = await serial.run(name, () => createVolume(volumes, request));
-      return create(CreateVolumeResponseSchema, { volume: shown(volume) });
+      const { volumeContentSource: contentSource } = request;
+      return create(CreateVolumeResponseSchema, {
+        volume: { ...shown(volume), ...(contentSource && { contentSource }) },
+      });
     },
     deleteVolume: async ({ volumeId }) => {
       await serial.run(required(volumeId, "volume_id"), () => volumes.remove(volumeId));
@@ -92,15 +107,16 @@ export function controllerService(
 }
 
 async function createVolume(volumes: Volumes, request: CreateVolumeRequest): Promise<KnownVolume> {
-  const { name, parameters, volumeCapabilities, volumeContentSource } = request;
+  const { name, parameters, volumeCapabilities, capacityRange } = request;
   if (volumeCapabilities.length === 0) throw invalid("volume_capabilities is missing");
   const usages = volumeCapabilities.map(requiredUsage);
-  if (volumeContentSource !== undefined) {
-    throw invalid(
-      "volume_content_source: volumes start blank, clones and snapshots are not served",
-    );
+  const source = sourceOf(request);
+  if (source !== undefined) {
+    const limitBytes = Number(capacityRange?.limitBytes ?? 0n) || undefined;
+    const sizeBytes = sizeOf(capacityRange, MIB);
+    return await volumes.create({ name, sizeBytes, limitBytes, parameters, source });
   }
-  const sizeBytes = sizeOf(request.capacityRange);
+  const sizeBytes = sizeOf(capacityRange);
   const isXfs = usages.some((usage) => usage.kind === "mount" && usage.type === "xfs");
   if (isXfs && sizeBytes < XFS_BYTES_MIN) {
     const text =
@@ -111,12 +127,23 @@ async function createVolume(volumes: Volumes, request: CreateVolumeRequest): Pro
   return await volumes.create({ name, sizeBytes, parameters });
 }
 
-/** Whole MiB; 1 GiB if nothing is said. */
-function sizeOf(range: CapacityRange | undefined): number {
+function sourceOf({ volumeContentSource }: CreateVolumeRequest): ContentSource | undefined {
+  if (volumeContentSource === undefined) return undefined;
+  const { type } = volumeContentSource;
+  if (type.case === undefined) throw invalid("volume_content_source names no snapshot or volume");
+  const [id, field] =
+    type.case === "snapshot"
+      ? [type.value.snapshotId, "snapshot_id"]
+      : [type.value.volumeId, "volume_id"];
+  return { kind: type.case, id: required(id, `volume_content_source.${type.case}.${field}`) };
+}
+
+/** Whole MiB; `defaultBytes` if no least size is given. */
+function sizeOf(range: CapacityRange | undefined, defaultBytes = GIB): number {
   const least = Number(range?.requiredBytes ?? 0n);
   const most = Number(range?.limitBytes ?? 0n);
   if (least < 0 || most < 0) throw invalid("capacity_range is negative");
-  const wanted = Math.ceil((least || Math.min(GIB, most || GIB)) / MIB) * MIB;
+  const wanted = Math.ceil((least || Math.min(defaultBytes, most || Infinity)) / MIB) * MIB;
   if (most === 0 || wanted <= most) return wanted;
   const text = `capacity_range: sizes are whole MiB, and none is within the limit of ${most}`;
   throw new GrpcFailure(status.OUT_OF_RANGE, "NO_SIZE", text);

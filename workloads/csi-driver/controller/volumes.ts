@@ -14,14 +14,57 @@ export interface KnownVolume {
 export interface WantedVolume {
   /** Unique; the same name is the same volume. */
   readonly name: string;
+  /** A volume with a larger source gets the size of its source, up to `limitBytes`. */
   readonly sizeBytes: number;
+  readonly limitBytes?: number | undefined;
   readonly parameters: Readonly<Record<string, string>>;
+  /** Absent: it starts blank. */
+  readonly source?: ContentSource | undefined;
+}
+
+/** What a new volume is a copy of, by its id in CSI. */
+export interface ContentSource {
+  readonly kind: "snapshot" | "volume";
+  readonly id: string;
+}
+
+/** A snapshot that has been taken. */
+export interface KnownSnapshot {
+  readonly snapshotId: string;
+  readonly volumeId: string;
+  /** Of the volume at that moment. */
+  readonly sizeBytes: number;
+  readonly createdAt: Date;
+  /** False if its data has been lost. */
+  readonly isReady: boolean;
+}
+
+/** A snapshot that is wanted. */
+export interface WantedSnapshot {
+  /** Unique among the snapshots of all volumes. */
+  readonly name: string;
+  readonly volumeId: string;
+}
+
+/** Selects the snapshots that match every given field. */
+export type SnapshotFilter = { readonly [K in "snapshotId" | "volumeId"]?: string | undefined };
+
+/** Calls may be repeated. They reject with GrpcFailure. */
+export interface Snapshots {
+  /** Takes the snapshot, or finds it; ready for use when it returns. */
+  create(wanted: WantedSnapshot): Promise<KnownSnapshot>;
+  /** Records the deletion; the space returns later. Gone already is fine. */
+  remove(snapshotId: string): Promise<void>;
+  /** In the order of their ids. */
+  list(filter: SnapshotFilter): Promise<readonly KnownSnapshot[]>;
 }
 
 /** Calls may be repeated. They reject with GrpcFailure. */
 export interface Volumes {
   /** Whether some of them can. */
   readonly canGrow: boolean;
+  /** Absent if none of them can have snapshots or be cloned. */
+  readonly snapshots?: Snapshots | undefined;
   /** Makes the volume, or finds it; ready for use when it returns. */
   create(wanted: WantedVolume): Promise<KnownVolume>;
   /** Removes it with its data; gone already is fine. */

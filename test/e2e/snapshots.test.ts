@@ -1,0 +1,270 @@
+// Snapshots of PostgreSQL under load, through the real external-snapshotter, while one target dies
+// and another is drained. Each kept snapshot, a clone and a backup made with restic become databases
+// that hold every commit from before them and none from after them.
+import { setTimeout as delay } from "node:timers/promises";
+
+import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
+
+import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { deploySnapshots, removeSnapshots } from "#hack/doors/snapshots.ts";
+import { deployStorage } from "#hack/doors/storage.ts";
+import { buildImages } from "#hack/images/index.ts";
+import type { DatabaseCopy } from "#test/support/commits.ts";
+import { Commits } from "#test/support/commits.ts";
+
+import type { DataSource } from "./support/claim-user.ts";
+import { claimOf } from "./support/claim-user.ts";
+import { DATABASE_POD, prepareDatabases } from "./support/database.ts";
+import { killProcess, onNode } from "./support/faults.ts";
+import type { Kube } from "./support/kube.ts";
+import { eventually, waitCondition } from "./support/kube.ts";
+import { exposeSnapshot, fromSnapshot, runOnClaim, takeSnapshot } from "./support/snapshots.ts";
+import type { TargetDisk } from "./support/targets.ts";
+import { addTargets, removeTargets, wholeVolume } from "./support/targets.ts";
+import { loadToolImage } from "./support/tool-image.ts";
+import type { World } from "./support/world.ts";
+import { openWorld } from "./support/world.ts";
+
+const MINUTES_3 = 180_000;
+const EVERY_MS = 10_000;
+const SNAPSHOTS_MIN = 7;
+/** The first one stays throughout, so that it has been through every fault and deletion. */
+const KEPT = 3;
+const CLAIM = `data-${DATABASE_POD}`;
+const SIZE = "128Mi";
+const XFS_CLASS = "e2e-snapshots-xfs";
+/** Holds the backup, on a disk that no target uses. */
+const OUTSIDE = { nodeName: "node-1", path: "/var/lib/e2e-snapshots" };
+const DISKS: readonly TargetDisk[] = ["node-1", "node-2", "node-3"].map((nodeName) => {
+  return { name: `snapshots-${nodeName}`, nodeName, path: "/var/lib/rawstor/disks/disk-1" };
+});
+
+type Moment = Omit<DatabaseCopy, "address">;
+
+let world: World;
+let backups: Kube;
+let commits: Commits;
+let startDatabase: Awaited<ReturnType<typeof prepareDatabases>>;
+let resticImage: string;
+let volume: string;
+let mapId: string;
+const kept = new Map<string, Moment>();
+
+const say = (line: string): void => void process.stderr.write(`snapshots: ${line}\n`);
+
+beforeAll(async () => {
+  world = await openWorld("e2e-snapshots");
+  backups = world.kube.in("e2e-snapshots-backups");
+  await backups.run("delete", "namespace", backups.namespace, "--ignore-not-found");
+  await backups.run("create", "namespace", backups.namespace);
+  await removeSnapshots(world.cluster);
+  await deployStorage(world.cluster, await buildImages(), say);
+  await addTargets(world.kube, DISKS);
+  resticImage = await loadToolImage(world.cluster, {
+    name: "restic",
+    programs: ["/usr/bin/restic"],
+  });
+  startDatabase = await prepareDatabases(world);
+  await world.kube.apply(claimOf("database", SIZE));
+  commits = new Commits(await startDatabase("database"));
+  await commits.start();
+  volume = `pvc-${String((await world.kube.get("pvc", CLAIM))?.metadata.uid)}`;
+  mapId = String((await wholeVolume(world.kube, volume, MINUTES_3)).status?.["volumeId"]);
+}, 1_800_000);
+
+afterAll(async () => {
+  await commits?.stop();
+  const hasCrds =
+    (await world.kube.get("crd", "volumesnapshots.snapshot.storage.k8s.io")) !== undefined;
+  const kinds = ["statefulsets", "pods", "pvc", ...(hasCrds ? ["volumesnapshots"] : [])].join(",");
+  for (const kube of [backups, world.kube])
+    await kube.run("delete", kinds, "--all", "--timeout=120s");
+  await backups.run("delete", "namespace", backups.namespace, "--wait=false");
+  await world.kube.run("delete", "storageclass", XFS_CLASS, "--ignore-not-found");
+  await onNode(world, OUTSIDE.nodeName, "rm", "-rf", OUTSIDE.path);
+  await removeTargets(world, DISKS);
+  await removeSnapshots(world.cluster);
+  await world.dispose();
+}, 600_000);
+
+async function mapSpec(): Promise<RawstorMapSpec | undefined> {
+  return (await world.kube.get("rawstormap", mapId))?.spec as RawstorMapSpec | undefined;
+}
+
+async function currentTargets(): Promise<readonly string[]> {
+  const copies = (await mapSpec())?.copies ?? [];
+  return copies.filter(({ state }) => state === "Current").map(({ target }) => target);
+}
+
+/** The counts of commits around a step that copies the database. */
+async function momentOf(copy: () => Promise<unknown>): Promise<Moment> {
+  const before = commits.counts;
+  await copy();
+  return { before, after: commits.counts };
+}
+
+/** Starts a database on the claim `data-NAME-0`, compares it, and deletes both. */
+async function expectDatabase(name: string, moment: Moment): Promise<void> {
+  const address = await startDatabase(name);
+  expect(await commits.differences({ address, ...moment })).toEqual([]);
+  say(`${name} has the ${moment.before.reduce((sum, one) => sum + one)} commits before it`);
+  await world.kube.run("delete", `statefulset/${name}`, `pvc/data-${name}-0`, "--wait=false");
+}
+
+async function expectRestored(name: string, from: DataSource, moment: Moment): Promise<void> {
+  await world.kube.apply(claimOf(name, SIZE, from));
+  await expectDatabase(name, moment);
+}
+
+/** Kills the target of one copy, and drains that of the other; both copies are rebuilt. */
+async function breakTargets(): Promise<void> {
+  const rawstor = world.kube.in("rawstor-system");
+  const [killed = "", drained = ""] = await currentTargets();
+  const [pod] = await rawstor.list("pods", `rawstor.io/target=${killed}`);
+  const place = { pod: String(pod?.metadata.name), node: String(pod?.spec?.["nodeName"]) };
+  await killProcess({ ...world, kube: rawstor }, { ...place, folder: "", claim: "" });
+  say(`${killed} killed`);
+  await delay(EVERY_MS);
+  await world.kube.patch("osttarget", drained, { spec: { maintenance: "Drain" } });
+  const isEmpty = { type: "Drained", status: "True" };
+  await waitCondition(world.kube, { kind: "osttarget", name: drained }, isEmpty, MINUTES_3);
+  say(`${drained} drained`);
+  await world.kube.patch("osttarget", drained, { spec: { maintenance: null } });
+}
+
+async function snapshotAndPrune(name: string): Promise<void> {
+  kept.set(name, await momentOf(() => takeSnapshot(world.kube, name, CLAIM)));
+  say(`${name} taken`);
+  if (kept.size <= KEPT) return;
+  const older = [...kept.keys()].slice(1, -1);
+  const victim = older[Math.floor(Math.random() * older.length)] ?? "";
+  kept.delete(victim);
+  await world.kube.run("delete", "volumesnapshot", victim, "--wait=false");
+  say(`${victim} deleted`);
+}
+
+async function controllerRestarts(): Promise<readonly unknown[]> {
+  const pods = await world.kube
+    .in("rawstor-csi")
+    .list("pods", "app.kubernetes.io/name=csi-controller");
+  return pods
+    .filter(({ metadata }) => !("deletionTimestamp" in metadata))
+    .flatMap(({ status }) => status?.["containerStatuses"] as readonly Record<string, unknown>[])
+    .filter(({ name }) => name === "snapshotter")
+    .map(({ containerID, ready }) => ({ containerID, ready }));
+}
+
+describe("snapshots of a database under load", () => {
+  it("work once the CRDs come, without a restart of the driver", async () => {
+    const before = await controllerRestarts();
+    expect(before).toMatchObject([{ ready: true }, { ready: true }]);
+    await deploySnapshots(world.cluster, say);
+    await snapshotAndPrune("snapshot-0");
+    expect(await controllerRestarts()).toEqual(before);
+    const { status } = (await world.kube.get("volumesnapshot", "snapshot-0")) ?? {};
+    expect(status?.["restoreSize"]).toBe(SIZE);
+  }, 900_000);
+
+  it("are taken and deleted while one target dies and another is drained", async () => {
+    const first = await currentTargets();
+    const faults = { areOver: false };
+    const snapshots = async (): Promise<void> => {
+      for (let count = 1; count < SNAPSHOTS_MIN || !faults.areOver; count += 1) {
+        await Promise.all([snapshotAndPrune(`snapshot-${count}`), delay(EVERY_MS)]);
+      }
+    };
+    const breaking = delay(EVERY_MS).then(breakTargets);
+    await Promise.all([snapshots(), breaking.finally(() => (faults.areOver = true))]);
+    await wholeVolume(world.kube, volume, MINUTES_3);
+    expect(await currentTargets()).not.toContain(first[1]);
+    await eventually("the deleted snapshots to leave the map", MINUTES_3, async () =>
+      (await mapSpec())?.snapshots?.length === KEPT ? true : undefined,
+    );
+    expect(await commits.differences()).toEqual([]);
+    const { ms, errors } = commits.takeSilence();
+    say(`no commit for at most ${ms} ms; ${errors.join("; ").slice(0, 300) || "no error"}`);
+    say(`\n${await world.kube.run("get", "rawstor,volumesnapshots", "-A")}`);
+  }, 600_000);
+
+  it("each restore to the database of their moment, from the rebuilt copy alone", async () => {
+    // The copy that was killed would otherwise serve the reads.
+    const [oldest = ""] = await currentTargets();
+    await world.kube.patch("osttarget", oldest, { spec: { maintenance: "Drain" } });
+    const isEmpty = { type: "Drained", status: "True" };
+    await waitCondition(world.kube, { kind: "osttarget", name: oldest }, isEmpty, MINUTES_3);
+    await world.kube.patch("osttarget", oldest, { spec: { maintenance: null } });
+    expect(kept.size).toBe(KEPT);
+    await Promise.all(
+      [...kept].map(([name, moment]) => expectRestored(name, fromSnapshot(name), moment)),
+    );
+  }, 600_000);
+
+  it("a clone of the claim is the database of its moment", async () => {
+    const moment = await momentOf(async () => {
+      const source = { kind: "PersistentVolumeClaim", name: CLAIM } as const;
+      await world.kube.apply(claimOf("clone", SIZE, source));
+      const bound = ["--for=jsonpath={.status.phase}=Bound", "--timeout=180s"];
+      await world.kube.run("wait", "pvc/data-clone-0", ...bound);
+    });
+    await expectDatabase("clone", moment);
+    expect(await commits.differences()).toEqual([]);
+  }, 400_000);
+
+  it("outlive their claim", async () => {
+    await commits.stop();
+    await world.kube.run("delete", "statefulset/database", `pvc/${CLAIM}`, "--timeout=120s");
+    await world.kube.run(
+      "wait",
+      `pv/${volume}`,
+      `rvol/${volume}`,
+      "--for=delete",
+      "--timeout=120s",
+    );
+    expect((await mapSpec())?.snapshots).toHaveLength(KEPT);
+  }, 300_000);
+
+  it("are backed up from another namespace, and the backup restores to the database", async () => {
+    const [name, moment] = [...kept].at(-1) as [string, Moment];
+    await exposeSnapshot(world.kube, name, backups);
+    const job = { image: resticImage, size: SIZE, outside: OUTSIDE };
+    const restic = "RESTIC_PASSWORD=e2e restic --no-cache --repo /outside/repository";
+    const script = `${restic} init; ${restic} backup /data/main`;
+    await runOnClaim(backups, { ...job, name: "backup", script, dataSource: fromSnapshot(name) });
+    await backups.run("delete", "pvc,volumesnapshots", "--all", "--wait=false");
+    await world.kube.run("delete", "volumesnapshots", "--all", "--timeout=120s");
+    await eventually("the map to go with its last snapshot", MINUTES_3, async () =>
+      (await mapSpec()) === undefined ? true : undefined,
+    );
+    await runOnClaim(world.kube, {
+      ...job,
+      name: "restored",
+      script: `${restic} restore latest -t /`,
+    });
+    await expectDatabase("restored", moment);
+  }, 600_000);
+});
+
+it("a snapshot of XFS restores into a larger claim, whose file system grows", async () => {
+  const storageClass = {
+    apiVersion: "storage.k8s.io/v1",
+    kind: "StorageClass",
+    metadata: { name: XFS_CLASS },
+    provisioner: "csi.rawstor.io",
+    parameters: { copies: "1", "csi.storage.k8s.io/fstype": "xfs" },
+  };
+  await world.kube.apply(JSON.stringify(storageClass));
+  const job = { image: resticImage, storageClass: XFS_CLASS, outside: OUTSIDE };
+  await runOnClaim(world.kube, {
+    ...job,
+    name: "small",
+    size: "300Mi",
+    script: "echo 42 >/data/n",
+  });
+  // No pod has the volume now, so mds takes the snapshot.
+  await takeSnapshot(world.kube, "small", "data-small-0");
+  const script = "cat /data/n; df -m /data | awk 'END { print $(NF - 4) }'";
+  const large = { name: "large", size: "420Mi", script, dataSource: fromSnapshot("small") };
+  const [content, mebibytes] = (await runOnClaim(world.kube, { ...job, ...large })).split("\n");
+  expect(content).toBe("42");
+  expect(Number(mebibytes)).toBeGreaterThan(300);
+}, 600_000);

@@ -1,0 +1,129 @@
+// The content source of CreateVolume as `source` of a RawstorVolume. mds copies the data, and the
+// volume is not allocated until the copy is complete.
+import { conditions, REASONS } from "#api/meta/index.ts";
+import type { RawstorVolume, VolumeSource } from "#api/rawstor/v1alpha1/index.ts";
+import { parseVolumeHandle } from "#api/workload/claim-volume.ts";
+import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
+import type { KubeClient } from "#workloads/platform/kube/index.ts";
+
+import { invalid, notFound, unavailable } from "../refusals.ts";
+import { locate } from "./locate.ts";
+import { bytesOf, sizeText } from "./quantity.ts";
+import { changeEntry, isDeleted, parseSnapshotId, readMap } from "./snapshot-entries.ts";
+import type { ContentSource, WantedVolume } from "./volumes.ts";
+
+const FIELD = "volume_content_source";
+const MIB = 1 << 20;
+
+/** What a new RawstorVolume starts with. */
+export interface Content {
+  readonly sizeBytes: number;
+  readonly source?: VolumeSource;
+}
+
+/**
+ * Finds the source, and lets the namespace read a snapshot: Kubernetes has checked that the claim
+ * may use it. The size is at least that of the source. Rejects with GrpcFailure.
+ */
+export async function prepareContent(
+  kube: KubeClient,
+  wanted: WantedVolume,
+  namespace: string,
+): Promise<Content> {
+  const { source } = wanted;
+  if (source === undefined) return { sizeBytes: wanted.sizeBytes };
+  return source.kind === "snapshot"
+    ? await fromSnapshot(kube, source.id, wanted, namespace)
+    : await fromVolume(kube, source.id, wanted, namespace);
+}
+
+/** Throws ALREADY_EXISTS unless a RawstorVolume of the wanted name is what the call asks for. */
+export function assertAsWanted({ metadata, spec }: RawstorVolume, wanted: WantedVolume): void {
+  const { sizeBytes, limitBytes = Infinity, source } = wanted;
+  const exists = `RawstorVolume ${metadata.namespace ?? ""}/${metadata.name} exists with`;
+  if (!isSameSource(spec.source, source)) {
+    const text = `${exists} ${spec.source === undefined ? "no" : "another"} source`;
+    throw new GrpcFailure(status.ALREADY_EXISTS, "OTHER_SOURCE", text);
+  }
+  const found = bytesOf(String(spec.size));
+  const fits =
+    source === undefined ? found === sizeBytes : found >= sizeBytes && found <= limitBytes;
+  if (fits) return;
+  throw new GrpcFailure(status.ALREADY_EXISTS, "OTHER_SIZE", `${exists} size ${String(spec.size)}`);
+}
+
+/** Why the operator will never fill this volume; undefined if it may, or if there is no source. */
+export function sourceFailureOf({ spec, status: seen }: RawstorVolume): GrpcFailure | undefined {
+  const find = (type: string) => seen?.conditions?.find((one) => one.type === type);
+  const [allocated, stalled] = [find(conditions.ALLOCATED), find(conditions.STALLED)];
+  if (spec.source === undefined || allocated?.status === "True") return undefined;
+  if (stalled?.reason === REASONS.Invalid) return invalid(`${FIELD}: ${stalled.message}`);
+  const isGone = allocated?.reason === REASONS.NotFound || allocated?.reason === REASONS.Lost;
+  return isGone ? notFound(`${FIELD}: ${allocated.message}`) : undefined;
+}
+
+async function fromSnapshot(
+  kube: KubeClient,
+  snapshotId: string,
+  wanted: WantedVolume,
+  namespace: string,
+): Promise<Content> {
+  const gone = notFound(`${FIELD}: there is no snapshot ${snapshotId}`);
+  const key = parseSnapshotId(snapshotId);
+  const map = key && (await readMap(kube, key.mapId));
+  const entry = key && map && snapshotOf(map.spec, key.id);
+  if (key === undefined || entry === undefined || isDeleted(entry)) throw gone;
+  if (entry.state === "Pending") throw unavailable(`${FIELD}: the snapshot is not taken yet`);
+  if (entry.state !== "Ready") {
+    throw notFound(`${FIELD}: the snapshot is lost: ${entry.failure ?? "no copy has it"}`);
+  }
+  const sizeBytes = sizeFor(wanted, entry.sizeBytes ?? 0);
+  const { id, name } = entry;
+  await changeEntry(kube, key, ({ spec }) => {
+    // A request for an entry that has gone would take a new snapshot.
+    const now = snapshotOf(spec, id);
+    if (now === undefined || isDeleted(now)) throw gone;
+    return { kind: "request-snapshot", snapshot: { id, name, namespaces: [namespace] } };
+  });
+  return { sizeBytes, source: { snapshotId: id } };
+}
+
+async function fromVolume(
+  kube: KubeClient,
+  volumeId: string,
+  wanted: WantedVolume,
+  namespace: string,
+): Promise<Content> {
+  const { volume, map } = await locate(kube, volumeId);
+  if (map === undefined || map.metadata.deletionTimestamp !== undefined) {
+    throw notFound(`${FIELD}: there is no volume ${volumeId}`);
+  }
+  if (volume === undefined) {
+    throw unavailable(`${FIELD}: no RawstorVolume has adopted RawstorMap ${map.metadata.name}`);
+  }
+  if (volume.metadata.namespace !== namespace) {
+    const text = `volume ${volumeId} is not in namespace ${namespace}: restore a snapshot of it`;
+    throw invalid(`${FIELD}: ${text}`);
+  }
+  const sizeBytes = sizeFor(wanted, bytesOf(String(volume.spec.size)));
+  return { sizeBytes, source: { volume: volume.metadata.name } };
+}
+
+function sizeFor({ sizeBytes, limitBytes = Infinity }: WantedVolume, sourceBytes: number): number {
+  const size = Math.max(sizeBytes, Math.ceil(sourceBytes / MIB) * MIB);
+  if (size <= limitBytes) return size;
+  const text =
+    `capacity_range: the source has ${sizeText(sourceBytes)}, ` +
+    `which is above the limit of ${sizeText(limitBytes)}`;
+  throw new GrpcFailure(status.OUT_OF_RANGE, "TOO_SMALL", text);
+}
+
+function isSameSource(found: VolumeSource | undefined, wanted: ContentSource | undefined): boolean {
+  if (found === undefined || wanted === undefined) return found === wanted;
+  const [name, wantedName] =
+    wanted.kind === "snapshot"
+      ? [found.snapshotId, parseSnapshotId(wanted.id)?.id]
+      : [found.volume, parseVolumeHandle(wanted.id)?.name];
+  return name !== undefined && name === wantedName;
+}

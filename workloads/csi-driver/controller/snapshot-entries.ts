@@ -1,0 +1,121 @@
+// Reads and changes the snapshot entries of RawstorMaps, and names them for CSI. A snapshot id is
+// `MAP/ID`, so that it leads to its map also after the volume has been deleted.
+import { setTimeout as delay } from "node:timers/promises";
+
+import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapRefusal } from "#api/workload/volume-map.ts";
+import { changeMap } from "#api/workload/volume-map.ts";
+import type { SnapshotChange } from "#api/workload/volume-snapshots.ts";
+import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
+import type { KubeClient } from "#workloads/platform/kube/index.ts";
+import { KubeError } from "#workloads/platform/kube/index.ts";
+
+import { invalid, notNow, unavailable } from "../refusals.ts";
+import type { Stored } from "./kube-objects.ts";
+import { answered, failureOf, GROUP, mapPath, orMissing } from "./kube-objects.ts";
+
+const PAGE_MAPS = 500;
+/** Of a change that other writers of the map keep overtaking. */
+const ATTEMPTS_MAX = 20;
+const AGAIN_MS = 50;
+
+/** Where a snapshot's entry is. */
+export interface SnapshotKey {
+  /** The name of the RawstorMap. */
+  readonly mapId: string;
+  readonly id: string;
+}
+
+/** The id of a snapshot in CSI. */
+export function snapshotIdOf({ mapId, id }: SnapshotKey): string {
+  return `${mapId}/${id}`;
+}
+
+/** Undefined for an id that this driver has not given out. */
+export function parseSnapshotId(text: string): SnapshotKey | undefined {
+  const [, mapId, id] = /^([0-9a-f-]{36})\/([0-9a-f-]{36})$/.exec(text) ?? [];
+  return mapId === undefined || id === undefined ? undefined : { mapId, id };
+}
+
+/**
+ * The label of the map that has this snapshot. CSI wants a name to be unique among the snapshots
+ * of all volumes, and the label finds a namesake without reading every map.
+ */
+export function snapshotLabelOf(id: string): string {
+  return `snapshot.rawstor.io/${id}`;
+}
+
+/** Whether the snapshot has been deleted; its entry stays until its layer and its readers go. */
+export function isDeleted({ state, deleteWhenRead }: MapSnapshot): boolean {
+  return state === "Deleting" || deleteWhenRead === true;
+}
+
+/** The map of this name. Rejects with GrpcFailure. */
+export async function readMap(
+  kube: KubeClient,
+  mapId: string,
+): Promise<Stored<RawstorMap> | undefined> {
+  const found = await orMissing(kube({ method: "GET", path: mapPath(mapId) }));
+  return found as Stored<RawstorMap> | undefined;
+}
+
+/** The maps that have snapshots, or only those with a label. Rejects with GrpcFailure. */
+export async function listMaps(
+  kube: KubeClient,
+  labelSelector = "",
+): Promise<readonly Stored<RawstorMap>[]> {
+  const maps: Stored<RawstorMap>[] = [];
+  let next = "";
+  do {
+    const query = new URLSearchParams({ labelSelector, limit: String(PAGE_MAPS), continue: next });
+    const path = `${GROUP}/rawstormaps?${query.toString()}`;
+    const { items, metadata } = (await answered(kube({ method: "GET", path }))) as {
+      readonly items: readonly Stored<RawstorMap>[];
+      readonly metadata?: { readonly continue?: string };
+    };
+    maps.push(...items.filter(({ spec }) => spec.snapshots !== undefined));
+    next = metadata?.continue ?? "";
+  } while (next !== "");
+  return maps;
+}
+
+/**
+ * Stores by compare-and-swap the change that `decide` wants for the map as it is. Answers whether
+ * the map has changed; a map that is gone has not. Rejects with GrpcFailure.
+ */
+export async function changeEntry(
+  kube: KubeClient,
+  { mapId, id }: SnapshotKey,
+  decide: (map: Stored<RawstorMap>) => SnapshotChange | undefined,
+): Promise<boolean> {
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
+    const map = await readMap(kube, mapId);
+    const change = map && decide(map);
+    if (map === undefined || change === undefined) return false;
+    const outcome = changeMap(map.spec, change);
+    if (outcome.kind === "same") return false;
+    if (outcome.kind === "refused") throw refusalOf(outcome.reason, outcome.message);
+    const { [snapshotLabelOf(id)]: _, ...labels } = map.metadata.labels ?? {};
+    const isKept = change.kind !== "delete-snapshot";
+    if (isKept) labels[snapshotLabelOf(id)] = "";
+    const body = { ...map, metadata: { ...map.metadata, labels }, spec: outcome.spec };
+    try {
+      const stored = (await kube({ method: "PUT", path: mapPath(mapId), body })) as RawstorMap;
+      if (!isKept || snapshotOf(stored.spec, id) !== undefined) return true;
+      throw notNow("the CRD rawstormaps.rawstor.io has no field snapshots: upgrade the CRDs");
+    } catch (cause: unknown) {
+      const isOvertaken = cause instanceof KubeError && [404, 409].includes(cause.status);
+      if (!isOvertaken) throw failureOf(cause);
+    }
+    await delay(AGAIN_MS * Math.random());
+  }
+  throw unavailable(`RawstorMap ${mapId} keeps changing`);
+}
+
+function refusalOf(reason: MapRefusal, message: string): GrpcFailure {
+  if (reason === "Invalid") return invalid(message);
+  if (reason === "Exists") return new GrpcFailure(status.ALREADY_EXISTS, "OTHER_SOURCE", message);
+  if (reason === "NoSnapshot") return new GrpcFailure(status.ABORTED, "PENDING", message);
+  return notNow(message);
+}
