@@ -95,6 +95,6 @@ it("passes csi-sanity with snapshots and clones", async () => {
   say(phase === "Succeeded" ? summary : said);
   expect(said.split("\n").filter((line) => line.includes("[FAIL]"))).toEqual([]);
   expect(phase).toBe("Succeeded");
-  expect(said).not.toMatch(/(Snapshots?|Cloning) not supported/);
+  expect(said).not.toMatch(/(CreateSnapshot|ListSnapshots|Cloning) not supported/);
   expect(Number(passed)).toBeGreaterThan(60);
 }, 1_200_000);

@@ -32,7 +32,8 @@ const SNAPSHOTS_MIN = 7;
 const KEPT = 3;
 const CLAIM = `data-${DATABASE_POD}`;
 const SIZE = "128Mi";
-const XFS_CLASS = "e2e-snapshots-xfs";
+/** StorageClasses of one copy, by file system: the disks have no room for more. */
+const SINGLE = { ext4: "e2e-single-ext4", xfs: "e2e-single-xfs" };
 /** Holds the backup, on a disk that no target uses. */
 const OUTSIDE = { nodeName: "node-1", path: "/var/lib/e2e-snapshots" };
 const DISKS: readonly TargetDisk[] = ["node-1", "node-2", "node-3"].map((nodeName) => {
@@ -60,6 +61,11 @@ beforeAll(async () => {
   await removeSnapshots(world.cluster);
   await deployStorage(world.cluster, await buildImages(), say);
   await addTargets(world.kube, DISKS);
+  for (const [type, name] of Object.entries(SINGLE)) {
+    const head = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", metadata: { name } };
+    const parameters = { copies: "1", "csi.storage.k8s.io/fstype": type };
+    await world.kube.apply(JSON.stringify({ ...head, provisioner: "csi.rawstor.io", parameters }));
+  }
   resticImage = await loadToolImage(world.cluster, {
     name: "restic",
     programs: ["/usr/bin/restic"],
@@ -80,7 +86,7 @@ afterAll(async () => {
   for (const kube of [backups, world.kube])
     await kube.run("delete", kinds, "--all", "--timeout=120s");
   await backups.run("delete", "namespace", backups.namespace, "--wait=false");
-  await world.kube.run("delete", "storageclass", XFS_CLASS, "--ignore-not-found");
+  await world.kube.run("delete", "storageclass", ...Object.values(SINGLE), "--ignore-not-found");
   await onNode(world, OUTSIDE.nodeName, "rm", "-rf", OUTSIDE.path);
   await removeTargets(world, DISKS);
   await removeSnapshots(world.cluster);
@@ -112,7 +118,7 @@ async function expectDatabase(name: string, moment: Moment): Promise<void> {
 }
 
 async function expectRestored(name: string, from: DataSource, moment: Moment): Promise<void> {
-  await world.kube.apply(claimOf(name, SIZE, from));
+  await world.kube.apply(claimOf(name, SIZE, from, SINGLE.ext4));
   await expectDatabase(name, moment);
 }
 
@@ -245,15 +251,7 @@ describe("snapshots of a database under load", () => {
 });
 
 it("a snapshot of XFS restores into a larger claim, whose file system grows", async () => {
-  const storageClass = {
-    apiVersion: "storage.k8s.io/v1",
-    kind: "StorageClass",
-    metadata: { name: XFS_CLASS },
-    provisioner: "csi.rawstor.io",
-    parameters: { copies: "1", "csi.storage.k8s.io/fstype": "xfs" },
-  };
-  await world.kube.apply(JSON.stringify(storageClass));
-  const job = { image: resticImage, storageClass: XFS_CLASS, outside: OUTSIDE };
+  const job = { image: resticImage, storageClass: SINGLE.xfs, outside: OUTSIDE };
   await runOnClaim(world.kube, {
     ...job,
     name: "small",
@@ -263,7 +261,7 @@ it("a snapshot of XFS restores into a larger claim, whose file system grows", as
   // No pod has the volume now, so mds takes the snapshot.
   await takeSnapshot(world.kube, "small", "data-small-0");
   const script = "cat /data/n; df -m /data | awk 'END { print $(NF - 4) }'";
-  const large = { name: "large", size: "420Mi", script, dataSource: fromSnapshot("small") };
+  const large = { name: "large", size: "400Mi", script, dataSource: fromSnapshot("small") };
   const [content, mebibytes] = (await runOnClaim(world.kube, { ...job, ...large })).split("\n");
   expect(content).toBe("42");
   expect(Number(mebibytes)).toBeGreaterThan(300);

@@ -33,7 +33,9 @@ export class ClaimWorld {
     clock: this.clock,
     kinds: [RAWSTOR_VOLUME, RAWSTOR_MAP, OST_TARGET],
   });
-  readonly csi = rawstorVolumes((request) => this.#ask(request));
+  /** The API server as the CSI controller calls it. */
+  readonly kube: KubeClient = (request) => this.#ask(request);
+  readonly csi = rawstorVolumes(this.kube);
   /** Names of the pods that were deleted without a grace period. */
   readonly forced: string[] = [];
   /** The fake server knows no grace periods, so lists of pods get these deletionTimestamps. */
@@ -241,7 +243,9 @@ export class ClaimWorld {
 
   async #ask({ method, path, body }: Parameters<KubeClient>[0]): Promise<unknown> {
     const contentType = method === "PATCH" ? "application/merge-patch+json" : "application/json";
-    const answer = await this.server.request({ method, path, body, contentType });
+    const [resource = "", search] = path.split("?");
+    const query = Object.fromEntries(new URLSearchParams(search));
+    const answer = await this.server.request({ method, path: resource, query, body, contentType });
     if (answer.status < 300) return answer.body;
     throw new KubeError("KUBE_REFUSED", JSON.stringify(answer.body), answer.status);
   }

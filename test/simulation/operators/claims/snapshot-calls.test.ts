@@ -1,0 +1,224 @@
+// The snapshot calls of the CSI controller on RawstorMaps. The tests play the lease holder.
+import { create } from "@bufbuild/protobuf";
+import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
+
+import {
+  CreateSnapshotRequestSchema,
+  CreateVolumeRequestSchema,
+  ListSnapshotsRequestSchema,
+} from "#api/gen/csi_pb.ts";
+import { VOLUME_FEATURES } from "#api/workload/volume-features.ts";
+import { NO_ROOM_FAILURE, SNAPSHOTS_MAX } from "#api/workload/volume-snapshots.ts";
+import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import { mapSnapshots } from "#workloads/csi-driver/controller/map-snapshots.ts";
+import { controllerService } from "#workloads/csi-driver/controller/service.ts";
+import type { KnownSnapshot, Snapshots } from "#workloads/csi-driver/controller/volumes.ts";
+import { status } from "#workloads/platform/grpc/index.ts";
+import { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
+
+import { ClaimWorld, GIB, SHOP } from "./world.ts";
+
+const HANDLE = `${SHOP}/pvc-data`;
+const TIME = "2026-01-02T03:04:05.000Z";
+const holder = "h";
+const context = {} as never;
+let world: ClaimWorld;
+let snapshots: Snapshots;
+let id: string;
+
+beforeEach(async () => {
+  world = new ClaimWorld();
+  snapshots = mapSnapshots(world.kube);
+  id = await world.claim("data");
+  await world.change(id, { kind: "open", holder, node: "n1", features: VOLUME_FEATURES });
+});
+
+afterEach(async () => {
+  await world.end();
+});
+
+const service = () => controllerService(world.csi, new KeyedSerialQueue());
+const entries = () => world.map(id)?.spec.snapshots ?? [];
+const patchMap = (spec: object): void =>
+  void world.server.userPatch(MAP, { namespace: "", name: id }, { spec });
+
+async function pendingId(): Promise<string> {
+  const find = () => entries().find(({ state }) => state === "Pending");
+  await waitUntil(() => find() !== undefined, { what: "a request", deadlineMs: 5_000 });
+  return find()?.id ?? "";
+}
+
+async function take(name: string): Promise<KnownSnapshot> {
+  const call = snapshots.create({ name, volumeId: HANDLE });
+  const taken = { layer: `layer-${entries().length}-${name.length}`, targets: ["a", "b"] };
+  const change = { holder, id: await pendingId(), sizeBytes: GIB, time: TIME };
+  await world.change(id, { kind: "take-snapshot", ...change, ...taken });
+  return await call;
+}
+
+describe("CreateSnapshot", () => {
+  it("answers once the snapshot is taken, and the same again", async () => {
+    const made = await take("first");
+    expect(made).toMatchObject({ volumeId: HANDLE, sizeBytes: GIB, isReady: true });
+    expect(made.createdAt.toISOString()).toBe(TIME);
+    expect(await snapshots.create({ name: "first", volumeId: HANDLE })).toEqual(made);
+    expect(entries()).toHaveLength(1);
+  });
+
+  it("refuses the name of another volume's snapshot, and a volume that does not exist", async () => {
+    await take("Größe 1");
+    await world.claim("other");
+    const other = snapshots.create({ name: "Größe 1", volumeId: `${SHOP}/pvc-other` });
+    await expect(other).rejects.toMatchObject({ status: status.ALREADY_EXISTS });
+    const none = snapshots.create({ name: "second", volumeId: `${SHOP}/pvc-none` });
+    await expect(none).rejects.toMatchObject({ status: status.NOT_FOUND });
+  });
+
+  it("keeps a request that nobody has served, and does not list it", async () => {
+    const call = mapSnapshots(world.kube, 0).create({ name: "first", volumeId: HANDLE });
+    await expect(call).rejects.toMatchObject({ status: status.UNAVAILABLE });
+    expect(entries()).toMatchObject([{ state: "Pending" }]);
+    expect(await snapshots.list({})).toEqual([]);
+  });
+
+  it.each([
+    [`${NO_ROOM_FAILURE}on a`, 60_000, status.RESOURCE_EXHAUSTED],
+    ["the target a is too old", 0, status.FAILED_PRECONDITION],
+  ])("withdraws a request that fails with %p", async (message, waitMs, code) => {
+    const wanted = { name: "first", volumeId: HANDLE };
+    await expect(mapSnapshots(world.kube, 0).create(wanted)).rejects.toThrow("not taken");
+    await world.change(id, { kind: "fail-snapshot", holder, id: await pendingId(), message });
+    await expect(mapSnapshots(world.kube, waitMs).create(wanted)).rejects.toMatchObject({
+      status: code,
+      message: expect.stringContaining(message),
+    });
+    expect(entries()).toMatchObject([{ state: "Deleting" }]);
+    await expect(snapshots.create(wanted)).rejects.toMatchObject({ status: status.ABORTED });
+  });
+
+  it("says what to do about an older client and about too many snapshots", async () => {
+    const wanted = { name: "first", volumeId: HANDLE };
+    const many = Array.from({ length: SNAPSHOTS_MAX }, (_, at) => {
+      return { id: `s${at}`, name: `s${at}`, state: "Pending" };
+    });
+    patchMap({ snapshots: many });
+    await expect(snapshots.create(wanted)).rejects.toThrow("delete a snapshot first");
+    patchMap({ snapshots: null, lease: { features: null } });
+    await expect(snapshots.create(wanted)).rejects.toThrow("upgrade mds and the CSI driver");
+  });
+
+  it.each([
+    [{ sourceVolumeId: HANDLE }, "name is missing"],
+    [{ name: "a" }, "source_volume_id is missing"],
+    [{ name: "a", sourceVolumeId: HANDLE, parameters: { type: "x" } }, "parameters.type"],
+    [
+      { name: "a", sourceVolumeId: "ost://127.0.0.1:1/0190aaaa-bbbb-7ccc-8ddd-000000000001" },
+      "without location",
+    ],
+  ])("refuses %j", async (request, text) => {
+    const call = service().createSnapshot?.(create(CreateSnapshotRequestSchema, request), context);
+    await expect(call).rejects.toThrow(text);
+  });
+});
+
+it("DeleteSnapshot may be repeated, and takes any id", async () => {
+  const { snapshotId } = await take("first");
+  for (const one of [snapshotId, snapshotId, "none", `${id}/${id}`]) await snapshots.remove(one);
+  expect(entries()).toMatchObject([{ state: "Deleting" }]);
+  expect(Object.keys(world.map(id)?.metadata.labels ?? {}).join()).not.toContain("snapshot");
+  expect(await snapshots.list({ snapshotId })).toEqual([]);
+});
+
+it("a snapshot is listed and deleted after its volume, which takes no new one", async () => {
+  const made = await take("first");
+  await world.change(id, { kind: "close", holder });
+  patchMap({ attachment: null });
+  await world.csi.remove(HANDLE);
+  await world.wait();
+  expect(await snapshots.list({ volumeId: HANDLE })).toEqual([made]);
+  expect(await snapshots.create({ name: "first", volumeId: HANDLE })).toEqual(made);
+  const late = snapshots.create({ name: "second", volumeId: HANDLE });
+  await expect(late).rejects.toMatchObject({ status: status.NOT_FOUND });
+  await snapshots.remove(made.snapshotId);
+  expect(entries()).toMatchObject([{ state: "Deleting" }]);
+});
+
+it("ListSnapshots goes on after a snapshot that was deleted between two pages", async () => {
+  const ids: string[] = [];
+  for (const name of ["a", "bb", "ccc"]) ids.push((await take(name)).snapshotId);
+  const list = async (startingToken: string) => {
+    const request = create(ListSnapshotsRequestSchema, { maxEntries: 2, startingToken });
+    const page = await service().listSnapshots?.(request, context);
+    return {
+      ids: page?.entries.map(({ snapshot }) => snapshot?.snapshotId),
+      next: page?.nextToken,
+    };
+  };
+  const [first, second = "", third] = ids.sort();
+  expect(await list("")).toEqual({ ids: [first, second], next: second });
+  await snapshots.remove(second);
+  expect(await list(second)).toEqual({ ids: [third], next: "" });
+  await expect(list("z")).rejects.toMatchObject({ status: status.ABORTED });
+});
+
+describe("CreateVolume with a source", () => {
+  const COPY = { namespace: "backups", name: "pvc-copy" };
+  const MADE = { what: "the RawstorVolume", deadlineMs: 5_000 };
+  const parameters = { "csi.storage.k8s.io/pvc/namespace": COPY.namespace };
+  const wantedOf = (kind: "snapshot" | "volume", sourceId: string) => {
+    return { name: COPY.name, sizeBytes: 1 << 20, parameters, source: { kind, id: sourceId } };
+  };
+
+  it("grants the namespace, has the snapshot's size, and outlasts the snapshot", async () => {
+    const { snapshotId } = await take("first");
+    const request = create(CreateVolumeRequestSchema, {
+      name: COPY.name,
+      parameters,
+      volumeCapabilities: [{ accessMode: { mode: 1 }, accessType: { case: "block", value: {} } }],
+      volumeContentSource: { type: { case: "snapshot", value: { snapshotId } } },
+    });
+    const call = service().createVolume?.(request, context);
+    await waitUntil(() => world.server.read(VOLUME, COPY) !== undefined, MADE);
+    expect(entries()).toMatchObject([{ namespaces: [COPY.namespace] }]);
+    const source = { snapshotId: entries()[0]?.id };
+    expect(world.server.read(VOLUME, COPY)?.spec).toMatchObject({ size: "1024Mi", source });
+    const conditions = [{ type: "Allocated", status: "True" }];
+    world.server.userPatch(VOLUME, COPY, { status: { conditions } }, "status");
+    const volume = (await call)?.volume;
+    expect(volume?.capacityBytes).toBe(BigInt(GIB));
+    expect(volume?.contentSource).toEqual(request.volumeContentSource);
+    await snapshots.remove(snapshotId);
+    expect((await service().createVolume?.(request, context))?.volume).toEqual(volume);
+    const blank = world.csi.create({ name: COPY.name, sizeBytes: GIB, parameters });
+    await expect(blank).rejects.toMatchObject({ status: status.ALREADY_EXISTS });
+  });
+
+  it("refuses what cannot be copied, and leaves nothing behind", async () => {
+    const { snapshotId } = await take("first");
+    const refusals = [
+      [wantedOf("snapshot", "none"), status.NOT_FOUND],
+      [wantedOf("snapshot", `${id}/${id}`), status.NOT_FOUND],
+      [wantedOf("volume", `${SHOP}/pvc-none`), status.NOT_FOUND],
+      [wantedOf("volume", HANDLE), status.INVALID_ARGUMENT],
+      [{ ...wantedOf("snapshot", snapshotId), limitBytes: GIB / 2 }, status.OUT_OF_RANGE],
+    ] as const;
+    for (const [wanted, code] of refusals) {
+      await expect(world.csi.create(wanted)).rejects.toMatchObject({ status: code });
+    }
+    expect(world.server.read(VOLUME, COPY)).toBeUndefined();
+    expect(entries()[0]?.namespaces).toBeUndefined();
+  });
+
+  it("discards a volume whose source has gone before it was read", async () => {
+    const call = world.csi.create(wantedOf("snapshot", (await take("first")).snapshotId));
+    await waitUntil(() => world.server.read(VOLUME, COPY) !== undefined, MADE);
+    const conditions = [
+      { type: "Allocated", status: "False", reason: "NotFound", message: "gone" },
+    ];
+    world.server.userPatch(VOLUME, COPY, { status: { conditions } }, "status");
+    await expect(call).rejects.toMatchObject({ status: status.NOT_FOUND });
+    await world.wait(20);
+    expect(world.server.read(VOLUME, COPY)).toBeUndefined();
+  });
+});
