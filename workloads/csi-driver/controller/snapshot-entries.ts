@@ -34,7 +34,7 @@ export function snapshotIdOf({ mapId, id }: SnapshotKey): string {
 
 /** Undefined for an id that this driver has not given out. */
 export function parseSnapshotId(text: string): SnapshotKey | undefined {
-  const [, mapId, id] = /^([0-9a-f-]{36})\/([0-9a-f-]{36})$/.exec(text) ?? [];
+  const [, mapId, id] = /^([a-z0-9-]{1,63})\/([0-9a-f-]{36})$/.exec(text) ?? [];
   return mapId === undefined || id === undefined ? undefined : { mapId, id };
 }
 
