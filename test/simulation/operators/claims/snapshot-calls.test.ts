@@ -172,6 +172,8 @@ describe("CreateVolume with a source", () => {
 
   it("grants the namespace, has the snapshot's size, and outlasts the snapshot", async () => {
     const { snapshotId } = await take("first");
+    // The test writes the status from here on.
+    await world.end();
     const request = create(CreateVolumeRequestSchema, {
       name: COPY.name,
       parameters,
@@ -211,14 +213,15 @@ describe("CreateVolume with a source", () => {
   });
 
   it("discards a volume whose source has gone before it was read", async () => {
-    const call = world.csi.create(wantedOf("snapshot", (await take("first")).snapshotId));
+    const { snapshotId } = await take("first");
+    await world.end();
+    const call = world.csi.create(wantedOf("snapshot", snapshotId));
     await waitUntil(() => world.server.read(VOLUME, COPY) !== undefined, MADE);
     const conditions = [
       { type: "Allocated", status: "False", reason: "NotFound", message: "gone" },
     ];
     world.server.userPatch(VOLUME, COPY, { status: { conditions } }, "status");
     await expect(call).rejects.toMatchObject({ status: status.NOT_FOUND });
-    await world.wait(20);
     expect(world.server.read(VOLUME, COPY)).toBeUndefined();
   });
 });
