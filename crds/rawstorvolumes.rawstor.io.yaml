@@ -278,12 +278,12 @@ spec:
                   pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                   maxLength: 32
                 source:
-                  description: "Initial content. Immutable. Default: zeros. Not served yet: setting it stalls the
-                    object with reason Unsupported."
+                  description: "Initial content, which is copied before the volume is Ready. Immutable. Default:
+                    zeros."
                   type: object
                   properties:
                     snapshotId:
-                      description: A snapshot.
+                      description: A snapshot, as status.snapshots of its volume lists it.
                       type: string
                       pattern: ^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$
                       maxLength: 36
@@ -475,6 +475,31 @@ spec:
                   description: Where the export answers, host:port.
                   type: string
                   maxLength: 260
+                fill:
+                  description: Progress of copying spec.source, while that lasts.
+                  type: object
+                  properties:
+                    doneBytes:
+                      description: Bytes copied.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    ratio:
+                      description: Fraction of the bytes that is copied.
+                      type: string
+                      pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
+                      minLength: 1
+                      maxLength: 11
+                    totalBytes:
+                      description: Total bytes to copy.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                  required:
+                    - doneBytes
+                    - totalBytes
                 node:
                   description: Node that it is attached to.
                   type: string
@@ -549,6 +574,71 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                snapshotCount:
+                  description: How many snapshots it has.
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
+                snapshotSpace:
+                  description: Space that its snapshots take in each copy, such as 1.5Gi.
+                  type: string
+                  maxLength: 16
+                snapshots:
+                  description: Its snapshots; those that have been taken are listed oldest first.
+                  type: array
+                  items:
+                    description: A snapshot of the volume.
+                    type: object
+                    properties:
+                      clones:
+                        description: How many clones are being filled from it.
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                      deleteWhenRead:
+                        description: "True: it is deleted once those clones are complete."
+                        type: boolean
+                      failure:
+                        description: Why it has not been taken yet, or why it is Lost.
+                        type: string
+                        maxLength: 1024
+                      id:
+                        description: What source.snapshotId of a clone names.
+                        type: string
+                        maxLength: 63
+                      name:
+                        description: The name that its requester chose.
+                        type: string
+                        maxLength: 128
+                      state:
+                        description: Whether it can be read.
+                        type: string
+                        enum:
+                          - Pending
+                          - Ready
+                          - Deleting
+                          - Lost
+                      time:
+                        description: When it was taken.
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                      usedBytes:
+                        description: "Bytes that it takes in each copy: what was overwritten between it and the next
+                          snapshot."
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                    required:
+                      - id
+                      - name
+                      - state
+                      - usedBytes
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
                 stripes:
                   description: "Stripes that its chunks are spread over. Default: each copy is whole."
                   type: integer
@@ -588,6 +678,12 @@ spec:
         - name: Disk-Free
           type: string
           jsonPath: .status.diskFree
+        - name: Snapshots
+          type: integer
+          jsonPath: .status.snapshotCount
+        - name: Snapshot-Space
+          type: string
+          jsonPath: .status.snapshotSpace
         - name: Endpoint
           type: string
           priority: 1

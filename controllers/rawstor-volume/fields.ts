@@ -17,5 +17,7 @@ export const served: readonly string[] = [
   "qos.bytesPerSecond",
   "qos.iops",
   "size",
+  "source.snapshotId",
+  "source.volume",
   "volumeId",
 ];

@@ -4,6 +4,7 @@ import { conditions, REASONS } from "#api/meta/index.ts";
 import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_MAP, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
+import { isLaterStripe } from "#api/workload/volume-stripes.ts";
 import type { Index, Kind, Live, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, index } from "#controllers/runtime/index.ts";
 
@@ -58,11 +59,31 @@ export const VOLUMES_BY_LACK: Index<RawstorVolume> = {
   },
 };
 
+/** Maps by the ids of their snapshots. Of a striped volume, only stripe 0 is listed. */
+export const MAPS_BY_SNAPSHOT: Index<RawstorMap> = {
+  kind: MAP,
+  name: "snapshot",
+  values: ({ spec }) => (isLaterStripe(spec) ? [] : (spec.snapshots ?? []).map(({ id }) => id)),
+};
+
+/** Clones that are not complete, by the id of their snapshot or NAMESPACE/NAME of their original. */
+export const VOLUMES_BY_SOURCE: Index<RawstorVolume> = {
+  kind: VOLUME,
+  name: "source",
+  values: ({ metadata, spec: { source }, status }) => {
+    const allocated = status?.conditions?.find(({ type }) => type === conditions.ALLOCATED);
+    if (source === undefined || allocated?.status === "True") return [];
+    return [source.snapshotId ?? `${metadata.namespace ?? ""}/${source.volume ?? ""}`];
+  },
+};
+
 /** The indexes that the controller declares. */
 export const INDEXES: readonly Index<never>[] = [
   index(MAPS_BY_TARGET),
   index(MAPS_BY_NODE),
+  index(MAPS_BY_SNAPSHOT),
   index(VOLUMES_BY_ID),
+  index(VOLUMES_BY_SOURCE),
   index(VOLUMES_BY_LACK),
   index(VOLUMES_BY_MAP),
 ];

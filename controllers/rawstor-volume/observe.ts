@@ -1,7 +1,6 @@
 // Reads everything that the plan needs, from caches.
 import type { Node, PersistentVolume } from "kubernetes-types/core/v1.js";
 
-import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { stripeIdsOf } from "#api/workload/volume-stripes.ts";
@@ -10,11 +9,13 @@ import { keyOf, KINDS } from "#controllers/runtime/index.ts";
 
 import { lookUp, MAP, MAPS_BY_NODE, TARGET, VOLUME, VOLUMES_BY_ID } from "./indexes.ts";
 import { isMdsAway } from "./mds.ts";
+import { observedMapOf } from "./observed-map.ts";
 import { mapIdOf, provisionedVolumeOf } from "./persistent-volumes.ts";
 import { placesOf } from "./places.ts";
 import { nodeStateOf } from "./plan/handover.ts";
-import type { Observed, ObservedMap } from "./plan/plan.ts";
+import type { Observed } from "./plan/plan.ts";
 import { volumeIdOf } from "./plan/plan.ts";
+import { observeSource } from "./sources.ts";
 
 export { MAP, placesOf, TARGET, VOLUME };
 
@@ -34,26 +35,18 @@ export function observe(key: ObjectKey, reader: Reader): Observed | undefined {
     map?.spec.volume !== undefined && volume.metadata.deletionTimestamp === undefined;
   const provisioned =
     map === undefined || isSettled ? undefined : provisionedVolumeOf(map.metadata.name, reader);
+  const source = observeSource(volume, map, reader);
   return {
     volume,
     places: placesOf(reader),
     isMdsAway: isMdsAway(reader),
     ...(provisioned === undefined ? {} : { provisioned }),
     ...(map === undefined ? {} : { map: observedMapOf(map) }),
+    ...(source === undefined ? {} : { source }),
     ...(laterStripes.length === 0 ? {} : { laterStripes }),
     ...(name === undefined
       ? {}
       : { node: nodeStateOf(reader.get(KINDS.Node, { namespace: "", name })) }),
-  };
-}
-
-function observedMapOf({ metadata, spec, status }: Live<RawstorMap>): ObservedMap {
-  const adoptableBy = metadata.annotations?.[ANNOTATIONS.adoptableBy];
-  return {
-    spec,
-    isGoing: metadata.deletionTimestamp !== undefined,
-    ...(adoptableBy === undefined ? {} : { adoptableBy }),
-    ...(status === undefined ? {} : { status }),
   };
 }
 

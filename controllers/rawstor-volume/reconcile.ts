@@ -28,8 +28,11 @@ import { permissions } from "./permissions.ts";
 import { PERSISTENT_VOLUMES } from "./persistent-volumes.ts";
 import { finalize } from "./plan/finalize.ts";
 import type { Observed, VolumeCall, VolumeDefaults, VolumePlan } from "./plan/plan.ts";
+import { planSource } from "./plan/source.ts";
 import { planVolume } from "./plan/stripes.ts";
 import type { VolumePort } from "./port.ts";
+import { withSnapshotStatus } from "./snapshot-status.ts";
+import { clonesOfMap } from "./sources.ts";
 import type { VolumeFields } from "./status.ts";
 import { computeVolumeStatus } from "./stripe-status.ts";
 import { targetWatches } from "./target-watches.ts";
@@ -56,7 +59,10 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
     fieldManager: FIELD_MANAGERS.rawstorVolume,
     children: [],
     watches: [
-      watch<RawstorMap>({ kind: MAP, wakes: volumesOfMap }),
+      watch<RawstorMap>({
+        kind: MAP,
+        wakes: (map, reader) => [...volumesOfMap(map, reader), ...clonesOfMap(map, reader)],
+      }),
       ...targetWatches,
       watch<Node>({ kind: KINDS.Node, wakes: volumesOfNode, matters: nodeMatters }),
       watch<PersistentVolume>({ ...PERSISTENT_VOLUMES, wakes: adoptersOf }),
@@ -76,13 +82,14 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
     // One at a time: each sees what the one before has promised.
     concurrency: 1,
     observe,
-    plan: planVolume,
+    plan: (observed, now, settings) => planSource(observed, planVolume(observed, now, settings)),
     render: (_observed, next) => (next.refusal === undefined ? [] : { refused: next.refusal }),
     calls: (next) => next.calls,
     act: async (calls, at, signal) => {
       for (const call of calls) await at.change(call, signal);
     },
-    computeStatus: computeVolumeStatus,
+    computeStatus: (observed, next) =>
+      withSnapshotStatus(observed, computeVolumeStatus(observed, next)),
     requeueAfterMs: (_observed, { trouble, shortage, dueInMs }) =>
       trouble === undefined && shortage === undefined
         ? dueInMs

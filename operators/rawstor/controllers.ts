@@ -21,6 +21,7 @@ import type { OperatorOptions } from "./options.ts";
 import { ensureKey } from "./key.ts";
 import { OperatorVolumePort } from "./map-port.ts";
 import { keepRetainedVolumes } from "./retained-volumes.ts";
+import { keepSnapshotReaders } from "./snapshot-readers.ts";
 import { keepStripeMaps } from "./stripe-maps.ts";
 import { OperatorTargetPort, realTargetWorld } from "./target-port.ts";
 
@@ -81,6 +82,7 @@ export async function start(parts: OperatorParts<OperatorOptions>): Promise<void
   const common = { port: ports.volume, log, clock: systemClock, timers: systemTimers };
   keepRetainedVolumes(manager, { ...common, replaceAfterMs });
   keepStripeMaps(manager, common);
+  keepSnapshotReaders(manager, common);
   keepAttachments(manager, { ...common, watchNamespaces, forceDeletePods });
   restoreClaimVolumes(manager, { ...common, watchNamespaces });
   await manager.run(signal);

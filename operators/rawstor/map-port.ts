@@ -4,6 +4,7 @@ import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapChange } from "#api/workload/volume-map.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/volume-map.ts";
+import { snapshotOf } from "#api/workload/volume-snapshots.ts";
 import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
 import type { Client, Live } from "#controllers/runtime/index.ts";
@@ -25,6 +26,13 @@ function metadataAfter({ metadata, spec }: Live<RawstorMap>, change: MapChange):
   if (change.kind !== "disown" || spec.volume === undefined) return metadata;
   const annotations = { ...metadata.annotations, [ANNOTATIONS.adoptableBy]: spec.volume.namespace };
   return { ...metadata, annotations };
+}
+
+/** A deleted volume gets no new snapshot, because mds may already be releasing its objects. */
+function assertReadable(map: Live<RawstorMap> | undefined, snapshotId: string): void {
+  const isListed = map !== undefined && snapshotOf(map.spec, snapshotId) !== undefined;
+  if (isListed || (map !== undefined && map.metadata.deletionTimestamp === undefined)) return;
+  throw new MapRefusedError("spec.source: that volume has been deleted");
 }
 
 /**
@@ -67,6 +75,7 @@ export class OperatorVolumePort implements VolumePort {
   async #update(id: string, change: MapChange, signal: AbortSignal): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       const map = await this.#client.get(MAPS, { namespace: "", name: id }, { signal });
+      if (change.kind === "add-reader") assertReadable(map, change.id);
       if (map === undefined) return;
       const outcome = changeMap(map.spec, change);
       if (outcome.kind === "same") return;

@@ -1,7 +1,9 @@
-// Heals and drains retained volumes. Their maps have no RawstorVolume, so no controller keeps them.
+// Heals and drains retained volumes, and deleted ones that stay for their snapshots. Their maps have
+// no RawstorVolume, so no controller keeps them.
 import type { Clock, Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { stripeIdsOf } from "#api/workload/volume-stripes.ts";
+import { isReleasing } from "#api/workload/volume-release.ts";
 import { MAP, placesOf, TARGET } from "#controllers/rawstor-volume/observe.ts";
 import { planCopies } from "#controllers/rawstor-volume/plan/copies.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
@@ -54,7 +56,7 @@ async function keepAll(
   const timing = { now: new Date(clock.nowMs()), replaceAfterMs };
   const retained = reader
     .list(MAP)
-    .filter(({ metadata, spec }) => spec.volume === undefined && !metadata.deletionTimestamp);
+    .filter((map) => map.spec.volume === undefined && !isReleasing(map));
   let places = placesOf(reader);
   for (const { metadata, spec, status } of retained) {
     const id = metadata.name;

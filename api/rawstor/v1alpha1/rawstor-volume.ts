@@ -8,10 +8,11 @@ import type {
   Quantity,
   Ratio,
   StatusBase,
+  Time,
 } from "../../meta/index.ts";
 
 import type { StoragePolicy } from "./policy.ts";
-import type { CopyState } from "./rawstor-map.ts";
+import type { CopyState, SnapshotState } from "./rawstor-map.ts";
 
 /**
  * A volume: chunks on targets, copied as its policy says.
@@ -32,6 +33,8 @@ import type { CopyState } from "./rawstor-map.ts";
  *   {name: "Redundant", condition: "Redundant"},
  *   {name: "Node", type: "string", jsonPath: ".status.node"},
  *   {name: "Disk-Free", type: "string", jsonPath: ".status.diskFree"},
+ *   {name: "Snapshots", type: "integer", jsonPath: ".status.snapshotCount"},
+ *   {name: "Snapshot-Space", type: "string", jsonPath: ".status.snapshotSpace"},
  *   {name: "Endpoint", type: "string", jsonPath: ".status.endpoint", priority: 1},
  *   {name: "Mode", type: "string", jsonPath: ".spec.mode", priority: 1},
  *   {name: "Stripes", type: "integer", jsonPath: ".status.stripes", priority: 1},
@@ -119,10 +122,7 @@ export interface RawstorVolumeSpec {
   readonly policy?: StoragePolicy;
   /** Limits of its client; may change while it is in use. Default: none. */
   readonly qos?: VolumeQos;
-  /**
-   * Initial content. Immutable. Default: zeros. Not served yet: setting it stalls the object with
-   * reason Unsupported.
-   */
+  /** Initial content, which is copied before the volume is Ready. Immutable. Default: zeros. */
   readonly source?: VolumeSource;
   /**
    * How it is offered to clients that do not speak Rawstor. Default: not at all. Not served yet:
@@ -168,7 +168,7 @@ export interface VolumeSource {
   /** A RawstorVolume of the same namespace, as it is at that moment. */
   readonly volume?: DnsName;
   /**
-   * A snapshot.
+   * A snapshot, as status.snapshots of its volume lists it.
    *
    * @pattern ^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$
    * @maxLength 36
@@ -237,12 +237,61 @@ export interface RawstorVolumeStatus extends StatusBase {
   readonly redundancy?: RedundancyCounts;
   /** Progress of making copies. */
   readonly rebuild?: RebuildProgress;
+  /** Progress of copying spec.source, while that lasts. */
+  readonly fill?: RebuildProgress;
+  /** How many snapshots it has. */
+  readonly snapshotCount?: Int32;
+  /**
+   * Space that its snapshots take in each copy, such as 1.5Gi.
+   *
+   * @maxLength 16
+   */
+  readonly snapshotSpace?: string;
+  /**
+   * Its snapshots; those that have been taken are listed oldest first.
+   *
+   * @maxItems 64
+   * @x-kubernetes-list-type atomic
+   */
+  readonly snapshots?: readonly VolumeSnapshotStatus[];
   /**
    * Where the export answers, host:port.
    *
    * @maxLength 260
    */
   readonly endpoint?: string;
+}
+
+/** A snapshot of the volume. */
+export interface VolumeSnapshotStatus {
+  /**
+   * What source.snapshotId of a clone names.
+   *
+   * @maxLength 63
+   */
+  readonly id: string;
+  /**
+   * The name that its requester chose.
+   *
+   * @maxLength 128
+   */
+  readonly name: string;
+  /** Whether it can be read. */
+  readonly state: SnapshotState;
+  /** When it was taken. */
+  readonly time?: Time;
+  /** Bytes that it takes in each copy: what was overwritten between it and the next snapshot. */
+  readonly usedBytes: Int64;
+  /** How many clones are being filled from it. */
+  readonly clones?: Int32;
+  /** True: it is deleted once those clones are complete. */
+  readonly deleteWhenRead?: boolean;
+  /**
+   * Why it has not been taken yet, or why it is Lost.
+   *
+   * @maxLength 1024
+   */
+  readonly failure?: string;
 }
 
 /** A copy of the volume. */

@@ -18,19 +18,24 @@ export type VolumeFinalization =
       readonly calls?: readonly VolumeCall[];
     };
 
-/** With Retain once the map stands alone; with Delete once the data is gone from all targets. */
+/**
+ * With Retain once the map stands alone; with Delete once the data is gone from all targets. A
+ * deleted map that stays for its snapshots is let go too, because they may outlive the namespace.
+ */
 export function finalize(observed: Observed): VolumeFinalization {
   const { volume, map, laterStripes = [], places, provisioned } = observed;
   const { uid } = volume.metadata;
   if (map?.spec.volume?.uid !== uid) return { kind: "done" };
   const id = volumeIdOf(volume);
+  const isKeptForSnapshots = map.isGoing && (map.spec.snapshots?.length ?? 0) > 0;
   // Labels, annotations and policy can be edited. DeleteVolume deletes the map itself.
-  if (!deletesData(volume) || (provisioned !== undefined && !map.isGoing)) {
+  if (isKeptForSnapshots || !deletesData(volume) || (provisioned !== undefined && !map.isGoing)) {
     const { selector } = volume.spec.policy ?? {};
     const calls: VolumeCall[] = [
       { kind: "change-map", id, change: { kind: "disown", uid, selector } },
     ];
-    const message = `its data is kept as RawstorMap ${id}`;
+    const until = isKeptForSnapshots ? " until its last snapshot is deleted" : "";
+    const message = `its data is kept as RawstorMap ${id}${until}`;
     return { kind: "waiting", reason: REASONS.Deleting, message, calls };
   }
   const attachment = attachmentOf(map.spec);

@@ -16,6 +16,8 @@ import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import type { AttachmentChange } from "#api/workload/volume-attachment.ts";
 import type { MakingChange, WantedChange } from "#api/workload/volume-map.ts";
 import { copiesIn, newMap } from "#api/workload/volume-map.ts";
+import type { SnapshotChange } from "#api/workload/volume-snapshots.ts";
+import type { ReaderChange } from "#api/workload/volume-source.ts";
 import type { StripeLayout } from "#api/workload/volume-stripes.ts";
 import { stripeBytesOf, stripeIdOf, volumeBytesOf } from "#api/workload/volume-stripes.ts";
 import { parseQuantity } from "#controllers/objects/index.ts";
@@ -26,6 +28,7 @@ import { planCopies } from "./copies.ts";
 import type { NodeState } from "./handover.ts";
 import type { Place } from "./placement.ts";
 import { sizeText } from "./placement.ts";
+import type { ObservedSource } from "./source.ts";
 import { layoutProblem } from "./stripe-layout.ts";
 import type { PlacedStripe } from "./stripe-placement.ts";
 import { placeVolume } from "./stripe-placement.ts";
@@ -65,6 +68,8 @@ export interface Observed {
   readonly map?: ObservedMap;
   /** The maps of stripe 1 and above, with undefined for one that does not exist. */
   readonly laterStripes?: readonly (ObservedMap | undefined)[];
+  /** Of a clone that is yet to be made or filled; undefined if it has none that it may read. */
+  readonly source?: ObservedSource;
   /** Every target. */
   readonly places: readonly Place[];
   /** The node that the volume is attached to; undefined if there is no attachment. */
@@ -81,7 +86,12 @@ export type VolumeCall =
   | {
       readonly kind: "change-map";
       readonly id: string;
-      readonly change: WantedChange | MakingChange | Extract<AttachmentChange, { kind: "revoke" }>;
+      readonly change:
+        | WantedChange
+        | MakingChange
+        | ReaderChange
+        | SnapshotChange
+        | Extract<AttachmentChange, { kind: "revoke" }>;
     }
   /** Its objects are released on all targets. */
   | { readonly kind: "delete-map"; readonly id: string };

@@ -1,0 +1,17 @@
+// What the plan of a volume reads of a map.
+import { ANNOTATIONS } from "#api/meta/index.ts";
+import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import type { Live } from "#controllers/runtime/index.ts";
+
+import type { ObservedMap } from "./plan/plan.ts";
+
+/** The map without its Kubernetes metadata. */
+export function observedMapOf({ metadata, spec, status }: Live<RawstorMap>): ObservedMap {
+  const adoptableBy = metadata.annotations?.[ANNOTATIONS.adoptableBy];
+  return {
+    spec,
+    isGoing: metadata.deletionTimestamp !== undefined,
+    ...(adoptableBy === undefined ? {} : { adoptableBy }),
+    ...(status === undefined ? {} : { status }),
+  };
+}

@@ -1,0 +1,119 @@
+// Gives a new volume its source. Pure. The source is checked once, before the volume's map is
+// created; from then on the map names the snapshot, and mds copies it (docs/design/clones.md).
+import { REASONS } from "#api/meta/index.ts";
+import type { MapSnapshot, MapSource } from "#api/rawstor/v1alpha1/index.ts";
+import { changeMap } from "#api/workload/volume-map.ts";
+import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import type { ReaderChange } from "#api/workload/volume-source.ts";
+import { readObstacleOf } from "#api/workload/volume-source.ts";
+
+import { sizeText } from "./placement.ts";
+import type { Observed, ObservedMap, ObservedVolume, VolumeCall, VolumePlan } from "./plan.ts";
+import { wantedBytes, wasAllocated } from "./plan.ts";
+
+/** The map that lists, or will list, the snapshot of a clone. */
+export interface ObservedSource {
+  readonly id: string;
+  readonly map: ObservedMap;
+  /** The size of that volume, summed over its stripes. */
+  readonly volumeBytes: number;
+}
+
+/** The snapshot that a volume is made from. That of `source.volume` is named by the clone. */
+export function snapshotIdOf({ spec, metadata }: ObservedVolume): string {
+  return spec.source?.snapshotId ?? metadata.uid;
+}
+
+/** Whether the volumes of a namespace may be made from a snapshot. */
+export function mayRead(namespace: string, map: ObservedMap, snapshot: MapSnapshot): boolean {
+  const home = map.spec.volume?.namespace ?? map.adoptableBy;
+  return namespace === home || snapshot.namespaces?.includes(namespace) === true;
+}
+
+/** `planned`, which would create an empty volume, changed so that the volume gets its source. */
+export function planSource(observed: Observed, planned: VolumePlan): VolumePlan {
+  const { volume, map, source } = observed;
+  // Progress is recorded for the current copies only, so an incomplete clone takes no stale one.
+  if (map?.spec.source !== undefined) {
+    const isPromotion = (call: VolumeCall): boolean =>
+      call.kind === "change-map" && call.change.kind === "promote";
+    return { ...planned, calls: planned.calls.filter((call) => !isPromotion(call)) };
+  }
+  const isNew =
+    map === undefined && !wasAllocated(volume) && volume.metadata.deletionTimestamp === undefined;
+  if (volume.spec.source === undefined || !isNew || planned.refusal !== undefined) return planned;
+  if (source === undefined) return waiting(volume, REASONS.NotFound, missingText(volume));
+  return obstacleOf(volume, source) ?? withReader(volume, source, planned);
+}
+
+function missingText({ spec, metadata }: ObservedVolume): string {
+  const { volume, snapshotId = "" } = spec.source ?? {};
+  const { namespace = "" } = metadata;
+  // A snapshot of another tenant is answered like one that does not exist.
+  return volume === undefined
+    ? `there is no snapshot ${snapshotId} that namespace ${namespace} may read`
+    : `namespace ${namespace} has no RawstorVolume ${volume} with data`;
+}
+
+function obstacleOf(volume: ObservedVolume, source: ObservedSource): VolumePlan | undefined {
+  const { spec, isGoing } = source.map;
+  const snapshot = snapshotOf(spec, snapshotIdOf(volume));
+  if (snapshot === undefined && isGoing) {
+    return waiting(volume, REASONS.NotFound, "that volume is being deleted");
+  }
+  const isReader = snapshot?.readers?.includes(volume.metadata.uid) === true;
+  const why = snapshot === undefined || isReader ? undefined : readObstacleOf(snapshot);
+  if (why !== undefined) return waiting(volume, REASONS.NotFound, `the snapshot ${why}`);
+  const sizeBytes = snapshot?.sizeBytes ?? source.volumeBytes;
+  if (wantedBytes(volume) < sizeBytes) {
+    const size = `${sizeText(sizeBytes)} (${String(sizeBytes)} bytes)`;
+    return invalid("spec.size", `spec.source has ${size}: request at least that much`);
+  }
+  const isEncrypted = spec.encryption !== undefined;
+  if (isEncrypted === (volume.spec.policy?.encryption !== undefined)) return undefined;
+  return invalid(
+    "spec.policy.encryption",
+    isEncrypted
+      ? "spec.source is encrypted: create the clone with encryption and the same Secret"
+      : "spec.source is not encrypted, and a clone keeps its bytes: create it without encryption",
+  );
+}
+
+/** The reader is added first, so that no map names a snapshot that is free to go. */
+function withReader(
+  volume: ObservedVolume,
+  { id, map }: ObservedSource,
+  planned: VolumePlan,
+): VolumePlan {
+  const { namespace = "", name, uid } = volume.metadata;
+  const source: MapSource = { volumeId: id, snapshotId: snapshotIdOf(volume) };
+  const isTemporary = volume.spec.source?.volume !== undefined;
+  const change: ReaderChange = {
+    kind: "add-reader",
+    id: source.snapshotId,
+    reader: uid,
+    ...(isTemporary ? { temporaryFor: `RawstorVolume/${namespace}/${name}` } : {}),
+  };
+  const outcome = changeMap(map.spec, change);
+  if (outcome.kind === "refused") {
+    const message = `it cannot be read yet: ${outcome.message}`;
+    return waiting(volume, REASONS.WaitingForDependency, message);
+  }
+  const calls = planned.calls.flatMap((call): VolumeCall[] => {
+    if (call.kind !== "create-map" || call.id !== uid) return [call];
+    return [
+      { kind: "change-map", id, change },
+      { ...call, spec: { ...call.spec, source } },
+    ];
+  });
+  return { ...planned, calls };
+}
+
+function waiting({ spec }: ObservedVolume, reason: string, message: string): VolumePlan {
+  const path = `spec.source.${spec.source?.volume === undefined ? "snapshotId" : "volume"}`;
+  return { calls: [], trouble: { reason, path, message } };
+}
+
+function invalid(path: string, message: string): VolumePlan {
+  return { calls: [], refusal: { reason: REASONS.Invalid, path, message } };
+}

@@ -1,0 +1,88 @@
+// The part of a volume's status that tells of its snapshots and, for a clone, of its filling.
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions, REASONS } from "#api/meta/index.ts";
+import type { MapSource, VolumeSnapshotStatus } from "#api/rawstor/v1alpha1/index.ts";
+import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import { present } from "#controllers/objects/index.ts";
+
+import { sizeText } from "./plan/placement.ts";
+import type { Observed } from "./plan/plan.ts";
+import type { computeStatus, VolumeFields } from "./status.ts";
+import { ratioOf } from "./status.ts";
+
+type Status = ReturnType<typeof computeStatus>;
+type Cause = Pick<ConditionDraft, "reason" | "message">;
+
+/** `status` with the snapshots. A clone is neither Allocated nor Ready until it is filled. */
+export function withSnapshotStatus(observed: Observed, status: Status): Status {
+  const fields = { ...status.fields, ...snapshotFieldsOf(observed) };
+  const source = observed.map?.spec.source;
+  const isMade = status.conditions.some(
+    (one) => one.type === conditions.ALLOCATED && one.status === "True",
+  );
+  if (source === undefined || !isMade) return { ...status, fields };
+  const cause = fillCauseOf(observed, source);
+  const replaced: readonly ConditionDraft[] = [
+    { type: conditions.READY, status: "False", ...cause },
+    { type: conditions.ALLOCATED, status: "False", ...cause },
+    {
+      type: cause.reason === REASONS.Lost ? conditions.STALLED : conditions.RECONCILING,
+      status: "True",
+      ...cause,
+    },
+  ];
+  const others = status.conditions.filter(
+    ({ type }) => type !== conditions.RECONCILING && !replaced.some((one) => one.type === type),
+  );
+  const { totalBytes, filledBytes: doneBytes = 0 } = source;
+  const fill =
+    totalBytes === undefined
+      ? undefined
+      : { totalBytes, doneBytes, ratio: ratioOf(doneBytes, totalBytes) };
+  return {
+    ...status,
+    fields: { ...fields, ...present({ fill }) },
+    conditions: [...replaced, ...others],
+  };
+}
+
+function snapshotFieldsOf({ volume, map, laterStripes = [] }: Observed): VolumeFields {
+  const entries = map?.spec.snapshots ?? [];
+  // A volume that is refused for naming the map of another must not show its snapshots.
+  if (entries.length === 0 || map?.spec.volume?.uid !== volume.metadata.uid) return {};
+  const spaces = [map, ...laterStripes].flatMap((one) => one?.status?.snapshots ?? []);
+  const snapshots = entries.map((entry): VolumeSnapshotStatus => {
+    const { id, name, state, time, failure, readers, deleteWhenRead } = entry;
+    const usedBytes = sumOf(spaces.filter((one) => one.id === id));
+    const clones = readers?.length;
+    return { id, name, state, usedBytes, ...present({ time, failure, clones, deleteWhenRead }) };
+  });
+  return { snapshots, snapshotCount: entries.length, snapshotSpace: sizeText(sumOf(snapshots)) };
+}
+
+function sumOf(spaces: readonly { readonly usedBytes: number }[]): number {
+  return spaces.reduce((sum, { usedBytes }) => sum + usedBytes, 0);
+}
+
+function fillCauseOf({ map, source: origin }: Observed, source: MapSource): Cause {
+  const { snapshotId, totalBytes, filledBytes = 0 } = source;
+  const snapshot = origin && snapshotOf(origin.map.spec, snapshotId);
+  const failure = snapshot?.failure === undefined ? "" : `: ${snapshot.failure}`;
+  if (snapshot === undefined || snapshot.state === "Deleting" || snapshot.state === "Lost") {
+    const message =
+      `snapshot ${snapshotId} was lost before it was copied${failure}; ` +
+      "delete this volume and create it from another source";
+    return { reason: REASONS.Lost, message };
+  }
+  const reason = REASONS.Progressing;
+  if (snapshot.state === "Pending") {
+    return { reason, message: `waiting for snapshot ${snapshotId} to be taken${failure}` };
+  }
+  const trouble = map?.status?.work?.trouble;
+  const progress =
+    totalBytes === undefined
+      ? `waiting for mds to copy snapshot ${snapshotId}`
+      : `copying snapshot ${snapshotId}: ` +
+        `${Math.floor((100 * filledBytes) / totalBytes)}% of ${sizeText(totalBytes)}`;
+  return { reason, message: trouble === undefined ? progress : `${progress}; ${trouble}` };
+}
