@@ -71,14 +71,6 @@ export function snapshotOf(
   return snapshots?.find((one) => one.id === id);
 }
 
-/** Begins the `failure` of a Pending snapshot for which a target has no room. */
-export const NO_ROOM_FAILURE = "no room: ";
-
-/** Whether the `failure` of a snapshot says that a target has no room for it. */
-export function isNoRoomFailure(failure: string): boolean {
-  return failure.startsWith(NO_ROOM_FAILURE);
-}
-
 /** The layers that every current copy must have, oldest first. */
 export function readyLayers({ snapshots = [] }: Pick<RawstorMapSpec, "snapshots">): string[] {
   return snapshots.flatMap(({ state, layer }) => (state === "Ready" ? (layer ?? []) : []));

@@ -8,7 +8,7 @@ import {
   ListSnapshotsRequestSchema,
 } from "#api/gen/csi_pb.ts";
 import { VOLUME_FEATURES } from "#api/workload/volume-features.ts";
-import { NO_ROOM_FAILURE, SNAPSHOTS_MAX } from "#api/workload/volume-snapshots.ts";
+import { NO_ROOM, SNAPSHOTS_MAX } from "#api/workload/volume-snapshots.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { mapSnapshots } from "#workloads/csi-driver/controller/map-snapshots.ts";
@@ -83,7 +83,7 @@ describe("CreateSnapshot", () => {
   });
 
   it.each([
-    [`${NO_ROOM_FAILURE}on a`, 60_000, status.RESOURCE_EXHAUSTED],
+    [`${NO_ROOM}on a`, 60_000, status.RESOURCE_EXHAUSTED],
     ["the target a is too old", 0, status.FAILED_PRECONDITION],
   ])("withdraws a request that fails with %p", async (message, waitMs, code) => {
     const wanted = { name: "first", volumeId: HANDLE };
