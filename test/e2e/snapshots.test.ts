@@ -18,7 +18,14 @@ import { DATABASE_POD, prepareDatabases } from "./support/database.ts";
 import { killProcess, onNode } from "./support/faults.ts";
 import type { Kube } from "./support/kube.ts";
 import { eventually, waitCondition } from "./support/kube.ts";
-import { exposeSnapshot, fromSnapshot, runOnClaim, takeSnapshot } from "./support/snapshots.ts";
+import {
+  fromSnapshot,
+  moveClaim,
+  moveSnapshot,
+  runOnClaim,
+  takeSnapshot,
+  waitBound,
+} from "./support/snapshots.ts";
 import type { TargetDisk } from "./support/targets.ts";
 import { addTargets, removeTargets, wholeVolume } from "./support/targets.ts";
 import { loadToolImage } from "./support/tool-image.ts";
@@ -209,8 +216,7 @@ describe("snapshots of a database under load", () => {
     const moment = await momentOf(async () => {
       const source = { kind: "PersistentVolumeClaim", name: CLAIM } as const;
       await world.kube.apply(claimOf("clone", SIZE, source));
-      const bound = ["--for=jsonpath={.status.phase}=Bound", "--timeout=180s"];
-      await world.kube.run("wait", "pvc/data-clone-0", ...bound);
+      await waitBound(world.kube, "data-clone-0");
     });
     await expectDatabase("clone", moment);
     expect(await commits.differences()).toEqual([]);
@@ -227,11 +233,16 @@ describe("snapshots of a database under load", () => {
       "--timeout=120s",
     );
     expect((await mapSpec())?.snapshots).toHaveLength(KEPT);
+    await eventually("the admission policy to protect the snapshots", MINUTES_3, async () => {
+      const removal = world.kube.run("delete", "crd/rawstormaps.rawstor.io", "--dry-run=server");
+      await expect(removal).rejects.toThrow(`RawstorMap ${mapId} holds snapshots`);
+      return true;
+    });
   }, 300_000);
 
   it("are backed up from another namespace, and the backup restores to the database", async () => {
     const [name, moment] = [...kept].at(-1) as [string, Moment];
-    await exposeSnapshot(world.kube, name, backups);
+    await moveSnapshot(world.kube, name, backups);
     const job = { image: resticImage, size: SIZE, outside: OUTSIDE };
     const restic = "RESTIC_PASSWORD=e2e restic --no-cache --repo /outside/repository";
     const script = `${restic} init; ${restic} backup /data/main`;
@@ -241,11 +252,14 @@ describe("snapshots of a database under load", () => {
     await eventually("the map to go with its last snapshot", MINUTES_3, async () =>
       (await mapSpec()) === undefined ? true : undefined,
     );
-    await runOnClaim(world.kube, {
+    await runOnClaim(backups, {
       ...job,
       name: "restored",
       script: `${restic} restore latest -t /`,
     });
+    const moved = await moveClaim(backups, "data-restored-0", world.kube);
+    await backups.run("delete", "rawstorvolumes", "--all", "--timeout=120s");
+    await wholeVolume(world.kube, moved, MINUTES_3);
     await expectDatabase("restored", moment);
   }, 600_000);
 });

@@ -19,8 +19,8 @@ export async function takeSnapshot(kube: Kube, name: string, claim: string): Pro
   await applySnapshot(kube, name, { persistentVolumeClaimName: claim });
 }
 
-/** Shows a snapshot in another namespace, through a second VolumeSnapshotContent with its handle. */
-export async function exposeSnapshot(from: Kube, name: string, to: Kube): Promise<void> {
+/** Hands a snapshot to another namespace, through a new VolumeSnapshotContent with its handle. */
+export async function moveSnapshot(from: Kube, name: string, to: Kube): Promise<void> {
   const bound = (await from.get("volumesnapshot", name))?.status?.[
     "boundVolumeSnapshotContentName"
   ];
@@ -28,13 +28,40 @@ export async function exposeSnapshot(from: Kube, name: string, to: Kube): Promis
   const metadata = { name: `${to.namespace}-${name}` };
   const spec = {
     driver: CSI_DRIVER_NAME,
-    deletionPolicy: "Retain",
+    deletionPolicy: "Delete",
     source: { snapshotHandle },
     volumeSnapshotRef: { namespace: to.namespace, name },
   };
   const head = { apiVersion: `${GROUP}/v1`, kind: "VolumeSnapshotContent" };
   await to.apply(JSON.stringify({ ...head, metadata, spec }));
   await applySnapshot(to, name, { volumeSnapshotContentName: metadata.name });
+  await from.patch("volumesnapshotcontent", String(bound), { spec: { deletionPolicy: "Retain" } });
+  await from.run("delete", `volumesnapshot/${name}`, `volumesnapshotcontent/${String(bound)}`);
+}
+
+/** Binds the volume of a claim to a new claim of the same name in another namespace; its name. */
+export async function moveClaim(from: Kube, name: string, to: Kube): Promise<string> {
+  const { spec } = (await from.get("pvc", name)) ?? {};
+  const volume = String(spec?.["volumeName"]);
+  await from.patch("pv", volume, { spec: { persistentVolumeReclaimPolicy: "Retain" } });
+  await from.run("delete", "pvc", name);
+  const head = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name } };
+  await to.apply(JSON.stringify({ ...head, spec }));
+  const claimRef = { namespace: to.namespace, name, uid: null, resourceVersion: null };
+  await to.patch("pv", volume, { spec: { claimRef } });
+  await waitBound(to, name);
+  await to.patch("pv", volume, { spec: { persistentVolumeReclaimPolicy: "Delete" } });
+  return volume;
+}
+
+/** Waits until a claim has its volume. */
+export async function waitBound(kube: Kube, name: string): Promise<void> {
+  await eventually(
+    `claim ${name} to be bound`,
+    DEADLINE_MS,
+    async () => ((await kube.get("pvc", name))?.status?.["phase"] === "Bound" ? true : undefined),
+    () => kube.run("describe", "pvc", name),
+  );
 }
 
 async function applySnapshot(kube: Kube, name: string, source: object): Promise<void> {

@@ -271,13 +271,30 @@ describe("settings of pods and clusters", () => {
     expect(plain.find("RoleBinding", "csi-node-privileged")).toBeUndefined();
   });
 
+  it("have a VolumeSnapshotClass only where its CRD is, unless a value decides", async () => {
+    const withCrds = ["--api-versions", "snapshot.storage.k8s.io/v1"];
+    const classOf = async (snapshotClass: object | null, ...args: readonly string[]) => {
+      const { find } = await render({ csi: { enabled: true, snapshotClass } }, ...args);
+      return find("VolumeSnapshotClass", "rawstor");
+    };
+    const like = (isDefault: string, deletionPolicy: string) => {
+      const annotations = { "snapshot.storage.kubernetes.io/is-default-class": isDefault };
+      return { driver: "csi.rawstor.io", deletionPolicy, metadata: { annotations } };
+    };
+    expect(await classOf({})).toBeUndefined();
+    expect(await classOf({ create: false }, ...withCrds)).toBeUndefined();
+    expect(await classOf(null, ...withCrds)).toMatchObject(like("true", "Delete"));
+    const chosen = { create: true, isDefault: false, deletionPolicy: "Retain" };
+    expect(await classOf(chosen)).toMatchObject(like("false", "Retain"));
+  });
+
   it("keep their defaults when --reuse-values brings none of them", async () => {
     const absent = { priorityClassName: null, podSecurityContext: null, podLabels: null };
     const { text } = await render({
       networkPolicy: null,
       gateway: { tls: null, cors: null, extraArgs: null, ...absent },
       rawstor: { forceDeletePods: null, mds: absent },
-      csi: { enabled: true, kubeletDir: null, node: absent },
+      csi: { enabled: true, kubeletDir: null, node: absent, sidecars: { snapshotter: null } },
     });
     expect(text).toEqual((await render({ csi: { enabled: true } })).text);
   });

@@ -103,7 +103,9 @@ async function fromVolume(
     throw unavailable(`${FIELD}: no RawstorVolume has adopted RawstorMap ${map.metadata.name}`);
   }
   if (volume.metadata.namespace !== namespace) {
-    const text = `volume ${volumeId} is not in namespace ${namespace}: restore a snapshot of it`;
+    const text =
+      `the RawstorVolume of ${volumeId} is not in namespace ${namespace}: ` +
+      "take a snapshot of the source and restore that";
     throw invalid(`${FIELD}: ${text}`);
   }
   const sizeBytes = sizeFor(wanted, bytesOf(String(volume.spec.size)));
