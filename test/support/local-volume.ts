@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
+import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
 import { newMap } from "#api/workload/volume-map.ts";
 import { Attachment } from "#workloads/csi-driver/device/attachment.ts";
 import { addMds } from "#workloads/mds/services.ts";
@@ -29,6 +30,8 @@ export interface LocalVolumeOptions {
   readonly folder: string;
   readonly copies: number;
   readonly sizeBytes: number;
+  /** Encrypts the volume under this passphrase. */
+  readonly passphrase?: string | undefined;
 }
 
 /** One target that can be killed and started again. */
@@ -89,17 +92,19 @@ export class LocalVolume {
     [this.#targets, this.#maps, this.#mds, this.#readiness, this.#attachment] = parts;
   }
 
-  static async start({ folder, copies, sizeBytes }: LocalVolumeOptions): Promise<LocalVolume> {
+  static async start(wanted: LocalVolumeOptions): Promise<LocalVolume> {
+    const { folder, copies, sizeBytes, passphrase } = wanted;
     const names = Array.from({ length: copies }, (_, at) => `target-${String(at)}`);
     const targets = names.map((name) => new Target(folder, name));
     await Promise.all(targets.map((target) => target.start()));
-    const spec = newMap({
+    const plain = newMap({
       sizeBytes,
       policy: { copies, minCopies: 1, failureDomain: "Host" },
       copies: names.map((target, at) => {
         return { target, address: `127.0.0.1:${String(targets[at]?.port)}` };
       }),
     });
+    const spec = passphrase === undefined ? plain : { ...plain, encryption: NEW_ENCRYPTION };
     const nodes = Object.fromEntries(names.map((name) => [name, name]));
     const maps = new OneMapStore(ID, spec, nodes);
     const objects = targetObjects(keyOf);
@@ -109,7 +114,8 @@ export class LocalVolume {
       addMds(services, { maps, keyOf }),
     );
     const address = `127.0.0.1:${String(mds.port)}`;
-    const device = await openVolume({ mds: address, volumeId: ID, node: "target-0" });
+    const keys = passphrase === undefined ? {} : { keys: { secret: { key: passphrase } } };
+    const device = await openVolume({ mds: address, volumeId: ID, node: "target-0", ...keys });
     const readiness = new Readiness();
     const name = `local-${String(process.pid)}`;
     const options = { readiness, log: silentLogger, requestMs: REQUEST_MS };

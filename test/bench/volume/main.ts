@@ -57,6 +57,7 @@ const PLACES = {
   qemu: (folder, defer) => startQemuMirror(folder, SIZE_BYTES, defer),
   oneCopy: (folder, defer) => startVolume(join(folder, "one"), ["1"], defer),
   twoCopies: (folder, defer) => startVolume(join(folder, "two"), ["2"], defer),
+  encrypted: (folder, defer) => startVolume(join(folder, "xts"), ["2", "bench passphrase"], defer),
 } satisfies Record<string, (folder: string, defer: Defer) => Promise<string>>;
 type PlaceName = keyof typeof PLACES;
 
@@ -66,6 +67,7 @@ const RATIOS: Readonly<Record<string, readonly [PlaceName, PlaceName]>> = {
   twoCopiesToLoop: ["twoCopies", "loop"],
   twoCopiesToOne: ["twoCopies", "oneCopy"],
   twoCopiesToQemu: ["twoCopies", "qemu"],
+  encryptedToPlain: ["encrypted", "twoCopies"],
 };
 
 /** Operations per second. */
