@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "@jest/globals";
 import { parse } from "yaml";
 
-import { explainField, findUnsupported } from "#controllers/runtime/index.ts";
+import { findUnsupported } from "#controllers/runtime/index.ts";
 
 import { served, unserved } from "./fields.ts";
 import type { Observed, ObservedTarget, TargetDefaults } from "./plan/plan.ts";
@@ -73,6 +73,8 @@ function effectOf(target: ObservedTarget, spec: object): string {
 
 /** Volumes are placed by them: controllers/rawstor-volume. */
 const ELSEWHERE = ["maintenance", "weight"];
+/** device.test.ts covers it. */
+const DEVICE = "device";
 
 describe("the table of served fields", () => {
   it("is sorted and names fields that exist", () => {
@@ -82,12 +84,11 @@ describe("the table of served fields", () => {
     expect(served.filter((entry) => !known(entry))).toEqual([]);
   });
 
-  it.each(all.filter((path) => !isServed(path)))("refuses %s with its path", (path) => {
-    expect(findUnsupported(only(path), served)).toEqual([`spec.${path}`]);
-    expect(explainField(`spec.${path}`, { served, unserved })).toBe("not served yet");
+  it("leaves no field unserved", () => {
+    expect([...all.filter((path) => !isServed(path)), ...unserved]).toEqual([]);
   });
 
-  it.each(all.filter((path) => isServed(path) && !ELSEWHERE.includes(path)))(
+  it.each(all.filter((path) => ![...ELSEWHERE, DEVICE].includes(path)))(
     "serves %s: something comes of it",
     (path) => {
       expect(findUnsupported(only(path), served)).toEqual([]);

@@ -3,6 +3,7 @@
 /** Paths below `spec`; anything else that is set is refused as Unsupported. */
 export const served: readonly string[] = [
   "capacity",
+  "device",
   "image",
   "maintenance",
   "nodeName",
@@ -15,4 +16,4 @@ export const served: readonly string[] = [
 ];
 
 /** Fields that the kind has and that are not served yet, as in the table above. */
-export const unserved: readonly string[] = ["device"];
+export const unserved: readonly string[] = [];

@@ -311,27 +311,27 @@ it("a full disk is a condition and a warning, and the target goes on serving", a
 });
 
 describe("a target that is refused", () => {
-  it.each([
-    ["Invalid", "spec.path", { path: "/etc/disk" }],
-    ["Unsupported", "spec.device", { device: "/dev/disk/by-id/x" }],
-  ])("as %s at %s has no child", async (reason, path, spec) => {
-    world.server.userApply(OST_TARGET, targetWith(spec));
-    await world.settled();
-    const stalled = conditionOf("Stalled");
-    expect(stalled).toMatchObject({ status: "True", reason });
-    expect(stalled?.message).toContain(`${path}: `);
-    expect(computeKstatus(target())).toBe("Failed");
-    for (const kind of [KINDS.ConfigMap, KINDS.StatefulSet, KINDS.PersistentVolume]) {
-      expect(world.server.readAll<object>(kind)).toEqual([]);
-    }
-  });
+  it.each([["Invalid", "spec.path", { path: "/etc/disk" }]])(
+    "as %s at %s has no child",
+    async (reason, path, spec) => {
+      world.server.userApply(OST_TARGET, targetWith(spec));
+      await world.settled();
+      const stalled = conditionOf("Stalled");
+      expect(stalled).toMatchObject({ status: "True", reason });
+      expect(stalled?.message).toContain(`${path}: `);
+      expect(computeKstatus(target())).toBe("Failed");
+      for (const kind of [KINDS.ConfigMap, KINDS.StatefulSet, KINDS.PersistentVolume]) {
+        expect(world.server.readAll<object>(kind)).toEqual([]);
+      }
+    },
+  );
 
   it("after it served goes on as it was", async () => {
     await becomeReady();
     const before = statefulSet()?.spec;
-    world.server.userApply(OST_TARGET, targetWith({ device: "/dev/disk/by-id/x", image: "new:1" }));
+    world.server.userApply(OST_TARGET, targetWith({ path: "/etc/disk", image: "new:1" }));
     await world.settled();
-    expect(conditionOf("Stalled")?.reason).toBe("Unsupported");
+    expect(conditionOf("Stalled")?.reason).toBe("Invalid");
     expect(statefulSet()?.spec).toEqual(before);
   });
 });

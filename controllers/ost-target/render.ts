@@ -2,6 +2,7 @@
 // drain must outlive a foreground delete of the target.
 import type {
   Affinity,
+  LocalVolumeSource,
   PersistentVolume,
   PersistentVolumeClaim,
   Volume,
@@ -111,9 +112,8 @@ export function render(
 ): RenderedTarget {
   if (plan.refusal !== undefined) return { refused: plan.refusal };
   const { nodeName } = observed.target.spec;
-  const { medium } = effectiveOstTarget(observed.target.spec);
   // Only the node itself says how a volume finds it, and a volume cannot be changed.
-  const isNodeAsked = medium?.kind === "path" && observed.volumeHostname === undefined;
+  const isNodeAsked = localSource(observed) !== undefined && observed.volumeHostname === undefined;
   if (isNodeAsked && observed.nodeLabels === undefined) {
     return { held: { reason: REASONS.NotFound, message: `there is no node ${nodeName}` } };
   }
@@ -183,6 +183,7 @@ function renderMedium(context: Context): readonly TargetChild[] {
   const { medium } = effectiveOstTarget(observed.target.spec);
   const size = medium?.kind === "claim" ? canonicalQuantity(medium.size) : NOMINAL_SIZE;
   const storageClassName = medium?.kind === "claim" ? medium.storageClassName : "";
+  const local = localSource(observed);
   const claim: Rendered<PersistentVolumeClaim> = {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
@@ -192,10 +193,10 @@ function renderMedium(context: Context): readonly TargetChild[] {
       resources: { requests: { storage: size } },
       volumeMode: "Filesystem",
       ...(storageClassName === undefined ? {} : { storageClassName }),
-      ...(medium?.kind === "path" ? { volumeName: names.volume } : {}),
+      ...(local === undefined ? {} : { volumeName: names.volume }),
     },
   };
-  if (medium?.kind !== "path") return [{ object: claim, ownership: "Label", prune: "Keep" }];
+  if (local === undefined) return [{ object: claim, ownership: "Label", prune: "Keep" }];
   const volume: Rendered<PersistentVolume> = {
     apiVersion: "v1",
     kind: "PersistentVolume",
@@ -211,7 +212,8 @@ function renderMedium(context: Context): readonly TargetChild[] {
         // Of the present claim: a volume is not bound to one that was made again otherwise.
         ...(observed.claimUid === undefined ? {} : { uid: observed.claimUid }),
       },
-      local: { path: medium.path },
+      local,
+      ...(medium?.kind === "device" ? { mountOptions: ["noatime"] } : {}),
       nodeAffinity: {
         required: {
           nodeSelectorTerms: [
@@ -237,6 +239,13 @@ function renderMedium(context: Context): readonly TargetChild[] {
     { object: volume, ownership: "Label" },
     { object: claim, ownership: "Label" },
   ];
+}
+
+/** The folder or device of the target's local PersistentVolume; undefined if it has a claim. */
+function localSource({ target }: Observed): LocalVolumeSource | undefined {
+  const { path, device } = target.spec;
+  if (path !== undefined) return { path };
+  return device === undefined ? undefined : { path: device, fsType: "ext4" };
 }
 
 /** A volume cannot move, so the one that is there decides. */
@@ -303,8 +312,8 @@ function renderStatefulSet(context: Context): Rendered {
       affinity: onNode(spec.nodeName),
       tolerations: [{ operator: "Exists", effect: "NoSchedule" }],
       terminationGracePeriodSeconds: ostTerminationGraceSeconds,
-      ownsVolumes: true,
-      volumes: podVolumes(names.claim),
+      ownsVolumes: spec.device === undefined || format === "IfBlank",
+      volumes: podVolumes(names.claim, spec),
     });
   const template = sha256Hex(utf8Encode(JSON.stringify(build("Never", {})))).slice(0, 16);
   return statefulSet({
@@ -321,8 +330,9 @@ function renderStatefulSet(context: Context): Rendered {
   });
 }
 
-function podVolumes(claimName: string): Volume[] {
-  const defaultMode = 0o440;
+function podVolumes(claimName: string, { device }: Observed["target"]["spec"]): Volume[] {
+  // The pod of a device has no fsGroup, so the files of its Secrets belong to root.
+  const defaultMode = device === undefined ? 0o440 : 0o444;
   return [
     { name: "data", persistentVolumeClaim: { claimName } },
     { name: "key", secret: { secretName: rawstorKeySecret.name, defaultMode } },

@@ -33,6 +33,10 @@ const REFUSAL_TEXT: Readonly<Record<string, string>> = {
 function diskHealthy(observed: Observed, plan: TargetPlan): ConditionDraft {
   const type = conditions.DISK_HEALTHY;
   const refusal = observed.pod?.refusal;
+  if (refusal === "EmptyDisk" && plan.record.blankFor !== undefined) {
+    const message = "its device is empty and is being formatted";
+    return { type, status: "Unknown", reason: REASONS.Formatting, message };
+  }
   if (refusal !== undefined && observed.seen.kind !== "known") {
     return { type, status: "False", reason: refusal, message: REFUSAL_TEXT[refusal] ?? refusal };
   }
@@ -60,6 +64,7 @@ function errorsText({ lastErrors: [last], damage = [] }: OstStatus): string {
 function ready(observed: Observed, disk: ConditionDraft): ConditionDraft {
   const type = conditions.READY;
   if (disk.status === "False") return { ...disk, type };
+  if (disk.reason === REASONS.Formatting) return { ...disk, type, status: "False" };
   if (observed.nodeLabels === undefined) {
     const message = `there is no node ${observed.target.spec.nodeName}`;
     return { type, status: "False", reason: REASONS.NotFound, message };
@@ -79,14 +84,23 @@ function ready(observed: Observed, disk: ConditionDraft): ConditionDraft {
     return { type, status: "False", reason: REASONS.Progressing, message };
   }
   if (pod?.ready !== true || disk.status !== "True" || observed.clusterIp === undefined) {
-    const message =
-      pod === undefined ? "its pod does not exist yet" : `pod ${pod.name} is not ready`;
+    const message = waitingText(observed);
     return { type, status: "False", reason: REASONS.WaitingForPods, message };
   }
   // It stays Ready: reads go on, and its copies may be the last ones.
   const [full] = diskFull(observed);
   if (full !== undefined) return { ...full, type, message: `serving; ${full.message}` };
   return { type, status: "True", reason: REASONS.Available, message: "serving" };
+}
+
+function waitingText({ pod, seen, target }: Observed): string {
+  if (pod === undefined) return "its pod does not exist yet";
+  const { device } = target.spec;
+  if (device === undefined || seen.kind !== "absent") return `pod ${pod.name} is not ready`;
+  return (
+    `pod ${pod.name} has not started; if that lasts, read its Events: ${device} is not mounted ` +
+    "if it is missing, or holds partitions or a file system other than ext4"
+  );
 }
 
 function diskFull({ seen }: Observed): readonly ConditionDraft[] {

@@ -89,8 +89,8 @@ export interface OstTargetSpec {
    */
   readonly path?: string;
   /**
-   * A disk or partition by id. Immutable. Not served yet: setting it stalls the object with reason
-   * Unsupported.
+   * A disk or partition by id. The kubelet formats it with ext4 if blkid finds no signature on it.
+   * A device with partitions, another file system or other files is refused. Immutable.
    *
    * @pattern ^/dev/disk/by-(id|path|partuuid|uuid|partlabel)/[-A-Za-z0-9_.:+]+$
    * @maxLength 512

@@ -3,6 +3,10 @@
 // A disk is formatted once: the intent is recorded in the identity ConfigMap first, the pod may
 // then format a blank disk, and the incarnation that it serves is recorded.
 // From there on a blank disk is a lost or swapped one and stays refused.
+//
+// A device takes one more step. The pod that may format also makes the kubelet change the group of
+// every file on the volume, which would damage a foreign file system. So a pod without that right
+// looks at the device first, and only its finding that the device is empty allows formatting.
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
@@ -49,6 +53,8 @@ export interface TargetRecord {
   readonly target: string;
   /** Undefined: formatting is intended. */
   readonly incarnation?: string;
+  /** Uid of the OstTarget whose device was found empty. Removed when the incarnation is recorded. */
+  readonly blankFor?: string;
 }
 
 /** What the program says of itself. */
@@ -170,10 +176,16 @@ export function plan(observed: Observed, _now: Date, defaults: TargetDefaults): 
       return { record, format: "Never", serve: true, trouble };
     }
     const { incarnation } = seen.status;
-    return { record: { ...record, incarnation }, format: "Never", serve: true };
+    return { record: { target: record.target, incarnation }, format: "Never", serve: true };
   }
   // Formatting is allowed only once the stored record shows the intent.
   const intended = stored !== undefined && stored.incarnation === undefined;
+  const { metadata, spec } = observed.target;
+  if (intended && spec.device !== undefined && stored.blankFor !== metadata.uid) {
+    const isBlank = observed.pod?.refusal === "EmptyDisk";
+    const next = isBlank ? { ...record, blankFor: metadata.uid } : record;
+    return { record: next, format: "Never", serve: true };
+  }
   return { record, format: intended ? "IfBlank" : "Never", serve: stored !== undefined };
 }
 

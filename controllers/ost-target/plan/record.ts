@@ -3,9 +3,13 @@ import type { TargetRecord } from "./plan.ts";
 
 const INTENT = "intent";
 
-/** Keys: target (uid that the superblock names), incarnation (or that formatting is intended). */
+/**
+ * Keys: target (uid that the superblock names), incarnation (or that formatting is intended), and
+ * blankFor while a device waits to be formatted.
+ */
 export function encodeRecord(record: TargetRecord): Readonly<Record<string, string>> {
-  return { target: record.target, incarnation: record.incarnation ?? INTENT };
+  const { target, incarnation = INTENT, blankFor } = record;
+  return { target, incarnation, ...(blankFor === undefined ? {} : { blankFor }) };
 }
 
 /** Reads it back; says what is wrong otherwise. */
@@ -17,5 +21,7 @@ export function parseRecord(
   if (target === undefined || incarnation === undefined || incarnation === "") {
     return { malformed: "the identity ConfigMap lacks target or incarnation" };
   }
-  return incarnation === INTENT ? { target } : { target, incarnation };
+  if (incarnation !== INTENT) return { target, incarnation };
+  const blankFor = data?.["blankFor"];
+  return blankFor === undefined ? { target } : { target, blankFor };
 }

@@ -1,0 +1,50 @@
+// `npm run bench -- heal`: volumes heal after the loss of a target, at two sizes. It fails if data
+// is missing, if repairs are unbounded or out of order, or if a cost grows faster than linearly.
+import { Command, InvalidArgumentError } from "commander";
+
+import { REPAIR_CAPACITY } from "#workloads/mds/repair-queue.ts";
+
+import type { Healing } from "./scenario.ts";
+import { heal } from "./scenario.ts";
+
+/** The first run has this many times fewer volumes. */
+const FACTOR = 4;
+/** A cost per volume may be this much higher in the large run. A quadratic cost gives FACTOR. */
+const GROWTH_MAX = 1.5;
+
+function parseCount(text: string): number {
+  if (/^[1-9]\d{0,4}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError("use a whole number from 1 to 99999");
+}
+
+const { volumes, mds: mdsCount } = new Command("heal")
+  .option("--volumes <n>", "volumes of the large run", parseCount, 2_000)
+  .option("--mds <n>", "instances of mds", parseCount, 2)
+  .parse()
+  .opts<{ volumes: number; mds: number }>();
+
+async function run(count: number): Promise<Healing> {
+  const result = await heal({ volumes: count, mdsCount }, (text) => console.error(text));
+  const limit = REPAIR_CAPACITY * mdsCount;
+  const ok = result.badCopies === 0 && result.repairsMax <= limit && result.overtaken <= limit;
+  console.log(JSON.stringify({ bench: "heal", volumes: count, mdsCount, ...result, ok }));
+  if (!ok) process.exitCode = 1;
+  return result;
+}
+
+const small = await run(Math.ceil(volumes / FACTOR));
+const large = await run(volumes);
+const costs: Readonly<Record<string, (result: Healing) => number>> = {
+  seconds: ({ seconds }) => seconds,
+  "operator-cpu": ({ operator }) => operator.cpuMs,
+  "operator-memory": ({ operator }) => operator.peakMiB,
+  "mds-cpu": ({ mds }) => mds.cpuMs,
+  "mds-memory": ({ mds }) => mds.peakMiB,
+};
+for (const [name, costOf] of Object.entries(costs)) {
+  const ratio = Number((costOf(large) / costOf(small) / FACTOR).toFixed(2));
+  const ok = ratio <= GROWTH_MAX;
+  const target = `per volume <= ${GROWTH_MAX}x of the small run`;
+  console.log(JSON.stringify({ bench: `heal.${name}`, ratio, target, ok }));
+  if (!ok) process.exitCode = 1;
+}
