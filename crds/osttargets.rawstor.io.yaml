@@ -49,8 +49,9 @@ spec:
                   pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                   maxLength: 32
                 device:
-                  description: "A disk or partition by id. Immutable. Not served yet: setting it stalls the object
-                    with reason Unsupported."
+                  description: A disk or partition by id. The kubelet formats it with ext4 if blkid finds no signature
+                    on it. A device with partitions, another file system or other files is refused.
+                    Immutable.
                   type: string
                   pattern: ^/dev/disk/by-(id|path|partuuid|uuid|partlabel)/[-A-Za-z0-9_.:+]+$
                   maxLength: 512
@@ -72,6 +73,14 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                   minLength: 1
                   maxLength: 253
+                overcommitPercent:
+                  description: "Limit on the sum of the volumes' sizes, in percent of the capacity. Above 100 the disk
+                    can fill up: its copies are then replaced, and writes to a last copy find no
+                    room. Default 100."
+                  type: integer
+                  format: int32
+                  minimum: 100
+                  maximum: 10000
                 path:
                   description: A folder, under a prefix that the operator allows. Immutable.
                   type: string

@@ -20,6 +20,7 @@ const full: OstConfig = {
   cluster: "c-1",
   target: "t-1",
   capacityBytes: 10 * 2 ** 30,
+  overcommitPercent: 150,
   keyFile: "/keys/key",
   writeBacklogBytes: 1 << 20,
   listLimit: 10,

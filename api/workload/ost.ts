@@ -143,6 +143,8 @@ export interface OstConfig {
   readonly target?: string;
   /** Sum of object sizes allowed. Absent: the size of the file system. */
   readonly capacityBytes?: number;
+  /** The sizes of all objects may reach this share of the capacity. */
+  readonly overcommitPercent: number;
   /** File with the key of the cluster's targets. Absent: no volumes are served. */
   readonly keyFile?: string;
   /** WRITE payload in flight per connection, above which WRITE is answered -EBUSY. */
@@ -247,6 +249,15 @@ export const ostOptions: readonly OstOption[] = [
     kind: "bytes",
     description: "sum of object sizes allowed, e.g. 10Gi; unset = size of the file system",
     range: [4096, Number.MAX_SAFE_INTEGER],
+  },
+  {
+    key: "overcommitPercent",
+    env: "OST_OVERCOMMIT_PERCENT",
+    flag: "--overcommit-percent",
+    kind: "count",
+    description: "sum of volume sizes allowed, in percent of the capacity",
+    fallback: "100",
+    range: [100, 10_000],
   },
   {
     key: "keyFile",
@@ -437,8 +448,10 @@ export interface OstStatus {
   readonly capacityBytes: number;
   /** Sum of the sizes of all objects. */
   readonly usedBytes: number;
-  /** What the file system has left. */
+  /** What the file system has left; on an overcommitted disk, what writes may still take of it. */
   readonly availableBytes: number;
+  /** The size of the largest copy of a volume that it takes now. Absent in older programs. */
+  readonly freeBytes?: number;
   readonly objects: number;
   /**
    * For whose end no new objects are taken (ALLOCATE is answered -EROFS), durably: `objects` only

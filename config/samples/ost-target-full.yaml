@@ -7,6 +7,7 @@ spec:
   nodeName: node-1
   device: /dev/disk/by-id/nvme-EXAMPLE_SSD_1TB_0123456789
   capacity: 900Gi
+  overcommitPercent: 150
   weight: 100
   topology:
     rack: r1

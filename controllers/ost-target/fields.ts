@@ -7,6 +7,7 @@ export const served: readonly string[] = [
   "image",
   "maintenance",
   "nodeName",
+  "overcommitPercent",
   "path",
   "resources",
   "scrub",

@@ -286,6 +286,7 @@ function renderStatefulSet(context: Context): Rendered {
               target: plan.record.target,
               format,
               capacityBytes,
+              overcommitPercent: spec.overcommitPercent,
               ...scrubSettings(spec),
             }),
           ),

@@ -144,9 +144,10 @@ function isStillClosed({ seen, target }: Observed): boolean {
   return seen.status.closedFor !== undefined;
 }
 
-/** What objects may still take: the file system's word, and the capacity that the user allows. */
-function availableBytes({ availableBytes, capacityBytes, usedBytes }: OstStatus): number {
-  return Math.max(0, Math.min(availableBytes, capacityBytes - usedBytes));
+/** The room for new copies. It is estimated for an older program, which does not report it. */
+function availableBytes(status: OstStatus): number {
+  const { freeBytes, availableBytes: diskFreeBytes, capacityBytes, usedBytes } = status;
+  return freeBytes ?? Math.max(0, Math.min(diskFreeBytes, capacityBytes - usedBytes));
 }
 
 function fieldsOf(observed: Observed, { record }: TargetPlan): TargetFields {

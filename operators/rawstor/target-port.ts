@@ -217,11 +217,20 @@ export function changeBetween(before: OstSeen, after: OstSeen): "none" | "counts
     return JSON.stringify(before) === JSON.stringify(after) ? "none" : "much";
   }
   const bare = (status: OstStatus): string =>
-    JSON.stringify({ ...status, usedBytes: 0, availableBytes: 0, objects: status.objects === 0 });
+    JSON.stringify({
+      ...status,
+      usedBytes: 0,
+      availableBytes: 0,
+      freeBytes: 0,
+      objects: status.objects === 0,
+    });
   if (bare(before.status) !== bare(after.status)) return "much";
   if (isDiskFull(before.status) !== isDiskFull(after.status)) return "much";
-  const { usedBytes, objects, availableBytes, capacityBytes } = after.status;
-  const moved = Math.abs(availableBytes - before.status.availableBytes);
+  const { usedBytes, objects, availableBytes, freeBytes = 0, capacityBytes } = after.status;
+  const moved = Math.max(
+    Math.abs(availableBytes - before.status.availableBytes),
+    Math.abs(freeBytes - (before.status.freeBytes ?? 0)),
+  );
   const same = usedBytes === before.status.usedBytes && objects === before.status.objects;
   return same && moved < capacityBytes * AVAILABLE_SHARE ? "none" : "counts";
 }

@@ -234,16 +234,80 @@ describe("a disk with files of something else", () => {
   }, 300_000);
 });
 
+describe("a raw device", () => {
+  const name = "device";
+  // Nodes of the local engine share the host's /dev, so the names must be unique on the machine.
+  const device = `/dev/disk/by-id/oaas-e2e-${process.pid}`;
+  const image = `${DISKS}/disk-2/device.img`;
+  const onItsNode = (script: string): Promise<string> => onNode("node-2", script);
+  const listing = (): Promise<string> => onItsNode(`debugfs -R 'ls -l /' ${device} 2>/dev/null`);
+
+  async function remove(): Promise<void> {
+    await world.kube.run("delete", "osttarget", name, "--ignore-not-found", "--timeout=90s");
+    await eventually("the kubelet to unmount the device", SECONDS_90, async () => {
+      const mounts = await onItsNode(`findmnt -n -S "$(readlink -f ${device})" || true`);
+      return mounts === "" ? true : undefined;
+    });
+  }
+
+  beforeAll(async () => {
+    await onItsNode(
+      `truncate -s 64M ${image}; mkdir -p /dev/disk/by-id
+       ln -s "$(losetup --find --show ${image})" ${device}`,
+    );
+  }, 60_000);
+
+  afterAll(async () => {
+    try {
+      await remove();
+    } finally {
+      await onItsNode(`losetup --detach "$(readlink -f ${device})"; rm -f ${device} ${image}`);
+    }
+  }, 240_000);
+
+  it("with a file system of another type is not mounted, and keeps every byte", async () => {
+    await onItsNode(`mkswap ${device}`);
+    const before = await onItsNode(`sha256sum ${device}`);
+    await apply(name, { nodeName: "node-2", device });
+    await eventually("the kubelet to refuse the device", SECONDS_90, async () =>
+      /FailedMount.*MountDevice failed/.test(await described(name)) ? true : undefined,
+    );
+    expect(condition(await get(name), "Ready")?.message).toContain(`${device} is not mounted`);
+    await remove();
+    expect(await onItsNode(`sha256sum ${device}`)).toBe(before);
+  }, 300_000);
+
+  it("with files of something else is refused, and their owners and modes stay", async () => {
+    await onItsNode(
+      `files=$(mktemp -d); echo precious > "$files/thesis.txt"
+       mkfs.ext4 -q -F -d "$files" ${device}; rm -r "$files"`,
+    );
+    const before = await listing();
+    expect(before).toContain("thesis.txt");
+    await apply(name, { nodeName: "node-2", device });
+    await until(name, "DiskHealthy", "False", "ForeignDisk");
+    await remove();
+    expect(await listing()).toBe(before);
+  }, 300_000);
+
+  it("that is blank is formatted, and keeps what is written when its pod is replaced", async () => {
+    await onItsNode(`wipefs --all ${device}`);
+    await apply(name, { nodeName: "node-2", device });
+    await withClient(name, async (client) => {
+      await client.allocate(OBJECT, MiB);
+      const object = must(await client.open(OBJECT));
+      await object.write(4_000, PATTERN, { sync: true });
+      object.close();
+    });
+    await replacePod(name);
+    expect(await readBack(name)).toEqual(Buffer.from(PATTERN));
+    await withClient(name, (client) => client.release(OBJECT));
+  }, 360_000);
+});
+
 describe("what is not served is refused by field, and nothing is made:", () => {
   it.each([
     ["a path outside the prefix", "outside", { path: "/etc/disk" }, "Invalid", "spec.path"],
-    [
-      "a raw device",
-      "device",
-      { device: "/dev/disk/by-id/nvme-none" },
-      "Unsupported",
-      "spec.device",
-    ],
   ])(
     "%s",
     async (_what, name, spec, reason, path) => {

@@ -6,6 +6,7 @@ import type { PlatformError } from "#api/base/index.ts";
 import type { BufferPool } from "./buffers.ts";
 import type { GroupKey, Intents } from "./intents.ts";
 import type { Damage } from "./scrub/damage.ts";
+import type { WriteGuard } from "./write-guard.ts";
 
 /** Something with an open file that can do without it for a while. */
 export interface Closable {
@@ -25,6 +26,8 @@ export interface DiskContext {
   nowMs(): number;
   /** Throws OST_FAILED once a sync has failed: what is on the disk is unknown since. */
   assertWritable(): void;
+  /** Present if the disk is overcommitted. Every write of new blocks must ask it first. */
+  readonly guard?: WriteGuard | undefined;
   /** Whether a failed sync may have left other bytes on the disk than were answered. */
   inDoubt(group: GroupKey): boolean;
   /** A sync failed; the disk takes no more writes. */

@@ -11,6 +11,7 @@ import type { GroupKey, Intents } from "./intents.ts";
 import { groupKey } from "./intents.ts";
 import type { OstMetrics } from "./metrics.ts";
 import { Damage } from "./scrub/damage.ts";
+import type { WriteGuard } from "./write-guard.ts";
 import { observeSpace } from "./space.ts";
 
 /** Checksum pages in memory: 64 MiB, for 32 GiB of data. */
@@ -42,6 +43,8 @@ export class Housekeeping implements DiskContext {
   readonly sums = new LRUCache<GroupKey, BigUint64Array>({ max: SUMS_PAGES_MAX });
   readonly buffers: BufferPool;
   readonly damage = new Damage();
+  /** Set once, when the store has found the disk to be overcommitted. */
+  guard: WriteGuard | undefined;
   readonly #options: HousekeepingOptions;
   /** Groups that a failed sync of an earlier run may have torn. */
   readonly #doubted = new Set<GroupKey>();
@@ -126,7 +129,8 @@ export class Housekeeping implements DiskContext {
     await this.#sweeping;
     const { state, folder } = this.#options;
     if (state.fullNotice !== undefined) {
-      state.hasRoom((await observeSpace(folder)).availableBytes);
+      const space = await observeSpace(folder);
+      state.hasRoom(this.guard?.availableBytes(space) ?? space.availableBytes);
     }
     await this.#takeBack(beforeMs, SLOTS_PER_SWEEP);
   }

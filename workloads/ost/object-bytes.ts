@@ -186,6 +186,10 @@ export class ObjectBytes {
    * Damage in a block that is partly kept throws OST_CHECKSUM before anything is written.
    */
   write(segments: readonly Segment[], payload: Uint8Array, hash?: bigint): void {
+    if (this.#disk.guard !== undefined) {
+      const newBytes = this.#newBytes(segments);
+      if (newBytes > 0) this.#disk.guard.take(newBytes, this.#disk.nowMs());
+    }
     const base = segments[0]?.offset ?? 0;
     // The hash on the wire is that of the block at rest only if the payload is one block.
     const known = payload.byteLength === BLOCK_BYTES ? hash : undefined;
@@ -195,6 +199,17 @@ export class ObjectBytes {
       return { segment, data, fresh: this.#freshSums(segment, data, known) };
     });
     for (const { segment, data, fresh } of parts) this.#writeSegment(segment, data, fresh);
+  }
+
+  /** An upper bound of what a write allocates: a block of zeros has the checksum of a hole. */
+  #newBytes(segments: readonly Segment[]): number {
+    let blocks = 0;
+    for (const segment of segments) {
+      const { first, count } = cover(segment);
+      const sums = this.#sums(segment.group).subarray(first, first + count);
+      for (const sum of sums) if (sum === 0n) blocks += 1;
+    }
+    return blocks * BLOCK_BYTES;
   }
 
   /** Checksums first: if the disk has no room for their page, no data was touched. */

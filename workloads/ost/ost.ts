@@ -80,12 +80,17 @@ export async function startOst(config: OstConfig, logger: Logger): Promise<Runni
 }
 
 function storeOptions(config: OstConfig) {
-  const { capacityBytes, listLimit } = config;
+  const { capacityBytes, overcommitPercent, listLimit } = config;
   const scrub = {
     intervalSeconds: config.scrubIntervalSeconds,
     bytesPerSecond: config.scrubBytesPerSecond,
   };
-  return { listLimit, scrub, ...(capacityBytes === undefined ? {} : { capacityBytes }) };
+  return {
+    listLimit,
+    overcommitPercent,
+    scrub,
+    ...(capacityBytes === undefined ? {} : { capacityBytes }),
+  };
 }
 
 function serverOptions(config: OstConfig) {

@@ -1,6 +1,7 @@
 // Decides whether a new or larger object fits on the disk. Objects are sparse files, so a disk can
 // be overcommitted. That is forbidden once the disk holds a replica of a volume: every object's
-// full size is then reserved, so that a write to a replica does not run out of space.
+// full size is then reserved, so that a write to a replica does not run out of space. An
+// `overcommitPercent` above 100 lifts that reservation, and write-guard.ts protects the disk.
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -10,10 +11,12 @@ import { OstError } from "./errors.ts";
 import type { ObjectTable } from "./object-table.ts";
 import { BLOCK_BYTES, fileBytes, GROUP_BYTES, SUMS_BYTES } from "./layout.ts";
 import type { Space } from "./space.ts";
-import { observeSpace } from "./space.ts";
+import { headroomBytesOf, observeSpace } from "./space.ts";
 
-/** Space kept free for the file system's own metadata, in addition to 1 % of the disk. */
-const HEADROOM_BYTES = 4 << 20;
+/** An overcommitted disk takes no new objects while less than this share of it is free. */
+const OVERCOMMIT_FREE_SHARE = 0.1;
+/** How long a report of the free space is reused while no object is added, resized or removed. */
+const REPORT_MS = 10_000;
 const STAT_CONCURRENCY = 64;
 /** The unit of `st_blocks` in the result of stat(2). */
 const SECTOR_BYTES = 512;
@@ -23,27 +26,51 @@ export class SpaceBudget {
   readonly #folder: string;
   readonly #table: ObjectTable;
   readonly #capacityBytes: number | undefined;
+  readonly #overcommitPercent: number;
+  /** The last result of `reportedFreeBytes`, and the sum of the objects' sizes at that time. */
+  #report = { freeBytes: 0, usedBytes: -1, atMs: 0 };
 
   constructor(options: {
     readonly folder: string;
     readonly table: ObjectTable;
     readonly capacityBytes: number | undefined;
+    readonly overcommitPercent?: number | undefined;
   }) {
     this.#folder = options.folder;
     this.#table = options.table;
     this.#capacityBytes = options.capacityBytes;
+    this.#overcommitPercent = options.overcommitPercent ?? 100;
   }
 
   /**
-   * The limit on the total size of all objects: the configured capacity, or the file system's size.
+   * The size of the disk: the configured capacity, or the file system's size.
    */
   async capacityBytes(): Promise<number> {
     return this.#capacityBytes ?? (await observeSpace(this.#folder)).totalBytes;
   }
 
+  /**
+   * Whether replicas may outgrow the disk, by the setting or because it was lowered after they had
+   * been allocated.
+   */
+  async isOvercommitted(): Promise<boolean> {
+    if (this.#overcommitPercent > 100) return true;
+    return this.#table.hasOwned && this.#table.usedBytes > (await this.capacityBytes());
+  }
+
+  /** {@link freeBytes} for frequent polls, which must not look at every object's file each time. */
+  async reportedFreeBytes(): Promise<number> {
+    const { usedBytes } = this.#table;
+    const atMs = performance.now();
+    if (usedBytes !== this.#report.usedBytes || atMs - this.#report.atMs >= REPORT_MS) {
+      this.#report = { freeBytes: await this.freeBytes(), usedBytes, atMs };
+    }
+    return this.#report.freeBytes;
+  }
+
   /** The size of the largest replica that can be allocated now. */
   async freeBytes(): Promise<number> {
-    const capacityBytes = await this.capacityBytes();
+    const capacityBytes = await this.#limitBytes();
     return Math.max(
       0,
       Math.min(await this.#unreservedBytes(), capacityBytes - this.#table.usedBytes),
@@ -56,7 +83,7 @@ export class SpaceBudget {
    * object or another one on the disk belongs to a volume.
    */
   async assertFits(id: ObjectId, moreBytes: number, isVolume = false): Promise<void> {
-    const capacityBytes = await this.capacityBytes();
+    const capacityBytes = await this.#limitBytes();
     const excessBytes = this.#table.usedBytes - capacityBytes;
     const strict = isVolume || this.#table.hasOwned;
     const otherPendingBytes = this.#table.comingBytes - moreBytes;
@@ -68,7 +95,16 @@ export class SpaceBudget {
     throw new OstError("OST_NO_ROOM", message);
   }
 
+  /** The limit on the total size of all objects. */
+  async #limitBytes(): Promise<number> {
+    return Math.floor((await this.capacityBytes()) * (this.#overcommitPercent / 100));
+  }
+
   async #unreservedBytes(): Promise<number> {
+    if (this.#overcommitPercent > 100) {
+      const { totalBytes, availableBytes } = await observeSpace(this.#folder);
+      return availableBytes < totalBytes * OVERCOMMIT_FREE_SHARE ? 0 : Infinity;
+    }
     return freeForObjects(await observeSpace(this.#folder), await this.#reservedBytes());
   }
 
@@ -94,7 +130,7 @@ export class SpaceBudget {
  * checksums. The result is a multiple of 4 KiB.
  */
 export function freeForObjects(space: Space, reservedBytes: number): number {
-  const headroom = HEADROOM_BYTES + Math.ceil(space.totalBytes / 100);
+  const headroom = headroomBytesOf(space);
   const left = space.availableBytes - reservedBytes - headroom - BLOCK_BYTES;
   if (left <= 0) return 0;
   const groups = Math.floor(left / (GROUP_BYTES + SUMS_BYTES));

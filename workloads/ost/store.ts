@@ -31,15 +31,17 @@ import { SpaceBudget } from "./space-budget.ts";
 import { readScrubRecord } from "./scrub/record.ts";
 import type { ScrubSettings } from "./scrub/scrubber.ts";
 import { Scrubber } from "./scrub/scrubber.ts";
-import { observeSpace } from "./space.ts";
+import { observeSpace, observeSpaceSync } from "./space.ts";
 import type { OpenDisk } from "./superblock.ts";
 import { INTENTS, MARKS, OBJECTS, VOLUMES } from "./superblock.ts";
 import { Volumes } from "./volumes/volumes.ts";
+import { WriteGuard } from "./write-guard.ts";
 
 /** An open disk and how to serve it. */
 export interface StoreOptions {
   readonly disk: OpenDisk;
   readonly capacityBytes?: number;
+  readonly overcommitPercent?: number;
   readonly listLimit: number;
   readonly scrub: ScrubSettings;
   readonly buffers: BufferPool;
@@ -74,7 +76,7 @@ export class OstStore {
   static async open(
     options: StoreOptions,
   ): Promise<{ readonly store: OstStore; readonly left: ReadonlyMap<number, GroupName> }> {
-    const { disk, buffers, logger, metrics } = options;
+    const { disk, buffers, logger, metrics, capacityBytes, overcommitPercent } = options;
     const { intents, left } = await Intents.open(join(disk.dataDir, INTENTS), (ms) => {
       metrics.syncTook(ms);
     });
@@ -91,7 +93,9 @@ export class OstStore {
         state.remember("Checksum", message);
       },
     );
-    const budget = new SpaceBudget({ folder, table, capacityBytes: options.capacityBytes });
+    const budget = new SpaceBudget({ folder, table, capacityBytes, overcommitPercent });
+    if (await budget.isOvercommitted())
+      keeping.guard = new WriteGuard(() => observeSpaceSync(folder));
     const volumes = await Volumes.load({ disk, table, budget, allocationGate, state });
     const { dataDir } = disk;
     const scrubber = new Scrubber(
@@ -169,6 +173,7 @@ export class OstStore {
   async status(): Promise<OstStatus> {
     const { state, table, allocationGate, budget, keeping, scrubber } = this.#parts;
     const { formatVersion, cluster, target, incarnation } = this.#options.disk.superblock;
+    const space = await observeSpace(this.#folder);
     return {
       cluster,
       target,
@@ -177,7 +182,8 @@ export class OstStore {
       state: state.state,
       capacityBytes: await budget.capacityBytes(),
       usedBytes: table.usedBytes,
-      availableBytes: (await observeSpace(this.#folder)).availableBytes,
+      availableBytes: keeping.guard?.availableBytes(space) ?? space.availableBytes,
+      freeBytes: await budget.reportedFreeBytes(),
       // Of one moment: no object is on its way that is not counted.
       objects: table.size,
       ...(allocationGate.closedFor === undefined ? {} : { closedFor: allocationGate.closedFor }),

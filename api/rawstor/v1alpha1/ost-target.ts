@@ -101,6 +101,14 @@ export interface OstTargetSpec {
   /** How much of it may be used. Default: all that is there when it is formatted. */
   readonly capacity?: Quantity;
   /**
+   * Limit on the sum of the volumes' sizes, in percent of the capacity. Above 100 the disk can fill
+   * up: its copies are then replaced, and writes to a last copy find no room. Default 100.
+   *
+   * @minimum 100
+   * @maximum 10000
+   */
+  readonly overcommitPercent?: Int32;
+  /**
    * Share of new data relative to other targets of the same size, in percent; 0: none. Default 100.
    *
    * @maximum 1000

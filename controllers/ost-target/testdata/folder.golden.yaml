@@ -155,7 +155,7 @@ object:
           app.kubernetes.io/part-of: oaas-operator
           rawstor.io/target: disk-a
         annotations:
-          rawstor.io/template: 7bfbf0c2ab75743e
+          rawstor.io/template: 9d541fe9eefd187a
       spec:
         affinity:
           nodeAffinity:
@@ -184,6 +184,8 @@ object:
                 value: /key/key
               - name: OST_LISTEN
                 value: "[::]:7777"
+              - name: OST_OVERCOMMIT_PERCENT
+                value: "150"
               - name: OST_SCRUB_INTERVAL_SECONDS
                 value: "0"
               - name: OST_SCRUB_RATE

@@ -8,6 +8,7 @@ spec:
   nodeName: node-1
   path: /var/lib/rawstor/disks/a
   capacity: 10Gi
+  overcommitPercent: 150
   topology:
     rack: r1
     zone: z1
