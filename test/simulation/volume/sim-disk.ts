@@ -5,10 +5,28 @@ import { CHECKSUM_BLOCK_BYTES, REGION_BYTES } from "#workloads/core/rawstor/ost/
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
+import type { Grain } from "./sim-chain.ts";
+import { SimChain } from "./sim-chain.ts";
+
 const BLOCK = CHECKSUM_BLOCK_BYTES;
 const SECTOR = 512;
 const ZEROS = new Uint8Array(BLOCK);
 const ZERO_SUM = xxh3(ZEROS);
+
+/** The checksums of a range in which all but these blocks are zeros. */
+export function checksumsOf(
+  blocks: Iterable<readonly [number, Uint8Array | undefined]>,
+  offset: number,
+  lengthBytes: number,
+): BigUint64Array {
+  const first = offset / BLOCK;
+  const sums = new BigUint64Array(Math.ceil(lengthBytes / BLOCK)).fill(ZERO_SUM);
+  for (const [block, data] of blocks) {
+    const index = block - first;
+    if (data !== undefined && index >= 0 && index < sums.length) sums[index] = xxh3(data);
+  }
+  return sums;
+}
 
 /** The disk of one target. */
 export class SimDisk {
@@ -18,10 +36,24 @@ export class SimDisk {
   failedSyncs = 0;
   readonly marks = new Set<number>();
   readonly damaged = new Set<number>();
+  readonly chain: SimChain = new SimChain(this);
   /** As the program sees them; a block that is not there is zeros. */
   readonly #blocks = new Map<number, Uint8Array>();
   /** Blocks before changes that are not durable. */
   readonly #durable = new Map<number, Uint8Array | undefined>();
+
+  /** Whether it has no object of the volume. */
+  get isEmpty(): boolean {
+    return this.sizeBytes === undefined;
+  }
+
+  get blocks(): readonly number[] {
+    return [...this.#blocks.keys()];
+  }
+
+  grain(block: number): Grain {
+    return { data: this.#blocks.get(block), isDamaged: this.damaged.has(block) };
+  }
 
   write(offset: number, data: Uint8Array): void {
     for (let at = 0; at < data.byteLength; at += BLOCK) {
@@ -45,13 +77,7 @@ export class SimDisk {
   }
 
   checksums(offset: number, lengthBytes: number): BigUint64Array {
-    const first = offset / BLOCK;
-    const sums = new BigUint64Array(Math.ceil(lengthBytes / BLOCK)).fill(ZERO_SUM);
-    for (const [block, data] of this.#blocks) {
-      const index = block - first;
-      if (index >= 0 && index < sums.length) sums[index] = xxh3(data);
-    }
-    return sums;
+    return checksumsOf(this.#blocks, offset, lengthBytes);
   }
 
   flush(): void {
@@ -78,7 +104,7 @@ export class SimDisk {
 
   /** Damages a block, unless none of the `others` has the same bytes there. */
   rot(dice: Dice, others: readonly SimDisk[]): boolean {
-    const blocks = [...this.#blocks.keys()];
+    const { blocks } = this;
     if (blocks.length === 0) return false;
     const block = dice.pick(blocks);
     const sumOf = (disk: SimDisk): bigint | undefined => disk.checksums(block * BLOCK, BLOCK)[0];
@@ -92,6 +118,7 @@ export class SimDisk {
     this.epoch = -1;
     this.map = {};
     this.marks.clear();
+    this.chain.layers.length = 0;
     this.damaged.clear();
     this.#blocks.clear();
     this.#durable.clear();
@@ -105,9 +132,11 @@ export class SimDisk {
   }
 
   #set(block: number, data: Uint8Array | undefined): void {
-    if (!this.#durable.has(block)) this.#durable.set(block, this.#blocks.get(block));
-    this.damaged.delete(block);
-    if (data === undefined) this.#blocks.delete(block);
-    else this.#blocks.set(block, data);
+    this.chain.changeLive(block, () => {
+      if (!this.#durable.has(block)) this.#durable.set(block, this.#blocks.get(block));
+      this.damaged.delete(block);
+      if (data === undefined) this.#blocks.delete(block);
+      else this.#blocks.set(block, data);
+    });
   }
 }

@@ -8,14 +8,19 @@ import type {
   VolumeMapDocument,
   VolumeTarget,
 } from "#workloads/core/rawstor/ost/index.ts";
-import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+import { CHECKSUM_BLOCK_BYTES, FEATURE_LAYERS } from "#workloads/core/rawstor/ost/index.ts";
 import type { RawstorErrorCode } from "#workloads/rawstor/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
+import type { Step } from "./sim-chain.ts";
 import { SimDisk } from "./sim-disk.ts";
+import { SimLayers } from "./sim-layers.ts";
 import type { SimTime } from "./sim-time.ts";
 
 const REQUEST_MS = 2_000;
+
+/** What a target tells the world that it has done. */
+export type TargetEvent = Step | "fill-started" | "layer-repaired" | "crashed";
 
 /** One program with its disk. */
 export class SimTarget {
@@ -34,11 +39,17 @@ export class SimTarget {
   /** The disk has no room even for the record of a new epoch. */
   refusesEpochs = false;
   failsSync = false;
+  /** False for a target of an earlier release. */
+  hasLayers = true;
+  /** May call `crash`, which ends the work on layers at that very step. */
+  onEvent: (event: TargetEvent) => void = () => undefined;
   boot = 1;
   /** Of the program: connections of another run are broken. */
   run = 1;
   fill: { readonly token: FillToken; readonly written: Set<number> } | undefined;
   #tokens = 1;
+  /** The run of the program in which a step of a deletion is scheduled. */
+  #deletingRun = 0;
   /** Changes that are being made, which an installation waits for. */
   running = new Set<Promise<unknown>>();
   /** One for each open connection. */
@@ -50,6 +61,11 @@ export class SimTarget {
     this.name = name;
     this.#time = time;
     this.#dice = dice;
+    this.disk.chain.onStep = (step) => {
+      const { run } = this;
+      this.onEvent(step);
+      if (this.run !== run) throw failure("RAWSTOR_UNREACHABLE");
+    };
   }
 
   /** The program ends and begins again after so long. */
@@ -69,7 +85,30 @@ export class SimTarget {
       this.disk.losePower(this.#dice);
       this.disk.failedSyncs += 1;
     }
-    this.#time.after(downMs, () => (this.isDown = false));
+    this.#time.after(downMs, () => {
+      this.isDown = false;
+      this.resumeDeletions();
+    });
+    this.onEvent("crashed");
+  }
+
+  /** Finishes the deletion of marked layers in the background, in batches and in any order. */
+  resumeDeletions(): void {
+    const { run, disk } = this;
+    const marked = () => disk.chain.layers.filter(({ state }) => state === "deleting");
+    if (this.#deletingRun === run || marked().length === 0) return;
+    this.#deletingRun = run;
+    this.#time.after(this.#dice.int(1, this.#dice.pick([5, 1_000])), () => {
+      if (this.run !== run) return;
+      this.#deletingRun = 0;
+      if (this.isDown || this.failsSync || marked().length === 0) return;
+      try {
+        disk.chain.continueDeletion(this.#dice.pick(marked()), this.#dice.int(1, 12));
+        this.resumeDeletions();
+      } catch (cause: unknown) {
+        if (this.run === run) throw cause;
+      }
+    });
   }
 
   /** As on SIGTERM: tells the clients that hear it, flushes, and ends. */
@@ -115,6 +154,7 @@ export async function connectSim(
 
 class SimConnection implements VolumeTarget {
   readonly hello;
+  readonly layers: SimLayers | undefined;
   epoch: number;
   stop: VolumeTarget["stop"];
   /** Rejects a call that has no answer yet. */
@@ -132,7 +172,9 @@ class SimConnection implements VolumeTarget {
     this.#run = target.run;
     this.epoch = epoch;
     const incarnation = { boot: String(target.boot), failedSyncs: target.disk.failedSyncs };
-    this.hello = { cluster: "c", target: target.name, incarnation };
+    const features = target.hasLayers ? [FEATURE_LAYERS] : [];
+    this.hello = { cluster: "c", target: target.name, incarnation, features };
+    if (target.hasLayers) this.layers = new SimLayers((act, options) => this.ask(act, options));
     target.onStop.add(this.#onStop);
   }
 
@@ -238,7 +280,9 @@ class SimConnection implements VolumeTarget {
         if (disk.epoch < 0) return undefined;
         const volume = "v" as ObjectId;
         const { epoch, map, sizeBytes } = disk;
-        const objects = sizeBytes === undefined ? [] : [{ id: volume, sizeBytes }];
+        const { infos } = disk.chain;
+        const layers = infos.length === 0 ? {} : { layers: infos };
+        const objects = sizeBytes === undefined ? [] : [{ id: volume, sizeBytes, ...layers }];
         return { volume, epoch, map, objects };
       },
       { isFree: true },
@@ -343,14 +387,16 @@ class SimObject implements TargetObject {
     return this.#connection.ask((target) => {
       const token = target.nextToken();
       target.fill = { token, written: new Set() };
+      target.onEvent("fill-started");
       return token;
     });
   }
 
   fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void> {
     const data = new Uint8Array(payload);
-    return this.#connection.ask(({ disk, fill }) => {
+    return this.#connection.ask(({ disk, fill, failsSync }) => {
       if (fill?.token !== token) throw failure("RAWSTOR_FILL_ENDED");
+      if (failsSync && disk.chain.layers.length > 0) throw failure("RAWSTOR_IO");
       for (let at = 0; at < data.byteLength; at += CHECKSUM_BLOCK_BYTES) {
         const block = (offset + at) / CHECKSUM_BLOCK_BYTES;
         if (fill.written.has(block)) continue;

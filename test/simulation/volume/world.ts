@@ -11,6 +11,7 @@ import type { VolumeTime } from "#workloads/rawstor/volume/ports.ts";
 import type { RedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
 import { openRedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
 
+import type { FaultWorld } from "./faults.ts";
 import { History } from "./history.ts";
 import { SimMaps } from "./sim-maps.ts";
 import type { SimClient } from "./sim-target.ts";
@@ -149,27 +150,8 @@ export class VolumeWorld {
     return late.map(({ beganAtMs }) => `hang: a request of ${beganAtMs} ms has no answer`);
   }
 
-  /** After the last fault: the copies are all there and equal, and no damage is left to mend. */
   wholeness(): readonly string[] {
-    const { copies, policy } = this.maps.spec;
-    const current = copies.filter(({ state }) => state === "Current");
-    if (current.length < policy.copies) {
-      const states = copies.map(({ target, state }) => `${target} ${state}`).join(", ");
-      return [`redundancy: ${current.length} of ${policy.copies} copies are current: ${states}`];
-    }
-    const disks = current.flatMap(({ target }) => {
-      const found = this.targets.find((one) => one.name === target);
-      return found === undefined ? [] : [found.disk];
-    });
-    const mendable = disks
-      .flatMap(({ damaged }) => [...damaged])
-      .filter((block) => disks.some(({ damaged }) => !damaged.has(block)));
-    if (mendable.length > 0) return [`damage: block ${mendable.join()} is not mended`];
-    const [first, ...others] = disks.map((disk) => disk.checksums(0, SIZE_BYTES));
-    const differing = others.flatMap((sums) =>
-      [...sums.keys()].filter((block) => sums[block] !== first?.[block]),
-    );
-    return differing.length === 0 ? [] : [`equality: copies differ in block ${differing.join()}`];
+    return wholenessOf(this);
   }
 
   async #read(volume: RedundantVolume, client: SimClient): Promise<void> {
@@ -223,6 +205,32 @@ export class VolumeWorld {
         }),
     };
   }
+}
+
+/** After the last fault: the copies are all there and equal, and no damage is left to mend. */
+export function wholenessOf({
+  maps,
+  targets,
+}: Pick<FaultWorld, "maps" | "targets">): readonly string[] {
+  const { copies, policy, sizeBytes } = maps.spec;
+  const current = copies.filter(({ state }) => state === "Current");
+  if (current.length < policy.copies) {
+    const states = copies.map(({ target, state }) => `${target} ${state}`).join(", ");
+    return [`redundancy: ${current.length} of ${policy.copies} copies are current: ${states}`];
+  }
+  const disks = current.flatMap(({ target }) => {
+    const found = targets.find((one) => one.name === target);
+    return found === undefined ? [] : [found.disk];
+  });
+  const mendable = disks
+    .flatMap(({ damaged }) => [...damaged])
+    .filter((block) => disks.some(({ damaged }) => !damaged.has(block)));
+  if (mendable.length > 0) return [`damage: block ${mendable.join()} is not mended`];
+  const [first, ...others] = disks.map((disk) => disk.checksums(0, sizeBytes));
+  const differing = others.flatMap((sums) =>
+    [...sums.keys()].filter((block) => sums[block] !== first?.[block]),
+  );
+  return differing.length === 0 ? [] : [`equality: copies differ in block ${differing.join()}`];
 }
 
 /** The number that fills a block; undefined if it is not one number. */

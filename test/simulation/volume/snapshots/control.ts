@@ -1,0 +1,137 @@
+// What the control plane does for the volume: it asks for snapshots and deletes them, reads them as a
+// clone does, removes retired copies, and opens the volume in the background while no user has it.
+import { stripeChangeOf } from "#api/workload/stripe-handover.ts";
+import { hasSnapshotWork, snapshotOf } from "#api/workload/volume-snapshots.ts";
+import type { Dice } from "#controllers/runtime/testing/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+import { RawstorError } from "#workloads/rawstor/index.ts";
+
+import type { SimClient } from "../sim-target.ts";
+import { connectSim } from "../sim-target.ts";
+import { sectorsOf } from "./judge.ts";
+import type { SimStripe } from "./stripe.ts";
+import type { SnapshotWorld } from "./world.ts";
+
+const BLOCK = CHECKSUM_BLOCK_BYTES;
+const KEPT_MAX = 5;
+const MDS_POLL_MS = 2_000;
+
+/** Acts on the maps beside the users. */
+export class ControlPlane {
+  /** No more snapshots are requested or deleted. */
+  isOver = false;
+  /** The ids of all snapshots that were deleted. */
+  readonly #deleted: string[] = [];
+  readonly #world: SnapshotWorld;
+  readonly #dice: Dice;
+  /** The client with which mds has the volume open, or is opening it. */
+  #repairer: SimClient | undefined;
+  #requests = 0;
+
+  constructor(world: SnapshotWorld, dice: Dice) {
+    this.#world = world;
+    this.#dice = dice;
+  }
+
+  /** Requests, deletes and reads snapshots until `isOver`. */
+  async useSnapshots(): Promise<void> {
+    while (!this.isOver) {
+      this.act();
+      await this.#world.time.sleep(this.#dice.int(0, this.#dice.pick([300, 5_000])));
+    }
+  }
+
+  /** Requests or deletes one snapshot, and reads one. */
+  act(): void {
+    if (this.isOver) return;
+    const world = this.#world;
+    const ids = [...world.judge.wanted.keys()];
+    if (ids.length > 0 && this.#dice.chance(ids.length / (KEPT_MAX + 2))) {
+      const id = this.#dice.pick(ids);
+      this.#deleted.push(id);
+      world.deleteSnapshot(id);
+    } else world.requestSnapshot(`s${(this.#requests += 1)}`);
+    void this.#readSnapshot();
+  }
+
+  /** Repeats what a restored map has forgotten, as controllers do. */
+  repeatRequests(): void {
+    const world = this.#world;
+    const [{ maps }] = world.stripes;
+    for (const id of world.judge.wanted.keys()) {
+      // A snapshot that was Ready must come back from the targets by itself.
+      const isForgotten = snapshotOf(maps.spec, id) === undefined && !world.judge.taken.has(id);
+      if (isForgotten) world.requestSnapshot(id);
+    }
+    for (const id of this.#deleted) maps.change({ kind: "delete-snapshot", id });
+    world.growStripes();
+  }
+
+  /** Does the work of mds for ever. */
+  async runMds(): Promise<void> {
+    const { time, stripes, users } = this.#world;
+    const [first, ...later] = stripes;
+    for (;;) {
+      await time.sleep(MDS_POLL_MS);
+      if (time.nowMs < first.calmUntilMs) continue;
+      for (const { maps } of later) {
+        const change = stripeChangeOf(first.maps.spec, maps.spec);
+        if (change !== undefined) maps.change(change);
+      }
+      for (const stripe of stripes) releaseRetired(stripe);
+      const isFree = users.length === 0 && this.#repairer?.isDead !== false;
+      const isLeased = stripes.some(({ maps }) => maps.spec.lease?.holder.startsWith("client"));
+      if (isFree && !isLeased && hasSnapshotWork(first.maps.spec)) void this.#serveUnused();
+    }
+  }
+
+  async #serveUnused(): Promise<void> {
+    const world = this.#world;
+    const client: SimClient = { node: "node-m", isDead: false };
+    this.#repairer = client;
+    const opened = await world.openAs(client, true);
+    const isNeeded = (): boolean =>
+      hasSnapshotWork(world.stripes[0].maps.spec) && opened?.device.health.kind !== "failed";
+    while (opened !== undefined && !client.isDead && isNeeded()) await world.time.sleep(200);
+    if (client.isDead) return;
+    await opened?.device.close();
+    client.isDead = true;
+  }
+
+  /** Reads a block of a Ready snapshot from any target that serves it, without a lease. */
+  async #readSnapshot(): Promise<void> {
+    const world = this.#world;
+    if (world.judge.taken.size === 0) return;
+    const [id, { layer: name, contents }] = this.#dice.pick([...world.judge.taken]);
+    const stripe = this.#dice.pick(world.stripes);
+    const target = this.#dice.pick(stripe.targets);
+    const content = contents[stripe.index];
+    const block = this.#dice.pick([0, ...(content?.keys() ?? [])]);
+    try {
+      const connection = await connectSim(world.time, { node: "node-r", isDead: false }, target, 0);
+      const layer = await connection.layers?.open(stripe.id as ObjectId, name);
+      const data = layer?.state === "complete" ? await layer.read(block * BLOCK, BLOCK) : undefined;
+      connection.close();
+      if (data === undefined) return;
+      world.count("snapshot-read");
+      if (sectorsOf(data).join() === (content?.get(block) ?? [0]).join()) return;
+      world.violate(`changed: ${target.name} serves other data for ${id} in block ${block}`);
+    } catch (cause: unknown) {
+      if (!(cause instanceof RawstorError)) throw cause;
+    }
+  }
+}
+
+/** Removes a retired copy as mds does: only while a current copy answers. */
+function releaseRetired(stripe: SimStripe): void {
+  const { maps, holders } = stripe;
+  for (const { target: name, state, retiring } of maps.spec.copies) {
+    const target = stripe.target(name);
+    const isOutdated = target.disk.epoch > maps.spec.epoch || holders.includes(target);
+    if (state !== "Out" || retiring !== true || target.isDown || isOutdated) continue;
+    if (holders.every(({ isDown }) => isDown)) continue;
+    target.disk.wipe();
+    maps.change({ kind: "forget", target: name });
+  }
+}

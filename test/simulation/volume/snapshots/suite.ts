@@ -1,0 +1,146 @@
+// The simulation of snapshots and stripes: `npm run sim -- snapshots`.
+import { utf8Encode } from "#api/base/index.ts";
+import { sha256Hex } from "#api/meta/index.ts";
+import { Dice } from "#controllers/runtime/testing/index.ts";
+import { CHECKSUM_BLOCK_BYTES, REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+
+import type { SeedOptions, SeedReport, Suite } from "../../run/suite.ts";
+import type { Step } from "../sim-chain.ts";
+import { STEPS } from "../sim-chain.ts";
+import type { TargetEvent } from "../sim-target.ts";
+import { ControlPlane } from "./control.ts";
+import { SNAPSHOT_FAULTS, strikeAfter } from "./faults.ts";
+import { canHeal, unfinished } from "./outcome.ts";
+import type { Shape } from "./stripe.ts";
+import { Workload } from "./workload.ts";
+import { SnapshotWorld } from "./world.ts";
+
+const FAULT_STEPS = 7;
+/** After the last fault the volume is at rest within this time. */
+const HEAL_MS = 300_000;
+/** The longest time for which a fault goes on after it has struck. */
+const FAULT_MS_MAX = 20_000;
+const CHUNK_BYTES = 128 << 10;
+/** The events on a target that start a burst of requests. */
+const RACES: readonly TargetEvent[] = ["created", "fill-started", "filled", "marked", "handed"];
+
+function shapeOf(dice: Dice): Shape {
+  const count = dice.pick([1, 1, 2, 2, 3]);
+  return {
+    layout: count === 1 ? undefined : { count, chunkBytes: CHUNK_BYTES },
+    sizeBytes: REGION_BYTES + dice.int(3, 40) * CHECKSUM_BLOCK_BYTES,
+    copies: dice.pick([1, 2, 2, 2, 2, 3]),
+  };
+}
+
+/** One seed while it runs. */
+class Run {
+  readonly world: SnapshotWorld;
+  readonly workload: Workload;
+  readonly #control: ControlPlane;
+  readonly #dice: Dice;
+  /** A target fails when this step has been taken `left` more times, on whichever target. */
+  #trap: { readonly step: Step; left: number } | undefined;
+
+  constructor(seed: number) {
+    const dice = new Dice(seed);
+    this.#dice = dice;
+    this.world = new SnapshotWorld(dice.fork(), shapeOf(dice), dice.pick([Infinity, 4_000]));
+    this.workload = new Workload(this.world, dice.fork());
+    this.#control = new ControlPlane(this.world, dice.fork());
+    this.#watchTargets();
+  }
+
+  async injectFaults(steps: number): Promise<void> {
+    const { world, workload } = this;
+    const { time, stripes } = world;
+    const dice = this.#dice;
+    void world.open("node-a");
+    void this.#control.runMds();
+    await time.run(1_000);
+    void workload.burst();
+    for (let worker = 0; worker < 2; worker += 1) void workload.work();
+    void this.#control.useSnapshots();
+    for (let step = 0; step < steps; step += 1) {
+      world.backups.push(stripes.map(({ maps }) => maps.spec));
+      if (dice.chance(0.3)) this.#trap = { step: dice.pick(STEPS), left: dice.int(1, 4) };
+      await time.run(time.nowMs + dice.int(10, 5_000));
+      const fault = dice.weighted(SNAPSHOT_FAULTS);
+      if (time.nowMs >= stripes[0].calmUntilMs && fault.strike(world, dice)) {
+        world.count(fault.name);
+        world.note(`fault ${fault.name}`);
+      }
+      for (const stripe of stripes) world.judge.verify(stripe);
+    }
+    await time.run(time.nowMs + 6_000);
+    this.#trap = undefined;
+    this.#control.isOver = true;
+    await time.run(time.nowMs + 2_000);
+    workload.isOver = true;
+  }
+
+  /** Lets the volume come to rest, and returns what does not. */
+  async heal(): Promise<readonly string[]> {
+    const { world, workload } = this;
+    const { time, stripes } = world;
+    await time.run(time.nowMs + FAULT_MS_MAX - 8_000);
+    const untilMs = time.nowMs + HEAL_MS;
+    const left = (): readonly string[] => [...unfinished(world), ...workload.hanging()];
+    do {
+      // A pod whose volume has failed is started again. A working client must finish by itself.
+      if (world.users.every(({ opened }) => opened?.device.health.kind === "failed")) {
+        void world.open("node-a");
+      }
+      this.#control.repeatRequests();
+      await time.run(time.nowMs + 4_000);
+    } while (time.nowMs < untilMs && left().length > 0);
+    for (const stripe of stripes) world.judge.verify(stripe);
+    if (!stripes.every(canHeal)) world.count("damaged-everywhere");
+    return left();
+  }
+
+  #watchTargets(): void {
+    const { world, workload } = this;
+    const dice = this.#dice.fork();
+    for (const stripe of world.stripes) {
+      for (const target of stripe.targets) {
+        target.onEvent = (event) => {
+          if (event === "crashed") world.judge.verify(stripe, [target]);
+          if (event === "layer-repaired") world.count(event);
+          if (RACES.includes(event) && dice.chance(0.4)) {
+            world.time.after(0, () => void workload.burst());
+          }
+          if (event === "filled" && dice.chance(0.1))
+            world.time.after(0, () => this.#control.act());
+          const trap = this.#trap;
+          if (trap?.step !== event || world.time.nowMs < stripe.calmUntilMs) return;
+          trap.left -= 1;
+          if (trap.left > 0) return;
+          this.#trap = undefined;
+          strikeAfter(world, stripe, target, trap.step, dice);
+        };
+      }
+    }
+  }
+}
+
+/** Runs one seed. */
+export async function simulateSnapshots(options: SeedOptions): Promise<SeedReport> {
+  const { seed, steps = FAULT_STEPS } = options;
+  if (options.bug !== undefined) throw new Error("this simulation has no bugs; see hack/mutants");
+  const run = new Run(seed);
+  await run.injectFaults(steps);
+  const left = await run.heal();
+  const { violations, lines, counts } = run.world;
+  return {
+    seed,
+    violations: [...violations, ...left],
+    trace: lines,
+    faults: counts,
+    writes: run.workload.acknowledged,
+    digest: sha256Hex(utf8Encode(lines.join("\n"))).slice(0, 16),
+  };
+}
+
+/** See {@link Suite}. */
+export const suite: Suite = { faultsPerThousand: {}, runSeed: simulateSnapshots };
