@@ -78,6 +78,9 @@ export {
   VolumeResponseDecoder,
 } from "./volumes/frames.ts";
 export type { VolumeCommand, VolumeRequest, VolumeResponse } from "./volumes/frames.ts";
+export { parseLayerName, parseNewLayer } from "./volumes/layer-bodies.ts";
+export { keepersOf, membersBetween, planLayer } from "./volumes/layer-chain.ts";
+export type { ChainLayer, LayerPlan } from "./volumes/layer-chain.ts";
 export { GRAIN_BYTES, LAYER_NAME_PATTERN, LAYERS_MAX } from "./volumes/layer-port.ts";
 export type {
   LayerIdentity,

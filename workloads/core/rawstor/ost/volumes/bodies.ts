@@ -27,6 +27,7 @@ export interface HelloAnswer {
   readonly cluster: string;
   readonly target: string;
   readonly incarnation: Incarnation;
+  readonly features?: readonly string[];
   readonly nonce: string;
 }
 

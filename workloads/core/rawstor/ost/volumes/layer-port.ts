@@ -20,8 +20,8 @@
 // same layer on another copy and `repair`.
 import type { ByteRange, ObjectId } from "../protocol.ts";
 
-/** The unit in which a layer stores data. */
-export const GRAIN_BYTES = 64 << 10;
+/** The unit in which a layer stores data: one checksum block. */
+export const GRAIN_BYTES = 4096;
 /** The most layers of one object, not counting those that are being deleted. */
 export const LAYERS_MAX = 64;
 /** The names that a layer may have. A UUID fits. */
@@ -131,8 +131,8 @@ export interface TargetLayer extends LayerIdentity {
   damagedBlocks(first: number): Promise<readonly number[]>;
   /**
    * Takes the content of a range of a complete layer, as read from another copy, and durably
-   * rewrites the blocks that are damaged, in whichever member holds them. Intact blocks are never
-   * changed. The caller needs no lock.
+   * stores the blocks that this layer reads as damaged. Intact blocks and the live object are never
+   * changed, so the caller needs no lock.
    */
   repair(offset: number, payload: Uint8Array): Promise<void>;
 }
