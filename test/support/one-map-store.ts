@@ -3,6 +3,7 @@ import type {
   OstTarget,
   RawstorMap,
   RawstorMapSpec,
+  SnapshotSpace,
 } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapChange } from "#api/workload/volume-map.ts";
 import { changeMap } from "#api/workload/volume-map.ts";
@@ -64,7 +65,15 @@ export class OneMapStore implements MapStore {
   }
 
   report(_id: string, work: MapWork | undefined): Promise<void> {
-    this.map = { ...this.map, ...(work === undefined ? {} : { status: { work } }) };
+    this.map = {
+      ...this.map,
+      ...(work === undefined ? {} : { status: { ...this.map.status, work } }),
+    };
+    return Promise.resolve();
+  }
+
+  reportSnapshots(_id: string, snapshots: readonly SnapshotSpace[]): Promise<void> {
+    this.map = { ...this.map, status: { ...this.map.status, snapshots } };
     return Promise.resolve();
   }
 

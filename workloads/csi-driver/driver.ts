@@ -112,6 +112,7 @@ async function serve(
         registration?.close(CALLS_END_MS),
         server.close(volumes === undefined ? CALLS_END_MS : MOUNTS_END_MS),
         calls.ended(MOUNTS_END_MS),
+        volumes && isDoneWithin(MOUNTS_END_MS, volumes.snapshotSyncs.stop()),
         stopUnstaging && isDoneWithin(MOUNTS_END_MS, stopUnstaging()),
       ]);
       // Not beside the calls: an open sync would make their unmount fail.
@@ -131,8 +132,8 @@ async function restoredVolumes(options: DriverOptions): Promise<NodeVolumes> {
   const keeper = new KeeperClient(keeperSocket);
   const volumes = new NodeVolumes({
     keeper,
-    open: (volumeId, context, attach, keys = {}) =>
-      openSource(volumeId, context, { ...mds, attach, keys }),
+    open: (volumeId, context, attach, keys = {}, beforeSnapshot) =>
+      openSource(volumeId, context, { ...mds, attach, keys, beforeSnapshot }),
     attachments:
       env["KUBERNETES_SERVICE_HOST"] === undefined ? undefined : new NodeAttachments(mds),
     log,

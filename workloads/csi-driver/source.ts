@@ -57,7 +57,11 @@ export function mdsOfCluster(node: string): NodeAttachmentsOptions {
 export async function openSource(
   volumeId: string,
   context: Readonly<Record<string, string>>,
-  options: NodeAttachmentsOptions & { readonly attach: AttachRequest; readonly keys?: VolumeKeys },
+  options: NodeAttachmentsOptions & {
+    readonly attach: AttachRequest;
+    readonly keys?: VolumeKeys;
+    readonly beforeSnapshot?: (() => Promise<void>) | undefined;
+  },
 ): Promise<VolumeDevice | undefined> {
   const object = parseTargetObject(volumeId);
   const { [VOLUME_ID_KEY]: mapId } = context;

@@ -20,6 +20,7 @@ import { LostNodes } from "./lost-nodes.ts";
 import { KubeMaps } from "./maps.ts";
 import { Repair } from "./repair.ts";
 import { addMds } from "./services.ts";
+import { SnapshotWorker } from "./snapshot-worker.ts";
 import { targetObjects } from "./target-objects.ts";
 import { Worker } from "./worker.ts";
 
@@ -64,6 +65,8 @@ export async function startMds(config: MdsConfig, log: Logger): Promise<RunningM
   const clones = new CloneFiller({ maps, keyOf, optionsOf: (id) => repair.optionsOf(id), log });
   const worker = new Worker(maps, targetObjects(keyOf), repair, log, clones);
   worker.start();
+  const snapshots = new SnapshotWorker({ maps, optionsOf: (id) => repair.optionsOf(id), log });
+  snapshots.start();
   const lostNodes = new LostNodes(maps, findNodeIn(cluster), log);
   lostNodes.start();
   const admit = accounts.length === 0 ? {} : { admit: admitAccounts(cluster, accounts) };
@@ -78,6 +81,7 @@ export async function startMds(config: MdsConfig, log: Logger): Promise<RunningM
     port: server.port,
     close: async (graceMs) => {
       worker.stop();
+      snapshots.stop();
       lostNodes.stop();
       repair.isStopped = true;
       await Promise.all([server.close(graceMs), clones.stop()]);

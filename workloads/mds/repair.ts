@@ -4,7 +4,7 @@
 import { randomUUID } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
-import type { RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { RawstorMap, RawstorMapSpec, SnapshotSpace } from "#api/rawstor/v1alpha1/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import { connectWith, RETRY_FOR_MS, systemTime } from "#workloads/rawstor/volume/open-volume.ts";
@@ -215,6 +215,10 @@ class LocalMaps implements MapService {
     if (work?.trouble === undefined) this.#failingSinceMs = undefined;
     else this.#failingSinceMs ??= performance.now();
     return this.#maps.report(this.#id, work);
+  }
+
+  async reportSnapshots(space: readonly SnapshotSpace[]): Promise<void> {
+    await this.#maps.reportSnapshots?.(this.#id, space);
   }
 
   watch(changed: () => void): () => void {

@@ -11,6 +11,7 @@ import { OneMapStore } from "#test/support/one-map-store.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { Repair } from "#workloads/mds/repair.ts";
 import { addMds } from "#workloads/mds/services.ts";
+import { SnapshotWorker } from "#workloads/mds/snapshot-worker.ts";
 import { targetObjects } from "#workloads/mds/target-objects.ts";
 import { Worker } from "#workloads/mds/worker.ts";
 import type { RunningOst } from "#workloads/ost/ost.ts";
@@ -27,7 +28,7 @@ const KEY = Buffer.from("k".repeat(32));
 export const keyOf = (volumeId: string): Uint8Array => volumeKeyOf(KEY, volumeId);
 
 /** A target that can be stopped and started again at the same address. */
-class Target {
+export class Target {
   port = 0;
   readonly #folder: string;
   #running: RunningOst | undefined;
@@ -83,6 +84,9 @@ export async function startVolumeBed(copies: number, sizeBytes: number): Promise
   const repair = new Repair(store, { keyOf, node: "mds", log: silentLogger });
   const worker = new Worker(store, targetObjects(keyOf), repair, silentLogger);
   worker.start();
+  const optionsOf = (id: string) => repair.optionsOf(id);
+  const snapshots = new SnapshotWorker({ maps: store, optionsOf, log: silentLogger });
+  snapshots.start();
   const listen = { host: "127.0.0.1", port: 0 };
   const server: GrpcServer = await startGrpcServer({ listen }, (services) =>
     addMds(services, { maps: store, keyOf }),
@@ -103,6 +107,7 @@ export async function startVolumeBed(copies: number, sizeBytes: number): Promise
     },
     stop: async () => {
       worker.stop();
+      snapshots.stop();
       repair.isStopped = true;
       await server.close(100);
       await Promise.all(targets.map((target) => target.stop()));

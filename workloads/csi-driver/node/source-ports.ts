@@ -20,6 +20,8 @@ export type OpenVolume = (
   context: VolumeContext,
   attach: AttachRequest,
   keys?: VolumeKeys,
+  /** Writes back what the kernel has cached of the volume, before each snapshot. */
+  beforeSnapshot?: () => Promise<void>,
 ) => Promise<VolumeDevice | undefined>;
 
 /** The attachments of this node, by the volumes' ids in mds. */

@@ -25,6 +25,7 @@ import { deviceFailure, observeHealth } from "./health.ts";
 import { MapRecords } from "./map-records.ts";
 import type { MountPoint } from "./mount-table.ts";
 import { pathsOfDevice, readMounts } from "./mount-table.ts";
+import { SnapshotSyncs } from "./snapshot-sync.ts";
 import type { Attachments, OpenVolume, VolumeContext } from "./source-ports.ts";
 import type { DeadMount } from "./volume-store.ts";
 import {
@@ -72,6 +73,7 @@ interface Adopting {
 
 /** The volumes of this node. Calls that change one volume must not overlap. */
 export class NodeVolumes {
+  readonly snapshotSyncs: SnapshotSyncs = new SnapshotSyncs();
   readonly #options: NodeVolumesOptions;
   readonly #readiness = new Readiness();
   readonly #volumes = new Map<string, Served | Lost | Adopting>();
@@ -141,7 +143,7 @@ export class NodeVolumes {
     this.#opening.add(opening);
     let number: Pick<Held, "attachmentNumber"> = {};
     try {
-      const device = await this.#options.open(volumeId, context, { kind: "new" }, keys);
+      const device = await this.#open(volumeId, context, { kind: "new" }, keys);
       if (device === undefined) return undefined;
       number = numberOf(device);
       const name = nameOf(volumeId);
@@ -352,13 +354,22 @@ export class NodeVolumes {
     }
   }
 
+  readonly #open: OpenVolume = (volumeId, context, attach, keys) =>
+    this.#options.open(volumeId, context, attach, keys, async () => {
+      // A volume that is being adopted has a cache; one that is being attached has none yet.
+      const known = await this.find(volumeId);
+      if (known?.kind !== "served") return;
+      if (this.#ending.has(volumeId)) throw new Error("the volume is being unstaged");
+      await this.snapshotSyncs.run(known);
+    });
+
   async #adopt(held: Held): Promise<void> {
-    const { keeper, open } = this.#options;
+    const { keeper } = this.#options;
     const settings = this.#settings(held.volumeId);
     const stored = this.#store.get(held.volumeId);
     // An ended device is not the one that the keeper holds.
     const failure = (stored?.hasEnded === true ? undefined : stored?.failure) ?? held.failure;
-    const parts = { keeper, open, settings, isStopped: () => this.#stopped };
+    const parts = { keeper, open: this.#open, settings, isStopped: () => this.#stopped };
     const adopted = await adopt({ ...held, failure }, parts);
     if (adopted === undefined) return;
     await this.#store.set(adopted.held, { failure, hasEnded: false });
