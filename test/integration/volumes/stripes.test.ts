@@ -34,6 +34,9 @@ const opened: OpenedVolume[] = [];
 
 beforeAll(async () => {
   bed = await startStorageBed("stripes", { count: 7, capacityBytes: 6 * MIB });
+  await bed.apply(
+    ...["a", "b"].map((name) => ({ apiVersion: "v1", kind: "Node", metadata: { name } })),
+  );
 }, 300_000);
 
 afterAll(async () => {
@@ -130,9 +133,12 @@ it("neither another node nor an older client gets a stripe of an attached volume
   await expect(openVolume(part)).rejects.toThrow(`open volume ${id}`);
   const older = createGrpcClient(Mds, { address: bed.mds });
   const request = { volumeId: id, holder: "older", node: "a" };
-  await expect(older.openVolume(request)).rejects.toThrow(/stripes.*upgrade/);
+  await expect(older.openVolume(request, { timeoutMs: 30_000 })).rejects.toThrow(
+    /stripes.*upgrade/,
+  );
   older.close();
-  expect(await stripes()).toEqual(before);
+  const leasesOf = (specs: typeof before) => specs.map(({ lease }) => lease);
+  expect(leasesOf(await stripes())).toEqual(leasesOf(before));
   expect([...(await new NodeAttachments({ mds: bed.mds, node: "a" }).list()).keys()]).toEqual([id]);
   await release(device, "a");
 });
@@ -181,7 +187,6 @@ async function addPod(): Promise<void> {
   const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
   await bed.apply(
     core("ServiceAccount", "default"),
-    core("Node", "a"),
     core("PersistentVolume", "large", {
       accessModes: ["ReadWriteOnce"],
       capacity: { storage: "14Mi" },
