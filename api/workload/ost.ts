@@ -446,8 +446,16 @@ export interface OstStatus {
    */
   readonly state: "Recovering" | "Serving" | "Failed" | "Stopping";
   readonly capacityBytes: number;
-  /** Sum of the sizes of all objects. */
+  /** Sum of the sizes of all objects, and of the stored and reserved bytes of `layers`. */
   readonly usedBytes: number;
+  /** The layers of snapshots. Absent if there are none. */
+  readonly layers?: {
+    readonly count: number;
+    /** The disk space that they take now. */
+    readonly storedBytes: number;
+    /** The disk space that is set aside for their growth. */
+    readonly reservedBytes: number;
+  };
   /** What the file system has left; on an overcommitted disk, what writes may still take of it. */
   readonly availableBytes: number;
   /** The size of the largest copy of a volume that it takes now. Absent in older programs. */

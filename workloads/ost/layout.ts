@@ -10,6 +10,9 @@
 //   volumes/<uuid>        epoch and map of a volume, see volumes/records.ts; from version 2 on
 //   marks/<uuid>          whose object it is and its dirty regions, see volumes/owner.ts
 //   objects/<uuid>        one sparse file per Rawstor object
+//   layers/<uuid>.<uuid>  one sparse file per layer, see layers/layer-format.ts; from version 3 on
+//   layers/journal        redo journal of all layers, see layers/journal-format.ts
+//   layers/spare          room for deleting a layer on a full disk, see layers/deletion.ts
 //
 // Object file, all numbers little-endian:
 //
@@ -28,9 +31,14 @@ import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 export const FORMAT_VERSION = 1;
 /**
  * Version of a disk that has held volumes: programs that know only 1 would serve their objects to
- * every client. A newer one is refused.
+ * every client.
  */
 export const FORMAT_VERSION_VOLUMES = 2;
+/**
+ * Version of a disk that has held layers: programs that know only 2 would write to objects without
+ * preserving their snapshots. A newer one is refused.
+ */
+export const FORMAT_VERSION_LAYERS = 3;
 
 /** What one checksum covers. */
 export const BLOCK_BYTES = 4096;

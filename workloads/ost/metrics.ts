@@ -2,6 +2,7 @@
 // Prometheus asks.
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 
+import type { OstStatus } from "#api/workload/ost.ts";
 import type { CommandName, VolumeCommand } from "#workloads/core/rawstor/ost/index.ts";
 import { commandNumbers, volumeCommands } from "#workloads/core/rawstor/ost/index.ts";
 
@@ -14,6 +15,7 @@ export interface StoreGauges {
   readonly announcedGroups: number;
   readonly damagedBlocks: number;
   readonly scrubbedAt?: string;
+  readonly layers?: OstStatus["layers"];
   readonly failed: boolean;
 }
 
@@ -111,13 +113,24 @@ export class OstMetrics {
         },
       });
     gauge("objects", "Objects on the target", ({ objects }) => objects);
-    gauge("used_bytes", "Sum of the sizes of all objects", ({ usedBytes }) => usedBytes);
+    gauge(
+      "used_bytes",
+      "Sizes of all objects, and room of all layers",
+      ({ usedBytes }) => usedBytes,
+    );
     gauge(
       "capacity_bytes",
       "Total space that LOCATION_INFO reports",
       ({ capacityBytes }) => capacityBytes,
     );
     gauge("available_bytes", "Free space of the file system", (g) => g.availableBytes);
+    gauge("layers", "Snapshot layers on the target", (g) => g.layers?.count ?? 0);
+    gauge("layer_stored_bytes", "Disk space that layers take", (g) => g.layers?.storedBytes ?? 0);
+    gauge(
+      "layer_reserved_bytes",
+      "Disk space that layers may still take",
+      (g) => g.layers?.reservedBytes ?? 0,
+    );
     gauge("announced_groups", "2 MiB groups to check after a crash", (g) => g.announcedGroups);
     gauge("damaged_blocks", "Blocks of 4 KiB that are known to be damaged", (g) => g.damagedBlocks);
     gauge("scrub_completed_timestamp_seconds", "End of the last whole scrub; 0: never", (g) =>

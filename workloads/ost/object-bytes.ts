@@ -31,6 +31,7 @@ import {
   SUMS_BYTES,
   sumsPosition,
 } from "./layout.ts";
+import { readBlocks } from "./read-blocks.ts";
 
 /** What an object is, and where. */
 export interface ObjectIdentity {
@@ -166,6 +167,18 @@ export class ObjectBytes {
     const { first, count } = cover(segment);
     for (let i = 0; i < count; i++) into[i] = (sums[first + i] ?? 0n) ^ zeroSum;
     return true;
+  }
+
+  /** Whether the checksums in memory show that the segment's blocks are all zeros. */
+  isZeros(segment: Segment): boolean {
+    const { first, count } = cover(segment);
+    const sums = this.#disk.sums.get(this.#key(segment.group));
+    return sums?.subarray(first, first + count).every((sum) => sum === 0n) ?? false;
+  }
+
+  /** Reads whole blocks of one group as they are stored, without checking them. */
+  readStored(offset: number, into: Uint8Array): Promise<void> {
+    return readBlocks(this.#open(), into, dataPosition(offset));
   }
 
   /** Undefined if the partly covered blocks can be read without waiting, else what to wait for. */

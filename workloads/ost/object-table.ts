@@ -35,6 +35,10 @@ export interface TableOptions {
   readonly marksFolder: string;
   readonly disk: DiskContext;
   readonly logger: Logger;
+  /** The objects that have a layer which cannot be read. Without it, older layers would be wrong. */
+  readonly withDamagedLayer: ReadonlySet<ObjectId>;
+  /** Durably removes the layers of an object whose file is gone. */
+  readonly releaseLayers: (id: ObjectId) => Promise<void>;
 }
 
 /** Made with {@link ObjectTable.load}. */
@@ -64,6 +68,9 @@ export class ObjectTable {
       if (sizeBytes === undefined || (owners.has(id) && owners.get(id) === undefined)) {
         table.#entries.set(id, { kind: "damaged", owned: owners.has(id) });
         damaged(`header of object ${id} is damaged`);
+      } else if (options.withDamagedLayer.has(id)) {
+        table.#entries.set(id, { kind: "damaged", owned: true });
+        damaged(`header of a layer of object ${id} is damaged`);
       } else {
         await table.#add(id, sizeBytes, owners.get(id));
         table.#usedBytes += sizeBytes;
@@ -205,6 +212,7 @@ export class ObjectTable {
     this.#options.disk.damage.forget(id);
     await removeObjectFile(this.#options.folder, id);
     await this.#syncDirectory();
+    await this.#options.releaseLayers(id);
     await removeOwner(this.#options.marksFolder, id);
     if (object !== undefined) this.#forgetGroups(object);
     this.#entries.delete(id);

@@ -3,8 +3,9 @@
 // itself happens within one turn (object-bytes.ts); after it has waited, an operation looks at
 // everything afresh.
 //
-// Order of a write: group announced durably -> checksums and data to the page cache -> for a sync
-// write, one fdatasync of the file, shared with all others that wait.
+// Order of a write: group announced and old blocks kept for snapshots, both durably -> checksums
+// and data to the page cache -> for a sync write, one fdatasync of the file, shared with all others
+// that wait.
 import type { FillToken, ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { GroupSync } from "#workloads/platform/files/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
@@ -26,6 +27,15 @@ export interface Owned {
   readonly marks: DirtyRegions;
 }
 
+/** Keeps the blocks that snapshots need before an object changes them. */
+export interface ChangeGuard {
+  /** Undefined if the segments may be changed in this very turn, else what to wait for. */
+  prepare(segments: readonly Segment[]): Promise<void> | undefined;
+}
+
+/** What a change is; it decides what has to be durable before it. */
+type Change = "write" | "discard" | "fill";
+
 /** Bytes read, and their XXH3. */
 export interface ReadBytes {
   readonly payload: Uint8Array;
@@ -45,6 +55,8 @@ export class StoredObject {
   readonly handle: number;
   /** Present if it belongs to a volume: it is served to that volume's client alone. */
   readonly owned: Owned | undefined;
+  /** Set when the object gets its first layer, and never reset. */
+  changeGuard: ChangeGuard | undefined;
   readonly #identity: ObjectIdentity;
   readonly #bytes: ObjectBytes;
   readonly #disk: DiskContext;
@@ -70,6 +82,10 @@ export class StoredObject {
 
   get sizeBytes(): number {
     return this.#identity.sizeBytes;
+  }
+
+  get path(): string {
+    return this.#identity.path;
   }
 
   /** Whether changes exist that are not durable. */
@@ -102,7 +118,7 @@ export class StoredObject {
     this.#assertThere();
     this.#disk.assertWritable();
     const segments = segmentsOf(offset, payload.byteLength);
-    const wait = this.#prepare(segments) ?? this.#bytes.warm(segments);
+    const wait = this.#prepare(segments, "write") ?? this.#bytes.warm(segments);
     if (wait !== undefined) {
       return this.#hold(this.#writeLater(wait, segments, { payload, ...options }));
     }
@@ -126,6 +142,12 @@ export class StoredObject {
   checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
     this.#assertThere();
     return this.#hold(this.#checksums(offset, lengthBytes));
+  }
+
+  /** Reads whole blocks of one group without checking them. They must not change meanwhile. */
+  readStored(offset: number, into: Uint8Array): Promise<void> {
+    this.#assertThere();
+    return this.#hold(this.#bytes.readStored(offset, into));
   }
 
   /** Numbers of its blocks from `first` on that are known to be damaged, ascending. */
@@ -189,7 +211,7 @@ export class StoredObject {
 
   async #fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void> {
     const segments = segmentsOf(offset, payload.byteLength);
-    await this.#ready(segments, false);
+    await this.#ready(segments, "fill");
     if (this.#fillTracker?.token !== token) {
       throw new OstError(
         "OST_FILL_ENDED",
@@ -224,18 +246,18 @@ export class StoredObject {
     },
   ): Promise<void> {
     await wait;
-    await this.#ready(segments);
+    await this.#ready(segments, "write");
     this.#put(segments, write.payload, write.hash);
     if (write.sync) await this.#sync.wait();
   }
 
-  /** Returns in the turn in which all these groups can be written, marked as dirty or not. */
-  async #ready(segments: readonly Segment[], marked = true): Promise<void> {
+  /** Returns in the turn in which all these groups can be changed. */
+  async #ready(segments: readonly Segment[], change: Change): Promise<void> {
     await this.#bytes.warm(segments);
     for (;;) {
       this.#assertThere();
       this.#disk.assertWritable();
-      const wait = this.#prepare(segments, marked);
+      const wait = this.#prepare(segments, change);
       if (wait === undefined) return;
       await wait;
     }
@@ -286,8 +308,21 @@ export class StoredObject {
     return { payload, hash: xxh3Direct(payload) };
   }
 
-  /** Undefined if all these groups can be written in this very turn, else what to wait for. */
-  #prepare(segments: readonly Segment[], marked = true): Promise<void> | undefined {
+  /** Undefined if the segments can be changed in this very turn, else what to wait for. */
+  #prepare(segments: readonly Segment[], change: Change): Promise<void> | undefined {
+    const groups = this.#prepareGroups(segments, change !== "fill");
+    if (this.changeGuard === undefined) return groups;
+    // Discarding zeros changes nothing, so trimming free space costs the snapshots nothing.
+    const kept =
+      change === "discard"
+        ? (groups ?? this.changeGuard.prepare(segments.filter((one) => !this.#bytes.isZeros(one))))
+        : this.changeGuard.prepare(segments);
+    if (groups === undefined || kept === undefined) return groups ?? kept;
+    return Promise.all([groups, kept]).then(() => undefined);
+  }
+
+  /** Undefined if the groups are announced, loaded and, if wanted, marked as dirty. */
+  #prepareGroups(segments: readonly Segment[], marked: boolean): Promise<void> | undefined {
     const nowMs = this.#disk.nowMs();
     const marks = marked ? this.owned?.marks : undefined;
     const unmarked = marks !== undefined && segments.some(({ group }) => !marks.isMarked(group));
@@ -359,7 +394,7 @@ export class StoredObject {
     const all = segmentsOf(offset, lengthBytes);
     for (let i = 0; i < all.length; i += DISCARD_GROUPS) {
       const segments = all.slice(i, i + DISCARD_GROUPS);
-      await this.#ready(segments);
+      await this.#ready(segments, "discard");
       for (const segment of segments) {
         this.#fillTracker?.add(segment.offset, segment.lengthBytes);
         this.#bytes.discard(segment);

@@ -21,23 +21,35 @@ const STAT_CONCURRENCY = 64;
 /** The unit of `st_blocks` in the result of stat(2). */
 const SECTOR_BYTES = 512;
 
-/** Accounts for the space that objects have reserved on one disk. */
+/** The space of all layers of a disk. */
+export interface LayerSpace {
+  readonly count: number;
+  /** What their files take now. */
+  readonly storedBytes: number;
+  /** What their files may take in addition. */
+  readonly promisedBytes: number;
+}
+
+/** Accounts for the space that objects and layers have reserved on one disk. */
 export class SpaceBudget {
   readonly #folder: string;
   readonly #table: ObjectTable;
+  readonly #layers: () => LayerSpace;
   readonly #capacityBytes: number | undefined;
   readonly #overcommitPercent: number;
-  /** The last result of `reportedFreeBytes`, and the sum of the objects' sizes at that time. */
+  /** The last result of `reportedFreeBytes`, and `usedBytes` at that time. */
   #report = { freeBytes: 0, usedBytes: -1, atMs: 0 };
 
   constructor(options: {
     readonly folder: string;
     readonly table: ObjectTable;
+    readonly layers: () => LayerSpace;
     readonly capacityBytes: number | undefined;
     readonly overcommitPercent?: number | undefined;
   }) {
     this.#folder = options.folder;
     this.#table = options.table;
+    this.#layers = options.layers;
     this.#capacityBytes = options.capacityBytes;
     this.#overcommitPercent = options.overcommitPercent ?? 100;
   }
@@ -60,7 +72,7 @@ export class SpaceBudget {
 
   /** {@link freeBytes} for frequent polls, which must not look at every object's file each time. */
   async reportedFreeBytes(): Promise<number> {
-    const { usedBytes } = this.#table;
+    const { usedBytes } = this;
     const atMs = performance.now();
     if (usedBytes !== this.#report.usedBytes || atMs - this.#report.atMs >= REPORT_MS) {
       this.#report = { freeBytes: await this.freeBytes(), usedBytes, atMs };
@@ -68,12 +80,18 @@ export class SpaceBudget {
     return this.#report.freeBytes;
   }
 
+  /** The part of the capacity that is taken: the sizes of all objects, and the room of layers. */
+  get usedBytes(): number {
+    const { storedBytes, promisedBytes } = this.#layers();
+    return this.#table.usedBytes + storedBytes + promisedBytes;
+  }
+
   /** The size of the largest replica that can be allocated now. */
   async freeBytes(): Promise<number> {
     const capacityBytes = await this.#limitBytes();
     return Math.max(
       0,
-      Math.min(await this.#unreservedBytes(), capacityBytes - this.#table.usedBytes),
+      Math.min(await this.#unreservedBytes(), capacityBytes - this.usedBytes),
     );
   }
 
@@ -84,7 +102,7 @@ export class SpaceBudget {
    */
   async assertFits(id: ObjectId, moreBytes: number, isVolume = false): Promise<void> {
     const capacityBytes = await this.#limitBytes();
-    const excessBytes = this.#table.usedBytes - capacityBytes;
+    const excessBytes = this.usedBytes - capacityBytes;
     const strict = isVolume || this.#table.hasOwned;
     const otherPendingBytes = this.#table.comingBytes - moreBytes;
     const free =
@@ -110,10 +128,11 @@ export class SpaceBudget {
 
   /**
    * The disk space that sparse objects may still consume: their full size minus allocated blocks.
+   * The space that is promised to layers is added.
    */
   async #reservedBytes(): Promise<number> {
     const objects = [...this.#table.objects];
-    let reserved = 0;
+    let reserved = this.#layers().promisedBytes;
     for (let i = 0; i < objects.length; i += STAT_CONCURRENCY) {
       const batch = objects.slice(i, i + STAT_CONCURRENCY).map(async ({ id, sizeBytes }) => {
         const { blocks } = await stat(join(this.#folder, id)).catch(() => ({ blocks: 0 }));

@@ -24,6 +24,8 @@ import { Housekeeping } from "./housekeeping.ts";
 import { AllocationGate } from "./allocation-gate.ts";
 import type { GroupName } from "./intents.ts";
 import { groupKey, Intents } from "./intents.ts";
+import { readLayerFiles } from "./layers/layer-files.ts";
+import { Layers } from "./layers/layers.ts";
 import type { OstMetrics } from "./metrics.ts";
 import type { StoredObject } from "./object.ts";
 import { ObjectTable } from "./object-table.ts";
@@ -33,7 +35,7 @@ import type { ScrubSettings } from "./scrub/scrubber.ts";
 import { Scrubber } from "./scrub/scrubber.ts";
 import { observeSpace, observeSpaceSync } from "./space.ts";
 import type { OpenDisk } from "./superblock.ts";
-import { INTENTS, MARKS, OBJECTS, VOLUMES } from "./superblock.ts";
+import { INTENTS, LAYERS, MARKS, OBJECTS, VOLUMES } from "./superblock.ts";
 import { Volumes } from "./volumes/volumes.ts";
 import { WriteGuard } from "./write-guard.ts";
 
@@ -55,6 +57,7 @@ interface Parts {
   readonly state: DiskState;
   readonly keeping: Housekeeping;
   readonly table: ObjectTable;
+  readonly layers: Layers;
   readonly budget: SpaceBudget;
   readonly volumes: Volumes;
   readonly scrubber: Scrubber;
@@ -76,7 +79,7 @@ export class OstStore {
   static async open(
     options: StoreOptions,
   ): Promise<{ readonly store: OstStore; readonly left: ReadonlyMap<number, GroupName> }> {
-    const { disk, buffers, logger, metrics, capacityBytes, overcommitPercent } = options;
+    const { disk, buffers, logger, metrics } = options;
     const { intents, left } = await Intents.open(join(disk.dataDir, INTENTS), (ms) => {
       metrics.syncTook(ms);
     });
@@ -86,23 +89,26 @@ export class OstStore {
     const state = new DiskState(disk.dataDir, logger);
     const folder = join(disk.dataDir, OBJECTS);
     const keeping = new Housekeeping({ folder, intents, buffers, state, metrics, logger });
-    const marksFolder = join(disk.dataDir, MARKS);
-    const table = await ObjectTable.load(
-      { folder, marksFolder, disk: keeping, logger },
-      (message) => {
-        state.remember("Checksum", message);
-      },
-    );
-    const budget = new SpaceBudget({ folder, table, capacityBytes, overcommitPercent });
+    const { table, budget, layers } = await openObjects(options, keeping, state);
     if (await budget.isOvercommitted())
       keeping.guard = new WriteGuard(() => observeSpaceSync(folder));
-    const volumes = await Volumes.load({ disk, table, budget, allocationGate, state });
+    const volumes = await Volumes.load({ disk, table, layers, budget, allocationGate, state });
     const { dataDir } = disk;
     const scrubber = new Scrubber(
-      { settings: options.scrub, dataDir, table, damage: keeping.damage, state, logger },
+      { settings: options.scrub, dataDir, table, layers, damage: keeping.damage, state, logger },
       await readScrubRecord(dataDir, logger),
     );
-    const parts = { intents, allocationGate, state, keeping, table, budget, volumes, scrubber };
+    const parts = {
+      intents,
+      allocationGate,
+      state,
+      keeping,
+      table,
+      layers,
+      budget,
+      volumes,
+      scrubber,
+    };
     const store = new OstStore(options, parts);
     metrics.watch(() => store.status().then((status) => store.#gauges(status)));
     return { store, left };
@@ -120,7 +126,8 @@ export class OstStore {
 
   /** Seals what a crash may have torn, then serves writes; a suspect disk stays as found. */
   async recover(left: ReadonlyMap<number, GroupName>): Promise<void> {
-    const { table, intents, state, keeping } = this.#parts;
+    const { table, intents, state, keeping, layers } = this.#parts;
+    if (state.state !== "Failed") await layers.recover();
     if (state.state === "Failed") {
       for (const { id, group } of left.values()) {
         const object = table.find(id);
@@ -148,6 +155,7 @@ export class OstStore {
       logger.info("checked blocks that a crash may have torn", { groups: left.size, blocks });
     state.advance("Serving");
     keeping.start((handle) => table.findByHandle(handle));
+    layers.start();
     this.#parts.scrubber.start();
   }
 
@@ -171,7 +179,11 @@ export class OstStore {
   }
 
   async status(): Promise<OstStatus> {
-    const { state, table, allocationGate, budget, keeping, scrubber } = this.#parts;
+    const { state, table, allocationGate, budget, keeping, scrubber, layers } = this.#parts;
+    const { count, storedBytes, promisedBytes } = layers.space;
+    const objectsOfLayers = new Map(
+      [...layers.all].map(({ layer }) => [layer.id, layer.place.object]),
+    );
     const { formatVersion, cluster, target, incarnation } = this.#options.disk.superblock;
     const space = await observeSpace(this.#folder);
     return {
@@ -181,7 +193,8 @@ export class OstStore {
       formatVersion,
       state: state.state,
       capacityBytes: await budget.capacityBytes(),
-      usedBytes: table.usedBytes,
+      usedBytes: table.usedBytes + storedBytes + promisedBytes,
+      ...(count === 0 ? {} : { layers: { count, storedBytes, reservedBytes: promisedBytes } }),
       availableBytes: keeping.guard?.availableBytes(space) ?? space.availableBytes,
       freeBytes: await budget.reportedFreeBytes(),
       // Of one moment: no object is on its way that is not counted.
@@ -189,7 +202,7 @@ export class OstStore {
       ...(allocationGate.closedFor === undefined ? {} : { closedFor: allocationGate.closedFor }),
       lastErrors: state.errors,
       ...(scrubber.completedAt === undefined ? {} : { scrubbedAt: scrubber.completedAt }),
-      damage: keeping.damage.summary.slice(0, OST_DAMAGE_LISTED_MAX),
+      damage: keeping.damage.summaryByObject(objectsOfLayers).slice(0, OST_DAMAGE_LISTED_MAX),
     };
   }
 
@@ -207,6 +220,7 @@ export class OstStore {
   async close(): Promise<void> {
     const { state, table, allocationGate, intents, keeping, scrubber } = this.#parts;
     await scrubber.stop();
+    await this.#parts.layers.close();
     await keeping.stop();
     await allocationGate.settled();
     if (state.state === "Serving") {
@@ -242,7 +256,7 @@ export class OstStore {
         return budget
           .capacityBytes()
           .then((totalBytes) =>
-            payload(encodeLocationInfo({ usedBytes: table.usedBytes, totalBytes })),
+            payload(encodeLocationInfo({ usedBytes: budget.usedBytes, totalBytes })),
           );
       default:
         return assertNever(operation);
@@ -326,6 +340,33 @@ export class OstStore {
       failed: status.state === "Failed",
     };
   }
+}
+
+/** Reads the objects and their layers, and sets up the accounting of their space. */
+async function openObjects(
+  { disk, capacityBytes, overcommitPercent, logger }: StoreOptions,
+  context: Housekeeping,
+  state: DiskState,
+): Promise<Pick<Parts, "table" | "budget" | "layers">> {
+  const folder = join(disk.dataDir, OBJECTS);
+  const found = await readLayerFiles(join(disk.dataDir, LAYERS), logger);
+  const damaged = found.filter(({ metadata }) => metadata === undefined);
+  const table = await ObjectTable.load(
+    {
+      folder,
+      marksFolder: join(disk.dataDir, MARKS),
+      disk: context,
+      logger,
+      withDamagedLayer: new Set(damaged.map(({ place }) => place.object)),
+      releaseLayers: (id) => layers.release(id),
+    },
+    (message) => {
+      state.remember("Checksum", message);
+    },
+  );
+  const budget = new SpaceBudget({ folder, table, layers: () => layers.space, capacityBytes, overcommitPercent });
+  const layers: Layers = new Layers({ disk, context, table, budget, state, logger }, found);
+  return { table, budget, layers };
 }
 
 function ok(done: undefined | Promise<void>): StoreOutcome | Promise<StoreOutcome> {

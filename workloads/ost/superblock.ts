@@ -15,10 +15,11 @@ import {
   syncDirectory,
 } from "#workloads/platform/files/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { DiskRefusedError } from "./errors.ts";
 import { writeBlankIntents } from "./intents.ts";
-import { FORMAT_VERSION, FORMAT_VERSION_VOLUMES } from "./layout.ts";
+import { FORMAT_VERSION, FORMAT_VERSION_LAYERS, FORMAT_VERSION_VOLUMES } from "./layout.ts";
 
 /** The identity of this disk. */
 export interface Superblock {
@@ -45,6 +46,8 @@ export interface OpenDisk {
   readonly formatted: boolean;
   /** Makes the disk one that holds volumes, durably; programs that do not know them refuse it. */
   admitVolumes(): Promise<void>;
+  /** The same for layers, on a disk that holds volumes. */
+  admitLayers(): Promise<void>;
   release(): void;
 }
 
@@ -56,6 +59,8 @@ export const INTENTS = "intents";
 export const VOLUMES = "volumes";
 /** Name of the folder of marks: regions in which copies of volumes may differ. */
 export const MARKS = "marks";
+/** Name of the folder of layer files and their journal. */
+export const LAYERS = "layers";
 /** Name of the folder of object files. */
 export const OBJECTS = "objects";
 /** What a blank file system has, and what an interrupted format leaves. */
@@ -94,7 +99,7 @@ class LockedDisk implements OpenDisk {
   readonly formatted: boolean;
   readonly #fd: number;
   #superblock: Superblock;
-  #admitting: Promise<void> | undefined;
+  readonly #upgrades = new SerialQueue();
 
   constructor(disk: {
     readonly superblock: Superblock;
@@ -114,20 +119,24 @@ class LockedDisk implements OpenDisk {
 
   async admitVolumes(): Promise<void> {
     if (this.#superblock.formatVersion >= FORMAT_VERSION_VOLUMES) return;
-    this.#admitting ??= this.#admitVolumes().finally(() => (this.#admitting = undefined));
-    await this.#admitting;
+    await this.#upgrades.run(() => this.#upgrade(FORMAT_VERSION_VOLUMES, [VOLUMES, MARKS]));
+  }
+
+  admitLayers(): Promise<void> {
+    return this.#upgrades.run(() => this.#upgrade(FORMAT_VERSION_LAYERS, [LAYERS]));
   }
 
   release(): void {
     closeSync(this.#fd);
   }
 
-  async #admitVolumes(): Promise<void> {
-    for (const name of [VOLUMES, MARKS]) {
+  async #upgrade(formatVersion: number, folders: readonly string[]): Promise<void> {
+    if (this.#superblock.formatVersion >= formatVersion) return;
+    for (const name of folders) {
       await mkdir(join(this.dataDir, name), { recursive: true, mode: 0o700 });
     }
     await syncDirectory(this.dataDir);
-    const next = { ...this.#superblock, formatVersion: FORMAT_VERSION_VOLUMES };
+    const next = { ...this.#superblock, formatVersion };
     await replaceFile(join(this.dataDir, SUPERBLOCK), encodeSuperblock(next));
     this.#superblock = next;
   }
@@ -211,8 +220,8 @@ export function decodeSuperblock(text: string, dataDir: string): Superblock {
     return refuse("DamagedSuperblock", `${dataDir}/${SUPERBLOCK} is not readable`);
   }
   const { formatVersion, cluster, target, incarnation } = fields;
-  if (typeof formatVersion === "number" && formatVersion > FORMAT_VERSION_VOLUMES) {
-    const ours = String(FORMAT_VERSION_VOLUMES);
+  if (typeof formatVersion === "number" && formatVersion > FORMAT_VERSION_LAYERS) {
+    const ours = String(FORMAT_VERSION_LAYERS);
     refuse(
       "NewerFormat",
       `${dataDir} has format ${String(formatVersion)}, this program knows ${ours}`,

@@ -24,6 +24,9 @@ import { errorOfResult, RawstorError } from "./errors.ts";
 export type VolumeCall = Pick<VolumeRequest, "command"> &
   Partial<Omit<VolumeRequest, "command" | "cid" | "hash">>;
 
+/** Sends a call and resolves with its answer; see {@link VolumeConnection.call}. */
+export type Ask = (call: VolumeCall) => Promise<VolumeResponse>;
+
 interface Waiting {
   readonly command: VolumeCall["command"];
   readonly deadlineAtMs: number;
@@ -170,6 +173,21 @@ export class VolumeConnection {
     // A stopping target takes no more writes, and its second notice is still to come.
     if (this.#stop === undefined) reset();
     else socket.unref().setTimeout(STOP_LINGER_MS, () => socket.destroy());
+  }
+}
+
+/** The JSON of an answer, from a target that is of our version. */
+export function answerOf<T>(response: { readonly payload: Uint8Array }): T {
+  return decodeBody(response.payload) as T;
+}
+
+/** The result of `ask`, or undefined if the target does not have what it asks about. */
+export async function unlessMissing<T>(ask: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await ask();
+  } catch (cause: unknown) {
+    if (isNotFound(cause)) return undefined;
+    throw cause;
   }
 }
 

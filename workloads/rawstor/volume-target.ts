@@ -6,6 +6,7 @@ import type {
   HelloAnswer,
   ObjectId,
   TargetHello,
+  TargetLayers,
   TargetObject,
   TargetSpace,
   VolumeId,
@@ -20,6 +21,7 @@ import {
   decodeRegions,
   encodeBody,
   encodeRegions,
+  FEATURE_LAYERS,
   ID_ZERO,
   VOLUME_PROTOCOL_VERSION,
 } from "#workloads/core/rawstor/ost/index.ts";
@@ -27,8 +29,9 @@ import { isSameProof, volumeProof } from "#workloads/platform/hash/index.ts";
 
 import type { ConnectionTimeouts, TargetAddress } from "./connection.ts";
 import { RawstorError } from "./errors.ts";
-import type { VolumeCall } from "./volume-connection.ts";
-import { isNotFound, VolumeConnection } from "./volume-connection.ts";
+import type { Ask, VolumeCall } from "./volume-connection.ts";
+import { answerOf, unlessMissing, VolumeConnection } from "./volume-connection.ts";
+import { RemoteLayers } from "./volume-layers.ts";
 
 /** Which volume, where, and as which client. */
 export interface VolumeTargetOptions {
@@ -94,21 +97,17 @@ async function openSession(
     if (typeof proof !== "string" || !isSameProof(proof, volumeProof(key, "target", nonces))) {
       throw new RawstorError("RAWSTOR_REFUSED", `${address.host} does not know the volume's key`);
     }
-    const { cluster, target, incarnation } = hello;
-    return { connection, hello: { cluster, target, incarnation } };
+    const { cluster, target, incarnation, features = [] } = hello;
+    return { connection, hello: { cluster, target, incarnation, features } };
   } catch (cause: unknown) {
     connection.close();
     throw cause;
   }
 }
 
-/** The JSON of an answer, from a target that is of our version. */
-function answerOf<T>(response: { readonly payload: Uint8Array }): T {
-  return decodeBody(response.payload) as T;
-}
-
 class RemoteVolumeTarget implements VolumeTarget {
   readonly hello: TargetHello;
+  readonly layers: TargetLayers | undefined;
   readonly #connection: VolumeConnection;
   #epoch: number;
 
@@ -116,6 +115,8 @@ class RemoteVolumeTarget implements VolumeTarget {
     this.#connection = connection;
     this.hello = hello;
     this.#epoch = epoch;
+    const hasLayers = hello.features?.includes(FEATURE_LAYERS) === true;
+    this.layers = hasLayers ? new RemoteLayers((call) => this.#call(call)) : undefined;
   }
 
   get broken(): boolean {
@@ -178,17 +179,6 @@ class RemoteVolumeTarget implements VolumeTarget {
     return this.#connection.call({ epoch: this.#epoch, ...call });
   }
 }
-
-async function unlessMissing<T>(ask: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await ask();
-  } catch (cause: unknown) {
-    if (isNotFound(cause)) return undefined;
-    throw cause;
-  }
-}
-
-type Ask = (call: VolumeCall) => Promise<{ readonly payload: Uint8Array; readonly result: number }>;
 
 class RemoteTargetObject implements TargetObject {
   readonly id: ObjectId;

@@ -31,6 +31,7 @@ export const STORED_FORMATS: readonly string[] = [
   "controllers/odgm-collection/plan/grid/entries.ts",
   ...inFolder("workloads/ost", "blocks", "intents", "layout", "superblock"),
   ...inFolder("workloads/ost/volumes", "dirty", "owner", "records", "sealed"),
+  ...inFolder("workloads/ost/layers", "journal-format", "layer-format"),
 ];
 
 /** The test files, and folders of them, that open the data of another release. */

@@ -96,7 +96,7 @@ describe("disks", () => {
     const dataDir = await formatted();
     const path = join(dataDir, "superblock");
     const text = readFileSync(path, "utf8");
-    writeFileSync(path, text.replace('"formatVersion": 1', '"formatVersion": 3'));
+    writeFileSync(path, text.replace('"formatVersion": 1', '"formatVersion": 4'));
     await expectRefused({ dataDir }, "NewerFormat");
   });
 

@@ -34,13 +34,29 @@ export class Damage {
     return this.#count;
   }
 
-  /** For `/status`, oldest first. */
+  /** Oldest first. A layer has an entry under its own id. */
   get summary(): readonly OstDamage[] {
     return [...this.#objects].map(([id, { since, blocks }]) => ({
       id,
       since,
       blocks: blocks.size,
     }));
+  }
+
+  /** As `summary`, but the damage of a layer counts for the object that `objects` names for it. */
+  summaryByObject(objects: ReadonlyMap<string, ObjectId>): readonly OstDamage[] {
+    const merged = new Map<string, OstDamage>();
+    for (const one of this.summary) {
+      const id = objects.get(one.id) ?? one.id;
+      const { since, blocks } = merged.get(id) ?? { since: one.since, blocks: 0 };
+      merged.set(id, { id, since, blocks: blocks + one.blocks });
+    }
+    return [...merged.values()];
+  }
+
+  /** How many blocks of an object or layer are damaged. */
+  countOf(id: ObjectId): number {
+    return this.#objects.get(id)?.blocks.size ?? 0;
   }
 
   /** Everything, for the record on the disk. */

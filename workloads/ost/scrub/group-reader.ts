@@ -19,6 +19,9 @@ const WASM_PAGE_BYTES = 65_536;
 /** Fills a buffer from a position of a file, short only at its end. Throws FilesError. */
 export type ReadAt = (buffer: Uint8Array, position: number) => Promise<number>;
 
+/** The indexes of the blocks of a group that do not match the page in front of them. */
+export type Compare = (data: Uint8Array, page: BigUint64Array) => readonly number[];
+
 /** Room for one group. Direct reads need aligned memory, which Node gives only to WebAssembly. */
 export function groupBuffer(): Uint8Array {
   const pages = Math.ceil((SUMS_BYTES + GROUP_BYTES) / WASM_PAGE_BYTES);
@@ -51,6 +54,7 @@ export async function damagedIn(
   read: ReadAt,
   { group, count }: { readonly group: number; readonly count: number },
   buffer: Uint8Array,
+  compare: Compare = (data, sums) => mismatches(data, sums, 0),
 ): Promise<readonly number[]> {
   const bytes = buffer.subarray(0, SUMS_BYTES + count * BLOCK_BYTES);
   const position = sumsPosition(group);
@@ -64,7 +68,7 @@ export async function damagedIn(
     }
   }
   const sums = new BigUint64Array(bytes.buffer, bytes.byteOffset, GROUP_BLOCKS);
-  const wrong = new Set(mismatches(bytes.subarray(SUMS_BYTES), sums, 0));
+  const wrong = new Set(compare(bytes.subarray(SUMS_BYTES), sums));
   return Array.from({ length: count }, (_, block) => block)
     .filter((block) => wrong.has(block) || unreadable.has(block) || unreadable.has(-1))
     .map((block) => group * GROUP_BLOCKS + block);

@@ -1,6 +1,5 @@
 // Reads every block of the disk at intervals and at a limited rate, so that damage is found while
 // another copy still has the data. It repairs nothing: clients of volumes do.
-import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { Logger } from "#api/base/index.ts";
@@ -8,11 +7,12 @@ import { errorMessage } from "#api/base/index.ts";
 import { FilesError } from "#workloads/platform/files/index.ts";
 
 import type { DiskState } from "../disk-state.ts";
+import type { Layers } from "../layers/layers.ts";
 import { BLOCK_BYTES, GROUP_BLOCKS, groupCount } from "../layout.ts";
-import type { StoredObject } from "../object.ts";
 import type { ObjectTable } from "../object-table.ts";
-import { OBJECTS } from "../superblock.ts";
 import type { Damage } from "./damage.ts";
+import type { ScrubbedFile } from "./files.ts";
+import { scrubbedFiles } from "./files.ts";
 import type { ReadAt } from "./group-reader.ts";
 import { damagedIn, groupBuffer, withFile } from "./group-reader.ts";
 import type { ScrubPosition, ScrubRecord } from "./record.ts";
@@ -35,6 +35,7 @@ export interface ScrubParts {
   readonly settings: ScrubSettings;
   readonly dataDir: string;
   readonly table: ObjectTable;
+  readonly layers: Layers;
   readonly damage: Damage;
   readonly state: DiskState;
   readonly logger: Logger;
@@ -54,8 +55,9 @@ export class Scrubber {
     this.#parts = parts;
     this.#completedAt = record.completedAt;
     this.#next = record.next;
+    const layerIds = new Set([...parts.layers.all].map(({ layer }) => layer.id));
     for (const { id, blocks, since } of record.damaged) {
-      if (parts.table.has(id)) parts.damage.add(id, blocks, since);
+      if (parts.table.has(id) || layerIds.has(id)) parts.damage.add(id, blocks, since);
     }
     this.#saved = { text: JSON.stringify(record), atMs: performance.now() };
   }
@@ -102,11 +104,13 @@ export class Scrubber {
   }
 
   async #scrub(): Promise<void> {
-    const { table, damage, logger } = this.#parts;
+    const { table, layers, damage, logger } = this.#parts;
     const from = this.#next;
-    const objects = [...table.objects].filter(({ id }) => from === undefined || id >= from.id);
-    for (const object of objects.sort((a, b) => (a.id < b.id ? -1 : 1))) {
-      await this.#scrubObject(object, object.id === from?.id ? from.group : 0);
+    const files = scrubbedFiles(table, layers).filter(
+      ({ id }) => from === undefined || id >= from.id,
+    );
+    for (const file of files) {
+      await this.#scrubFile(file, file.id === from?.id ? from.group : 0);
       if (this.#isOver) return;
     }
     this.#next = undefined;
@@ -114,40 +118,40 @@ export class Scrubber {
     logger.info("scrub completed", { damagedBlocks: damage.count });
   }
 
-  async #scrubObject(object: StoredObject, firstGroup: number): Promise<void> {
-    const { dataDir, table, state, logger } = this.#parts;
-    const { id } = object;
-    const isThere = (): boolean => table.find(id) === object;
+  async #scrubFile(file: ScrubbedFile, firstGroup: number): Promise<void> {
+    const { state, logger } = this.#parts;
+    const { id, isThere } = file;
     try {
-      await withFile(join(dataDir, OBJECTS, id), async (read) => {
-        for (let group = firstGroup; group < groupCount(object.sizeBytes); group++) {
+      await withFile(file.path, async (read) => {
+        for (let group = firstGroup; group < groupCount(file.sizeBytes); group++) {
           this.#next = { id, group };
           if (this.#isOver || !isThere()) return;
-          await this.#scrubGroup(object, group, read);
+          if (file.hasGroup(group)) await this.#scrubGroup(file, group, read);
           if (performance.now() >= this.#saved.atMs + SAVE_MS) await this.#save();
         }
       });
     } catch (cause: unknown) {
       if (!(cause instanceof FilesError)) throw cause;
       if (!isThere()) return;
-      state.remember("Io", `object ${id} was not scrubbed: ${cause.message}`);
+      state.remember("Io", `${file.title} was not scrubbed: ${cause.message}`);
       logger.error("an object was not scrubbed", { object: id, error: cause.message });
     }
   }
 
-  async #scrubGroup({ id, sizeBytes }: StoredObject, group: number, read: ReadAt): Promise<void> {
+  async #scrubGroup(file: ScrubbedFile, group: number, read: ReadAt): Promise<void> {
+    const { id, sizeBytes } = file;
     const { damage, state, logger, settings } = this.#parts;
     const first = group * GROUP_BLOCKS;
     const count = Math.min(GROUP_BLOCKS, Math.ceil(sizeBytes / BLOCK_BYTES) - first);
     const endAtMs = performance.now() + ((count * BLOCK_BYTES) / settings.bytesPerSecond) * 1_000;
     const buffer = (this.#buffer ??= groupBuffer());
     const fresh = await damage.verify({ id, first, count }, () =>
-      damagedIn(read, { group, count }, buffer),
+      damagedIn(read, { group, count }, buffer, file.compare),
     );
     const [block] = fresh;
     if (block !== undefined) {
       const offset = block * BLOCK_BYTES;
-      state.remember("Checksum", `object ${id}: the scrub found damage at ${String(offset)}`);
+      state.remember("Checksum", `${file.title}: the scrub found damage at ${String(offset)}`);
       logger.error("the scrub found damage", { object: id, offset, blocks: fresh.length });
     }
     await this.#pause(endAtMs - performance.now());

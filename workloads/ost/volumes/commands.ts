@@ -3,11 +3,9 @@ import { randomInt } from "node:crypto";
 
 import type { FillToken, VolumeCommand, VolumeRequest } from "#workloads/core/rawstor/ost/index.ts";
 import {
-  CHECKSUM_BLOCK_BYTES,
   CHECKSUMS_RANGE_BYTES_MAX,
   decodeBody,
   decodeRegions,
-  encodeBody,
   ID_ZERO,
   parseInstall,
   parseObjectBody,
@@ -15,23 +13,27 @@ import {
 } from "#workloads/core/rawstor/ost/index.ts";
 
 import { OstError } from "../errors.ts";
+import { serveLayers } from "../layers/commands.ts";
 import { groupCount } from "../layout.ts";
 import type { StoredObject } from "../object.ts";
+import type { Answer } from "./answers.ts";
+import {
+  assertBlocks,
+  assertOffset,
+  assertWithin,
+  bytes,
+  DAMAGED_LISTED_MAX,
+  done,
+  invalid,
+  json,
+  valid,
+} from "./answers.ts";
 import type { VolumeClient, Volumes } from "./volumes.ts";
-
-/** What goes back; `hash` is that of the payload where it is known already. */
-export interface Answer {
-  readonly result: number;
-  readonly payload?: Uint8Array;
-  readonly hash?: bigint;
-}
 
 type Answered = Answer | Promise<Answer>;
 
 /** Commands that need no epoch. */
 const withoutEpoch = new Set<VolumeCommand>(["install", "record", "space", "release"]);
-const DAMAGED_LISTED_MAX = 256;
-const done: Answer = { result: 0 };
 
 /** Throws OstError, FencedError or FilesError, or rejects with them. */
 export function serveVolume(
@@ -42,6 +44,7 @@ export function serveVolume(
   const { volume } = client;
   if (volume === ID_ZERO) return serveAdministrator(volumes, request);
   if (withoutEpoch.has(request.command)) return serveVolumeItself(volumes, client, request);
+  if (request.command.startsWith("layer-")) return serveLayers(volumes, volume, request);
   return volumes.run(volume, request.epoch, () => serveObject(volumes, client, request));
 }
 
@@ -147,41 +150,6 @@ function serveMarks(object: StoredObject, request: VolumeRequest): Answer {
     default:
       throw new OstError("OST_DENIED", `${request.command}: not in this session`);
   }
-}
-
-/** The value of a parser that answers a text if there is none. */
-function valid<T extends object>(parsed: T | string): T {
-  if (typeof parsed === "string") throw invalid(parsed);
-  return parsed;
-}
-
-function invalid(message: string): OstError {
-  return new OstError("OST_INVALID", message);
-}
-
-function assertOffset(offset: number): void {
-  if (offset < 0) throw invalid("offset: above 2^63");
-}
-
-function assertWithin(object: StoredObject, offset: number, lengthBytes: number): void {
-  assertOffset(offset);
-  if (offset + lengthBytes <= object.sizeBytes) return;
-  throw new OstError("OST_NO_ROOM", `beyond the end at ${String(object.sizeBytes)}`);
-}
-
-function assertBlocks(object: StoredObject, offset: number, lengthBytes: number): void {
-  assertWithin(object, offset, lengthBytes);
-  if (offset % CHECKSUM_BLOCK_BYTES === 0 && lengthBytes % CHECKSUM_BLOCK_BYTES === 0) return;
-  throw invalid("offset and length: multiples of 4096");
-}
-
-function json(body: object): Answer {
-  return { result: 0, payload: encodeBody(body) };
-}
-
-function bytes(payload: Uint8Array | ArrayBufferLike): Answer {
-  const view = payload instanceof Uint8Array ? payload : new Uint8Array(payload);
-  return { result: view.byteLength, payload: view };
 }
 
 function bytesRead(read: { readonly payload: Uint8Array; readonly hash: bigint }): Answer {

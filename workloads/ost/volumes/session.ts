@@ -27,7 +27,7 @@ import type { OstMetrics } from "../metrics.ts";
 import { StallWatch } from "../stall-watch.ts";
 import { giveBack } from "../session.ts";
 import type { OstStore } from "../store.ts";
-import type { Answer } from "./commands.ts";
+import type { Answer } from "./answers.ts";
 import { serveVolume } from "./commands.ts";
 import { FencedError } from "./gate.ts";
 import type { KeyRing } from "./keys.ts";
@@ -56,7 +56,19 @@ type Stage =
   | { readonly kind: "open"; readonly hello: HelloBody; readonly grant: WriteGrant };
 
 /** Commands that a late repetition would do harm with. */
-const CHANGES: ReadonlySet<VolumeCommand> = new Set(["write", "discard", "fill", "clean"]);
+const CHANGES: ReadonlySet<VolumeCommand> = new Set([
+  "write",
+  "discard",
+  "fill",
+  "clean",
+  "layer-create",
+  "layer-delete",
+  "layer-fill",
+  "layer-complete",
+  "layer-repair",
+]);
+const READS: ReadonlySet<VolumeCommand> = new Set(["read", "layer-read"]);
+const WRITES: ReadonlySet<VolumeCommand> = new Set(["write", "fill", "layer-fill"]);
 
 /** Lives as long as its socket; a bug ends the process, not the session. */
 export class VolumeSession {
@@ -113,7 +125,7 @@ export class VolumeSession {
 
   #start(request: VolumeRequest): void {
     const bytes =
-      request.payload.byteLength + (request.command === "read" ? request.lengthBytes : 0);
+      request.payload.byteLength + (READS.has(request.command) ? request.lengthBytes : 0);
     this.#running += 1;
     this.#runningBytes += bytes;
     const finish = (answer: Answer) => {
@@ -204,8 +216,8 @@ export class VolumeSession {
     const { socket, metrics, buffers, answered } = this.#options;
     const { result, payload = empty, hash = xxh3Direct(payload) } = answer;
     metrics.answeredVolume(command, result, {
-      readBytes: command === "read" ? payload.byteLength : 0,
-      writeBytes: command === "write" || command === "fill" ? sent.byteLength : 0,
+      readBytes: READS.has(command) ? payload.byteLength : 0,
+      writeBytes: WRITES.has(command) ? sent.byteLength : 0,
     });
     answered();
     if (!socket.writable) return;

@@ -11,12 +11,13 @@ import type {
   VolumeRecord,
   VolumesAnswer,
 } from "#workloads/core/rawstor/ost/index.ts";
-import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+import { CHECKSUM_BLOCK_BYTES, FEATURE_LAYERS } from "#workloads/core/rawstor/ost/index.ts";
 import { FilesError } from "#workloads/platform/files/index.ts";
 
 import type { DiskState } from "../disk-state.ts";
 import { OstError } from "../errors.ts";
 import type { AllocationGate } from "../allocation-gate.ts";
+import type { Layers } from "../layers/layers.ts";
 import type { StoredObject } from "../object.ts";
 import type { ObjectTable } from "../object-table.ts";
 import type { SpaceBudget } from "../space-budget.ts";
@@ -31,6 +32,7 @@ import { readVolumeRecords, writeVolumeRecord } from "./records.ts";
 export interface VolumesOptions {
   readonly disk: OpenDisk;
   readonly table: ObjectTable;
+  readonly layers: Layers;
   readonly budget: SpaceBudget;
   readonly allocationGate: AllocationGate;
   readonly state: DiskState;
@@ -72,6 +74,10 @@ export class Volumes {
     return volumes;
   }
 
+  get layers(): Layers {
+    return this.#options.layers;
+  }
+
   /** What the target says of itself. */
   async hello(): Promise<TargetHello> {
     const { disk, state } = this.#options;
@@ -80,6 +86,7 @@ export class Volumes {
       cluster,
       target,
       incarnation: { boot: await bootId(), failedSyncs: state.failedSyncs },
+      features: [FEATURE_LAYERS],
     };
   }
 
@@ -111,7 +118,10 @@ export class Volumes {
     }
     const objects = [...this.#options.table.objects]
       .filter(({ owned }) => owned?.owner.volume === volume)
-      .map(({ id, sizeBytes }) => ({ id, sizeBytes }));
+      .map(({ id, sizeBytes }) => {
+        const layers = this.layers.list(id);
+        return layers.length === 0 ? { id, sizeBytes } : { id, sizeBytes, layers };
+      });
     return { volume, ...installed, objects };
   }
 

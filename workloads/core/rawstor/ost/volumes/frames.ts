@@ -14,6 +14,8 @@
 //
 // READ, WRITE and FILL carry data, CHECKSUMS u64 values, DIRTY and CLEAN a bitmap (region r is bit
 // r % 8 of byte r / 8); every other payload, and that of a refusal, is JSON (bodies.ts).
+// LAYER_READ, LAYER_FILL and LAYER_REPAIR carry data, LAYER_CHECKSUMS u64 values, and the answer to
+// LAYER_HELD a bitmap of the blocks from `offset` on.
 import { assert } from "#api/base/index.ts";
 
 import {
@@ -61,6 +63,19 @@ export const volumeCommands = {
   "fill-end": 25,
   /** Sent by the target without a request, and only if HELLO asked for it. */
   stopping: 26,
+  // Only for a target that names the feature "layers"; an older one would end the connection.
+  "layer-list": 32,
+  "layer-create": 33,
+  "layer-delete": 34,
+  "layer-open": 35,
+  // These carry, as their object, the handle that LAYER_OPEN has answered.
+  "layer-read": 36,
+  "layer-checksums": 37,
+  "layer-held": 38,
+  "layer-damaged": 39,
+  "layer-fill": 40,
+  "layer-complete": 41,
+  "layer-repair": 42,
 } as const;
 
 /** A command of the volume protocol. */

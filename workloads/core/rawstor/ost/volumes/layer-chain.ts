@@ -29,10 +29,7 @@ export function planLayer(
   if (problem !== undefined)
     return { kind: "refused", message: `layer ${wanted.name}: ${problem}` };
   if (same !== undefined) return { kind: "exists" };
-  // A complete layer shows the live object, so it also goes above layers that are being deleted.
-  const above = chain.findIndex(
-    ({ sequence, state }) => state !== "deleting" && sequence > wanted.sequence,
-  );
+  const above = chain.findIndex(({ sequence }) => sequence > wanted.sequence);
   return { kind: "insert", index: above === -1 ? chain.length : above };
 }
 
@@ -56,8 +53,9 @@ function problemOfPlace(
   if (kept.length >= LAYERS_MAX) return `an object has at most ${LAYERS_MAX} layers; delete one`;
   if (chain.length - kept.length >= DELETING_MAX) return "too many deletions are still running";
   if (older?.sequence === sequence) return `sequence: layer ${older.name} has it already`;
-  if (state === "complete" && newer !== undefined) {
-    return `sequence: a complete layer must be newer than layer ${newer.name}`;
+  const top = chain.at(-1);
+  if (state === "complete" && top !== undefined && top.sequence > sequence) {
+    return `sequence: a complete layer must be newer than layer ${top.name}`;
   }
   const [least, most] = [older?.sizeBytes ?? 0, newer?.sizeBytes ?? liveBytes];
   if (sizeBytes >= least && sizeBytes <= most) return undefined;

@@ -78,7 +78,7 @@ export interface TargetLayers {
    * layer, what the live object has allocated. Rejects with RAWSTOR_REFUSED if:
    * - the name exists with another identity, is being deleted, or is filling but asked as complete;
    * - a layer that is not being deleted has the same sequence;
-   * - a complete layer would not be the newest of those that are not being deleted;
+   * - it is complete and another layer, in any state, has a higher sequence;
    * - the size is above that of a newer member or below that of an older layer;
    * - the object has {@link LAYERS_MAX} layers.
    */

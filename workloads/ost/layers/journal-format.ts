@@ -1,0 +1,87 @@
+// The file `layers/journal`: two halves of equal size, each a header page followed by records.
+// The header is one line of sealed JSON. A record, little-endian:
+//
+//   0   XXH3 of the rest of the record u64     32  first block u32 | 36 block count u32
+//   8   the salt of the half's header u64      40  data bytes u32  | 44 u32 0
+//   16  layer id, 16 bytes                     48  one index entry u64 per block, then the data
+//
+// The records of a half end at the first one with a wrong salt or checksum, so writing a header
+// with a new salt empties the half.
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
+
+import { decodeSealed, encodeSealed } from "../volumes/sealed.ts";
+import { SECTOR_BYTES } from "./layer-format.ts";
+import type { Span } from "./spans.ts";
+
+/** The header page of a half. */
+export const HALF_HEADER_BYTES = 4096;
+const HEAD_BYTES = 48;
+
+/** The header of a half. */
+export interface HalfHeader {
+  /** The half with the lower number has the older records. */
+  readonly order: number;
+  /** Eight random bytes as hex. */
+  readonly salt: string;
+}
+
+/** Blocks that a layer holds from now on. */
+export interface JournalRecord {
+  readonly layer: ObjectId;
+  readonly span: Span;
+  readonly entries: BigUint64Array;
+  /** Empty if the blocks are zeros, or are durable in the layer's file already. */
+  readonly data: Uint8Array;
+}
+
+/** The first sector of a half. */
+export function encodeHalfHeader(header: HalfHeader): Buffer {
+  const sector = Buffer.alloc(SECTOR_BYTES);
+  sector.set(encodeSealed({ ...header }));
+  return sector;
+}
+
+/** The space that a record takes. */
+export function recordBytes({ entries, data }: JournalRecord): number {
+  return HEAD_BYTES + entries.byteLength + data.byteLength;
+}
+
+/** Encodes a record into `bytes`, which has the length `recordBytes`. */
+export function encodeRecord(record: JournalRecord, salt: string, bytes: Buffer): void {
+  const { layer, span, entries, data } = record;
+  bytes.write(salt, 8, "hex");
+  bytes.write(layer.replaceAll("-", ""), 16, "hex");
+  bytes.writeUInt32LE(span.first, 32);
+  bytes.writeUInt32LE(span.count, 36);
+  bytes.writeUInt32LE(data.byteLength, 40);
+  bytes.writeUInt32LE(0, 44);
+  bytes.set(new Uint8Array(entries.buffer, entries.byteOffset, entries.byteLength), HEAD_BYTES);
+  bytes.set(data, HEAD_BYTES + entries.byteLength);
+  bytes.writeBigUInt64LE(xxh3Direct(bytes.subarray(8)), 0);
+}
+
+/** The order and the records of a half; undefined if its header is damaged. */
+export function decodeHalf(
+  half: Buffer,
+): { readonly order: number; readonly records: readonly JournalRecord[] } | undefined {
+  const { order, salt } = decodeSealed(half.subarray(0, half.indexOf(0))) ?? {};
+  if (typeof order !== "number") return undefined;
+  const records: JournalRecord[] = [];
+  let rest = half.subarray(HALF_HEADER_BYTES);
+  while (rest.byteLength >= HEAD_BYTES && rest.toString("hex", 8, 16) === salt) {
+    const span = { first: rest.readUInt32LE(32), count: rest.readUInt32LE(36) };
+    const dataAt = HEAD_BYTES + span.count * 8;
+    const end = dataAt + rest.readUInt32LE(40);
+    if (xxh3Direct(rest.subarray(8, end)) !== rest.readBigUInt64LE(0)) break;
+    const hex = rest.toString("hex", 16, 32);
+    records.push({
+      layer: hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, "$1-$2-$3-$4-$5") as ObjectId,
+      span,
+      entries: new BigUint64Array(new Uint8Array(rest.subarray(HEAD_BYTES, dataAt)).buffer),
+      data: rest.subarray(dataAt, end),
+    });
+    rest = rest.subarray(end);
+  }
+  return { order, records };
+}

@@ -1,0 +1,216 @@
+// The redo journal that all layers of a disk share. Making a block durable in a sparse file takes
+// two slow syncs, one for the data with its allocation and one for the index. The journal's file is
+// written in full when it is made, so a record takes one fast sync, shared by all that wait.
+//
+// Records go into one half until it is full. The other half then takes over, and a checkpoint
+// syncs the layers that the full half names and empties it. journal-format.ts has the format.
+import { randomBytes } from "node:crypto";
+import { closeSync, fstatSync } from "node:fs";
+
+import { assert } from "#api/base/index.ts";
+import {
+  GroupSync,
+  openOrCreate,
+  readFully,
+  replaceFile,
+  syncData,
+  writeFullySync,
+} from "#workloads/platform/files/index.ts";
+
+import type { DiskContext } from "../context.ts";
+import { Running } from "../volumes/running.ts";
+import type { HalfHeader, JournalRecord } from "./journal-format.ts";
+import {
+  decodeHalf,
+  encodeHalfHeader,
+  encodeRecord,
+  HALF_HEADER_BYTES,
+  recordBytes,
+} from "./journal-format.ts";
+
+const MIB = 1 << 20;
+/** The time after which a half that does not fill up gets its checkpoint. */
+const CHECKPOINT_AFTER_MS = 5_000;
+
+/** A layer, as the journal needs it. */
+export interface Journaled {
+  /** Puts a durable record into the page cache of the layer's file. */
+  apply(record: JournalRecord): Promise<void>;
+  /** Makes all applied records durable in the layer's file. */
+  sync(): Promise<void>;
+}
+
+interface Half {
+  readonly position: number;
+  header: HalfHeader;
+  usedBytes: number;
+  /** The layers that its records name. */
+  readonly layers: Set<Journaled>;
+  /** The records that are written but not yet applied. */
+  readonly applying: Running;
+}
+
+/** The size of a new journal: 1/256 of the disk, at least 2 and at most 64 MiB. */
+export function journalBytesOf(diskBytes: number): number {
+  return 2 * Math.min(32, Math.max(1, Math.floor(diskBytes / 512 / MIB))) * MIB;
+}
+
+/** Makes an empty journal, durably. */
+export async function createJournal(path: string, diskBytes: number): Promise<void> {
+  const halfBytes = journalBytesOf(diskBytes) / 2;
+  const bytes = Buffer.alloc(2 * halfBytes);
+  for (const order of [0, 1]) bytes.set(encodeHalfHeader(newHeader(order)), order * halfBytes);
+  await replaceFile(path, bytes);
+}
+
+/** Opened with {@link Journal.open}. Any failure of it makes the disk suspect. */
+export class Journal {
+  readonly #fd: number;
+  readonly #halfBytes: number;
+  readonly #disk: DiskContext;
+  readonly #sync: GroupSync;
+  #active: Half;
+  #other: Half;
+  /** Defined while `#other` has records. `#rotate` sets it, and the checkpoint's end resets it. */
+  #checkpoint: Promise<void> | undefined;
+  /** Defined while `#active` has records. */
+  #timer: NodeJS.Timeout | undefined;
+
+  private constructor(fd: number, disk: DiskContext) {
+    this.#fd = fd;
+    this.#disk = disk;
+    this.#halfBytes = fstatSync(fd).size / 2;
+    this.#active = emptyHalf(0);
+    this.#other = emptyHalf(this.#halfBytes);
+    this.#sync = new GroupSync(async () => {
+      disk.assertWritable();
+      const startedAtMs = performance.now();
+      await syncData(fd);
+      disk.syncTook(performance.now() - startedAtMs);
+    });
+  }
+
+  /**
+   * Replays what the last run left, and empties the journal. `replay` must make the records durable
+   * in their layers; `isWhole` is false if a damaged header hides some.
+   */
+  static async open(
+    path: string,
+    disk: DiskContext,
+    replay: (records: readonly JournalRecord[], isWhole: boolean) => Promise<void>,
+  ): Promise<Journal> {
+    const journal = new Journal(openOrCreate(path), disk);
+    const halves = [journal.#active, journal.#other];
+    // A killed process may have left records in the page cache only.
+    await syncData(journal.#fd);
+    const found = [];
+    for (const half of halves) {
+      const bytes = Buffer.alloc(journal.#halfBytes);
+      await readFully(journal.#fd, bytes, half.position);
+      const content = decodeHalf(bytes);
+      found.push({ half, order: content?.order ?? 0, records: content?.records });
+    }
+    found.sort((a, b) => a.order - b.order);
+    const records = found.flatMap((one) => one.records ?? []);
+    await replay(
+      records,
+      found.every((one) => one.records !== undefined),
+    );
+    // The older half is emptied first: replaying it alone would undo records of the newer one.
+    let order = Math.max(...found.map((one) => one.order));
+    for (const { half } of found) await journal.#empty(half, (order += 1));
+    if (journal.#other.header.order < journal.#active.header.order) journal.#swap();
+    return journal;
+  }
+
+  /** Makes the record durable and then applies it. A record is at most 512 KiB. */
+  async commit(layer: Journaled, record: JournalRecord): Promise<void> {
+    const lengthBytes = recordBytes(record);
+    assert(HALF_HEADER_BYTES + lengthBytes <= this.#halfBytes, "a record fits into a half");
+    for (;;) {
+      this.#disk.assertWritable();
+      if (this.#active.usedBytes + lengthBytes <= this.#halfBytes) break;
+      if (this.#checkpoint === undefined) this.#rotate();
+      else await this.#checkpoint;
+    }
+    const half = this.#active;
+    await half.applying.run(async () => {
+      try {
+        this.#append(half, record, lengthBytes);
+        half.layers.add(layer);
+        await this.#sync.wait();
+        await layer.apply(record);
+      } catch (cause: unknown) {
+        this.#disk.fail("journal of layers", cause);
+        throw cause;
+      }
+    });
+  }
+
+  /** Resolves when no record from before the call can be replayed, or the disk has failed. */
+  async checkpoint(): Promise<void> {
+    const { header } = this.#active;
+    await this.#checkpoint;
+    const isStillActive = this.#active.header === header;
+    if (isStillActive && this.#active.layers.size > 0 && this.#checkpoint === undefined) {
+      this.#rotate();
+    }
+    await this.#checkpoint;
+  }
+
+  /** Leaves nothing to replay. Nothing may be committed any more. */
+  async close(): Promise<void> {
+    await this.checkpoint();
+    clearTimeout(this.#timer);
+    closeSync(this.#fd);
+  }
+
+  #append(half: Half, record: JournalRecord, lengthBytes: number): void {
+    const bytes = this.#disk.buffers.take(lengthBytes);
+    encodeRecord(record, half.header.salt, bytes);
+    writeFullySync(this.#fd, bytes, half.position + half.usedBytes);
+    this.#disk.buffers.give(bytes);
+    half.usedBytes += lengthBytes;
+    this.#timer ??= setTimeout(() => void this.checkpoint(), CHECKPOINT_AFTER_MS).unref();
+  }
+
+  #swap(): void {
+    [this.#active, this.#other] = [this.#other, this.#active];
+  }
+
+  #rotate(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    this.#swap();
+    this.#checkpoint = this.#retire(this.#other).finally(() => (this.#checkpoint = undefined));
+  }
+
+  /** After a failure the records stay, and the disk's state refuses further ones. */
+  async #retire(half: Half): Promise<void> {
+    try {
+      await half.applying.ended();
+      this.#disk.assertWritable();
+      for (const layer of half.layers) await layer.sync();
+      await this.#empty(half, this.#active.header.order + 1);
+    } catch (cause: unknown) {
+      this.#disk.fail("checkpoint of layers", cause);
+    }
+  }
+
+  async #empty(half: Half, order: number): Promise<void> {
+    half.header = newHeader(order);
+    writeFullySync(this.#fd, encodeHalfHeader(half.header), half.position);
+    await this.#sync.wait();
+    half.usedBytes = HALF_HEADER_BYTES;
+    half.layers.clear();
+  }
+}
+
+function newHeader(order: number): HalfHeader {
+  return { order, salt: randomBytes(8).toString("hex") };
+}
+
+function emptyHalf(position: number): Half {
+  const usedBytes = HALF_HEADER_BYTES;
+  return { position, header: newHeader(0), usedBytes, layers: new Set(), applying: new Running() };
+}

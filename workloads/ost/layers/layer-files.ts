@@ -1,0 +1,145 @@
+// The folder of layer files. A file has its final name only once its headers and bitmap are durable.
+import { open, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
+
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { readFully, toFilesError, writeFullySync } from "#workloads/platform/files/index.ts";
+
+import { HEADER_BYTES } from "../layout.ts";
+import { readBlocks } from "../read-blocks.ts";
+import { namesIn } from "../volumes/owner.ts";
+import type { LayerHeader } from "./layer-format.ts";
+import {
+  decodeLayerHeader,
+  encodeLayerHeader,
+  GroupBitmap,
+  SECTOR_BYTES,
+  trailerOf,
+} from "./layer-format.ts";
+
+const TEMPORARY = ".tmp";
+/** A layer passes through its states in this order. */
+const STATES = ["filling", "complete", "deleting"];
+
+/** Whose layer a file is. */
+export interface LayerPlace {
+  readonly object: ObjectId;
+  /** Drawn when the file is made. It names the layer in the journal and in the list of damage. */
+  readonly id: ObjectId;
+  readonly path: string;
+}
+
+/** What a layer's file says about itself. */
+export interface LayerMetadata {
+  readonly header: LayerHeader;
+  readonly groups: GroupBitmap;
+}
+
+/** Where the file of a layer lies. */
+export function placeOf(folder: string, object: ObjectId, id: ObjectId): LayerPlace {
+  return { object, id, path: join(folder, `${object}.${id}`) };
+}
+
+/** A layer file found at the start; `metadata` is missing if it cannot be read. */
+export interface FoundLayer {
+  readonly place: LayerPlace;
+  readonly metadata: LayerMetadata | undefined;
+}
+
+/** Reads all layer files, and removes what interrupted creations and deletions left. */
+export async function readLayerFiles(
+  folder: string,
+  logger: Logger,
+): Promise<readonly FoundLayer[]> {
+  const found: FoundLayer[] = [];
+  for (const place of await listLayerFiles(folder)) {
+    let error = "both headers are damaged";
+    const metadata = await readLayerFile(place.path).catch((cause: unknown) => {
+      error = errorMessage(cause);
+      return undefined;
+    });
+    if (metadata === undefined) logger.error("a layer cannot be read", { path: place.path, error });
+    found.push({ place, metadata });
+  }
+  return found;
+}
+
+async function listLayerFiles(folder: string): Promise<readonly LayerPlace[]> {
+  const places: LayerPlace[] = [];
+  for (const name of await namesIn(folder)) {
+    const [object, id] = name.split(".").map(parseObjectId);
+    if (name.endsWith(TEMPORARY)) await removeFile(join(folder, name));
+    else if (object !== undefined && id !== undefined) places.push(placeOf(folder, object, id));
+  }
+  return places;
+}
+
+/** Reads a layer's metadata; undefined if both headers are damaged. Throws FilesError. */
+async function readLayerFile(path: string): Promise<LayerMetadata | undefined> {
+  try {
+    await using file = await open(path, "r");
+    const headers: LayerHeader[] = [];
+    for (const position of [0, Math.max(0, (await file.stat()).size - HEADER_BYTES)]) {
+      const page = Buffer.alloc(HEADER_BYTES);
+      await readBlocks(file.fd, page, position);
+      const header = decodeLayerHeader(page.subarray(0, SECTOR_BYTES));
+      if (header !== undefined) headers.push(header);
+    }
+    // A crash may leave one header a step ahead. Either is right, and the later state is taken.
+    const [header] = headers.sort((a, b) => STATES.indexOf(b.state) - STATES.indexOf(a.state));
+    if (header === undefined) return undefined;
+    const { bitmapAt, bitmapBytes } = trailerOf(header.sizeBytes);
+    const bitmap = Buffer.alloc(bitmapBytes);
+    await readFully(file.fd, bitmap, bitmapAt);
+    return { header, groups: new GroupBitmap(bitmap) };
+  } catch (cause: unknown) {
+    throw toFilesError(`read ${path}`, cause);
+  }
+}
+
+/** Makes the file of an empty layer. Its name is durable after the folder is synced. */
+export async function createLayerFile(path: string, header: LayerHeader): Promise<LayerMetadata> {
+  const { bitmapAt, bitmapBytes, headerAt } = trailerOf(header.sizeBytes);
+  const groups = new GroupBitmap(bitmapBytes);
+  try {
+    await using file = await open(`${path}${TEMPORARY}`, "wx", 0o600);
+    await file.truncate(headerAt + HEADER_BYTES);
+    writeHeaders(file.fd, header);
+    for (const { at, bytes } of groups.takeChanges()) writeFullySync(file.fd, bytes, bitmapAt + at);
+    await file.sync();
+    await rename(`${path}${TEMPORARY}`, path);
+  } catch (cause: unknown) {
+    await removeFile(`${path}${TEMPORARY}`);
+    throw toFilesError(`create ${path}`, cause);
+  }
+  return { header, groups };
+}
+
+/** Writes both headers in place, which needs no free space once the file exists. */
+export function writeHeaders(fd: number, header: LayerHeader): void {
+  const sector = encodeLayerHeader(header);
+  writeFullySync(fd, sector, 0);
+  writeFullySync(fd, sector, trailerOf(header.sizeBytes).headerAt);
+}
+
+/** Renames a layer's file so that a start would remove it, and resolves with the new path. */
+export async function hideLayerFile(path: string): Promise<string> {
+  try {
+    await rename(path, `${path}${TEMPORARY}`);
+    return `${path}${TEMPORARY}`;
+  } catch (cause: unknown) {
+    throw toFilesError(`rename ${path}`, cause);
+  }
+}
+
+/** Removes a file if it is there. Throws FilesError. */
+export async function removeFile(path: string): Promise<void> {
+  try {
+    await rm(path, { force: true });
+  } catch (cause: unknown) {
+    throw toFilesError(`remove ${path}`, cause);
+  }
+}

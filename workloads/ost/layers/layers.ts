@@ -1,0 +1,351 @@
+// The layers of one target: how they are found at the start, and how they come and go. Their
+// content is the business of chain.ts. docs/design/layers.md describes the design.
+import { randomBytes, randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+
+import { LRUCache } from "lru-cache";
+
+import type { Logger } from "#api/base/index.ts";
+import type { LayerInfo, NewLayer, ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { planLayer } from "#workloads/core/rawstor/ost/index.ts";
+import { FilesError, syncDirectory } from "#workloads/platform/files/index.ts";
+import { SerialQueue } from "#workloads/platform/serial/index.ts";
+
+import type { DiskContext } from "../context.ts";
+import type { DiskState } from "../disk-state.ts";
+import { OstError } from "../errors.ts";
+import type { StoredObject } from "../object.ts";
+import type { ObjectTable } from "../object-table.ts";
+import type { LayerSpace, SpaceBudget } from "../space-budget.ts";
+import type { OpenDisk } from "../superblock.ts";
+import { LAYERS } from "../superblock.ts";
+import type { ChainContext } from "./chain.ts";
+import { Chain } from "./chain.ts";
+import { Deletions, SPARE_BYTES } from "./deletion.ts";
+import { createJournal, Journal, journalBytesOf } from "./journal.ts";
+import type { JournalRecord } from "./journal-format.ts";
+import type { LayerContext } from "./layer.ts";
+import { Layer } from "./layer.ts";
+import type { FoundLayer, LayerMetadata, LayerPlace } from "./layer-files.ts";
+import { createLayerFile, hideLayerFile, placeOf, removeFile } from "./layer-files.ts";
+import {
+  bequeathReservation,
+  promisedBytesOf,
+  reservationOf,
+  trimReservation,
+} from "./reservation.ts";
+
+/** Index pages in memory: 32 MiB, for 16 GiB of changed groups. */
+const PAGES_MAX = 8192;
+/** Large spans that are copied at a time; each needs up to 2 MiB of memory. */
+const LARGE_COPIES_MAX = 16;
+/** A fill that exceeds its layer's reservation extends it by at least this. */
+const EXTENSION_BYTES = 8 << 20;
+
+/** The parts of the store that layers stand on. */
+export interface LayersOptions {
+  readonly disk: OpenDisk;
+  readonly context: DiskContext;
+  readonly table: ObjectTable;
+  readonly budget: SpaceBudget;
+  readonly state: DiskState;
+  readonly logger: Logger;
+}
+
+/** A layer with the chain that it belongs to. */
+export interface ChainedLayer {
+  readonly chain: Chain;
+  readonly layer: Layer;
+}
+
+/** The caller calls `recover` before it serves anything, and `start` once the disk is serving. */
+export class Layers {
+  readonly #options: LayersOptions;
+  readonly #folder: string;
+  readonly #context: LayerContext & ChainContext;
+  readonly #deletions: Deletions;
+  readonly #chains = new Map<ObjectId, Chain>();
+  readonly #byHandle = new Map<number, ChainedLayer>();
+  /** The files of objects that are damaged or gone. */
+  #unusable: readonly LayerPlace[] = [];
+  /** Serializes all checks for room, so that two layers cannot count on the same space. */
+  readonly #reservations = new SerialQueue();
+  /** The room that is granted to layers whose headers do not say so yet. */
+  #comingBytes = 0;
+  #journal: Journal | undefined;
+  #nextHandle = 1;
+
+  constructor(options: LayersOptions, found: readonly FoundLayer[]) {
+    const { context: disk, table, state, logger } = options;
+    this.#options = options;
+    this.#folder = join(options.disk.dataDir, LAYERS);
+    const lanes = Array.from({ length: LARGE_COPIES_MAX }, () => new SerialQueue());
+    let turn = 0;
+    this.#context = {
+      disk,
+      pages: new LRUCache({ max: PAGES_MAX }),
+      journal: () => this.#usableJournal(),
+      whenRoom: (work) => lanes[(turn = (turn + 1) % lanes.length)]?.run(work) ?? work(),
+    };
+    this.#deletions = new Deletions({
+      chains: () => this.#chains.values(),
+      detach: (chain, layer) => this.#detach(chain, layer),
+      sparePath: join(this.#folder, "spare"),
+      state,
+      logger,
+    });
+    for (const { place, metadata } of found) {
+      const object = table.find(place.object);
+      if (object !== undefined && metadata !== undefined) this.#add(object, place, metadata);
+      else this.#unusable = [...this.#unusable, place];
+    }
+  }
+
+  /** All layers of the disk. */
+  get all(): Iterable<ChainedLayer> {
+    return this.#byHandle.values();
+  }
+
+  /** How many layers there are, the space that they take, and what they may still take. */
+  get space(): LayerSpace {
+    const space = { count: this.#byHandle.size, storedBytes: 0, promisedBytes: this.#comingBytes };
+    for (const { chain, layer } of this.all) {
+      space.storedBytes += layer.storedBytes;
+      space.promisedBytes += promisedBytesOf(chain, layer);
+    }
+    return space;
+  }
+
+  /** Makes durable what the last run left, and replays its journal. A failure marks the disk. */
+  async recover(): Promise<void> {
+    const { table, state } = this.#options;
+    if (!existsSync(this.#folder)) return;
+    try {
+      for (const { object } of this.#unusable) if (!table.has(object)) await this.release(object);
+      await syncDirectory(this.#folder);
+      for (const { layer } of this.all) await layer.update({});
+      if (this.#byHandle.size > 0) await this.#openJournal();
+    } catch (cause: unknown) {
+      if (!(cause instanceof FilesError || cause instanceof OstError)) throw cause;
+      state.fail("recovery of layers", cause);
+    }
+  }
+
+  /** Resumes interrupted deletions. */
+  start(): void {
+    this.#deletions.wake();
+  }
+
+  /** Leaves nothing in the journal. No request may be running. */
+  async close(): Promise<void> {
+    await this.#deletions.stop();
+    await this.#journal?.close();
+    for (const { layer } of this.all) layer.close();
+  }
+
+  /** The layers of an object, oldest first. */
+  list(id: ObjectId): readonly LayerInfo[] {
+    return (this.#chains.get(id)?.layers ?? []).map((layer) => {
+      const { name, sequence, sizeBytes, state, storedBytes } = layer;
+      const damagedBlocks = this.#options.context.damage.countOf(layer.id);
+      return { name, sequence, sizeBytes, state, storedBytes, damagedBlocks };
+    });
+  }
+
+  /** Throws OST_RELEASED if the layer is missing or is being deleted. */
+  open(id: ObjectId, name: string): Layer {
+    const layer = this.#chains.get(id)?.layers.find((one) => one.name === name);
+    if (layer !== undefined && layer.state !== "deleting") return layer;
+    throw new OstError("OST_RELEASED", `object ${id} has no layer ${name}`);
+  }
+
+  /** The layer that `open` has answered. Throws OST_RELEASED once its deletion has begun. */
+  byHandle(handle: number): ChainedLayer {
+    const found = this.#byHandle.get(handle);
+    if (found === undefined) throw new OstError("OST_RELEASED", "the layer is deleted");
+    found.chain.assertOpen(found.layer);
+    return found;
+  }
+
+  /** The damaged blocks that a layer stores, from `first` on. */
+  damagedBlocks(layer: Layer, first: number): readonly number[] {
+    return this.#options.context.damage.blocksOf(layer.id, first);
+  }
+
+  /** Adds a layer, durably; harmless to repeat. The object cannot change meanwhile. */
+  create(object: StoredObject, wanted: NewLayer): Promise<void> {
+    const chain = this.#chainOf(object);
+    return chain.locks.exclusive(async () => {
+      await object.flush();
+      const plan = planLayer(chain.layers, object.sizeBytes, wanted);
+      if (plan.kind === "refused") throw new OstError("OST_INVALID", plan.message);
+      if (plan.kind === "exists") return;
+      const { reservedBytes, moreBytes } = reservationOf(chain, wanted, plan.index);
+      await this.#withRoom(wanted.name, moreBytes, async () => {
+        await this.#settleDeletions(chain, plan.index);
+        await this.#createFile(chain, wanted, reservedBytes);
+      });
+    });
+  }
+
+  /** Sets the content of a range of a filling layer. Throws OST_NO_ROOM. */
+  async fill({ chain, layer }: ChainedLayer, first: number, payload: Uint8Array): Promise<void> {
+    if (layer.state === "filling" && promisedBytesOf(chain, layer) < payload.byteLength) {
+      const moreBytes = Math.max(2 * payload.byteLength, EXTENSION_BYTES);
+      await this.#withRoom(layer.name, moreBytes, () => {
+        const reservedBytes = Math.max(layer.header.reservedBytes, layer.storedBytes) + moreBytes;
+        return layer.update({ reservedBytes });
+      });
+    }
+    await chain.fill(layer, first, payload);
+  }
+
+  /** Marks a layer as complete, durably. Its fills are durable already. */
+  complete({ chain, layer }: ChainedLayer): Promise<void> {
+    return chain.locks.exclusive(async () => {
+      chain.assertOpen(layer);
+      if (layer.state === "filling") await layer.update({ state: "complete" });
+      await trimReservation(chain);
+    });
+  }
+
+  /** Durably marks a layer as deleting, if it is there. This needs no free space. */
+  async delete(id: ObjectId, name: string): Promise<void> {
+    const chain = this.#chains.get(id);
+    await chain?.locks.exclusive(async () => {
+      const layer = chain.layers.find((one) => one.name === name);
+      if (layer === undefined || layer.state === "deleting") return;
+      await bequeathReservation(chain, layer);
+      await layer.update({ state: "deleting" });
+    });
+    this.#deletions.wake();
+  }
+
+  /** Durably removes the layers of an object whose own file is gone. */
+  async release(id: ObjectId): Promise<void> {
+    const chain = this.#chains.get(id);
+    const places = this.#unusable.filter(({ object }) => object === id);
+    this.#unusable = this.#unusable.filter(({ object }) => object !== id);
+    await chain?.locks.exclusive(async () => {
+      const { layers } = chain;
+      chain.layers = [];
+      this.#chains.delete(id);
+      for (const layer of layers) this.#byHandle.delete(layer.handle);
+      for (const layer of layers) await layer.abandon();
+      places.push(...layers.map(({ place }) => place));
+    });
+    for (const { path } of places) await removeFile(path);
+    if (places.length > 0) await this.#syncFolder();
+  }
+
+  #chainOf(object: StoredObject): Chain {
+    const chain = this.#chains.get(object.id) ?? new Chain(object, this.#context);
+    this.#chains.set(object.id, chain);
+    object.changeGuard = chain;
+    return chain;
+  }
+
+  #add(object: StoredObject, place: LayerPlace, { header, groups }: LayerMetadata): void {
+    const chain = this.#chainOf(object);
+    const layer = new Layer({ header, groups, place, handle: this.#nextHandle }, this.#context);
+    this.#nextHandle += 1;
+    this.#byHandle.set(layer.handle, { chain, layer });
+    chain.layers = [...chain.layers, layer].sort(
+      (a, b) => a.sequence - b.sequence || a.header.serial - b.header.serial,
+    );
+    if (!groups.wasDamaged) return;
+    const message = `the group bitmap of layer ${layer.name} of object ${object.id} is damaged`;
+    this.#options.state.remember("Checksum", message);
+  }
+
+  async #createFile(chain: Chain, wanted: NewLayer, reservedBytes: number): Promise<void> {
+    const { name, sequence, sizeBytes, state } = wanted;
+    const serial = 1 + Math.max(0, ...chain.layers.map(({ header }) => header.serial));
+    const absent = randomBytes(8).toString("hex");
+    const place = placeOf(this.#folder, chain.live.id, randomUUID() as ObjectId);
+    const header = { name, sequence, sizeBytes, state, serial, absent, reservedBytes };
+    const metadata = await createLayerFile(place.path, header);
+    await this.#syncFolder();
+    this.#add(chain.live, place, metadata);
+  }
+
+  /**
+   * A crash can bring back blocks that a layer has dropped during its deletion. Older layers have
+   * their own copies of those, but a layer that is inserted at `index` would not.
+   */
+  async #settleDeletions(chain: Chain, index: number): Promise<void> {
+    const deleting = chain.layers.slice(index).filter(({ state }) => state === "deleting");
+    if (deleting.length > 0) await this.#usableJournal().checkpoint();
+    for (const layer of deleting) await layer.sync();
+  }
+
+  /** Durably takes a layer out of its chain, and resolves with the path that is left to remove. */
+  async #detach(chain: Chain, layer: Layer): Promise<string> {
+    await layer.abandon();
+    const path = await hideLayerFile(layer.place.path).catch((cause: unknown) => {
+      this.#options.state.fail(`removal of layer ${layer.name}`, cause);
+      throw cause;
+    });
+    await this.#syncFolder();
+    chain.layers = chain.layers.filter((one) => one !== layer);
+    this.#byHandle.delete(layer.handle);
+    return path;
+  }
+
+  /** Runs `work` with `moreBytes` set aside. The first call prepares the disk for layers. */
+  async #withRoom(name: string, moreBytes: number, work: () => Promise<void>): Promise<void> {
+    const { budget, table, disk } = this.#options;
+    const grantedBytes = Math.max(0, moreBytes);
+    await this.#reservations.run(async () => {
+      const isFirst = this.#journal === undefined;
+      const setupBytes = isFirst ? journalBytesOf(await budget.capacityBytes()) + SPARE_BYTES : 0;
+      const freeBytes = Math.max(0, (await budget.freeBytes()) - table.comingBytes);
+      if (grantedBytes + setupBytes > freeBytes) {
+        const need = `${grantedBytes + setupBytes} bytes must be reserved, ${freeBytes} are free`;
+        throw new OstError("OST_NO_ROOM", `layer ${name}: ${need}; delete snapshots or add a disk`);
+      }
+      if (isFirst) await disk.admitLayers().then(() => this.#openJournal());
+      this.#deletions.keepSpare();
+      this.#comingBytes += grantedBytes;
+    });
+    await work().finally(() => (this.#comingBytes -= grantedBytes));
+  }
+
+  async #openJournal(): Promise<void> {
+    const { budget, context } = this.#options;
+    const path = join(this.#folder, "journal");
+    if (!existsSync(path)) await createJournal(path, await budget.capacityBytes());
+    this.#journal = await Journal.open(path, context, (records, isWhole) =>
+      this.#replay(records, isWhole),
+    );
+  }
+
+  async #replay(records: readonly JournalRecord[], isWhole: boolean): Promise<void> {
+    const { state, logger } = this.#options;
+    if (!isWhole) {
+      const message = "a header of the journal of layers is damaged, so its records are lost";
+      state.remember("Checksum", message);
+      logger.error(message);
+    }
+    const layers = new Map([...this.all].map(({ layer }) => [layer.id, layer]));
+    for (const record of records) await layers.get(record.layer)?.replay(record);
+    for (const layer of layers.values()) await layer.sync();
+    if (records.length > 0)
+      logger.info("replayed the journal of layers", { records: records.length });
+  }
+
+  #usableJournal(): Journal {
+    if (this.#journal !== undefined) return this.#journal;
+    throw new OstError("OST_FAILED", "the journal of layers was not replayed: the disk is suspect");
+  }
+
+  async #syncFolder(): Promise<void> {
+    try {
+      await syncDirectory(this.#folder);
+    } catch (cause: unknown) {
+      this.#options.state.fail("sync of the layers folder", cause);
+      throw cause;
+    }
+  }
+}

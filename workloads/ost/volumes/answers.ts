@@ -1,0 +1,62 @@
+// The answers of the volume protocol, and the checks of requests that its commands share.
+import { CHECKSUM_BLOCK_BYTES, encodeBody } from "#workloads/core/rawstor/ost/index.ts";
+
+import { OstError } from "../errors.ts";
+
+/** What goes back; `hash` is that of the payload where it is known already. */
+export interface Answer {
+  readonly result: number;
+  readonly payload?: Uint8Array;
+  readonly hash?: bigint;
+}
+
+/** An object or a layer. */
+interface Sized {
+  readonly sizeBytes: number;
+}
+
+/** The most damaged blocks that one answer lists. */
+export const DAMAGED_LISTED_MAX = 256;
+/** Success without a payload. */
+export const done: Answer = { result: 0 };
+
+/** The value of a parser that answers a text if there is none. */
+export function valid<T extends object>(parsed: T | string): T {
+  if (typeof parsed === "string") throw invalid(parsed);
+  return parsed;
+}
+
+/** The refusal of a request that makes no sense. */
+export function invalid(message: string): OstError {
+  return new OstError("OST_INVALID", message);
+}
+
+/** Throws OST_INVALID for an offset that was negative on the wire. */
+export function assertOffset(offset: number): void {
+  if (offset < 0) throw invalid("offset: above 2^63");
+}
+
+/** Throws OST_NO_ROOM for a range beyond the end. */
+export function assertWithin(object: Sized, offset: number, lengthBytes: number): void {
+  assertOffset(offset);
+  if (offset + lengthBytes <= object.sizeBytes) return;
+  throw new OstError("OST_NO_ROOM", `beyond the end at ${String(object.sizeBytes)}`);
+}
+
+/** As `assertWithin`, for a range that must consist of whole blocks. */
+export function assertBlocks(object: Sized, offset: number, lengthBytes: number): void {
+  assertWithin(object, offset, lengthBytes);
+  if (offset % CHECKSUM_BLOCK_BYTES === 0 && lengthBytes % CHECKSUM_BLOCK_BYTES === 0) return;
+  throw invalid("offset and length: multiples of 4096");
+}
+
+/** An answer with a JSON payload. */
+export function json(body: object): Answer {
+  return { result: 0, payload: encodeBody(body) };
+}
+
+/** An answer whose result is the length of its payload. */
+export function bytes(payload: Uint8Array | ArrayBufferLike): Answer {
+  const view = payload instanceof Uint8Array ? payload : new Uint8Array(payload);
+  return { result: view.byteLength, payload: view };
+}
