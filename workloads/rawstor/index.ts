@@ -9,6 +9,7 @@ export type { VolumeKeys } from "./encryption/unlock.ts";
 export { RawstorError } from "./errors.ts";
 export type { RawstorErrorCode } from "./errors.ts";
 export type { RemoteObject } from "./object.ts";
+export { payloads } from "./payloads.ts";
 export { connectVolumeTarget, listVolumes } from "./volume-target.ts";
 export type { VolumeTargetOptions } from "./volume-target.ts";
 export type { RetryPolicy } from "./retry.ts";

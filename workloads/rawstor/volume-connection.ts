@@ -13,12 +13,13 @@ import {
   encodeVolumeRequest,
   VolumeResponseDecoder,
 } from "#workloads/core/rawstor/ost/index.ts";
-import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 import { corkTurn, onBytes, openSocket } from "#workloads/platform/sockets/index.ts";
 
 import type { ConnectionTimeouts, TargetAddress } from "./connection.ts";
 import type { RawstorErrorCode } from "./errors.ts";
 import { errorOfResult, RawstorError } from "./errors.ts";
+import { payloads } from "./payloads.ts";
 
 /** What a call sends; the rest is 0. */
 export type VolumeCall = Pick<VolumeRequest, "command"> &
@@ -45,7 +46,7 @@ export class VolumeConnection {
   readonly #socket: Socket;
   readonly #timeouts: ConnectionTimeouts;
   readonly #where: string;
-  readonly #decoder = new VolumeResponseDecoder();
+  readonly #decoder = new VolumeResponseDecoder((lengthBytes) => payloads.take(lengthBytes));
   readonly #waiting = new Map<number, Waiting>();
   readonly #ticker: NodeJS.Timeout;
   #nextCid = 0;
@@ -113,16 +114,16 @@ export class VolumeConnection {
     const cid = this.#nextCid;
     this.#nextCid = (cid + 1) % 2 ** 32;
     const head = encodeVolumeRequest({
-      sync: false,
-      object: 0,
-      epoch: 0,
-      offset: 0,
-      lengthBytes: 0,
-      token: 0,
-      ...call,
+      command: call.command,
+      sync: call.sync ?? false,
+      object: call.object ?? 0,
+      epoch: call.epoch ?? 0,
+      offset: call.offset ?? 0,
+      lengthBytes: call.lengthBytes ?? 0,
+      token: call.token ?? 0,
       payload,
       cid,
-      hash: xxh3(payload),
+      hash: xxh3Direct(payload),
     });
     return new Promise((resolve, reject) => {
       const deadlineAtMs = performance.now() + this.#timeouts.requestMs;
@@ -144,7 +145,7 @@ export class VolumeConnection {
       this.#break("RAWSTOR_PROTOCOL", "unexpected response");
       return;
     }
-    if (xxh3(response.payload) !== response.hash) {
+    if (xxh3Direct(response.payload) !== response.hash) {
       this.#break("RAWSTOR_PROTOCOL", "an answer does not match its hash");
       return;
     }

@@ -172,13 +172,16 @@ export class FuseServer {
     if (!this.#stopped && this.#hasRoom()) this.#options.readiness.resume(this.#options.fuse);
   }
 
+  /** Resolves to the payload of a read or a write. */
   #perform(request: FuseRequest): Promise<Uint8Array | undefined> | undefined {
     const { device } = this.#options;
     switch (request.kind) {
       case "read":
         return this.#read(request.offset, request.lengthBytes);
-      case "write":
-        return device.write(request.offset, this.#memory.keep(request.data)).then(() => undefined);
+      case "write": {
+        const data = this.#memory.keep(request.data);
+        return device.write(request.offset, data).then(() => data);
+      }
       case "zero":
         return device.discard(request.offset, request.lengthBytes).then(() => undefined);
       case "sync":
@@ -206,6 +209,7 @@ export class FuseServer {
       if (request.kind === "write") this.#reply(encodeWritten(unique, request.data.byteLength));
       else if (data === undefined) this.#reply(encodeHead(unique, 0, 0));
       else this.#reply(encodeHead(unique, 0, data.byteLength), data);
+      if (data !== undefined) this.#memory.reuse(data);
     } catch (cause: unknown) {
       this.#options.log.error(`${request.kind} failed`, { error: errorMessage(cause) });
       if (isFatal(request, cause)) this.#fail(`${request.kind} failed: ${errorMessage(cause)}`);

@@ -1,6 +1,7 @@
-// The memory of FUSE requests, shared by all volumes of a node. A payload that was handed to a
-// device is never written to again, so it stays valid while a socket or a retry refers to it.
+// The memory of FUSE requests, shared by all volumes of a node. The payload of a failed write is
+// never written to again, so it stays valid while a socket or a retry refers to it.
 import { REQUEST_BYTES_MAX, TRANSFER_BYTES_MAX } from "#workloads/core/rawstor/fuse/index.ts";
+import { payloads } from "#workloads/rawstor/index.ts";
 
 const SHARED_BYTES = 128 << 20;
 /** What a volume may always use, so that stalled volumes do not stall the others. */
@@ -18,15 +19,24 @@ export class RequestMemory {
 
   /** Takes the next request. The request after it overwrites whatever was not kept. */
   get readBuffer(): Buffer {
-    return (this.#readBuffer ??= Buffer.allocUnsafeSlow(REQUEST_BYTES_MAX));
+    return (this.#readBuffer ??= payloads.take(REQUEST_BYTES_MAX));
   }
 
-  /** The bytes of `payload`, a part of the read buffer, in memory that is never used again. */
+  /** The bytes of `payload`, a part of the read buffer, which stay as they are until {@link reuse}. */
   keep(payload: Uint8Array): Uint8Array {
-    if (payload.byteLength < TRANSFER_BYTES_MAX) return new Uint8Array(payload);
-    // The payload fills the buffer, so a new buffer costs less than a copy.
+    if (payload.byteLength < TRANSFER_BYTES_MAX) {
+      const copy = payloads.take(payload.byteLength);
+      copy.set(payload);
+      return copy;
+    }
+    // The payload fills the buffer, so another buffer costs less than a copy.
     this.#readBuffer = undefined;
     return payload;
+  }
+
+  /** Frees the payload of a write that has succeeded, or of a read that the kernel has got. */
+  reuse(payload: Uint8Array): void {
+    payloads.give(payload);
   }
 
   /** Whether a volume whose running requests hold `ownBytes` may take another one. */

@@ -1,6 +1,6 @@
 // XXH3 of many small blocks. The addon allocates a Buffer for every hash, which costs several times
 // as much as hashing 4 KiB. So this calls xxHash's own C function in the addon's library, by koffi.
-// It is not part of index.ts, so that images without checksums at rest need no koffi.
+// It is not part of index.ts, so that images that move no blocks need no koffi.
 import { readFileSync } from "node:fs";
 
 import koffi from "koffi";
@@ -22,10 +22,12 @@ function bind(): HashAt | undefined {
 }
 
 const hashAt = bind();
+const EMPTY_HASH = xxh3(new Uint8Array(0));
 
 /** {@link xxh3}, with the widest vector instructions and without an allocation. */
 export function xxh3Direct(data: Uint8Array): bigint {
-  if (hashAt === undefined || data.byteLength === 0) return xxh3(data);
+  if (data.byteLength === 0) return EMPTY_HASH;
+  if (hashAt === undefined) return xxh3(data);
   return BigInt(hashAt(Number(koffi.address(data)), data.byteLength));
 }
 

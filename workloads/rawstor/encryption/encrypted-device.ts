@@ -7,6 +7,7 @@
 import { XTS_BLOCK_BYTES as BLOCK_BYTES, XtsCipher } from "#workloads/platform/xts/index.ts";
 
 import type { DeviceHealth, RemoteDevice } from "../block-device.ts";
+import { payloads } from "../payloads.ts";
 import { RunningCalls } from "../running-calls.ts";
 import { systemTime } from "../system-time.ts";
 
@@ -124,8 +125,7 @@ export class EncryptedDevice implements RemoteDevice {
   ): Promise<void> {
     const from = floor(offset);
     const end = offset + data.byteLength;
-    // Not a reused buffer: a socket to a copy that was left out may still refer to it.
-    const blocks = Buffer.allocUnsafeSlow(ceil(end) - from);
+    const blocks = payloads.take(ceil(end) - from);
     const isWhole = blocks.byteLength === data.byteLength;
     if (!isWhole) {
       const edges = new Set([offset, end].filter((at) => at !== floor(at)).map(floor));
@@ -134,6 +134,7 @@ export class EncryptedDevice implements RemoteDevice {
     }
     this.#cipher.encrypt(from / BLOCK_BYTES, isWhole ? data : blocks, blocks);
     await this.#device.write(from, blocks, options);
+    payloads.give(blocks);
   }
 
   /** Decrypts in place, each run of blocks between holes with one call. */

@@ -13,6 +13,7 @@ import { stepVolume } from "#workloads/core/rawstor/volume/index.ts";
 
 import type { RawstorErrorCode } from "../errors.ts";
 import { RawstorError } from "../errors.ts";
+import { payloads } from "../payloads.ts";
 import { CopyError } from "./copy-link.ts";
 import type { CopyLink } from "./copy-link.ts";
 import type { VolumeTime } from "./ports.ts";
@@ -165,6 +166,8 @@ export class VolumeIo {
     const pending = this.#pending.get(id);
     if (pending === undefined) return;
     const isNeeded = isUnfinished(this.#parts.state, id);
+    // A socket may still be sending from the caller's buffer, so no other request may get it.
+    if (pending.sendCount > 0) payloads.forget(pending.data);
     // @NOTE `Buffer.slice` would not copy: it returns a view of the caller's memory.
     if (isNeeded || pending.sendCount > 0) pending.data = new Uint8Array(pending.data);
     if (!isNeeded) this.#pending.delete(id);

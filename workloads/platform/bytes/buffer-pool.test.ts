@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { BufferPool } from "./buffers.ts";
+import { BufferPool } from "./buffer-pool.ts";
 
 const MIB = 1 << 20;
 
@@ -25,6 +25,14 @@ describe("BufferPool", () => {
     pool.give(small);
     expect(pool.take(MIB).buffer).not.toBe(foreign.buffer);
     expect(pool.take(4096).byteLength).toBe(4096);
+  });
+
+  it("does not lend a buffer again after a part of it was forgotten", () => {
+    const pool = new BufferPool();
+    const first = pool.take(MIB);
+    pool.forget(first.subarray(4096, 8192));
+    pool.give(first);
+    expect(pool.take(MIB).buffer).not.toBe(first.buffer);
   });
 
   it("keeps a bounded amount", () => {
