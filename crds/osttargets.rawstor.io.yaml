@@ -378,6 +378,32 @@ spec:
                   format: int64
                   minimum: -1
                   maximum: 9007199254740991
+                snapshots:
+                  description: The snapshots of its current copies, if there are any.
+                  type: object
+                  properties:
+                    count:
+                      description: How many there are.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    orphans:
+                      description: How many of them belong to volumes that were deleted or are retained.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    usedBytes:
+                      description: Bytes that all of them take.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                  required:
+                    - count
+                    - orphans
+                    - usedBytes
                 topology:
                   description: Rack and zone in effect.
                   type: object
@@ -418,6 +444,15 @@ spec:
         - name: Maintenance
           type: string
           jsonPath: .spec.maintenance
+        - name: Snapshots
+          type: integer
+          jsonPath: .status.snapshots.count
+        - name: Orphans
+          type: integer
+          jsonPath: .status.snapshots.orphans
+        - name: Snapshot-Bytes
+          type: integer
+          jsonPath: .status.snapshots.usedBytes
         - name: Address
           type: string
           priority: 1

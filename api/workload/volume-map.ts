@@ -3,7 +3,6 @@
 // compare-and-swap and touches one copy at most, so that two writers never undo each other.
 import type {
   CopyState,
-  MapAttachment,
   MapCopy,
   MapPolicy,
   MapVolume,
@@ -68,7 +67,7 @@ export type WantedChange =
   /** Of a volume that has lost the copies with its last writes: this one counts from now on. */
   | { readonly kind: "promote"; readonly target: string }
   /** The targets know a newer epoch, and a person has the map follow them. */
-  | ({ readonly kind: "restore"; readonly attachment?: MapAttachment } & NewerMap);
+  | ({ readonly kind: "restore" } & NewerMap & Pick<RawstorMapSpec, "attachment" | "source">);
 
 /** By a client that wants to write, and by the one that does. */
 export type HolderChange = (LeaseChange | SnapshotHolderChange) & {
@@ -111,7 +110,7 @@ type LeaseChange =
   | ({ readonly kind: "correct"; readonly holder: string } & NewerMap);
 
 /** What a target stored with an epoch. */
-export interface NewerMap extends Pick<RawstorMapSpec, "features" | "snapshots"> {
+export interface NewerMap extends Pick<RawstorMapSpec, "features" | "snapshots" | "encryption"> {
   readonly epoch: number;
   readonly sizeBytes: number;
   readonly copies: readonly (Pick<MapCopy, "target" | "state"> & { readonly address?: string })[];
@@ -481,7 +480,14 @@ function correct(spec: RawstorMapSpec, newer: NewerMap): MapOutcome {
       copies.push({ ...copy, state: "Out" });
   }
   const sizeBytes = Math.max(spec.sizeBytes, newer.sizeBytes);
-  return changed({ ...withNewerSnapshots(spec, newer), sizeBytes, epoch: newer.epoch + 1, copies });
+  const wrappedKey = newer.encryption?.wrappedKey;
+  const keyed = (wrappedKey === undefined ? undefined : withKey(spec, wrappedKey)) ?? spec;
+  return changed({
+    ...withNewerSnapshots(keyed, newer),
+    sizeBytes,
+    epoch: newer.epoch + 1,
+    copies,
+  });
 }
 
 /** The attachment is that of the targets too, and a lease of the backup cannot contradict it. */
@@ -489,7 +495,9 @@ function restore(
   spec: RawstorMapSpec,
   change: Extract<WantedChange, { kind: "restore" }>,
 ): MapOutcome {
-  const outcome = correct(spec, change);
+  // A clone that the targets know to be complete must not be filled again.
+  const { source: _source, ...filled } = spec;
+  const outcome = correct(change.source === undefined ? filled : spec, change);
   if (outcome.kind !== "changed") return outcome;
   const { attachment } = change;
   const { attachment: _, ...unattached } = outcome.spec;

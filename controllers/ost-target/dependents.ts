@@ -67,6 +67,7 @@ function essenceOf(map: Live<RawstorMap>): string {
   const { spec } = map;
   return JSON.stringify([
     spec.volume?.uid,
+    spec.snapshots?.length,
     isReleasing(map),
     lastCopyTargets(spec),
     neededTargets(map),

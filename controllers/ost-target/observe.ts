@@ -20,6 +20,7 @@ import { HOSTNAME_LABEL, TEMPLATE_ANNOTATION } from "./plan/plan.ts";
 import { parseRecord } from "./plan/record.ts";
 import type { TargetPort } from "./port.ts";
 import { podSelector, targetNames } from "./render.ts";
+import { snapshotsOn } from "./snapshots.ts";
 
 /** The controller's own kind. */
 export const TARGET: Kind<OstTarget> = defineKind<OstTarget>(OST_TARGET);
@@ -59,6 +60,7 @@ export async function observe(
     seen: live?.metadata.uid === asked?.metadata.uid ? seen : { kind: "absent" },
     othersDown: othersDown(key.name, reader, port, namespace),
     lastCopyOf: lastCopyOf(key.name, reader),
+    snapshots: snapshotsOn(key.name, reader),
     ...(node === undefined ? {} : { nodeLabels: node.metadata.labels ?? {} }),
     ...(pod === undefined ? {} : { pod }),
     ...(isVacated ? { vacated: { deletions: deletionsWaitingFor(key.name, reader) } } : {}),

@@ -234,7 +234,7 @@ export function computeStatus(
     summary.reason === REASONS.ImagePullFailed ||
     observed.pod?.trouble?.isLasting === true;
   return {
-    fields: fieldsOf(observed, plan),
+    fields: { ...fieldsOf(observed, plan), ...present({ snapshots: observed.snapshots }) },
     conditions: [
       summary,
       disk,

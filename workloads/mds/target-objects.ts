@@ -1,7 +1,11 @@
 // Creates and deletes the objects that hold replicas on storage targets. It uses the volume
 // protocol, so only clients with the volume's key can access those objects.
-import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
-import type { ObjectId, VolumeTarget } from "#workloads/core/rawstor/ost/index.ts";
+import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type {
+  ObjectId,
+  VolumeMapDocument,
+  VolumeTarget,
+} from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import { connectWith } from "#workloads/rawstor/volume/open-volume.ts";
@@ -37,9 +41,7 @@ export function targetObjects(keyOf: (volumeId: string) => Uint8Array): TargetOb
   return {
     make: (copy, volumeId, spec) =>
       withTarget(copy, volumeId, async (target, id) => {
-        // Install an empty map. A retry must send the same map for epoch 1, even if the volume was
-        // edited in between.
-        await target.install(1, {});
+        await target.install(1, firstDocumentOf(spec));
         const existing = await target.open(id);
         if (existing === undefined) await target.allocate(id, spec.sizeBytes);
         else if (existing.sizeBytes < spec.sizeBytes) await target.resize(id, spec.sizeBytes);
@@ -59,5 +61,17 @@ export function targetObjects(keyOf: (volumeId: string) => Uint8Array): TargetOb
         else await target.install(record.epoch + 1, { [RELEASED]: true });
         await target.release(id);
       }),
+  };
+}
+
+/**
+ * What a target stores with epoch 1, so that a volume that was never opened can be reconstructed. A
+ * retry must send the same document, so it has only fields that are fixed when the map is created.
+ */
+function firstDocumentOf({ stripe, encryption, source }: RawstorMapSpec): VolumeMapDocument {
+  return {
+    ...(stripe === undefined ? {} : { stripe }),
+    ...(encryption === undefined ? {} : { encryption: { cipher: encryption.cipher } }),
+    ...(source === undefined ? {} : { source }),
   };
 }

@@ -32,6 +32,9 @@ import type {
  *   {name: "Used", type: "integer", jsonPath: ".status.capacity.usedBytes"},
  *   {name: "Free", type: "integer", jsonPath: ".status.capacity.availableBytes"},
  *   {name: "Maintenance", type: "string", jsonPath: ".spec.maintenance"},
+ *   {name: "Snapshots", type: "integer", jsonPath: ".status.snapshots.count"},
+ *   {name: "Orphans", type: "integer", jsonPath: ".status.snapshots.orphans"},
+ *   {name: "Snapshot-Bytes", type: "integer", jsonPath: ".status.snapshots.usedBytes"},
  *   {name: "Address", type: "string", jsonPath: ".status.address", priority: 1},
  *   {name: "Objects", type: "integer", jsonPath: ".status.objects", priority: 1},
  *   {name: "Disk", condition: "DiskHealthy", priority: 1},
@@ -176,6 +179,8 @@ export interface TargetTopology {
  * Observed state. Conditions: Ready, DiskHealthy, Registered, Drained, LastCopy, Vacated, DiskFull.
  */
 export interface OstTargetStatus extends StatusBase {
+  /** The snapshots of its current copies, if there are any. */
+  readonly snapshots?: TargetSnapshots;
   /**
    * Numeric IPv4 and port of its Service, the location that clients use.
    *
@@ -256,4 +261,14 @@ export interface DiskError {
   readonly message?: string;
   /** Number of consecutive occurrences. */
   readonly count?: Int32;
+}
+
+/** The snapshots on one target. That of a striped volume counts once per stripe. */
+export interface TargetSnapshots {
+  /** How many there are. */
+  readonly count: Int64;
+  /** How many of them belong to volumes that were deleted or are retained. */
+  readonly orphans: Int64;
+  /** Bytes that all of them take. */
+  readonly usedBytes: Int64;
 }

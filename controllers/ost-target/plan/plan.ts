@@ -9,7 +9,7 @@
 // looks at the device first, and only its finding that the device is empty allows formatting.
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
-import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import type { OstTarget, OstTargetStatus } from "#api/rawstor/v1alpha1/index.ts";
 import type { OstRefusal, OstStatus } from "#api/workload/ost.ts";
 
 /** The target with what the API server filled in. */
@@ -82,6 +82,8 @@ export interface Observed {
   readonly othersDown: readonly string[];
   /** Degraded volumes that would stop without this target, sorted. */
   readonly lastCopyOf?: readonly string[];
+  /** The snapshots that it stores. */
+  readonly snapshots?: OstTargetStatus["snapshots"];
   /** It is down for more than a restart, and no volume needs it but deleted ones, which wait. */
   readonly vacated?: { readonly deletions: number };
 }

@@ -2,6 +2,7 @@
 import { errorMessage } from "#api/base/index.ts";
 
 import { clusterOf } from "../program.ts";
+import { inStoringOrder, wholeIdOf } from "./plan.ts";
 import { findVolumes, ReconstructError, storeMap } from "./reconstruct.ts";
 import { volumeTable } from "./table.ts";
 
@@ -11,7 +12,7 @@ export interface ReconstructFlags {
   readonly kubeconfig?: string;
   readonly write?: boolean;
   readonly without: readonly string[];
-  /** Empty: all. */
+  /** Each with all its stripes. Empty: all. */
   readonly volume: readonly string[];
 }
 
@@ -28,11 +29,12 @@ export async function reconstruct(
     if (unknown.length > 0) {
       throw new ReconstructError(`--volume: no target has ${unknown.join(", ")}`);
     }
-    const volumes = wanted.length === 0 ? all : all.filter(({ id }) => wanted.includes(id));
+    const wholeIds = new Set(all.filter(({ id }) => wanted.includes(id)).map(wholeIdOf));
+    const volumes = wanted.length === 0 ? all : all.filter((one) => wholeIds.has(wholeIdOf(one)));
     print(volumeTable(volumes));
     const due = volumes.filter(({ step }) => step.kind === "create" || step.kind === "correct");
     const refused = volumes.filter(({ step }) => step.kind === "refuse").length;
-    if (isWritten) for (const volume of due) await storeMap(cluster, volume);
+    if (isWritten) for (const volume of inStoringOrder(due)) await storeMap(cluster, volume);
     const done = isWritten ? "stored" : "to be stored: run it again with --write";
     print(`\n${due.length} of ${volumes.length} maps ${done}`);
     return refused === 0 ? 0 : 1;

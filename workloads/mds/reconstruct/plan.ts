@@ -8,11 +8,14 @@ import type {
   RawstorMapSpec,
 } from "#api/rawstor/v1alpha1/index.ts";
 import type { NewerMap } from "#api/workload/volume-map.ts";
+import { isLaterStripe, stripeIdsOf } from "#api/workload/volume-stripes.ts";
 import type { VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 import { isRecord } from "#workloads/core/rawstor/ost/index.ts";
 import { storedAttachment } from "#workloads/rawstor/volume/stored-attachment.ts";
 
 import { RELEASED } from "../target-objects.ts";
+import type { StoredFields } from "./stored-fields.ts";
+import { storedFieldsOf } from "./stored-fields.ts";
 
 /** What one target has. */
 export interface TargetRecords {
@@ -25,7 +28,7 @@ export interface TargetRecords {
  * Targets do not learn of a detach, so the attachment may be over. Its node's driver then releases
  * it; without it, a second node could open a volume that is still mounted.
  */
-export type FoundMap = NewerMap & { readonly attachment?: MapAttachment };
+export type FoundMap = NewerMap & StoredFields & { readonly attachment?: MapAttachment };
 
 /** What happens to the map of one volume. */
 export type MapStep =
@@ -35,12 +38,12 @@ export type MapStep =
   /** A person has to do something first. */
   | { readonly kind: "refuse"; readonly why: string };
 
-/** One volume that targets have. */
+/** One volume that targets have, or one stripe of it. */
 export interface FoundVolume {
   readonly id: string;
   /** NAMESPACE/NAME of the RawstorVolume that it belonged to, if the targets know. */
   readonly owner: string;
-  readonly newer: NewerMap;
+  readonly newer: FoundMap;
   readonly step: MapStep;
 }
 
@@ -52,7 +55,10 @@ interface Stored {
   readonly owner: string;
 }
 
-/** `known` are the maps that exist; copies on targets in `without` are given up. */
+/**
+ * `known` are the maps that exist; copies on targets in `without` are given up. The result is
+ * sorted by volume and stripe.
+ */
 export function planMaps(
   found: readonly TargetRecords[],
   known: readonly RawstorMap[],
@@ -62,23 +68,76 @@ export function planMaps(
     .flatMap((one) => one.volumes.map((record) => ({ ...one, record })))
     .filter(({ record }) => record.map[RELEASED] !== true);
   const volumes = Map.groupBy(all, ({ record }) => record.volume);
-  return [...volumes]
-    .map(([id, records]): FoundVolume => {
-      const [newest] = records.toSorted((a, b) => b.record.epoch - a.record.epoch);
-      const { epoch = 0, map = {} } = newest?.record ?? {};
-      const stored = storedOf(map) ?? neverOpened(records);
-      const copies = stored.copies.flatMap(({ target, state }) => {
-        const address = found.find((one) => one.target === target)?.address;
-        if (without.has(target)) return [];
-        return [{ target, state, ...(address === undefined ? {} : { address }) }];
-      });
-      const attachment = storedAttachment(map);
-      const attached = attachment === undefined ? {} : { attachment };
-      const newer = { epoch, sizeBytes: stored.sizeBytes, copies, ...attached };
-      const map_ = known.find(({ metadata }) => metadata.name === id);
-      return { id, owner: stored.owner, newer, step: stepOf(newer, stored.policy, map_) };
-    })
-    .sort((a, b) => (a.id < b.id ? -1 : 1));
+  const planned = [...volumes].map(([id, records]): FoundVolume => {
+    const [newest] = records.toSorted((a, b) => b.record.epoch - a.record.epoch);
+    const { epoch = 0, map = {} } = newest?.record ?? {};
+    const stored = storedOf(map) ?? neverOpened(records);
+    const copies = stored.copies.flatMap(({ target, state }) => {
+      const address = found.find((one) => one.target === target)?.address;
+      if (without.has(target)) return [];
+      return [{ target, state, ...(address === undefined ? {} : { address }) }];
+    });
+    const attachment = storedAttachment(map);
+    const attached = attachment === undefined ? {} : { attachment };
+    const current = records
+      .filter(({ target }) =>
+        copies.some((one) => one.target === target && one.state === "Current"),
+      )
+      .map(({ record }) => record);
+    const fields = storedFieldsOf(map, current);
+    const newer = { epoch, sizeBytes: stored.sizeBytes, copies, ...attached, ...fields };
+    const map_ = known.find(({ metadata }) => metadata.name === id);
+    return { id, owner: stored.owner, newer, step: stepOf(newer, stored.policy, map_) };
+  });
+  const indexOf = ({ newer }: FoundVolume): number => newer.stripe?.index ?? 0;
+  return [...planned, ...missingStripes(planned, known)].sort((a, b) => {
+    if (wholeIdOf(a) === wholeIdOf(b)) return indexOf(a) - indexOf(b);
+    return wholeIdOf(a) < wholeIdOf(b) ? -1 : 1;
+  });
+}
+
+/** The id of the volume that a map is, or is a stripe of. */
+export function wholeIdOf({ id, newer }: FoundVolume): string {
+  return newer.stripe?.volumeId ?? id;
+}
+
+/**
+ * The order in which maps are stored. Stripe 0 follows the others, so that a volume appears whole.
+ * Incomplete clones precede their sources, whose temporary snapshots would otherwise be deleted.
+ */
+export function inStoringOrder(volumes: readonly FoundVolume[]): readonly FoundVolume[] {
+  const rankOf = ({ newer }: FoundVolume): number => {
+    if (isLaterStripe(newer)) return 0;
+    return newer.source === undefined ? 2 : 1;
+  };
+  return volumes.toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
+/** The stripes that other stripes name, and that neither a target nor a map has. */
+function missingStripes(
+  found: readonly FoundVolume[],
+  known: readonly RawstorMap[],
+): readonly FoundVolume[] {
+  const seen = new Set([
+    ...found.map(({ id }) => id),
+    ...known.map(({ metadata }) => metadata.name),
+  ]);
+  const why = "no target has this stripe, and the volume cannot be opened without it";
+  const missing: FoundVolume[] = [];
+  for (const {
+    id: sibling,
+    owner,
+    newer: { stripe },
+  } of found) {
+    if (stripe === undefined) continue;
+    for (const [index, id] of stripeIdsOf(sibling, { stripe }).entries()) {
+      if (seen.has(id)) continue;
+      seen.add(id);
+      const newer = { epoch: 0, sizeBytes: 0, copies: [], stripe: { ...stripe, index } };
+      missing.push({ id, owner, newer, step: { kind: "refuse", why } });
+    }
+  }
+  return missing;
 }
 
 function stepOf(

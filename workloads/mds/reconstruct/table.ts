@@ -1,7 +1,7 @@
 // What a person reads before and after maps are made again.
-import type { FoundVolume } from "./plan.ts";
+import type { FoundMap, FoundVolume } from "./plan.ts";
 
-const HEAD = ["VOLUME", "WAS", "BYTES", "EPOCH", "COPIES", "MAP"];
+const HEAD = ["VOLUME", "WAS", "BYTES", "EPOCH", "HAS", "COPIES", "MAP"];
 
 /** One aligned line per volume under a heading. */
 export function volumeTable(volumes: readonly FoundVolume[]): string {
@@ -9,10 +9,32 @@ export function volumeTable(volumes: readonly FoundVolume[]): string {
     const copies = newer.copies.map(({ target, state }) => `${target} ${state}`).join(", ");
     const what = "why" in step ? `${step.kind}: ${step.why}` : step.kind;
     const size = String(newer.sizeBytes);
-    return [id, owner === "" ? "-" : owner, size, String(newer.epoch), copies, what];
+    return [
+      id,
+      owner === "" ? "-" : owner,
+      size,
+      String(newer.epoch),
+      partsOf(newer),
+      copies,
+      what,
+    ];
   });
   const all = [HEAD, ...rows];
   const widths = HEAD.map((_, column) => Math.max(...all.map((row) => row[column]?.length ?? 0)));
   const lines = all.map((row) => row.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join("  "));
   return lines.map((line) => line.trimEnd()).join("\n");
+}
+
+/** What the map has besides its copies. */
+function partsOf({ stripe, snapshots = [], encryption, source }: FoundMap): string {
+  const byState = Map.groupBy(snapshots, ({ state }) => state.toLowerCase());
+  const parts = [
+    ...(stripe === undefined ? [] : [`stripe=${stripe.index}/${stripe.count}`]),
+    ...[...byState].map(
+      ([state, all]) => `${state === "ready" ? "snapshots" : state}=${all.length}`,
+    ),
+    ...(encryption?.wrappedKey === undefined ? [] : ["key"]),
+    ...(source === undefined ? [] : ["source"]),
+  ];
+  return parts.length === 0 ? "-" : parts.join(",");
 }

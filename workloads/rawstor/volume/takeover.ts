@@ -13,6 +13,7 @@ import { equalize } from "./equalize.ts";
 import type { Membership, StoredMap } from "./membership.ts";
 import { pause } from "./ports.ts";
 import { mayResume } from "./stored-attachment.ts";
+import { storedEncryption } from "./stored-key.ts";
 import { storedSnapshots } from "./stored-snapshots.ts";
 
 /** The number of dirty regions that are resynced concurrently. */
@@ -178,6 +179,7 @@ async function correctOutdatedMap(
     sizeBytes,
     copies,
     ...storedSnapshots(map),
+    encryption: storedEncryption(map),
   } as const;
   const answer = await membership.change(change, () => undefined);
   if (answer.kind === "ok") return true;
