@@ -172,6 +172,7 @@ async function correctOutdatedMap(
   const { epoch, map } = newest;
   const { sizeBytes = 0, copies = [] } = map as Partial<StoredMap>;
   const { holder } = membership.options;
+  const encryption = storedEncryption(map);
   const change = {
     kind: "correct",
     holder,
@@ -179,7 +180,7 @@ async function correctOutdatedMap(
     sizeBytes,
     copies,
     ...storedSnapshots(map),
-    encryption: storedEncryption(map),
+    ...(encryption === undefined ? {} : { encryption }),
   } as const;
   const answer = await membership.change(change, () => undefined);
   if (answer.kind === "ok") return true;
