@@ -1,0 +1,184 @@
+// The fixed newstyle handshake of an NBD server that requires TLS (the mode FORCEDTLS).
+import { utf8Decode, utf8Encode } from "#api/base/index.ts";
+
+import type { NbdExportInfo } from "./protocol.ts";
+import {
+  messageOf,
+  NBD_OPTION_BYTES_MAX,
+  NBD_PAYLOAD_BYTES_MAX,
+  nbdOption,
+  nbdReply,
+  viewOf,
+} from "./protocol.ts";
+
+const SERVER_MAGIC = 0x4e42_444d_4147_4943n;
+const OPTION_MAGIC = 0x4948_4156_454f_5054n;
+const REPLY_MAGIC = 0x3_e889_0455_65a9n;
+const FIXED_NEWSTYLE = 1;
+const NO_ZEROES = 2;
+const PADDING_BYTES = 124;
+const INFO_EXPORT = 0;
+const INFO_BLOCK_SIZE = 3;
+const PREFERRED_BLOCK_BYTES = 4096;
+
+const transmissionFlag = {
+  hasFlags: 1 << 0,
+  readOnly: 1 << 1,
+  flush: 1 << 2,
+  fua: 1 << 3,
+  trim: 1 << 5,
+  writeZeroes: 1 << 6,
+  multiConnection: 1 << 8,
+} as const;
+
+/** What the server does about an option. */
+export type OptionStep =
+  /** Sends the replies, and awaits the next option. */
+  | { readonly kind: "reply"; readonly replies: readonly Uint8Array[] }
+  /** Sends the replies, then starts TLS or closes the connection. */
+  | { readonly kind: "start-tls" | "close"; readonly replies: readonly Uint8Array[] }
+  /** The client asks to use the export: see {@link encodeAdmission} and {@link encodeRefusal}. */
+  | { readonly kind: "enter" };
+
+/** The server's first message. */
+export function encodeGreeting(): Uint8Array {
+  const [bytes, view] = messageOf(18);
+  view.setBigUint64(0, SERVER_MAGIC);
+  view.setBigUint64(8, OPTION_MAGIC);
+  view.setUint16(16, FIXED_NEWSTYLE | NO_ZEROES);
+  return bytes;
+}
+
+/** Undefined if the client sets an unknown flag, or is too old to start TLS. */
+export function decodeClientFlags(
+  bytes: Uint8Array,
+): { readonly wantsPadding: boolean } | undefined {
+  const flags = viewOf(bytes).getUint32(0);
+  if ((flags & ~NO_ZEROES) !== FIXED_NEWSTYLE) return undefined;
+  return { wantsPadding: (flags & NO_ZEROES) === 0 };
+}
+
+/** Undefined if the magic number is wrong or the data is too long. */
+export function decodeOptionHead(
+  bytes: Uint8Array,
+): { readonly option: number; readonly lengthBytes: number } | undefined {
+  const view = viewOf(bytes);
+  const lengthBytes = view.getUint32(12);
+  if (view.getBigUint64(0) !== OPTION_MAGIC || lengthBytes > NBD_OPTION_BYTES_MAX) return undefined;
+  return { option: view.getUint32(8), lengthBytes };
+}
+
+/** Answers an option before TLS. Such a client learns nothing about the export. */
+export function planPlainOption(option: number, data: Uint8Array): OptionStep {
+  const ack = [encodeReply(option, nbdReply.ack)];
+  switch (option) {
+    case nbdOption.abort:
+      return { kind: "close", replies: ack };
+    case nbdOption.exportName:
+      // This option has no error reply.
+      return { kind: "close", replies: [] };
+    case nbdOption.startTls:
+      if (data.byteLength === 0) return { kind: "start-tls", replies: ack };
+      return refuse(option, nbdReply.invalid, "STARTTLS takes no data");
+    default:
+      return refuse(option, nbdReply.tlsRequired, "use TLS with the export's pre-shared key");
+  }
+}
+
+/** Answers an option of a client that has proved the key. */
+export function planOption(option: number, data: Uint8Array, info: NbdExportInfo): OptionStep {
+  const ack = encodeReply(option, nbdReply.ack);
+  switch (option) {
+    case nbdOption.abort:
+      return { kind: "close", replies: [ack] };
+    case nbdOption.exportName:
+      return isNameOf(info, data) ? { kind: "enter" } : { kind: "close", replies: [] };
+    case nbdOption.startTls:
+      return refuse(option, nbdReply.invalid, "TLS has started already");
+    case nbdOption.list: {
+      if (data.byteLength > 0) return refuse(option, nbdReply.invalid, "LIST takes no data");
+      const name = utf8Encode(info.name);
+      const [entry, view] = messageOf(4 + name.byteLength);
+      view.setUint32(0, name.byteLength);
+      entry.set(name, 4);
+      return { kind: "reply", replies: [encodeReply(option, nbdReply.server, entry), ack] };
+    }
+    case nbdOption.info:
+    case nbdOption.go: {
+      const name = decodeRequestedName(data);
+      if (name === undefined) return refuse(option, nbdReply.invalid, "the lengths do not add up");
+      if (!isNameOf(info, name)) {
+        return refuse(option, nbdReply.unknownExport, `the only export is "${info.name}"`);
+      }
+      if (option === nbdOption.go) return { kind: "enter" };
+      return { kind: "reply", replies: encodeInfo(option, info) };
+    }
+    default:
+      return refuse(option, nbdReply.unsupported, "this option is not supported");
+  }
+}
+
+/** The last messages of the handshake, after the step `enter`. */
+export function encodeAdmission(
+  option: number,
+  info: NbdExportInfo,
+  client: { readonly wantsPadding: boolean },
+): readonly Uint8Array[] {
+  if (option === nbdOption.go) return encodeInfo(option, info);
+  const [bytes, view] = messageOf(10 + (client.wantsPadding ? PADDING_BYTES : 0));
+  view.setBigUint64(0, BigInt(info.sizeBytes));
+  view.setUint16(8, flagsOf(info));
+  return [bytes];
+}
+
+/** Tells a client why it may not enter. EXPORT_NAME has no such reply. */
+export function encodeRefusal(option: number, message: string): readonly Uint8Array[] {
+  return option === nbdOption.go ? [encodeReply(option, nbdReply.policy, utf8Encode(message))] : [];
+}
+
+function isNameOf({ name }: NbdExportInfo, requested: Uint8Array): boolean {
+  return requested.byteLength === 0 || utf8Decode(requested) === name;
+}
+
+/** The data of INFO and GO is a name and a list of wishes. The server sends all that it has. */
+function decodeRequestedName(data: Uint8Array): Uint8Array | undefined {
+  if (data.byteLength < 6) return undefined;
+  const view = viewOf(data);
+  const end = 4 + view.getUint32(0);
+  if (end + 2 > data.byteLength) return undefined;
+  return end + 2 + 2 * view.getUint16(end) === data.byteLength ? data.subarray(4, end) : undefined;
+}
+
+function encodeInfo(option: number, info: NbdExportInfo): readonly Uint8Array[] {
+  const [about, aboutView] = messageOf(12);
+  aboutView.setUint16(0, INFO_EXPORT);
+  aboutView.setBigUint64(2, BigInt(info.sizeBytes));
+  aboutView.setUint16(10, flagsOf(info));
+  const [sizes, sizesView] = messageOf(14);
+  sizesView.setUint16(0, INFO_BLOCK_SIZE);
+  sizesView.setUint32(2, 1);
+  sizesView.setUint32(6, PREFERRED_BLOCK_BYTES);
+  sizesView.setUint32(10, NBD_PAYLOAD_BYTES_MAX);
+  const replies = [about, sizes].map((data) => encodeReply(option, nbdReply.info, data));
+  return [...replies, encodeReply(option, nbdReply.ack)];
+}
+
+function flagsOf({ isReadOnly }: NbdExportInfo): number {
+  const { hasFlags, readOnly, flush, fua, trim, writeZeroes, multiConnection } = transmissionFlag;
+  return hasFlags | flush | (isReadOnly ? readOnly | multiConnection : fua | trim | writeZeroes);
+}
+
+function refuse(option: number, type: number, message: string): OptionStep {
+  return { kind: "reply", replies: [encodeReply(option, type, utf8Encode(message))] };
+}
+
+function encodeReply(option: number, type: number, data?: Uint8Array): Uint8Array {
+  const lengthBytes = data?.byteLength ?? 0;
+  const [bytes, view] = messageOf(20 + lengthBytes);
+  view.setBigUint64(0, REPLY_MAGIC);
+  view.setUint32(8, option);
+  view.setUint32(12, type);
+  view.setUint32(16, lengthBytes);
+  if (data !== undefined) bytes.set(data, 20);
+  return bytes;
+}
