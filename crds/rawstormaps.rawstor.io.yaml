@@ -161,7 +161,13 @@ spec:
                   type: object
                   properties:
                     account:
-                      description: ServiceAccount in the volume's namespace whose pods mds admits to this volume only.
+                      description: NAMESPACE/NAME of the ServiceAccount that mds admits to this volume only.
+                      type: string
+                      minLength: 3
+                      maxLength: 317
+                    secret:
+                      description: "The Secret with the pre-shared key; in the first stripe only. Default: there is none
+                        yet."
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                       minLength: 1

@@ -48,8 +48,8 @@ spec:
                     - Retain
                     - Delete
                 export:
-                  description: "How it is offered to clients that do not speak Rawstor. Default: not at all. Not
-                    served yet: setting it stalls the object with reason Unsupported."
+                  description: "How it is offered to clients that do not speak Rawstor. Not with policy.encryption.
+                    Default: not at all."
                   type: object
                   properties:
                     nbd:
@@ -475,6 +475,12 @@ spec:
                   description: Where the export answers, host:port.
                   type: string
                   maxLength: 260
+                exportSecret:
+                  description: Secret in this namespace with the export's pre-shared key, as entry keys.psk.
+                  type: string
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                  minLength: 1
+                  maxLength: 253
                 fill:
                   description: Progress of copying spec.source, while that lasts.
                   type: object

@@ -14,7 +14,7 @@ export const NEW_ENCRYPTION: MapEncryption = { cipher: "Aes256Xts" };
 /** The entry of a Secret that has the passphrase, unless `secretRef.key` names another. */
 export const DEFAULT_SECRET_ENTRY = "key";
 
-/** By the operator. An absent value removes the field. */
+/** By the operator. An absent value removes the field; the same account keeps its Secret. */
 export type AccessChange =
   | { readonly kind: "secret"; readonly secretRef?: EncryptionSecretRef }
   | { readonly kind: "qos"; readonly qos?: MapQos }
@@ -42,7 +42,8 @@ export function changeAccess(
     return qos === undefined ? rest : { ...rest, qos };
   }
   const { export: before, ...rest } = spec;
-  if (before?.account === change.export?.account) return undefined;
+  const { account, secret = before?.secret } = change.export ?? {};
+  if (before?.account === account && before?.secret === secret) return undefined;
   return change.export === undefined ? rest : { ...rest, export: change.export };
 }
 

@@ -3,6 +3,8 @@
 /** Paths below `spec`; anything else that is set is refused as Unsupported. */
 export const served: readonly string[] = [
   "deletionPolicy",
+  "export.nbd.port",
+  "export.nbd.readOnly",
   "mode",
   "policy.checksum",
   "policy.chunkSize",

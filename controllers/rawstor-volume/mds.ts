@@ -5,8 +5,10 @@ import { LABELS } from "#api/meta/index.ts";
 import type { Live, Reader } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 
+const MDS_NAME = "rawstor-mds";
+
 /** Selects the pods of mds. */
-export const MDS_SELECTOR = `${LABELS.name}=rawstor-mds`;
+export const MDS_SELECTOR = `${LABELS.name}=${MDS_NAME}`;
 
 /** Whether the Service of mds sends requests to this pod. */
 export function isServing({ metadata, status }: Live<Pod>): boolean {
@@ -14,7 +16,7 @@ export function isServing({ metadata, status }: Live<Pod>): boolean {
   return ready?.status === "True" && metadata.deletionTimestamp === undefined;
 }
 
-/** The reader must hold only the pods of {@link MDS_SELECTOR}. */
+/** Whether no pod of mds serves. */
 export function isMdsAway(reader: Reader): boolean {
-  return !reader.list(KINDS.Pod).some(isServing);
+  return !reader.list(KINDS.Pod, { labels: { [LABELS.name]: MDS_NAME } }).some(isServing);
 }

@@ -40,6 +40,13 @@ export const permissions: readonly {
     reason: "terminating pods of a lost node are removed once their volumes are fenced",
   },
   {
+    apiGroups: [""],
+    resources: ["secrets"],
+    verbs: ["create"],
+    scope: "Namespace",
+    reason: "the key of an NBD export is given to the volume's namespace; no Secret is read",
+  },
+  {
     apiGroups: ["rawstor.io"],
     resources: ["rawstorvolumes"],
     verbs: ["create"],

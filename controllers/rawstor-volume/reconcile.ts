@@ -1,16 +1,13 @@
 // Declaration of the RawstorVolume controller for the framework.
 import type { Node, PersistentVolume, Pod } from "kubernetes-types/core/v1.js";
 
-import {
-  ANNOTATIONS,
-  FIELD_MANAGERS,
-  FINALIZERS,
-  RAWSTOR_SYSTEM_NAMESPACE,
-} from "#api/meta/index.ts";
+import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
 import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
+import { exportChildren, exportPodWatch, withExport } from "./export-objects.ts";
+import { withExportStatus } from "./export-status.ts";
 import { served } from "./fields.ts";
 import { INDEXES } from "./indexes.ts";
 import { isServing, MDS_SELECTOR } from "./mds.ts";
@@ -26,13 +23,15 @@ import {
 } from "./observe.ts";
 import { permissions } from "./permissions.ts";
 import { PERSISTENT_VOLUMES } from "./persistent-volumes.ts";
-import { finalize } from "./plan/finalize.ts";
+import { exportNamespaceOf } from "./plan/export.ts";
 import type { Observed, VolumeCall, VolumeDefaults, VolumePlan } from "./plan/plan.ts";
 import { planSource } from "./plan/source.ts";
 import { planVolume } from "./plan/stripes.ts";
+import { finalizeWithExport, planWithExport } from "./plan/with-export.ts";
 import type { VolumePort } from "./port.ts";
 import { withSnapshotStatus } from "./snapshot-status.ts";
 import { clonesOfMap } from "./sources.ts";
+import { renderExport } from "./render.ts";
 import type { VolumeFields } from "./status.ts";
 import { computeVolumeStatus } from "./stripe-status.ts";
 import { targetWatches } from "./target-watches.ts";
@@ -45,6 +44,7 @@ const LOOK_AGAIN_MS = 30_000;
 
 /** The controller. `port` changes maps. */
 export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePort): AnyController {
+  const namespace = exportNamespaceOf(defaults);
   return defineController<
     RawstorVolume,
     Observed,
@@ -57,18 +57,19 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
     name: "rawstor-volume",
     kind: VOLUME,
     fieldManager: FIELD_MANAGERS.rawstorVolume,
-    children: [],
+    children: exportChildren(namespace),
     watches: [
       watch<RawstorMap>({
         kind: MAP,
         wakes: (map, reader) => [...volumesOfMap(map, reader), ...clonesOfMap(map, reader)],
       }),
       ...targetWatches,
+      exportPodWatch(namespace),
       watch<Node>({ kind: KINDS.Node, wakes: volumesOfNode, matters: nodeMatters }),
       watch<PersistentVolume>({ ...PERSISTENT_VOLUMES, wakes: adoptersOf }),
       watch<Pod>({
         kind: KINDS.Pod,
-        namespaces: [defaults.namespace ?? RAWSTOR_SYSTEM_NAMESPACE],
+        namespaces: [namespace],
         labelSelector: MDS_SELECTOR,
         wakes: (_pod, reader) => attachedVolumes(reader),
         matters: (pod, before) => isServing(pod) !== isServing(before),
@@ -81,15 +82,17 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
     defaults,
     // One at a time: each sees what the one before has promised.
     concurrency: 1,
-    observe,
-    plan: (observed, now, settings) => planSource(observed, planVolume(observed, now, settings)),
-    render: (_observed, next) => (next.refusal === undefined ? [] : { refused: next.refusal }),
+    observe: (key, reader) => withExport(observe(key, reader), reader, namespace),
+    plan: (observed, now, settings) =>
+      planWithExport(observed, planSource(observed, planVolume(observed, now, settings))),
+    render: (observed, next) =>
+      next.refusal === undefined ? renderExport(observed, defaults) : { refused: next.refusal },
     calls: (next) => next.calls,
     act: async (calls, at, signal) => {
       for (const call of calls) await at.change(call, signal);
     },
     computeStatus: (observed, next) =>
-      withSnapshotStatus(observed, computeVolumeStatus(observed, next)),
+      withExportStatus(observed, withSnapshotStatus(observed, computeVolumeStatus(observed, next))),
     requeueAfterMs: (_observed, { trouble, shortage, dueInMs }) =>
       trouble === undefined && shortage === undefined
         ? dueInMs
@@ -98,7 +101,7 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
       name: FINALIZERS.rawstorVolume,
       timeoutMs: FINALIZE_TIMEOUT_MS,
       escapeAnnotation: ANNOTATIONS.abandonRawstor,
-      finalize,
+      finalize: finalizeWithExport,
     },
   });
 }

@@ -48,7 +48,12 @@ export function controllersOf(
       ports.target,
     ),
     rawstorVolumeController(
-      { replaceAfterMs: replaceAfterSeconds * 1_000, namespace },
+      {
+        replaceAfterMs: replaceAfterSeconds * 1_000,
+        namespace,
+        exportImage: image,
+        imagePullSecrets,
+      },
       ports.volume,
     ),
   ];
@@ -83,7 +88,9 @@ export async function start(parts: OperatorParts<OperatorOptions>): Promise<void
   keepRetainedVolumes(manager, { ...common, replaceAfterMs });
   keepStripeMaps(manager, common);
   keepSnapshotReaders(manager, common);
-  keepAttachments(manager, { ...common, watchNamespaces, forceDeletePods });
+  // The pods of NBD exports run in the operator's namespace.
+  const withOwn = watchNamespaces && [...new Set([...watchNamespaces, options.namespace])];
+  keepAttachments(manager, { ...common, watchNamespaces: withOwn, forceDeletePods });
   restoreClaimVolumes(manager, { ...common, watchNamespaces });
   await manager.run(signal);
   log.info("stopped");

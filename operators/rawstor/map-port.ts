@@ -5,10 +5,13 @@ import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapChange } from "#api/workload/volume-map.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/volume-map.ts";
 import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import type { CreateExportKey } from "#controllers/rawstor-volume/plan/export.ts";
 import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
 import type { Client, Live } from "#controllers/runtime/index.ts";
 import { defineKind, isStatus } from "#controllers/runtime/index.ts";
+
+import { createExportKey } from "./export-key.ts";
 
 const MAPS = defineKind<RawstorMap>(RAWSTOR_MAP);
 const fieldManager = FIELD_MANAGERS.rawstorVolume;
@@ -52,9 +55,21 @@ export class OperatorVolumePort implements VolumePort {
         return this.#create(call, signal);
       case "change-map":
         return this.#update(call.id, call.change, signal);
+      case "create-export-key":
+        return this.#addExportKey(call, signal);
       case "delete-map":
         await this.#client.delete(MAPS, { namespace: "", name: call.id }, { signal });
     }
+  }
+
+  async #addExportKey(call: CreateExportKey, signal: AbortSignal): Promise<void> {
+    const { id, prefix, account } = call;
+    // The cache may not show the key that an earlier pass has recorded.
+    const map = await this.#client.get(MAPS, { namespace: "", name: id }, { signal });
+    if (map === undefined || map.spec.export?.secret?.startsWith(prefix) === true) return;
+    const secret = await createExportKey(this.#client, call, signal);
+    const recorded = { account: `${account.namespace}/${account.name}`, secret };
+    await this.#update(id, { kind: "export", export: recorded }, signal);
   }
 
   async #create(

@@ -106,7 +106,7 @@ export class NodeVisit {
   #usersOf({ metadata, spec }: Live<RawstorMap>): readonly Live<Pod>[] {
     return this.#pods.filter(
       (pod) =>
-        spec.attachment?.pod === keyText(keyOf(pod)) ||
+        [spec.attachment?.pod, spec.revocation?.pod].includes(keyText(keyOf(pod))) ||
         claimsOf(pod).some((claim) => this.#mapIds.get(claim) === metadata.name),
     );
   }

@@ -58,14 +58,14 @@ class MdsHandlers {
 
   readonly handlers: ServiceHandlers<typeof Mds> = {
     getVolume: async (request, context) => {
-      await this.#admit(context);
+      await this.#admit(context, request.volumeId);
       return this.#message(request.volumeId);
     },
 
     watchVolume: (request, context) => this.#watch(request.volumeId, context),
 
     getRange: async (request, context) => {
-      await this.#admit(context);
+      await this.#admit(context, request.volumeId);
       const spec = this.#spec(request.volumeId);
       const size = BigInt(spec.sizeBytes);
       const { offset, lengthBytes } = request;
@@ -80,7 +80,7 @@ class MdsHandlers {
     },
 
     openVolume: async (request, context) => {
-      await this.#admit(context);
+      await this.#admit(context, request.volumeId);
       const { volumeId, holder, node } = request;
       if (holder === "" || node === "") throw invalid("holder and node are needed");
       const map = await this.#change(volumeId, openingOf(request));
@@ -88,7 +88,7 @@ class MdsHandlers {
     },
 
     changeVolume: async (request, context) => {
-      await this.#admit(context);
+      await this.#admit(context, request.volumeId);
       const change = changeOf(request);
       if (change === undefined) throw invalid("change is not set");
       return this.#change(request.volumeId, change);
@@ -106,7 +106,7 @@ class MdsHandlers {
     },
 
     reportWork: async (request, context) => {
-      await this.#admit(context);
+      await this.#admit(context, request.volumeId);
       const { volumeId, holder, totalBytes, doneBytes, trouble } = request;
       const { lease } = this.#spec(volumeId);
       if (lease?.holder !== holder) throw refused("Fenced", "another client holds the volume");
@@ -125,7 +125,7 @@ class MdsHandlers {
     },
 
     reportSnapshots: async ({ volumeId, holder, usedBytes }, context) => {
-      await this.#admit(context);
+      await this.#admit(context, volumeId);
       const { lease, snapshots = [] } = this.#spec(volumeId);
       if (lease?.holder !== holder) throw refused("Fenced", "another client holds the volume");
       const reported = new Map(Object.entries(usedBytes));
@@ -146,8 +146,10 @@ class MdsHandlers {
     },
   };
 
-  async #admit({ header }: Pick<ServerContext, "header">): Promise<void> {
-    await this.#parts.admit?.(header("authorization"));
+  /** A call about one volume is also open to the export of that volume. */
+  async #admit({ header }: Pick<ServerContext, "header">, volumeId?: string): Promise<void> {
+    const map = volumeId === undefined ? undefined : this.#maps.get(volumeId);
+    await this.#parts.admit?.(header("authorization"), map?.spec.export?.account);
   }
 
   readonly #nodeOf = (name: string): string =>
@@ -176,7 +178,7 @@ class MdsHandlers {
 
   /** The newest map each time: those that a slow reader has missed are of no use to it. */
   async *#watch(id: string, context: ServerContext): AsyncGenerator<VolumeMap> {
-    await this.#admit(context);
+    await this.#admit(context, id);
     const { signal } = context;
     let wake = (): void => undefined;
     const stop = this.#maps.watch((changed) => {

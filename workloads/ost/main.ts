@@ -3,6 +3,7 @@
 import { writeFileSync } from "node:fs";
 
 import { errorReasons } from "#api/base/index.ts";
+import { NBD_COMMAND } from "#api/workload/nbd.ts";
 import type { OstConfig } from "#api/workload/ost.ts";
 import { ostExitCodes, ostTerminationGraceSeconds } from "#api/workload/ost.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
@@ -15,8 +16,14 @@ import { startOst } from "./ost.ts";
 /** Kubernetes shows what is written there as the container's termination message. */
 const TERMINATION_LOG = "/dev/termination-log";
 
-const command = parseCommandLine(process.argv.slice(2), process.env);
-if (command.kind === "exit") {
+const inPod = process.env["KUBERNETES_SERVICE_HOST"] !== undefined;
+const args = process.argv.slice(2);
+const command = args[0] === NBD_COMMAND ? undefined : parseCommandLine(args, process.env);
+if (command === undefined) {
+  // Loaded only here, so that a target does not pay for the client of volumes.
+  const { runExport } = await import("./nbd/command.ts");
+  await runExport(args.slice(1), inPod);
+} else if (command.kind === "exit") {
   process.stdout.write(command.out);
   process.stderr.write(command.error);
   process.exitCode = command.code;
@@ -25,7 +32,6 @@ if (command.kind === "exit") {
 }
 
 async function run(config: OstConfig): Promise<void> {
-  const inPod = process.env["KUBERNETES_SERVICE_HOST"] !== undefined;
   const format = inPod ? "json" : "plain";
   const log = createLogger({ service: "ost", level: config.logLevel, format });
   try {

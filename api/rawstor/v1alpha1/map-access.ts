@@ -38,6 +38,13 @@ export interface MapQos {
 
 /** The NBD export of a volume. */
 export interface MapExport {
-  /** ServiceAccount in the volume's namespace whose pods mds admits to this volume only. */
-  readonly account: DnsName;
+  /**
+   * NAMESPACE/NAME of the ServiceAccount that mds admits to this volume only.
+   *
+   * @minLength 3
+   * @maxLength 317
+   */
+  readonly account: string;
+  /** The Secret with the pre-shared key; in the first stripe only. Default: there is none yet. */
+  readonly secret?: DnsName;
 }

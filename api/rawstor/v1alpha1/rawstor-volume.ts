@@ -125,8 +125,8 @@ export interface RawstorVolumeSpec {
   /** Initial content, which is copied before the volume is Ready. Immutable. Default: zeros. */
   readonly source?: VolumeSource;
   /**
-   * How it is offered to clients that do not speak Rawstor. Default: not at all. Not served yet:
-   * setting it stalls the object with reason Unsupported.
+   * How it is offered to clients that do not speak Rawstor. Not with policy.encryption. Default:
+   * not at all.
    */
   readonly export?: VolumeExport;
   /**
@@ -182,7 +182,7 @@ export interface VolumeExport {
   readonly nbd?: NbdExport;
 }
 
-/** A network block device. */
+/** A network block device for one writer, over TLS with a pre-shared key. */
 export interface NbdExport {
   /** Whether writes are refused. Default: true with mode Immutable. */
   readonly readOnly?: boolean;
@@ -260,6 +260,8 @@ export interface RawstorVolumeStatus extends StatusBase {
    * @maxLength 260
    */
   readonly endpoint?: string;
+  /** Secret in this namespace with the export's pre-shared key, as entry keys.psk. */
+  readonly exportSecret?: DnsName;
 }
 
 /** A snapshot of the volume. */

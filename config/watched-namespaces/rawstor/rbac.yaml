@@ -13,6 +13,12 @@ rules:
       - delete
       - list
   - apiGroups:
+      - ""
+    resources:
+      - secrets
+    verbs:
+      - create
+  - apiGroups:
       - events.k8s.io
     resources:
       - events
@@ -29,6 +35,12 @@ rules:
       - list
       - patch
       - watch
+  - apiGroups:
+      - rawstor.io
+    resources:
+      - rawstorvolumes/finalizers
+    verbs:
+      - update
   - apiGroups:
       - rawstor.io
     resources:

@@ -40,6 +40,12 @@ export function accessProblem(
     return { reason: REASONS.Invalid, path: "spec.qos.bytesPerSecond", message };
   }
   const isWanted = policy?.encryption !== undefined;
+  if (isWanted && volume.spec.export?.nbd !== undefined) {
+    const message =
+      "a volume with spec.policy.encryption cannot be exported, because its key stays on the " +
+      "nodes that mount it: remove spec.export";
+    return { reason: REASONS.Invalid, path: "spec.export.nbd", message };
+  }
   if (map === undefined || isWanted === (map.encryption !== undefined)) return undefined;
   const message = isWanted
     ? "its RawstorMap is not encrypted: the data is plain, or the CRD of RawstorMap is outdated. " +

@@ -25,6 +25,7 @@ import { parseQuantity } from "#controllers/objects/index.ts";
 import { accessChanges, accessOf, accessProblem } from "./access.ts";
 import type { Copies, Timing } from "./copies.ts";
 import { planCopies } from "./copies.ts";
+import type { CreateExportKey, ObservedExport } from "./export.ts";
 import type { NodeState } from "./handover.ts";
 import type { Place } from "./placement.ts";
 import { sizeText } from "./placement.ts";
@@ -78,10 +79,13 @@ export interface Observed {
   readonly provisioned?: ProvisionedVolume;
   /** No pod of mds is Ready. */
   readonly isMdsAway?: boolean;
+  /** The objects of its NBD export. */
+  readonly export?: ObservedExport;
 }
 
 /** One call outside of server-side apply. */
 export type VolumeCall =
+  | CreateExportKey
   | { readonly kind: "create-map"; readonly id: string; readonly spec: RawstorMapSpec }
   | {
       readonly kind: "change-map";
@@ -118,6 +122,10 @@ export interface VolumeDefaults {
   readonly replaceAfterMs: number;
   /** Where mds runs. Default rawstor-system. */
   readonly namespace?: string;
+  /** The image of NBD exports, which is that of the targets. Default: its development name. */
+  readonly exportImage?: string;
+  /** Secrets of that namespace with which exports pull their image. */
+  readonly imagePullSecrets?: readonly string[];
 }
 
 /** Sizes of objects are multiples of this. */

@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { Logger } from "#api/base/index.ts";
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, hostToBind } from "#api/base/index.ts";
 import type { NbdExportInfo } from "#workloads/core/rawstor/nbd/index.ts";
 import { encodeAdmission, encodeRefusal } from "#workloads/core/rawstor/nbd/index.ts";
 import type { RemoteDevice } from "#workloads/rawstor/index.ts";
@@ -63,8 +63,9 @@ export class NbdServer {
   static async start(options: NbdServerOptions): Promise<NbdServer> {
     const started = new NbdServer(options);
     const server = started.#server;
+    const { host, port } = options.listen;
     await new Promise<void>((resolve, reject) => {
-      server.once("error", reject).listen(options.listen, resolve);
+      server.once("error", reject).listen(port, hostToBind(host), resolve);
     });
     server.on("error", (cause) => options.log.warn("cannot accept", { error: cause.message }));
     return started;

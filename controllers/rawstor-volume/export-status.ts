@@ -1,0 +1,81 @@
+// The condition Exported, and where clients find the export and its key. Pure.
+import type { Pod } from "kubernetes-types/core/v1.js";
+
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions, REASONS } from "#api/meta/index.ts";
+import type { NbdExport } from "#api/rawstor/v1alpha1/index.ts";
+import { DEFAULT_NBD_PORT } from "#api/rawstor/v1alpha1/index.ts";
+import { attachmentOf } from "#api/workload/volume-attachment.ts";
+import { podTrouble, present } from "#controllers/objects/index.ts";
+
+import type { ObservedExport } from "./plan/export.ts";
+import { exportNameOf, exportPodOf, exportSecretOf, isExportDue } from "./plan/export.ts";
+import type { Observed } from "./plan/plan.ts";
+import { READ_ONLY_FLAG } from "./render.ts";
+import type { computeStatus } from "./status.ts";
+
+type Status = ReturnType<typeof computeStatus>;
+type Obstacle = Pick<ConditionDraft, "reason" | "message">;
+
+/** `status` with the export. The endpoint is shown only while it serves as the spec says. */
+export function withExportStatus(observed: Observed, status: Status): Status {
+  const { volume, export: seen } = observed;
+  const nbd = volume.spec.export?.nbd;
+  if (nbd === undefined || seen === undefined) return status;
+  const port = nbd.port ?? DEFAULT_NBD_PORT;
+  const what = `the ${nbd.readOnly === true ? "read-only" : "writable"} export on port ${port}`;
+  const obstacle = obstacleOf(observed, seen, nbd);
+  const type = conditions.EXPORTED;
+  const exported: ConditionDraft =
+    obstacle === undefined
+      ? { type, status: "True", reason: REASONS.Available, message: `${what} serves` }
+      : { type, status: "False", reason: obstacle.reason, message: `${what} ${obstacle.message}` };
+  const endpoint = `${exportNameOf(volume)}.${seen.namespace}.svc:${port}`;
+  const fields = present({
+    endpoint: obstacle === undefined ? endpoint : undefined,
+    exportSecret: exportSecretOf(observed),
+  });
+  const isWaiting =
+    obstacle !== undefined && !status.conditions.some((one) => one.type === conditions.RECONCILING);
+  const waiting: ConditionDraft = { ...exported, type: conditions.RECONCILING, status: "True" };
+  return {
+    ...status,
+    fields: { ...status.fields, ...fields },
+    conditions: [...status.conditions, exported, ...(isWaiting ? [waiting] : [])],
+  };
+}
+
+function obstacleOf(
+  observed: Observed,
+  seen: ObservedExport,
+  nbd: NbdExport,
+): Obstacle | undefined {
+  const { volume, map } = observed;
+  if (volume.metadata.deletionTimestamp !== undefined) {
+    return { reason: REASONS.Deleting, message: "ends with the volume" };
+  }
+  if (map === undefined || !isExportDue(observed)) {
+    return { reason: REASONS.Pending, message: "waits until the volume is allocated" };
+  }
+  const name = exportPodOf(volume, seen);
+  const attachment = attachmentOf(map.spec);
+  if (attachment !== undefined && attachment.pod !== name) {
+    const message = `waits while node ${attachment.node} uses the volume: end the pods that mount it`;
+    return { reason: REASONS.InUse, message };
+  }
+  const { pod } = seen;
+  const trouble = pod && podTrouble(pod);
+  if (trouble !== undefined) {
+    return { reason: trouble.reason, message: `waits for pod ${name}: ${trouble.message}` };
+  }
+  const isAttached = attachment !== undefined && attachment.node === pod?.spec?.nodeName;
+  if (pod !== undefined && isAttached && isServingAs(pod, nbd)) return undefined;
+  return { reason: REASONS.WaitingForPods, message: `waits for pod ${name}` };
+}
+
+function isServingAs({ metadata, spec, status }: Pod, { readOnly = false }: NbdExport): boolean {
+  const ready = status?.conditions?.find(({ type }) => type === "Ready");
+  const isReadOnly = spec?.containers[0]?.args?.includes(READ_ONLY_FLAG) ?? false;
+  const isStaying = metadata?.deletionTimestamp === undefined;
+  return ready?.status === "True" && isStaying && isReadOnly === readOnly;
+}

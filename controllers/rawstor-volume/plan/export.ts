@@ -1,0 +1,144 @@
+// What the NBD export of a volume needs next. Pure.
+//
+// The export's pod runs in the operator's namespace, so no tenant gets credentials for mds or the
+// targets, and the operator needs no right to create workloads in other namespaces. The map names
+// the pod's ServiceAccount, which mds then admits to this volume only.
+import type { Pod } from "kubernetes-types/core/v1.js";
+
+import { RAWSTOR_SYSTEM_NAMESPACE, REASONS } from "#api/meta/index.ts";
+import type { MapExport, MapVolume, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { stripeIdOf } from "#api/workload/volume-stripes.ts";
+
+import type { Observed, ObservedVolume, VolumeCall, VolumeDefaults } from "./plan.ts";
+import { mapVolumeOf, volumeIdOf } from "./plan.ts";
+
+/** The objects of an export that exist. */
+export interface ObservedExport {
+  /** The operator's namespace, where they are. */
+  readonly namespace: string;
+  readonly pod?: Pod;
+  readonly accountUid?: string;
+  /** Whether its StatefulSet exists, and so may still create a pod. */
+  readonly hasWorkload: boolean;
+}
+
+/** Draws a pre-shared key, stores it in two Secrets, and records their name in the map. */
+export interface CreateExportKey {
+  readonly kind: "create-export-key";
+  readonly id: string;
+  /** The name of both Secrets begins with this. */
+  readonly prefix: string;
+  /** Owns the Secret for clients. */
+  readonly volume: MapVolume;
+  /** Owns the Secret that the pod mounts. */
+  readonly account: MapVolume;
+}
+
+/** Keeps the name of a Secret readable. */
+const SECRET_STEM_MAX = 48;
+
+/** The name of the export's StatefulSet, Service and ServiceAccount. */
+export function exportNameOf(volume: ObservedVolume): string {
+  return `nbd-${volumeIdOf(volume)}`;
+}
+
+/** The namespace of exports. */
+export function exportNamespaceOf(defaults: VolumeDefaults): string {
+  return defaults.namespace ?? RAWSTOR_SYSTEM_NAMESPACE;
+}
+
+/** The export's pod as an attachment names it. */
+export function exportPodOf(volume: ObservedVolume, { namespace }: ObservedExport): string {
+  return `${namespace}/${exportNameOf(volume)}-0`;
+}
+
+/** Whether the export's objects shall exist now: the volume has its data, and asks for them. */
+export function isExportDue(observed: Observed): boolean {
+  const { volume, map } = observed;
+  const isWanted = volume.spec.export?.nbd !== undefined;
+  const isGoing = volume.metadata.deletionTimestamp !== undefined || map?.isGoing === true;
+  const { epoch = 0, source } = ownMapOf(observed) ?? {};
+  return isWanted && !isGoing && epoch > 0 && source === undefined;
+}
+
+/** Whether a pod may exist, which needs its ServiceAccount to flush and detach. */
+export function isExportRunning(observed: Observed): boolean {
+  const { pod, hasWorkload = false } = observed.export ?? {};
+  return ownMapOf(observed) !== undefined && (pod !== undefined || hasWorkload);
+}
+
+/** The Secret with the key; undefined if there is none, or it went with an earlier account. */
+export function exportSecretOf({ volume, map, export: seen }: Observed): string | undefined {
+  const secret = map?.spec.export?.secret;
+  if (seen?.accountUid === undefined) return undefined;
+  return secret?.startsWith(secretPrefixOf(volume, seen.accountUid)) === true ? secret : undefined;
+}
+
+/** The changes of maps that the export needs, also while it ends. */
+export function planExport(observed: Observed): readonly VolumeCall[] {
+  const { volume, export: seen } = observed;
+  const first = ownMapOf(observed);
+  if (first === undefined || seen === undefined) return [];
+  const revocation = planRevocation(volume, first, seen);
+  if (!isExportDue(observed)) {
+    return isExportRunning(observed) ? revocation : [...revocation, ...admit(observed, undefined)];
+  }
+  if (seen.accountUid === undefined) return revocation;
+  const account = { namespace: seen.namespace, name: exportNameOf(volume), uid: seen.accountUid };
+  const admitted = admit(observed, { account: `${account.namespace}/${account.name}` });
+  if (exportSecretOf(observed) !== undefined) return [...revocation, ...admitted];
+  const key: CreateExportKey = {
+    kind: "create-export-key",
+    id: volumeIdOf(volume),
+    prefix: secretPrefixOf(volume, account.uid),
+    volume: mapVolumeOf(volume),
+    account,
+  };
+  return [...revocation, ...admitted, key];
+}
+
+/** Why a volume that is being deleted must wait for its export; undefined once that has ended. */
+export function exportEnding(
+  observed: Observed,
+): { reason: string; message: string; calls: readonly VolumeCall[] } | undefined {
+  const calls = planExport(observed);
+  if (calls.length === 0 && !isExportRunning(observed)) return undefined;
+  return { reason: REASONS.Deleting, message: "its NBD export is ending", calls };
+}
+
+function ownMapOf({ volume, map }: Observed): RawstorMapSpec | undefined {
+  return map?.spec.volume?.uid === volume.metadata.uid ? map.spec : undefined;
+}
+
+/** A new ServiceAccount gets a new key, so removing an export and adding it again replaces it. */
+function secretPrefixOf({ metadata }: ObservedVolume, accountUid: string): string {
+  const stem = metadata.name.slice(0, SECRET_STEM_MAX).replace(/[.-]+$/, "");
+  return `${stem}-nbd-${accountUid.slice(0, 8)}-`;
+}
+
+/** Records the account in the maps of all stripes, or removes it. */
+function admit(observed: Observed, wanted: MapExport | undefined): readonly VolumeCall[] {
+  const { volume, map, laterStripes = [] } = observed;
+  const change = wanted === undefined ? {} : { export: wanted };
+  return [map, ...laterStripes].flatMap((one, index): readonly VolumeCall[] => {
+    if (one === undefined || one.spec.export?.account === wanted?.account) return [];
+    const id = stripeIdOf(volumeIdOf(volume), index);
+    return [{ kind: "change-map", id, change: { kind: "export", ...change } }];
+  });
+}
+
+/**
+ * Ends the attachment of a pod that has gone without detaching. The revocation fences that pod, so
+ * it is safe even if the cache of pods is behind: the pod then restarts and attaches again.
+ */
+function planRevocation(
+  volume: ObservedVolume,
+  { attachment }: RawstorMapSpec,
+  seen: ObservedExport,
+): readonly VolumeCall[] {
+  if (attachment?.pod !== exportPodOf(volume, seen)) return [];
+  const { node, number } = attachment;
+  const { spec, status } = seen.pod ?? {};
+  if (spec?.nodeName === node && status?.phase !== "Failed") return [];
+  return [{ kind: "change-map", id: volumeIdOf(volume), change: { kind: "revoke", node, number } }];
+}
