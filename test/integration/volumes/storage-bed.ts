@@ -15,6 +15,7 @@ import { openControlPlane } from "#hack/cluster/index.ts";
 import { keepAttachments } from "#operators/rawstor/attachments.ts";
 import { OperatorVolumePort } from "#operators/rawstor/map-port.ts";
 import { keepRetainedVolumes } from "#operators/rawstor/retained-volumes.ts";
+import { keepSnapshotReaders } from "#operators/rawstor/snapshot-readers.ts";
 import { keepStripeMaps } from "#operators/rawstor/stripe-maps.ts";
 import { startMds } from "#workloads/mds/program.ts";
 import type { RunningOst } from "#workloads/ost/ost.ts";
@@ -93,6 +94,8 @@ export interface StorageBed {
   /** host:port */
   readonly mds: string;
   apply(...objects: readonly object[]): Promise<void>;
+  /** Stops mds, awaits `meanwhile`, and starts mds again at the same address. */
+  withoutMds(meanwhile: () => Promise<void>): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -119,7 +122,16 @@ export async function startStorageBed(
   await Promise.all(targets.map((target) => target.start()));
   const listens = { listen: LOOPBACK, healthListen: LOOPBACK };
   const settings = { kubeconfig: cluster.kubeconfigPath, keyFile, node: "mds", admit: [] };
-  const mds = await startMds({ ...listens, ...settings }, silentLogger);
+  let mds = await startMds({ ...listens, ...settings }, silentLogger);
+  const withoutMds = async (meanwhile: () => Promise<void>): Promise<void> => {
+    const listen = { ...LOOPBACK, port: mds.port };
+    await mds.close(100);
+    try {
+      await meanwhile();
+    } finally {
+      mds = await startMds({ ...listens, listen, ...settings }, silentLogger);
+    }
+  };
   const manager = operatorOn(cluster);
   const stopping = new AbortController();
   const running = manager.run(stopping.signal);
@@ -132,7 +144,16 @@ export async function startStorageBed(
     await rm(folder, { recursive: true });
   };
   const { client } = manager;
-  return { cluster, client, folder, targets, mds: `127.0.0.1:${mds.port}`, apply, stop };
+  return {
+    cluster,
+    client,
+    folder,
+    targets,
+    mds: `127.0.0.1:${mds.port}`,
+    apply,
+    withoutMds,
+    stop,
+  };
 }
 
 function manifestOf({ name }: BedTarget): object {
@@ -154,6 +175,7 @@ function operatorOn(cluster: Cluster): Manager {
   manager.add(rawstorVolumeController({ replaceAfterMs }, port));
   keepRetainedVolumes(manager, { ...parts, replaceAfterMs });
   keepStripeMaps(manager, parts);
+  keepSnapshotReaders(manager, parts);
   keepAttachments(manager, { ...parts, forceDeletePods: true });
   return manager;
 }
