@@ -20,6 +20,8 @@ export class SimMaps {
   readonly cut = new Set<string>();
   /** Called after each change of the map. */
   onChange: (before: RawstorMapSpec) => void = () => undefined;
+  /** Called with each error that a client reports for the status. */
+  onTrouble: (trouble: string) => void = () => undefined;
   readonly #time: SimTime;
   readonly #dice: Dice;
   /** Maps of the past, for backups. */
@@ -75,7 +77,8 @@ export class SimMaps {
     return {
       get: () => call(() => this.#view()),
       change: (change) => call(() => this.#answer(change)),
-      report: () => call(() => undefined),
+      report: (work) =>
+        call(() => (work?.trouble === undefined ? undefined : this.onTrouble(work.trouble))),
       watch: (changed) => {
         const tell = (): void => {
           if (!client.isDead) changed();

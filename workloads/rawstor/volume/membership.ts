@@ -376,8 +376,12 @@ export class Membership {
    */
   async #applyView(view: VolumeView, onFailed: OnFailed): Promise<void> {
     const isNew = view.spec.epoch > this.spec.epoch;
+    // A rebuild connects to an `Out` replica before it joins, and a snapshot may change the map then.
+    const joining = copiesIn(this.spec, "Out").filter(({ target }) => !this.writeSet.has(target));
     this.#view = view;
-    const out = view.spec.copies.filter(({ state }) => state === "Out").map((one) => one.target);
+    const out = copiesIn(view.spec, "Out")
+      .map(({ target }) => target)
+      .filter((name) => !joining.some(({ target }) => target === name));
     const removed = [...this.links.keys()].filter(
       (target) => out.includes(target) || !view.spec.copies.some((one) => one.target === target),
     );

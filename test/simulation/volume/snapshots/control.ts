@@ -6,6 +6,7 @@ import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
+import type { OpenedStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
 
 import type { SimClient } from "../sim-target.ts";
 import { connectSim } from "../sim-target.ts";
@@ -91,9 +92,9 @@ export class ControlPlane {
     const client: SimClient = { node: "node-m", isDead: false };
     this.#repairer = client;
     const opened = await world.openAs(client, true);
-    const isNeeded = (): boolean =>
-      hasSnapshotWork(world.stripes[0].maps.spec) && opened?.device.health.kind !== "failed";
-    while (opened !== undefined && !client.isDead && isNeeded()) await world.time.sleep(200);
+    const isBusy = ({ snapshots, device }: OpenedStripes): boolean =>
+      !snapshots.isDone && !snapshots.isBlocked && device.health.kind !== "failed";
+    while (opened !== undefined && !client.isDead && isBusy(opened)) await world.time.sleep(200);
     if (client.isDead) return;
     await opened?.device.close();
     client.isDead = true;

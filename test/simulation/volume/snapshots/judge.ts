@@ -49,6 +49,7 @@ export class SnapshotJudge {
     this.#world = world;
     for (const stripe of world.stripes) {
       stripe.maps.onChange = (before) => this.#onChange(stripe, before);
+      stripe.maps.onTrouble = (trouble) => world.note(`stripe ${stripe.index} reports: ${trouble}`);
     }
   }
 

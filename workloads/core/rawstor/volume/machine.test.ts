@@ -90,6 +90,13 @@ describe("a write", () => {
     expect(take({ kind: "release", id: 3 })).toEqual(["send 2 a", "send 2 b"]);
   });
 
+  it("that waits for enough copies does not hold up the reads of a rebuild", () => {
+    const { ask, take } = volume([a, b], 2);
+    take({ kind: "members", members: [a], minCopies: 2 });
+    expect(ask(1, write)).toEqual([]);
+    expect(ask(2, read)).toEqual(["send 2 a"]);
+  });
+
   it("ends in time, and its range stays closed until its copies agree", () => {
     const { ask, pass, take, done } = volume();
     ask(1, write);

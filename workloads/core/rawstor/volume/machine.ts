@@ -53,6 +53,10 @@ function isExclusive({ request }: Op): boolean {
   return request.kind === "write" || request.kind === "discard" || request.kind === "lock";
 }
 
+function isReadOrLock({ request }: Op): boolean {
+  return request.kind === "read" || request.kind === "lock";
+}
+
 function overlaps(a: VolumeRequest, b: VolumeRequest): boolean {
   if (a.kind === "flush" || b.kind === "flush") return false;
   return a.offset < b.offset + b.lengthBytes && b.offset < a.offset + a.lengthBytes;
@@ -123,22 +127,22 @@ class Step {
       damagedOn: new Set(),
     };
     this.#state.ops.set(id, op);
-    if (!this.#hasMinCopies) this.#prioritizeLock(op);
+    if (!this.#hasMinCopies) this.#prioritize(op);
     if (op.blockedBy.size === 0) this.#start(op);
   }
 
   /**
-   * Moves a range lock ahead of the unstarted requests that block it. Used while fewer than
-   * `minCopies` replicas are current: writes then wait for a rebuild, and the rebuild needs the
-   * lock, so arrival order would deadlock.
+   * Moves a range lock or a read ahead of the unstarted requests that block it. Used while fewer
+   * than `minCopies` replicas are current: writes then wait for a rebuild, and the rebuild needs to
+   * lock and to read, so arrival order would deadlock.
    */
-  #prioritizeLock(lock: Op): void {
-    if (lock.request.kind !== "lock" || lock.isStarted) return;
-    for (const id of lock.blockedBy) {
+  #prioritize(first: Op): void {
+    if (!isReadOrLock(first) || first.isStarted) return;
+    for (const id of first.blockedBy) {
       const op = this.#state.ops.get(id);
       if (op === undefined || op.isStarted || op.request.kind === "lock") continue;
-      lock.blockedBy.delete(id);
-      op.blockedBy.add(lock.id);
+      first.blockedBy.delete(id);
+      if (first.request.kind === "lock") op.blockedBy.add(first.id);
     }
   }
 
@@ -147,8 +151,7 @@ class Step {
    * other request goes to all healthy replicas, or is parked while too few replicas are current.
    */
   #start(op: Op): void {
-    const isReadOrLock = op.request.kind === "read" || op.request.kind === "lock";
-    if (!isReadOrLock && !this.#hasMinCopies) {
+    if (!isReadOrLock(op) && !this.#hasMinCopies) {
       this.#state.parked.add(op.id);
       return;
     }
@@ -313,8 +316,8 @@ class Step {
       unacknowledged.clear();
     } else {
       for (const op of [...ops.values()]) {
-        this.#prioritizeLock(op);
-        if (!op.isStarted && op.blockedBy.size === 0 && op.request.kind === "lock") this.#start(op);
+        this.#prioritize(op);
+        if (!op.isStarted && op.blockedBy.size === 0 && isReadOrLock(op)) this.#start(op);
       }
     }
     for (const op of [...ops.values()]) {
