@@ -41,9 +41,9 @@ export function until<T>(what: string, look: () => T | Promise<T>): Promise<unkn
 export class Stripe {
   readonly id: string;
   readonly store: OneMapStore;
-  readonly targets: readonly [Target, Target];
+  readonly targets: readonly Target[];
 
-  constructor(id: string, store: OneMapStore, targets: readonly [Target, Target]) {
+  constructor(id: string, store: OneMapStore, targets: readonly Target[]) {
     this.id = id;
     this.store = store;
     this.targets = targets;

@@ -1,6 +1,6 @@
 // Snapshots over the real mds and real targets: taking, deleting and rebuilding them, by a node's
 // client and by mds, on plain and striped volumes.
-import { rm } from "node:fs/promises";
+import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { afterEach, expect, it, jest } from "@jest/globals";
@@ -116,7 +116,7 @@ it.each(["its old disk", "an empty disk"])("rebuilds every snapshot on %s", asyn
   const a = await take("a");
   await write(0, filled(2));
   await take("gone");
-  await stripe.targets[1].stop();
+  await stripe.targets[1]?.stop();
   await write(8192, filled(3));
   const b = await take("b");
   await discard(MIB, MIB);
@@ -124,7 +124,7 @@ it.each(["its old disk", "an empty disk"])("rebuilds every snapshot on %s", asyn
   const c = await take("c");
   await write(0, filled(4, 3 * MIB));
   if (disk === "an empty disk") await rm(join(bed.folder, "s0", "t1"), { recursive: true });
-  await stripe.targets[1].start();
+  await stripe.targets[1]?.start();
   await until("the rebuild", () => stripe.isWhole);
   await expectOnBoth(stripe, { a, b, c });
 });
@@ -132,9 +132,9 @@ it.each(["its old disk", "an empty disk"])("rebuilds every snapshot on %s", asyn
 it("takes a snapshot during a rebuild, and the rebuilt copy has it", async () => {
   const stripe = await start(8 * MIB);
   const { write, take } = await openWithImage({ rebuildBytesPerSecond: MIB });
-  await stripe.targets[1].stop();
+  await stripe.targets[1]?.stop();
   await write(0, filled(1, 8 * MIB));
-  await stripe.targets[1].start();
+  await stripe.targets[1]?.start();
   await until("the rebuild to begin", () => stripe.spec.copies[1]?.state === "Syncing");
   const a = await take("a");
   expect(stripe.spec.copies[1]?.state).toBe("Syncing");
@@ -161,14 +161,14 @@ it("a snapshot keeps its size when the volume grows", async () => {
   const volume = await bed.open();
   await volume.write(0, filled(1, MIB));
   await bed.take("a");
-  await stripe.targets[1].stop();
+  await stripe.targets[1]?.stop();
   await volume.write(0, filled(1));
   await stripe.change({ kind: "grow", toBytes: 2 * MIB });
   await until("the growth", async () => (await volume.resized()) === 2 * MIB);
   await volume.write(0, filled(2, 2 * MIB));
   await bed.take("b");
   await volume.write(MIB, filled(3));
-  await stripe.targets[1].start();
+  await stripe.targets[1]?.start();
   await until("the rebuild", () => stripe.isWhole);
   await expectOnBoth(stripe, { a: filled(1, MIB), b: filled(2, 2 * MIB) });
 });
@@ -193,11 +193,11 @@ it("a promotion loses the snapshots that the copy missed, and says so", async ()
   const first = await openWithImage();
   await first.write(0, filled(1));
   const a = await first.take("a");
-  await stripe.targets[1].stop();
+  await stripe.targets[1]?.stop();
   await first.write(0, filled(2));
   await first.take("b");
   await first.volume.close();
-  await stripe.targets[1].start();
+  await stripe.targets[1]?.start();
   await stripe.change({ kind: "promote", target: "t1" });
   expect(bed.entry("b")).toMatchObject({ state: "Lost", failure: expect.stringContaining("t1") });
   await bed.open();
@@ -218,6 +218,31 @@ it("rebuilds a current copy that lacks a snapshot", async () => {
   await bed.open();
   await until("the layer", async () => (await stripe.layers(1))[0]?.state === "complete");
   await until("the rebuild", () => stripe.isWhole);
+  await expectOnBoth(stripe, { a });
+});
+
+it("repairs a damaged block of a snapshot from the other copy", async () => {
+  const stripe = await start();
+  const first = await openWithImage();
+  await first.write(0, filled(0x5a));
+  const a = await first.take("a");
+  await first.write(0, filled(2));
+  await first.volume.close();
+  await stripe.targets[1]?.stop();
+  const files = await readdir(join(bed.folder, "s0", "t1"), {
+    recursive: true,
+    withFileTypes: true,
+  });
+  for (const { parentPath, name } of files.filter((one) => one.isFile())) {
+    if (!name.includes(bed.entry("a")?.layer ?? "")) continue;
+    const bytes = await readFile(join(parentPath, name));
+    const at = bytes.indexOf(filled(0x5a));
+    if (at >= 0) await writeFile(join(parentPath, name), bytes.fill(0, at, at + 1));
+  }
+  await stripe.targets[1]?.start();
+  await expect(stripe.read(1, "a")).rejects.toMatchObject({ code: "RAWSTOR_DAMAGED" });
+  await bed.open();
+  await until("the repair", () => stripe.read(1, "a"));
   await expectOnBoth(stripe, { a });
 });
 

@@ -10,6 +10,8 @@ import { create } from "@bufbuild/protobuf";
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import * as csi from "#api/gen/csi_pb.ts";
+import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import { Stripe } from "#test/conformance/mds/snapshot-bed.ts";
 import type { VolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { ID, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { waitUntil } from "#test/support/wait.ts";
@@ -70,7 +72,8 @@ class TestNode {
     const mds = { mds: bed.mds, node: this.#name };
     this.volumes = new NodeVolumes({
       keeper: new KeeperClient(socket),
-      open: (id, given, attach) => openSource(id, given, { ...mds, attach }),
+      open: (id, given, attach, _keys, beforeSnapshot) =>
+        openSource(id, given, { ...mds, attach, beforeSnapshot }),
       attachments: new NodeAttachments(mds),
       log: silentLogger,
       patienceMs: 3000,
@@ -208,6 +211,21 @@ async function failMount(): Promise<void> {
   await (await openVolume({ mds: bed.mds, volumeId: ID, node: "a" })).close();
   await until("the failure in the map", failure);
 }
+
+it("a snapshot has what a pod wrote and never synced, also after a restart of the driver", async () => {
+  await a.stage();
+  const pod = await a.publish("pod");
+  const stripe = new Stripe(ID, bed.store, bed.targets);
+  for (const id of ["first", "second"]) {
+    await write(pod, `cached before the ${id} snapshot`, "cached");
+    await stripe.change({ kind: "request-snapshot", snapshot: { id, name: id } });
+    await until("the snapshot", () => snapshotOf(bed.spec(), id)?.state === "Ready");
+    expect((await stripe.read(0, id)).includes(`cached before the ${id} snapshot`)).toBe(true);
+    await a.stopDriver();
+    await a.startDriver();
+    await a.volumes.find(volumeId);
+  }
+});
 
 it("a second node waits, also through a restart of the driver, and then reads every byte", async () => {
   await a.stage();
