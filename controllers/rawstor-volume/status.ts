@@ -4,6 +4,7 @@ import type { ConditionDraft } from "#api/meta/index.ts";
 import type { MapCopy, RawstorMapSpec, RawstorVolumeStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { copiesIn, IO_WAITS } from "#api/workload/volume-map.ts";
+import { snapshotsMissingOn } from "#api/workload/volume-snapshots.ts";
 import type { Warning } from "#controllers/objects/index.ts";
 import { canonicalQuantity, present, warningsOf } from "#controllers/objects/index.ts";
 
@@ -188,7 +189,12 @@ function readyWord(observed: Observed, allocated: Word): Word {
   const served = servedCopies(observed, map);
   if (served.length === 0) {
     const away = copiesIn(map.spec, "Current").map(({ target }) => target);
-    const stale = copies.filter(({ state }) => state !== "Current").map(({ target }) => target);
+    const stale = copies
+      .filter(({ state }) => state !== "Current")
+      .map(({ target }) => {
+        const count = snapshotsMissingOn(map.spec, target).length;
+        return count === 0 ? target : `${target} lacks ${String(count)} of the snapshots`;
+      });
     const way = `annotation ${ANNOTATIONS.promoteCopy} takes a stale copy (${stale.join(", ")})`;
     const message = `its current copies do not serve: ${away.join(", ")}${waits}`;
     return {

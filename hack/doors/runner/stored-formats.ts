@@ -9,7 +9,7 @@ function inFolder(folder: string, ...names: readonly string[]): readonly string[
 export const STORED_FORMATS: readonly string[] = [
   "crds",
   "api/proto",
-  ...inFolder("api/workload", "backup", "volume-map"),
+  ...inFolder("api/workload", "backup", "volume-map", "volume-snapshots"),
   ...inFolder("workloads/core/grid/store", "changes", "frame", "keys", "object", "record", "seal"),
   ...inFolder("workloads/core/grid/raft", "codec", "entry-data"),
   ...inFolder("workloads/core/grid", "merge/codec", "meta/codec", "mst/codec", "backup/manifest"),
@@ -29,6 +29,7 @@ export const STORED_FORMATS: readonly string[] = [
   "workloads/odgm/meta/stored-trace.ts",
   "controllers/class-runtime/plan/goals/raised.ts",
   "controllers/odgm-collection/plan/grid/entries.ts",
+  "workloads/rawstor/volume/stored-snapshots.ts",
   ...inFolder("workloads/ost", "blocks", "intents", "layout", "superblock"),
   ...inFolder("workloads/ost/volumes", "dirty", "owner", "records", "sealed"),
   ...inFolder("workloads/ost/layers", "journal-format", "layer-format"),

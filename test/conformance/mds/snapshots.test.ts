@@ -234,7 +234,7 @@ it("repairs a damaged block of a snapshot from the other copy", async () => {
     withFileTypes: true,
   });
   for (const { parentPath, name } of files.filter((one) => one.isFile())) {
-    if (!name.includes(bed.entry("a")?.layer ?? "")) continue;
+    if (!name.startsWith(ID)) continue;
     const bytes = await readFile(join(parentPath, name));
     const at = bytes.indexOf(filled(0x5a));
     if (at >= 0) await writeFile(join(parentPath, name), bytes.fill(0, at, at + 1));

@@ -150,7 +150,7 @@ export class LayerRebuild {
 
 /**
  * Covers the ranges with few spans of at most COMPARE_BYTES, in ascending order. Comparing the gaps
- * between scattered grains costs less than a request for each grain.
+ * between scattered ranges costs less than a request for each range.
  */
 function spansOf(ranges: readonly Piece[]): readonly Piece[] {
   const windows = new Map<number, { readonly from: number; readonly to: number }>();

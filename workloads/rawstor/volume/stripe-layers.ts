@@ -109,6 +109,10 @@ export class StripeLayers {
 
   /** Checks that every current replica can take a layer, and flushes it to keep the lock short. */
   async prepare(): Promise<void> {
+    // The lock would queue behind a write that waits for free space, and block reads.
+    const { fullTarget } = this.#parts.io;
+    if (fullTarget !== undefined)
+      throw new RawstorError("RAWSTOR_NO_SPACE", `${fullTarget} is full`);
     await this.#onAll(currentLayerLinks(this.#parts.membership), async (copy) => {
       await copy.run(() => Promise.resolve());
       await copy.link.flush();
@@ -149,7 +153,10 @@ export class StripeLayers {
       await this.#reportSpace(listings);
       for (const listing of listings) await this.#repair(listing);
       this.#isReviewed = this.#reviewAtMs !== -Infinity;
-      if (this.#isReviewed && this.spec.snapshots === undefined) this.#reviewAtMs = Infinity;
+      const isReported = this.#reportedSpace !== undefined || this.spec.features === undefined;
+      if (this.#isReviewed && isReported && this.spec.snapshots === undefined) {
+        this.#reviewAtMs = Infinity;
+      }
     } catch (cause: unknown) {
       // A replica that failed has been reported. Anything else is found again by the next review.
       if (!(cause instanceof RawstorError)) throw cause;
