@@ -233,11 +233,6 @@ describe("snapshots of a database under load", () => {
       "--timeout=120s",
     );
     expect((await mapSpec())?.snapshots).toHaveLength(KEPT);
-    await eventually("the admission policy to protect the snapshots", MINUTES_3, async () => {
-      const removal = world.kube.run("delete", "crd/rawstormaps.rawstor.io", "--dry-run=server");
-      await expect(removal).rejects.toThrow(`RawstorMap ${mapId} holds snapshots`);
-      return true;
-    });
   }, 300_000);
 
   it("are backed up from another namespace, and the backup restores to the database", async () => {

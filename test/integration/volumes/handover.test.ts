@@ -1,12 +1,11 @@
 // The rawstor operator and the CSI controller under their own rights, with Kubernetes' namespace and
 // volume controllers and no kubelet. The test plays mds and the provisioner.
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
-import { assert } from "#api/base/index.ts";
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { claimVolumeMetadata } from "#api/workload/claim-volume.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
@@ -14,8 +13,8 @@ import { objectsOf } from "#hack/release/config.ts";
 import type { Running } from "#test/integration/rights/world.ts";
 import { eventually, repositoryRoot, World } from "#test/integration/rights/world.ts";
 import { rawstorVolumes } from "#workloads/csi-driver/controller/rawstor-volumes.ts";
-import type { KubeClient } from "#workloads/platform/kube/index.ts";
-import { podKubeClient } from "#workloads/platform/kube/index.ts";
+
+import { controllerClient } from "./controller-client.ts";
 
 jest.setTimeout(180_000);
 
@@ -33,21 +32,6 @@ async function kubectl(...args: readonly string[]): Promise<string> {
 
 const volume = () => world.get<RawstorVolume>("rawstorvolume", NAME, NS);
 const map = () => world.get<RawstorMap>("rawstormap", id);
-
-/** The client that the driver's controller has in its pod. */
-async function controllerClient(): Promise<KubeClient> {
-  const view = ["config", "view", "--minify", "--flatten", "-o"];
-  const field = (name: string) => kubectl(...view, `jsonpath={.clusters[0].cluster.${name}}`);
-  const { hostname, port } = new URL(await field("server"));
-  const ca = Buffer.from(await field("certificate-authority-data"), "base64");
-  await writeFile(join(folder, "ca.crt"), ca);
-  const token = await kubectl("create", "token", "csi-controller", "-n", "rawstor-csi");
-  await writeFile(join(folder, "token"), token);
-  const env = { KUBERNETES_SERVICE_HOST: hostname, KUBERNETES_SERVICE_PORT: port };
-  const client = podKubeClient(env, folder);
-  assert(client !== undefined, "the environment names a server");
-  return client;
-}
 
 /** A Bound claim as the release f6dca688 provisioned it, attached to the node `n1`. */
 async function provision(): Promise<void> {
@@ -186,7 +170,7 @@ it("the deletion of the namespace keeps the data, and DeleteVolume removes it", 
   await kubectl("delete", "namespace", NS, "--timeout=90s");
   expect((await map())?.spec.epoch).toBe(3);
   await expect(kubectl("delete", "rmap", id)).rejects.toThrow("holds the data");
-  const kube = await controllerClient();
+  const kube = await controllerClient(world.cluster, folder);
   const path = `/apis/${RAWSTOR}/rawstormaps/${id}`;
   const body = { preconditions: { resourceVersion: "1" } };
   await expect(kube({ method: "DELETE", path, body })).rejects.toMatchObject({ status: 409 });
