@@ -245,6 +245,12 @@ spec:
                         - Host
                         - Rack
                         - Zone
+                    locality:
+                      description: Whether a copy follows the attached node. Default None.
+                      type: string
+                      enum:
+                        - None
+                        - Preferred
                     minCopies:
                       description: Fewest current copies with which it is served.
                       type: integer

@@ -163,6 +163,13 @@ spec:
                         - Host
                         - Rack
                         - Zone
+                    locality:
+                      description: "Preferred: one copy moves to the node that has used the volume for five minutes. With
+                        chunkSize Whole only. Default None."
+                      type: string
+                      enum:
+                        - None
+                        - Preferred
                     redundancy:
                       description: "Copies, or data and parity. Default: two copies, one of which suffices to read and
                         write."
@@ -304,6 +311,10 @@ spec:
               required:
                 - size
               x-kubernetes-validations:
+                - rule: "!has(self.policy) || !has(self.policy.locality) || self.policy.locality == 'None' ||
+                    !has(self.policy.chunkSize) || self.policy.chunkSize == 'Whole'"
+                  message: policy.locality Preferred needs chunkSize Whole
+                  fieldPath: .policy.locality
                 - rule: "!has(self.policy) || !has(self.policy.compression) || self.policy.compression == 'None' ||
                     (has(self.mode) && self.mode == 'Immutable')"
                   message: policy.compression needs mode Immutable
@@ -506,6 +517,29 @@ spec:
                   required:
                     - doneBytes
                     - totalBytes
+                locality:
+                  description: "With policy.locality Preferred: whether that node has a copy."
+                  type: object
+                  properties:
+                    message:
+                      description: Where the local copy is, or why there is none.
+                      type: string
+                      maxLength: 4096
+                    node:
+                      description: Node that uses the volume.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    since:
+                      description: Since when the node has used it, at the latest.
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                  required:
+                    - message
+                    - node
+                    - since
                 node:
                   description: Node that it is attached to.
                   type: string

@@ -20,6 +20,8 @@ export const csiParameters = {
   copies: "copies",
   /** What no two copies share: Target, Host, Rack or Zone. */
   failureDomain: "failureDomain",
+  /** Preferred: a copy moves to the node that uses the volume. None by default. */
+  locality: "locality",
   /** Whole, or the size of the chunks that are spread over several targets, such as 4Mi. */
   chunkSize: "chunkSize",
   /** Stripes of each volume, up to 32; 0 lets the operator choose. Above 1 it needs chunkSize. */

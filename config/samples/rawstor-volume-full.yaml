@@ -50,6 +50,7 @@ spec:
     distribution:
       targets: 1
     failureDomain: Target
+    locality: Preferred
   source:
     volume: sample-minimal
   deletionPolicy: Delete

@@ -13,6 +13,7 @@ export const served: readonly string[] = [
   "policy.encryption.secretRef.key",
   "policy.encryption.secretRef.name",
   "policy.failureDomain",
+  "policy.locality",
   "policy.redundancy.copies",
   "policy.redundancy.minCopies",
   "policy.selector",

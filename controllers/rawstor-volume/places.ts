@@ -1,7 +1,7 @@
 // Reads the targets as places for copies. The free space of a place is what its target reports,
 // less the copies that maps have promised to it and that the report does not include yet.
 import { conditions } from "#api/meta/index.ts";
-import type { OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapCopy, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import { copyBytesOf } from "#api/workload/volume-space.ts";
 import type { Live, Reader, Tally } from "#controllers/runtime/index.ts";
@@ -9,26 +9,32 @@ import type { Live, Reader, Tally } from "#controllers/runtime/index.ts";
 import { MAP, TARGET } from "./indexes.ts";
 import type { Place } from "./plan/placement.ts";
 
-/** Bytes of the copies that each target holds or will hold. Retired copies are not counted. */
+/** The sizes of the volumes that each target holds or will hold, without retired copies. */
 const ALL_BYTES: Tally<RawstorMap> = {
   kind: MAP,
   name: "copy-bytes",
   amounts: ({ spec }) =>
     spec.copies
       .filter(({ state, retiring }) => state !== "Out" || retiring !== true)
-      .map(({ target }) => [target, copyBytesOf(spec)]),
+      .map(({ target }) => [target, spec.sizeBytes]),
 };
 
-/** Bytes of the copies of new volumes, and of added copies whose rebuild has not begun. */
+/** The bytes that copies have yet to take. */
 const UNALLOCATED_BYTES: Tally<RawstorMap> = {
   kind: MAP,
   name: "unallocated-bytes",
-  amounts: ({ spec }) =>
-    spec.copies
+  amounts: (map) =>
+    map.spec.copies
       .filter(({ retiring }) => retiring !== true)
-      .filter(({ state, disk }) => spec.epoch === 0 || (state === "Out" && disk === undefined))
-      .map(({ target }) => [target, copyBytesOf(spec)]),
+      .map((copy) => [copy.target, unallocatedBytes(map, copy)]),
 };
+
+/** A rebuild allocates the volume when it begins, and the layers of its snapshots later. */
+function unallocatedBytes({ spec, status }: RawstorMap, { state, disk }: MapCopy): number {
+  const bytes = copyBytesOf(spec, status?.snapshots);
+  if (spec.epoch === 0 || (state === "Out" && disk === undefined)) return bytes;
+  return state === "Syncing" ? bytes - spec.sizeBytes : 0;
+}
 
 /** The sums of the two tallies, by target. */
 interface Promised {

@@ -35,7 +35,7 @@ export function computeStatus(
   const ready = readyWord(observed, allocated);
   const troubles = [...diskFull(observed), ...mountFailed(map)];
   return {
-    fields: fieldsOf(observed),
+    fields: { ...fieldsOf(observed), ...present({ locality: plan.locality }) },
     conditions: [
       { type: conditions.READY, ...ready },
       { type: conditions.ALLOCATED, ...allocated },

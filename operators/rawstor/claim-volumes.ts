@@ -68,7 +68,7 @@ function missingVolumes(reader: Reader, parts: SweepParts): readonly Missing[] {
 }
 
 function specOf(volumeId: string, map: RawstorMapSpec, sizeBytes: number): RawstorVolumeSpec {
-  const { copies, minCopies, failureDomain } = map.policy;
+  const { copies, minCopies, failureDomain, locality } = map.policy;
   const { selector, stripe, encryption, qos } = map;
   const chunkSize = CHUNK_SIZES.find((one) => chunkSizeBytes(one) === stripe?.chunkBytes);
   return {
@@ -80,6 +80,7 @@ function specOf(volumeId: string, map: RawstorMapSpec, sizeBytes: number): Rawst
         : { chunkSize, distribution: { targets: stripe.count } }),
       redundancy: { copies, minCopies },
       failureDomain,
+      ...(locality === undefined ? {} : { locality }),
       ...(encryption === undefined
         ? {}
         : { encryption: { secretRef: encryption.secretRef ?? UNKNOWN_SECRET } }),

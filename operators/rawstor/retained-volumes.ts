@@ -63,7 +63,14 @@ async function keepAll(
     const avoid = stripeIdsOf(id, spec)
       .flatMap((name) => reader.get(MAP, { namespace: "", name })?.spec.copies ?? [])
       .map(({ target }) => target);
-    const copies = { id, spec, selector: spec.selector, work: status?.work, avoid };
+    const copies = {
+      id,
+      spec,
+      selector: spec.selector,
+      work: status?.work,
+      snapshots: status?.snapshots,
+      avoid,
+    };
     const { changes, shortage } = planCopies(copies, places, timing);
     if (shortage !== undefined) problems.set(id, shortage);
     try {

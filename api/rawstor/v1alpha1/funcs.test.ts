@@ -62,6 +62,7 @@ describe("volumes", () => {
         redundancy: { kind: "copies", copies: 2, minCopies: 1 },
         targets: 0,
         failureDomain: "Host",
+        locality: "None",
         checksum: "Xxh3",
         compression: "None",
         encrypted: false,

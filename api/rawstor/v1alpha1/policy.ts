@@ -17,6 +17,11 @@ export interface StoragePolicy {
   readonly distribution?: Distribution;
   /** Domain that no two copies of a chunk share. Default Host. */
   readonly failureDomain?: FailureDomain;
+  /**
+   * Preferred: one copy moves to the node that has used the volume for five minutes. With chunkSize
+   * Whole only. Default None.
+   */
+  readonly locality?: Locality;
   /** Targets that may be used, by their labels. Default: all. */
   readonly selector?: LabelSelector;
   /** Checksum of each block of 4 KiB. Immutable. Default Xxh3. None is not served yet. */
@@ -57,6 +62,9 @@ export type ChunkSize =
 
 /** Domain that no two copies share. */
 export type FailureDomain = "Target" | "Host" | "Rack" | "Zone";
+
+/** Whether a copy follows the node that uses the volume. */
+export type Locality = "None" | "Preferred";
 
 /** Checksum of each block. */
 export type Checksum = "None" | "Xxh3";

@@ -15,7 +15,7 @@ import type {
 import type { MapEncryption, MapExport, MapQos } from "./map-access.ts";
 import type { MapSource } from "./map-source.ts";
 import type { MapStripe } from "./map-stripe.ts";
-import type { FailureDomain } from "./policy.ts";
+import type { FailureDomain, Locality } from "./policy.ts";
 
 /**
  * The map of one volume, written by the operator and mds. Do not edit it.
@@ -134,6 +134,8 @@ export interface MapPolicy {
   readonly minCopies: Int32;
   /** Failure domain that no two copies share. */
   readonly failureDomain: FailureDomain;
+  /** Whether a copy follows the attached node. Default None. */
+  readonly locality?: Locality;
 }
 
 /** A copy on one target. */

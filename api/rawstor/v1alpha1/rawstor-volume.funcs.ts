@@ -3,7 +3,14 @@
 import type { KindId } from "../../meta/index.ts";
 import { RAWSTOR_GROUP } from "../../meta/index.ts";
 
-import type { Checksum, ChunkSize, Compression, FailureDomain, StoragePolicy } from "./policy.ts";
+import type {
+  Checksum,
+  ChunkSize,
+  Compression,
+  FailureDomain,
+  Locality,
+  StoragePolicy,
+} from "./policy.ts";
 import type { RawstorVolumeSpec, VolumeDeletionPolicy, VolumeMode } from "./rawstor-volume.ts";
 
 /** Identity of the kind. */
@@ -30,6 +37,7 @@ export interface EffectivePolicy {
   /** Stripes; 0: chosen by the operator. */
   readonly targets: number;
   readonly failureDomain: FailureDomain;
+  readonly locality: Locality;
   readonly checksum: Checksum;
   readonly compression: Compression;
   readonly encrypted: boolean;
@@ -58,6 +66,7 @@ export function effectivePolicy(policy: StoragePolicy | undefined): EffectivePol
     redundancy: effectiveRedundancy(policy),
     targets: policy?.distribution?.targets ?? 0,
     failureDomain: policy?.failureDomain ?? "Host",
+    locality: policy?.locality ?? "None",
     checksum: policy?.checksum ?? "Xxh3",
     compression: policy?.compression ?? "None",
     encrypted: policy?.encryption !== undefined,

@@ -76,6 +76,12 @@ export interface RawstorVolume extends KubeResource<RawstorVolumeSpec, RawstorVo
  * ]
  * @x-kubernetes-validations [
  *   {
+ *     rule: "!has(self.policy) || !has(self.policy.locality) || self.policy.locality == 'None' \
+ *       || !has(self.policy.chunkSize) || self.policy.chunkSize == 'Whole'",
+ *     message: "policy.locality Preferred needs chunkSize Whole",
+ *     fieldPath: ".policy.locality",
+ *   },
+ *   {
  *     rule: "!has(self.policy) || !has(self.policy.compression) || self.policy.compression == \
  *       'None' || (has(self.mode) && self.mode == 'Immutable')",
  *     message: "policy.compression needs mode Immutable",
@@ -219,6 +225,8 @@ export interface RawstorVolumeStatus extends StatusBase {
   readonly sizeBytes?: Int64;
   /** Node that it is attached to. */
   readonly node?: DnsName;
+  /** With policy.locality Preferred: whether that node has a copy. */
+  readonly locality?: VolumeLocality;
   /**
    * Least free space among the file systems that hold its copies, rounded down, such as 1.8Gi.
    *
@@ -322,4 +330,18 @@ export interface RebuildProgress {
   readonly doneBytes: Int64;
   /** Fraction of the bytes that is copied. */
   readonly ratio?: Ratio;
+}
+
+/** The local copy of an attached volume. */
+export interface VolumeLocality {
+  /** Node that uses the volume. */
+  readonly node: DnsName;
+  /** Since when the node has used it, at the latest. */
+  readonly since: Time;
+  /**
+   * Where the local copy is, or why there is none.
+   *
+   * @maxLength 4096
+   */
+  readonly message: string;
 }

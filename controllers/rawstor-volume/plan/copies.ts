@@ -1,12 +1,18 @@
 // Keeps the copies of one map on targets that serve, whether a RawstorVolume owns the map or its
 // data is retained. Pure.
 import type { LabelSelector } from "#api/meta/index.ts";
-import type { MapCopy, MapWork, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type {
+  MapCopy,
+  MapWork,
+  RawstorMapSpec,
+  SnapshotSpace,
+} from "#api/rawstor/v1alpha1/index.ts";
 import type { MakingChange, WantedChange } from "#api/workload/volume-map.ts";
 import { changeMap } from "#api/workload/volume-map.ts";
-import { copyBytesOf } from "#api/workload/volume-space.ts";
+import { copyBytesOf, reserveBytesOf } from "#api/workload/volume-space.ts";
 
-import type { Place } from "./placement.ts";
+import { keptCopies } from "./locality.ts";
+import type { Place, Placement } from "./placement.ts";
 import { place } from "./placement.ts";
 
 /** A map, and the targets that it may use. */
@@ -16,6 +22,8 @@ export interface Copies {
   readonly selector: LabelSelector | undefined;
   /** The last report of the client that rebuilds its copies. */
   readonly work?: MapWork | undefined;
+  /** The space of its snapshots, which every copy needs too. */
+  readonly snapshots?: readonly SnapshotSpace[] | undefined;
   /** Targets that a new copy takes last, such as those of the volume's other stripes. */
   readonly avoid?: readonly string[] | undefined;
 }
@@ -62,11 +70,14 @@ function lostInMs({ epoch }: RawstorMapSpec, { downSinceMs }: Place, timing: Tim
  * recorded disk may still have to be allocated. A rebuild that fails to allocate stays `Syncing`,
  * so only its report distinguishes it from one that has taken the last free space.
  */
-function lacksRoom({ spec, work }: Copies, { state, disk }: MapCopy, at: Place): boolean {
+function lacksRoom(given: Copies, { state, disk }: MapCopy, at: Place): boolean {
+  const { spec, work, snapshots } = given;
   if (state === "Current" || at.downSinceMs !== undefined) return false;
   if (at.isFull === true) return true;
-  const mayBeUnallocated = disk === undefined && (state === "Out" || work?.trouble !== undefined);
-  return mayBeUnallocated && (at.availableBytes ?? Infinity) < copyBytesOf(spec);
+  const hasFailed = work?.trouble !== undefined;
+  if (disk !== undefined || (state === "Syncing" && !hasFailed)) return false;
+  const neededBytes = copyBytesOf(spec, snapshots) + (hasFailed ? reserveBytesOf(spec) : 0);
+  return (at.availableBytes ?? Infinity) < neededBytes;
 }
 
 function followTargets(spec: RawstorMapSpec, places: readonly Place[]): readonly WantedChange[] {
@@ -88,7 +99,7 @@ function followTargets(spec: RawstorMapSpec, places: readonly Place[]): readonly
  * missing since the policy changed. Once enough copies are current, retires all others.
  */
 function copiesWanted(given: Copies, places: readonly Place[], timing: Timing): CopiesPlan {
-  const { id, spec, selector, avoid } = given;
+  const { spec } = given;
   const placeOf = (target: string): Place | undefined =>
     places.find((one) => one.target === target);
   const isNew = spec.epoch === 0;
@@ -97,23 +108,10 @@ function copiesWanted(given: Copies, places: readonly Place[], timing: Timing): 
     if (copy.retiring === true || found === undefined || found.isLeaving === true) return false;
     return lostInMs(spec, found, timing) > 0 && !lacksRoom(given, copy, found);
   });
-  const isLeft = ({ target }: Place): boolean =>
-    spec.copies.some((one) => one.target === target && !stays.includes(one));
-  const { copies, failureDomain } = spec.policy;
-  const count = copies - stays.length;
+  const { copies } = spec.policy;
+  const count = copies - keptCopies(given, stays, places).length;
   if (count > 0) {
-    const found = place(
-      {
-        volumeId: id,
-        sizeBytes: copyBytesOf(spec),
-        count,
-        failureDomain,
-        selector,
-        avoid,
-        taken: stays.map(({ target }) => target),
-      },
-      places.map((one) => (isLeft(one) ? { closed: "has a retiring copy", ...one } : one)),
-    );
+    const found = placeMore(given, { stays, count }, places);
     if (found.kind === "short") return { changes: [], shortage: found.message };
     const fresh = found.places.map(({ target, address = "" }) => ({ target, address }));
     if (isNew) {
@@ -122,13 +120,31 @@ function copiesWanted(given: Copies, places: readonly Place[], timing: Timing): 
     }
     return { changes: fresh.map((copy) => ({ kind: "add", copy })) };
   }
-  const current = stays.filter(({ state }) => state === "Current");
+  const synced = stays.filter(({ state }) => state === "Current");
+  const current = keptCopies(given, synced, places);
   if (isNew || current.length < copies) return { changes: [] };
-  const surplus = current.slice(copies);
+  const surplus = synced.filter((one) => !current.slice(0, copies).includes(one));
   const going = spec.copies.filter((one) => !stays.includes(one) || surplus.includes(one));
   return {
     changes: going
       .filter(({ retiring }) => retiring !== true)
       .map(({ target }): WantedChange => ({ kind: "retire", target })),
   };
+}
+
+/** Finds `count` further places, if possible with room for all that a snapshot may reserve. */
+function placeMore(
+  { id: volumeId, spec, selector, snapshots, avoid }: Copies,
+  { stays, count }: { readonly stays: readonly MapCopy[]; readonly count: number },
+  places: readonly Place[],
+): Placement {
+  const isLeft = ({ target }: Place): boolean =>
+    spec.copies.some((one) => one.target === target && !stays.includes(one));
+  const open = places.map((one) => (isLeft(one) ? { closed: "has a retiring copy", ...one } : one));
+  const { failureDomain } = spec.policy;
+  const taken = stays.map(({ target }) => target);
+  const wanted = { volumeId, count, failureDomain, selector, avoid, taken };
+  const sizeBytes = copyBytesOf(spec, snapshots);
+  const roomy = place({ ...wanted, sizeBytes: sizeBytes + reserveBytesOf(spec) }, open);
+  return roomy.kind === "placed" ? roomy : place({ ...wanted, sizeBytes }, open);
 }

@@ -11,6 +11,7 @@ import type {
   RawstorMapSpec,
   RawstorMapStatus,
   RawstorVolume,
+  VolumeLocality,
 } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import type { AttachmentChange } from "#api/workload/volume-attachment.ts";
@@ -26,6 +27,7 @@ import { accessChanges, accessOf, accessProblem } from "./access.ts";
 import type { Copies, Timing } from "./copies.ts";
 import { planCopies } from "./copies.ts";
 import type { CreateExportKey, ObservedExport } from "./export.ts";
+import { planLocality } from "./locality.ts";
 import type { NodeState } from "./handover.ts";
 import type { Place } from "./placement.ts";
 import { sizeText } from "./placement.ts";
@@ -112,6 +114,8 @@ export interface VolumePlan {
   readonly shortage?: string;
   /** When the plan changes without an event, such as when a target counts as lost. */
   readonly dueInMs?: number;
+  /** For the status of an attached volume that prefers a local copy. */
+  readonly locality?: VolumeLocality;
   /** Of a striped volume: the part of this plan that concerns each stripe. */
   readonly stripes?: readonly VolumePlan[];
 }
@@ -178,8 +182,14 @@ export function planMap(
     return { calls: promoted.map((change) => ({ kind: "change-map", id, change })) };
   }
   const { selector } = volume.spec.policy ?? {};
-  const copies = { id, spec: map.spec, selector, work: map.status?.work, avoid };
-  const { changes: moves, ...waits } = planCopies(copies, observed.places, timing);
+  const { work, snapshots } = map.status ?? {};
+  const copies = { id, spec: map.spec, selector, work, snapshots, avoid };
+  const { places } = observed;
+  const needed = planCopies(copies, places, timing);
+  const local = planLocality(copies, { places, now: timing.now, before: volume.status?.locality });
+  // Redundancy comes first, and planCopies sets a time only while a copy's target is down.
+  const { changes: _, ...waits } = { ...local, ...needed };
+  const moves = needed.changes.length > 0 ? needed.changes : local.changes;
   const changes = [...changesOf(observed, map, effective), ...moves];
   const calls = changes.map((change): VolumeCall => ({ kind: "change-map", id, change }));
   return { calls, ...waits };
@@ -278,7 +288,8 @@ function changesOf(
   const isSame =
     policy.copies === spec.policy.copies &&
     policy.minCopies === spec.policy.minCopies &&
-    policy.failureDomain === spec.policy.failureDomain;
+    policy.failureDomain === spec.policy.failureDomain &&
+    policy.locality === spec.policy.locality;
   if (!isSame) wanted.push({ kind: "policy", policy });
   const toBytes = stripeBytesOf(spec.stripe, wantedBytes(volume), spec.stripe?.index ?? 0);
   // A stripe of an adopted volume may be larger already, if its growth was interrupted.
@@ -289,11 +300,11 @@ function changesOf(
 }
 
 function policyOf({ policy }: EffectiveRawstorVolume): MapPolicy {
-  const { redundancy, failureDomain } = policy;
+  const { redundancy, failureDomain, locality } = policy;
   // Anything else was refused.
   const { copies, minCopies } =
     redundancy.kind === "copies" ? redundancy : { copies: 1, minCopies: 1 };
-  return { copies, minCopies, failureDomain };
+  return { copies, minCopies, failureDomain, ...(locality === "None" ? {} : { locality }) };
 }
 
 /** Values that are valid and not served. */

@@ -115,9 +115,16 @@ describe("parameters of a StorageClass", () => {
   it.each([
     [{ copies: "9" }, "parameters.copies"],
     [{ failureDomain: "Planet" }, "parameters.failureDomain"],
+    [{ locality: "Strict" }, "parameters.locality"],
+    [{ locality: "Preferred", chunkSize: "4Mi" }, "Preferred needs chunkSize Whole"],
     [{ replicas: "2" }, "parameters.replicas is unknown"],
   ])("%p are refused", (parameters, want) => {
     expect(() => parsePolicy(parameters)).toThrow(want);
+  });
+
+  it("ask for a local copy", () => {
+    expect(parsePolicy({ locality: "Preferred" })).toEqual({ locality: "Preferred" });
+    expect(parsePolicy({ locality: "None" })).toEqual({});
   });
 
   it("become a policy", () => {

@@ -18,6 +18,7 @@ const DOMAINS: readonly FailureDomain[] = ["Target", "Host", "Rack", "Zone"];
 export interface ClassPolicy extends ClassLayout {
   readonly copies?: number;
   readonly failureDomain?: FailureDomain;
+  readonly locality?: "Preferred";
 }
 
 /** The policy; throws INVALID_ARGUMENT that names the first bad parameter. */
@@ -39,7 +40,20 @@ export function parsePolicy(parameters: Readonly<Record<string, string>>): Class
   }
   return {
     ...parseLayout(parameters),
+    ...parseLocality(parameters),
     ...(copies === undefined ? {} : { copies: Number(copies) }),
     ...(domain === undefined ? {} : { failureDomain: domain }),
   };
+}
+
+function parseLocality(
+  parameters: Readonly<Record<string, string>>,
+): Pick<ClassPolicy, "locality"> {
+  const { locality = "None", chunkSize = "Whole" } = parameters;
+  if (locality === "None") return {};
+  if (locality !== "Preferred") {
+    throw invalid(`parameters.locality: "${locality}" is neither None nor Preferred`);
+  }
+  if (chunkSize !== "Whole") throw invalid("parameters.locality: Preferred needs chunkSize Whole");
+  return { locality };
 }

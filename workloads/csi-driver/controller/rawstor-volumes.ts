@@ -73,7 +73,7 @@ async function make(kube: KubeClient, wanted: WantedVolume): Promise<string> {
   if (namespace === undefined) {
     throw invalid(`parameters.${CLAIM_NAMESPACE} is missing: set --extra-create-metadata`);
   }
-  const { copies, failureDomain, ...layout } = parsePolicy(parameters);
+  const { copies, failureDomain, locality, ...layout } = parsePolicy(parameters);
   const { isEncrypted, qos } = parseAccess(parameters);
   const names = { namespace, claim, volume: name };
   const policy = {
@@ -81,6 +81,7 @@ async function make(kube: KubeClient, wanted: WantedVolume): Promise<string> {
     ...(isEncrypted ? { encryption: { secretRef: await stageSecretOf(kube, names) } } : {}),
     ...(copies === undefined ? {} : { redundancy: { copies } }),
     ...(failureDomain === undefined ? {} : { failureDomain }),
+    ...(locality === undefined ? {} : { locality }),
   };
   const volumeId = `${namespace}/${name}`;
   // The source is not looked at again: it may have been deleted since the first call.
