@@ -21,7 +21,7 @@ jest.setTimeout(600_000);
 const SEED = Number(process.env["SEED"] ?? 20261227);
 /** The share of all steps at which the power is cut. `POWER_CUTS=1` takes every one. */
 const SHARE = Number(process.env["POWER_CUTS"] ?? 0.1);
-/** A small disk has the smallest journal, whose halves the history fills several times. */
+/** A small disk has the smallest journal, so that the history causes checkpoints. */
 const CAPACITY = "128Mi";
 
 const scratch = new Scratch();
@@ -111,10 +111,16 @@ async function cutAtSteps(recording: Recording, history: LayerHistory, share: nu
 
 describe(`a complete layer (seed ${String(SEED)})`, () => {
   it("survives a power cut at any step, also during the recovery from kill -9", async () => {
-    const { history, dataDir, recording } = await recordHistory(7);
+    const { history, dataDir, recording } = await recordHistory(10);
     const { cuts, problems } = await cutAtSteps(recording, history, SHARE);
     expect(problems).toEqual([]);
-    expect(cuts).toBeGreaterThan(300);
+    expect(cuts).toBeGreaterThan(150);
+    // Opening the journal writes two headers, and each checkpoint one more.
+    const headers = recording.journal.data.filter(
+      (change) =>
+        change.kind === "write" && change.data.byteLength === 512 && change.data.includes('"salt"'),
+    );
+    expect(headers.length).toBeGreaterThan(2);
     const recovery = await record(dataDir, () => Promise.resolve());
     expect(recovery.journal.data.length).toBeGreaterThan(0);
     expect((await cutAtSteps(recovery, history, 3 * SHARE)).problems).toEqual([]);

@@ -75,6 +75,8 @@ export class Layer implements ChainLayer, Journaled {
   /** Whether the file has changed since the last `sync` began. */
   #isChanged = false;
   #isRemoved = false;
+  /** The last result of `storedBytes`. Writes, punches and syncs reset it. */
+  #storedBytes: number | undefined;
 
   constructor(file: LayerMetadata & { place: LayerPlace; handle: number }, context: LayerContext) {
     this.place = file.place;
@@ -111,7 +113,7 @@ export class Layer implements ChainLayer, Journaled {
 
   /** The disk space that the file takes now. */
   get storedBytes(): number {
-    return allocatedBytes(this.place.path);
+    return (this.#storedBytes ??= allocatedBytes(this.place.path));
   }
 
   /** Whether no group has an index page. */
@@ -230,6 +232,7 @@ export class Layer implements ChainLayer, Journaled {
   /** Frees the space of dropped groups, once it is durable that they are dropped. */
   async punch(groups: readonly number[]): Promise<void> {
     await this.sync();
+    this.#storedBytes = undefined;
     for (const group of this.#isRemoved ? [] : groups) {
       const lengthBytes = SUMS_BYTES + this.spanOfGroup(group).count * BLOCK_BYTES;
       try {
@@ -259,6 +262,7 @@ export class Layer implements ChainLayer, Journaled {
       if (!this.#isChanged && sectors.length === 0) return;
       this.#isChanged = false;
       await syncData(fd);
+      this.#storedBytes = undefined;
       const { bitmapAt } = trailerOf(this.sizeBytes);
       for (const { at, bytes } of sectors) writeFullySync(fd, bytes, bitmapAt + at);
       if (sectors.length > 0) await syncData(fd);
@@ -308,6 +312,7 @@ export class Layer implements ChainLayer, Journaled {
 
   #write(bytes: Uint8Array, position: number): void {
     this.#isChanged = true;
+    this.#storedBytes = undefined;
     writeFullySync(this.#open(), bytes, position);
   }
 

@@ -1,0 +1,192 @@
+// Layers on a disk that is damaged, fails or is full, against the real process.
+import { spawnSync } from "node:child_process";
+import {
+  appendFileSync,
+  closeSync,
+  openSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeSync,
+} from "node:fs";
+import { join } from "node:path";
+
+import { afterEach, describe, expect, it, jest } from "@jest/globals";
+
+import { describeOrSkip } from "#test/support/skip.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import { trailerOf } from "#workloads/ost/layers/layer-format.ts";
+import { dataPosition, sumsPosition } from "#workloads/ost/layout.ts";
+
+import {
+  deletionsEnded,
+  ID,
+  openCopy,
+  openLayer,
+  startTarget,
+  statusOf,
+  textOf,
+} from "./layer-copy.ts";
+import { keyFile, Scratch, startOst, stopOst } from "./ost-process.ts";
+
+jest.setTimeout(120_000);
+
+const BLOCK = 4096;
+const MIB = 1 << 20;
+const SIZE = 4 * MIB;
+const DAMAGED = { code: "RAWSTOR_DAMAGED" };
+const scratch = new Scratch();
+
+afterEach(() => scratch.clear());
+
+/** A stopped disk whose layer "old" reads "aaaa", and stores the first two of those blocks. */
+async function stoppedDisk() {
+  const dataDir = scratch.folder();
+  const ost = await startTarget(scratch, dataDir, ["--capacity", "64Mi"]);
+  const { object, layers } = await openCopy(ost.port, SIZE);
+  await object.write(0, Buffer.alloc(4 * BLOCK, "a"));
+  await layers.create(ID, { name: "old", sequence: 1, sizeBytes: SIZE, state: "complete" });
+  await object.write(0, Buffer.alloc(2 * BLOCK, "b"));
+  await stopOst(ost);
+  const name = readdirSync(join(dataDir, "layers")).find((one) => one.startsWith(ID)) ?? "";
+  return {
+    dataDir,
+    layerFile: join(dataDir, "layers", name),
+    liveFile: join(dataDir, "objects", ID),
+  };
+}
+
+async function restart(dataDir: string, args: readonly string[] = []) {
+  const ost = await startTarget(scratch, dataDir, args);
+  const copy = await openCopy(ost.port);
+  return { ost, ...copy, layer: await openLayer(copy.layers, "old") };
+}
+
+function overwrite(path: string, position: number, bytes = Buffer.from("rot")): void {
+  const fd = openSync(path, "r+");
+  writeSync(fd, bytes, 0, bytes.byteLength, position);
+  closeSync(fd);
+}
+
+describe("damage", () => {
+  it("in a layer is found by the scrub, counts for the object, and is repaired", async () => {
+    const { dataDir, layerFile } = await stoppedDisk();
+    overwrite(layerFile, dataPosition(BLOCK));
+    const scrub = ["--scrub-interval-seconds", "1", "--scrub-rate", "1Gi"];
+    const { ost, layers, layer } = await restart(dataDir, scrub);
+    const isScrubbed = async () => (await statusOf(ost)).scrubbedAt;
+    await waitUntil(isScrubbed, { what: "the scrub", deadlineMs: 60_000 });
+    expect((await statusOf(ost)).damage).toMatchObject([{ id: ID, blocks: 1 }]);
+    expect(await layers.list(ID)).toMatchObject([{ damagedBlocks: 1 }]);
+    expect(await layer.damagedBlocks(0)).toEqual([1]);
+    await expect(textOf(layer, 2)).rejects.toMatchObject(DAMAGED);
+
+    // The first block is intact, so it must not take the wrong content that is offered for it.
+    await layer.repair(0, Buffer.concat([Buffer.alloc(BLOCK, "x"), Buffer.alloc(BLOCK, "a")]));
+    expect(await textOf(layer, 5)).toBe("aaaa.");
+    expect((await statusOf(ost)).damage).toEqual([]);
+  });
+
+  it("in the live object stays damage when it is copied, also under the checksum of zeros", async () => {
+    const { dataDir, liveFile } = await stoppedDisk();
+    overwrite(liveFile, dataPosition(2 * BLOCK));
+    overwrite(liveFile, sumsPosition(0) + 3 * 8, Buffer.alloc(8));
+    overwrite(liveFile, dataPosition(4 * BLOCK));
+    const { object, layer } = await restart(dataDir);
+    await object.write(2 * BLOCK, Buffer.alloc(2 * BLOCK, "c"));
+    expect(await layer.damagedBlocks(0)).toEqual([2, 3]);
+    for (const block of [2, 3, 4]) {
+      await expect(layer.read(block * BLOCK, BLOCK)).rejects.toMatchObject(DAMAGED);
+    }
+    await layer.repair(
+      2 * BLOCK,
+      Buffer.concat([Buffer.alloc(2 * BLOCK, "a"), Buffer.alloc(BLOCK)]),
+    );
+    expect(await textOf(layer, 5)).toBe("aaaa.");
+    expect(await textOf(object, 4)).toBe("bbcc");
+  });
+
+  it("that zeroes the index or the group bitmap never shows newer data", async () => {
+    const { dataDir, layerFile } = await stoppedDisk();
+    overwrite(layerFile, sumsPosition(0), Buffer.alloc(512));
+    overwrite(layerFile, trailerOf(SIZE).bitmapAt, Buffer.alloc(512));
+    const { layer } = await restart(dataDir);
+    await expect(textOf(layer, 1)).rejects.toMatchObject(DAMAGED);
+    await layer.repair(0, Buffer.alloc(2 * BLOCK, "a"));
+    expect(await textOf(layer, 2)).toBe("aa");
+  });
+
+  it("in one header of a layer is mended, and in both it stops the copy", async () => {
+    const { dataDir, layerFile } = await stoppedDisk();
+    const headers = [20, statSync(layerFile).size - BLOCK + 20];
+    for (const position of headers) {
+      overwrite(layerFile, position);
+      const { ost, layer } = await restart(dataDir);
+      expect(await textOf(layer, 4)).toBe("aaaa");
+      await stopOst(ost);
+    }
+    for (const position of headers) overwrite(layerFile, position);
+    await expect(restart(dataDir)).rejects.toMatchObject(DAMAGED);
+  });
+});
+
+it("a failed sync of the journal fails the write, and the snapshot is whole afterwards", async () => {
+  const { dataDir } = await stoppedDisk();
+  // The start syncs the journal three times. With one thread, strace counts all syncs together.
+  const fault = [
+    "-P",
+    join(dataDir, "layers", "journal"),
+    "-e",
+    "inject=fdatasync:error=EIO:when=4",
+  ];
+  const wrapper = ["strace", "-f", "-qq", "-o", "/dev/null", "-EUV_THREADPOOL_SIZE=1", ...fault];
+  const ost = await startOst({ dataDir, args: ["--key-file", keyFile(scratch.folder())], wrapper });
+  const { object, layers } = await openCopy(ost.port);
+  const failed = { code: "RAWSTOR_IO" };
+  await expect(object.write(2 * BLOCK, Buffer.alloc(BLOCK, "c"))).rejects.toMatchObject(failed);
+  await expect(textOf(await openLayer(layers, "old"), 4)).rejects.toMatchObject(failed);
+  await stopOst(ost);
+  rmSync(join(dataDir, "SUSPECT"));
+  const again = await restart(dataDir);
+  expect([await textOf(again.layer, 4), await textOf(again.object, 4)]).toEqual(["aaaa", "bbaa"]);
+});
+
+const OWN_MOUNTS = ["--user", "--map-root-user", "--mount"];
+const canMount = spawnSync("unshare", [...OWN_MOUNTS, "true"]).status === 0;
+
+describeOrSkip("a file system of 64 MiB", canMount ? undefined : "no user namespaces", () => {
+  it("refuses a snapshot before it refuses a write, and deletes one when it is full", async () => {
+    const dataDir = scratch.folder();
+    const mount = 'mount -t tmpfs -o size=64m tmpfs "$0" && exec "$@"';
+    const wrapper = ["unshare", ...OWN_MOUNTS, "sh", "-c", mount, dataDir];
+    const ost = await startOst({
+      dataDir,
+      args: ["--key-file", keyFile(scratch.folder())],
+      wrapper,
+    });
+    const sizeBytes = 16 * MIB;
+    const { object, layers } = await openCopy(ost.port, sizeBytes);
+    const take = (name: string, sequence: number) =>
+      layers.create(ID, { name, sequence, sizeBytes, state: "complete" });
+    await object.write(0, Buffer.alloc(sizeBytes, "a"));
+    await take("old", 1);
+    await take("middle", 2);
+    await object.write(0, Buffer.alloc(sizeBytes, "b"));
+    await take("new", 3);
+    await object.write(0, Buffer.alloc(sizeBytes, "c"));
+    await expect(take("refused", 4)).rejects.toMatchObject({ code: "RAWSTOR_NO_SPACE" });
+
+    // Something else takes the last byte. The layer "middle" has 16 MiB to hand over.
+    const other = join("/proc", String(ost.pid), "root", dataDir, "other");
+    expect(() => appendFileSync(other, Buffer.alloc(64 * MIB))).toThrow("ENOSPC");
+    await layers.delete(ID, "middle");
+    await deletionsEnded(layers);
+    for (const [name, letter] of [
+      ["old", "a"],
+      ["new", "b"],
+    ] as const) {
+      const content = await (await openLayer(layers, name)).read(0, sizeBytes);
+      expect(Buffer.alloc(sizeBytes, letter).equals(content)).toBe(true);
+    }
+  });
+});
