@@ -2,10 +2,11 @@
 import { expect, it } from "@jest/globals";
 
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import type { ObjectId, VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
+import { stripeIdOf } from "#api/workload/volume-stripes.ts";
+import type { LayerInfo, ObjectId, VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { TargetRecords } from "./plan.ts";
-import { planMaps } from "./plan.ts";
+import { inStoringOrder, planMaps } from "./plan.ts";
 import { volumeTable } from "./table.ts";
 
 const ID = "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d8" as ObjectId;
@@ -83,4 +84,45 @@ it("keeps the volume on the node that the newest epoch names", () => {
   const found = [old, { ...newest, volumes }];
   expect(planMaps(found, [], new Set())[0]?.step).toMatchObject({ spec: { attachment } });
   expect(planMaps(found, [mapAt(6)], new Set())[0]?.step).toMatchObject({ newer: { attachment } });
+});
+
+/** Target `a` with one volume at epoch 7, whose document has these further fields. */
+function alone(id: string, fields: object, layers: readonly LayerInfo[] = []): VolumeRecord {
+  const map = { sizeBytes: 8192, policy, copies: states("a=Current"), ...fields };
+  const volume = id as ObjectId;
+  return { volume, epoch: 7, map, objects: [{ id: volume, sizeBytes: 8192, layers }] };
+}
+
+function planOf(...volumes: readonly VolumeRecord[]): ReturnType<typeof planMaps> {
+  return planMaps([{ target: "a", address: "a:7777", volumes }], [], new Set());
+}
+
+it("a snapshot is Ready only if a current copy has its layer", () => {
+  const snapshots = ["kept", "going", "gone"].map((id) => ({
+    id,
+    name: id,
+    layer: id,
+    state: "Ready",
+  }));
+  const layer = { sequence: 1, sizeBytes: 8192, storedBytes: 0, damagedBlocks: 0 };
+  const layers = [
+    { ...layer, name: "kept", state: "complete" },
+    { ...layer, name: "going", state: "deleting" },
+  ] as const;
+  const found = planOf(alone(ID, { features: ["snapshots"], snapshots }, layers));
+  const wanted = [{ state: "Ready" }, { state: "Deleting" }, { state: "Lost" }];
+  expect(found[0]?.step).toMatchObject({ spec: { features: ["snapshots"], snapshots: wanted } });
+  expect(volumeTable(found)).toContain("snapshots=1,deleting=1,lost=1");
+});
+
+it("names a stripe that no target has, and stores stripe 0 after the others and after clones", () => {
+  const stripeAt = (index: number) =>
+    alone(stripeIdOf(ID, index), { stripe: { volumeId: ID, index, count: 3, chunkBytes: 4096 } });
+  const source = { volumeId: ID, snapshotId: "s" };
+  const clone = alone("clone", { source: { ...source, filledBytes: 4096 } });
+  const found = planOf(clone, stripeAt(2), stripeAt(0));
+  expect(found.map(({ step }) => step.kind)).toEqual(["create", "refuse", "create", "create"]);
+  expect(found[3]?.newer.source).toEqual(source);
+  const order = [stripeIdOf(ID, 1), stripeIdOf(ID, 2), "clone", ID];
+  expect(inStoringOrder(found).map(({ id }) => id)).toEqual(order);
 });
