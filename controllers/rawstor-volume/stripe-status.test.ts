@@ -88,7 +88,7 @@ it("stripes that lose a target take different replacements, and their chunks are
 });
 
 it("a damaged block or a full disk of a later stripe shows on the volume", () => {
-  const damage = [{ id: stripeIdOf(owner.uid, 1), blocks: 2 }];
+  const damage = [{ id: stripeIdOf(owner.uid, 1), blocks: 2, since: "2030-01-01T00:00:00Z" }];
   const now = [placeOf("a1", { damage }), placeOf("b2", { isFull: true }), ...places];
   const { said } = judge({ map: stripe(0), laterStripes: [stripe(1), stripe(2)], places: now });
   expect(said["Redundant"]).toBe("False Degraded stripe 1: damaged blocks: 2 on a1");

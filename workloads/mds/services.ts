@@ -67,6 +67,9 @@ class MdsHandlers {
     getRange: async (request, context) => {
       await this.#admit(context, request.volumeId);
       const spec = this.#spec(request.volumeId);
+      if (spec.stripe !== undefined) {
+        throw refused("Unsupported", "the volume is striped: GetVolume tells its layout");
+      }
       const size = BigInt(spec.sizeBytes);
       const { offset, lengthBytes } = request;
       const end = lengthBytes === 0n ? size : offset + lengthBytes;

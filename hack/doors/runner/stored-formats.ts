@@ -9,6 +9,7 @@ function inFolder(folder: string, ...names: readonly string[]): readonly string[
 export const STORED_FORMATS: readonly string[] = [
   "crds",
   "api/proto",
+  "api/workload/volume-stripes.ts",
   ...inFolder("api/workload", "backup", "volume-map", "volume-snapshots"),
   ...inFolder("workloads/core/grid/store", "changes", "frame", "keys", "object", "record", "seal"),
   ...inFolder("workloads/core/grid/raft", "codec", "entry-data"),

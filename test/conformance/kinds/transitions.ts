@@ -190,6 +190,14 @@ export const heldFields: readonly HeldField[] = [
   },
   {
     kind: "RawstorVolume",
+    field: "policy.distribution.targets",
+    base: { ...volume, policy: { chunkSize: "4Mi" } },
+    set: { ...volume, policy: { chunkSize: "4Mi", distribution: { targets: 4 } } },
+    other: { ...volume, policy: { chunkSize: "4Mi", distribution: { targets: 6 } } },
+    written: { ...volume, policy: { chunkSize: "4Mi", distribution: { targets: 0 } } },
+  },
+  {
+    kind: "RawstorVolume",
     field: "policy.checksum",
     base: volume,
     set: { ...volume, policy: { checksum: "None" } },

@@ -140,6 +140,10 @@ it("a map that a PersistentVolume names cannot be deleted, and another map can",
     },
   );
   await kubectl("delete", "rmap", name);
+  const stripe = { volumeId: id, index: 1, count: 2, chunkBytes: 2 ** 20 };
+  const later = { apiVersion: RAWSTOR, kind: "RawstorMap", metadata: { name } };
+  await world.apply({ ...later, spec: { ...spec, stripe } });
+  await expect(kubectl("delete", "rmap", name)).rejects.toThrow(refusal);
 });
 
 it("the terminating pod of a lost node goes after the fence, and not before", async () => {

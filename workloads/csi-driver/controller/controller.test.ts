@@ -229,7 +229,10 @@ it("growth beyond the room of a target is refused, and a smaller request succeed
     if (path.endsWith("/osttargets")) return Promise.resolve({ items });
     if (path.includes("/persistentvolumes")) return Promise.resolve({ items: [], spec: {} });
     if (path.includes("/rawstormaps/")) {
-      return Promise.resolve({ spec: { sizeBytes: 48 * MIB, copies } });
+      return Promise.resolve({
+        metadata: { name: "0190-id" },
+        spec: { sizeBytes: 48 * MIB, copies },
+      });
     }
     if (method === "PATCH") ({ size } = (body as { spec: { size: string } }).spec);
     const metadata = { namespace: "shop", name: "pvc-1", uid: "0190-id" };
