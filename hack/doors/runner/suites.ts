@@ -59,6 +59,17 @@ const QUICK_SEEDS = 200;
 /** How many seeds a full run of a simulation has, fixed or new. */
 export const FULL_SEEDS = 2_000;
 
+/** The second simulation of volumes. The step "simulation" always runs a few of its seeds. */
+const SNAPSHOT_SIMULATION: Suite = {
+  name: "sim-volume/snapshots",
+  step: "sim-volume",
+  command: node("test/simulation/run/main.ts", "snapshots", "--seeds=1000"),
+  seconds: 30,
+  tier: "regular",
+  about: ["test/simulation/volume/snapshots/suite.ts"],
+  harness: ["test/simulation/run"],
+};
+
 /** Every suite of a tree with these files; within a step, in the order in which they run. */
 export function listSuites(files: readonly string[], firstNewSeed: number): readonly Suite[] {
   const tests = files.filter((file) => file.endsWith(".test.ts"));
@@ -77,6 +88,7 @@ export function listSuites(files: readonly string[], firstNewSeed: number): read
     always("gen", 10, node("hack/gen/main.ts", "--check")),
     always("unit", 180, { kind: "jest", project: "unit" }),
     ...SUBJECTS.flatMap((subject) => simulations(subject, firstNewSeed)),
+    SNAPSHOT_SIMULATION,
     always("simulation", 60, { kind: "jest", project: "simulation" }),
     ...tests.toSorted((a, b) => rank(a) - rank(b)).flatMap(testFile),
     ...SUBJECTS.map(mutants),

@@ -5,6 +5,7 @@ import type { Mutant } from "#hack/mutants/model.ts";
 import { testsOf } from "../killer.ts";
 import { CLIENT_MUTANTS } from "./client.ts";
 import { OUTAGE_MUTANTS } from "./outages.ts";
+import { SNAPSHOT_MUTANTS } from "./snapshots.ts";
 
 const MAP = "api/workload/volume-map.ts";
 const MACHINE = "workloads/core/rawstor/volume/machine.ts";
@@ -20,6 +21,7 @@ const inController = testsOf("controllers/rawstor-volume/reconcile.test.ts");
 export const VOLUME_MUTANTS: readonly Mutant[] = [
   ...CLIENT_MUTANTS,
   ...OUTAGE_MUTANTS,
+  ...SNAPSHOT_MUTANTS,
   {
     id: "last-copy-left-out",
     breaks: "a volume goes on without any current copy",

@@ -17,6 +17,8 @@ export class SimMaps {
   ignoresSeenEpoch = false;
   /** As an mds of an earlier release, which refuses to leave out a copy that it has forgotten. */
   refusesForgotten = false;
+  /** A new watch reports once at its start, as the stream of mds does. */
+  reportsAtOnce = false;
   readonly cut = new Set<string>();
   /** Called after each change of the map. */
   onChange: (before: RawstorMapSpec) => void = () => undefined;
@@ -84,6 +86,7 @@ export class SimMaps {
           if (!client.isDead) changed();
         };
         this.#watchers.add(tell);
+        if (this.reportsAtOnce) this.#time.after(5, tell);
         return () => this.#watchers.delete(tell);
       },
       close: () => undefined,

@@ -58,6 +58,7 @@ export class SimStripe implements FaultWorld {
     const nodes = Object.fromEntries(names.map((name) => [name, `node-${name.charAt(0)}`]));
     const parts = { time: this.time, dice: dice.fork() };
     this.maps = new SimMaps({ ...made, ...stripe, epoch: 1 }, nodes, parts);
+    this.maps.reportsAtOnce = true;
   }
 
   get users(): FaultWorld["users"] {

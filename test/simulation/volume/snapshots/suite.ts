@@ -45,7 +45,11 @@ class Run {
   constructor(seed: number) {
     const dice = new Dice(seed);
     this.#dice = dice;
-    this.world = new SnapshotWorld(dice.fork(), shapeOf(dice), dice.pick([Infinity, 4_000]));
+    this.world = new SnapshotWorld(dice.fork(), shapeOf(dice));
+    this.world.attaches = dice.chance(0.4);
+    this.world.requestTimeoutMs = dice.pick([Infinity, 4_000]);
+    // At the low rate a rebuild takes seconds, so snapshots come and go meanwhile.
+    this.world.rebuildBytesPerSecond = dice.pick([100_000_000, 100_000]);
     this.workload = new Workload(this.world, dice.fork());
     this.#control = new ControlPlane(this.world, dice.fork());
     this.#watchTargets();

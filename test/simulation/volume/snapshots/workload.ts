@@ -58,6 +58,13 @@ export class Workload {
     this.#bursts -= 1;
   }
 
+  /** The newest user writes these blocks. */
+  async write(block: number, count = 1): Promise<void> {
+    const user = this.#world.users.at(-1);
+    if (user?.opened === undefined) return;
+    await this.#change(user, user.opened.device, { kind: "write", block, count });
+  }
+
   /** After the last fault: requests that still have no answer. */
   hanging(): readonly string[] {
     const sinceMs = this.#world.time.nowMs - HANG_MS;

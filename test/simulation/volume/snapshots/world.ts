@@ -1,6 +1,7 @@
 // The world of one seed: a volume of one to three stripes, the clients that open it through the real
 // wrapper, and the requests for snapshots. Everything follows from the seed.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { changeMap } from "#api/workload/volume-map.ts";
 import { snapshotOf } from "#api/workload/volume-snapshots.ts";
 import { stripeBytesOf } from "#api/workload/volume-stripes.ts";
@@ -49,15 +50,17 @@ export class SnapshotWorld {
   sizeBytes: number;
   /** Set once the last copies have lost power, after which a block may be torn between sectors. */
   mayBeTorn = false;
-  readonly requestTimeoutMs: number;
+  /** Users attach the volume, as the CSI driver does. Otherwise the last one to open it has it. */
+  attaches = false;
+  requestTimeoutMs = Infinity;
+  rebuildBytesPerSecond = 100_000_000;
   /** Every client that lives, including those of mds. */
   readonly #clients = new Set<SimClient>();
   #openings = 0;
 
-  constructor(dice: Dice, shape: Shape, requestTimeoutMs = Infinity) {
+  constructor(dice: Dice, shape: Shape) {
     this.shape = shape;
     this.sizeBytes = shape.sizeBytes;
-    this.requestTimeoutMs = requestTimeoutMs;
     const later = Array.from(
       { length: (shape.layout?.count ?? 1) - 1 },
       (_, at) => new SimStripe(this, at + 1, shape, dice),
@@ -84,6 +87,12 @@ export class SnapshotWorld {
   async open(node: string): Promise<User> {
     const user: User = { client: { node, isDead: false }, opened: undefined, unflushed: new Set() };
     this.users.push(user);
+    const [{ maps }] = this.stripes;
+    const attachment = attachmentOf(maps.spec);
+    if (this.attaches && attachment !== undefined && attachment.node !== node) {
+      this.count("revoked");
+      maps.change({ kind: "revoke", node: attachment.node, number: attachment.number });
+    }
     user.opened = await this.openAs(user.client, false);
     if (user.opened === undefined) this.#forget(user);
     return user;
@@ -192,7 +201,8 @@ export class SnapshotWorld {
       retryForMs: 3_000,
       timeoutMs: TIMEOUT_MS,
       requestTimeoutMs: this.requestTimeoutMs,
-      rebuildBytesPerSecond: 100_000_000,
+      rebuildBytesPerSecond: this.rebuildBytesPerSecond,
+      ...(this.attaches && !isBackground ? { attach: { kind: "new" } } : {}),
     };
   }
 }
