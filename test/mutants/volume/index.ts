@@ -42,8 +42,8 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
     id: "no-epoch-for-a-client",
     breaks: "targets cannot tell the new client from the old one",
     file: MAP,
-    find: "  const epoch = spec.epoch + 1;\n  const next = { holder",
-    replace: "  const epoch = spec.epoch;\n  const next = { holder",
+    find: "  const epoch = spec.epoch + 1;\n  const next = {\n    holder",
+    replace: "  const epoch = spec.epoch;\n  const next = {\n    holder",
     killers: [inMap("a map begins an epoch with each client")],
   },
   {

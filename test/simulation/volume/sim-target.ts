@@ -301,7 +301,8 @@ class SimConnection implements VolumeTarget {
 
   async resize(_id: ObjectId, sizeBytes: number): Promise<void> {
     await this.ask(({ disk }) => {
-      disk.sizeBytes = Math.max(disk.sizeBytes ?? 0, sizeBytes);
+      if (disk.sizeBytes === undefined) throw failure("RAWSTOR_NOT_FOUND");
+      disk.sizeBytes = Math.max(disk.sizeBytes, sizeBytes);
     });
   }
 

@@ -46,7 +46,7 @@ export function strikeAfter(
   step: Step,
   dice: Dice,
 ): void {
-  if (dice.chance(0.2)) {
+  if (dice.chance(0.2) || stripe.hasLostDisk) {
     world.note(`${target.name} crashes after the step "${step}"`);
     target.crash(dice.int(10, 4_000), false);
     return;
@@ -119,6 +119,7 @@ export const SNAPSHOT_FAULTS: readonly SnapshotFault[] = [
     strike(world, dice) {
       const targets = world.stripes.flatMap((stripe) => stripe.targets);
       if (targets.some(({ isDown }) => isDown)) return false;
+      if (world.stripes.some(({ hasLostDisk }) => hasLostDisk)) return false;
       for (const stripe of world.stripes) stripe.fragileUntilMs = world.time.nowMs + 60_000;
       for (const target of targets) target.crash(dice.int(100, 3_000), true);
       world.loseAllClients();

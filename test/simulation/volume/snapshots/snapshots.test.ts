@@ -136,6 +136,7 @@ describe("a snapshot", () => {
     const old = first.maps.spec;
     await script.write(0);
     await script.snapshot("late");
+    await script.pass(100);
     await script.write(0);
     for (const user of [...world.users]) world.kill(user);
     first.maps.spec = old;
@@ -188,8 +189,8 @@ describe("a new copy", () => {
       script.first.target("c0").delayMs = 150;
       script.addCopy();
       for (let count = 0; count < 6; count += 1) await script.snapshot(`s${count}`);
+      await script.until(() => script.copyStateOf("c0") === "Current");
       expect(await script.faults()).toEqual([]);
-      expect(script.copyStateOf("c0")).toBe("Current");
     }
   });
 

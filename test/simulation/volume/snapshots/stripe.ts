@@ -71,6 +71,14 @@ export class SimStripe implements FaultWorld {
     return this.targets.filter(({ name, disk }) => current.includes(name) && !disk.isEmpty);
   }
 
+  /**
+   * Whether a current copy has lost its disk unnoticed. If the others then lose power, only a person
+   * can bring the volume back, by promoting a copy.
+   */
+  get hasLostDisk(): boolean {
+    return this.holders.length < currentTargets(this).length;
+  }
+
   target(name: string): SimTarget {
     const found = this.targets.find((one) => one.name === name);
     if (found === undefined) throw new Error(`stripe ${this.index} has no target ${name}`);
