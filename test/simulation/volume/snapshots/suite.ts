@@ -146,5 +146,49 @@ export async function simulateSnapshots(options: SeedOptions): Promise<SeedRepor
   };
 }
 
-/** See {@link Suite}. */
-export const suite: Suite = { faultsPerThousand: {}, runSeed: simulateSnapshots };
+/** See {@link Suite}. Besides the faults it counts the paths that the seeds exist to exercise. */
+export const suite: Suite = {
+  faultsPerThousand: {
+    crash: 300,
+    "power-cut": 55,
+    blackout: 60,
+    "lost-disk": 110,
+    "sync-fails": 25,
+    stall: 200,
+    slow: 200,
+    partition: 190,
+    "bit-rot": 30,
+    "layer-rot": 20,
+    "full-disk": 110,
+    "mds-away": 100,
+    "client-crash": 190,
+    "fenced-writer": 110,
+    "map-change": 350,
+    "old-map": 35,
+    "lease-ended": 110,
+    "planned-stop": 210,
+    growth: 220,
+    unused: 190,
+    revoked: 260,
+    // Power cuts after each step of the work on layers.
+    "cut-flushed": 75,
+    "cut-created": 70,
+    "cut-kept": 75,
+    "cut-changed": 75,
+    "cut-filled": 25,
+    "cut-completed": 15,
+    "cut-marked": 60,
+    "cut-handed": 45,
+    "cut-punched": 60,
+    "cut-removed": 55,
+    // What became of the snapshots.
+    ready: 2_300,
+    "ready-striped": 3_300,
+    "ready-by-mds": 270,
+    "deleted-pending": 1_800,
+    "rebuilt-layers": 850,
+    "layer-repaired": 25,
+    "snapshot-read": 6_000,
+  },
+  runSeed: simulateSnapshots,
+};
