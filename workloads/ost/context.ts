@@ -2,8 +2,8 @@
 import type { LRUCache } from "lru-cache";
 
 import type { PlatformError } from "#api/base/index.ts";
+import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 
-import type { BufferPool } from "./buffers.ts";
 import type { GroupKey, Intents } from "./intents.ts";
 import type { Damage } from "./scrub/damage.ts";
 import type { WriteGuard } from "./write-guard.ts";

@@ -3,8 +3,8 @@
 import { LRUCache } from "lru-cache";
 
 import type { Logger, PlatformError } from "#api/base/index.ts";
+import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 
-import type { BufferPool } from "./buffers.ts";
 import type { Closable, DiskContext } from "./context.ts";
 import type { DiskState } from "./disk-state.ts";
 import type { GroupKey, Intents } from "./intents.ts";

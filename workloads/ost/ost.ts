@@ -2,10 +2,10 @@
 // end.
 import type { Logger } from "#api/base/index.ts";
 import type { OstConfig } from "#api/workload/ost.ts";
+import { BufferPool } from "#workloads/platform/bytes/index.ts";
 import type { HealthServer } from "#workloads/platform/http/index.ts";
 
 import { startAdmin } from "./admin.ts";
-import { BufferPool } from "./buffers.ts";
 import type { HealthOptions } from "./health.ts";
 import { startHealth } from "./health.ts";
 import { OstMetrics } from "./metrics.ts";

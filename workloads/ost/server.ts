@@ -8,9 +8,9 @@ import type { Logger } from "#api/base/index.ts";
 import type { OstEndpoint } from "#api/workload/ost.ts";
 import type { ServerLimits } from "#workloads/core/rawstor/ost/index.ts";
 import { VOLUME_MAGIC } from "#workloads/core/rawstor/ost/index.ts";
+import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 import { onBytes } from "#workloads/platform/sockets/index.ts";
 
-import type { BufferPool } from "./buffers.ts";
 import type { OstMetrics } from "./metrics.ts";
 import { Session } from "./session.ts";
 import type { OstStore } from "./store.ts";

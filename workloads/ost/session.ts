@@ -22,10 +22,10 @@ import {
   stepServer,
   writeResponseHead,
 } from "#workloads/core/rawstor/ost/index.ts";
+import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 import { corkTurn } from "#workloads/platform/sockets/index.ts";
 
-import type { BufferPool } from "./buffers.ts";
 import { endSoon, OUTPUT_BYTES_MAX } from "./socket-output.ts";
 import type { OstMetrics } from "./metrics.ts";
 import { StallWatch } from "./stall-watch.ts";

@@ -15,9 +15,9 @@ import {
   encodeSpec,
   errno,
 } from "#workloads/core/rawstor/ost/index.ts";
+import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 import { syncDirectory } from "#workloads/platform/files/index.ts";
 
-import type { BufferPool } from "./buffers.ts";
 import { DiskState } from "./disk-state.ts";
 import { resultOf } from "./errors.ts";
 import { Housekeeping } from "./housekeeping.ts";
@@ -364,7 +364,13 @@ async function openObjects(
       state.remember("Checksum", message);
     },
   );
-  const budget = new SpaceBudget({ folder, table, layers: () => layers.space, capacityBytes, overcommitPercent });
+  const budget = new SpaceBudget({
+    folder,
+    table,
+    layers: () => layers.space,
+    capacityBytes,
+    overcommitPercent,
+  });
   const layers: Layers = new Layers({ disk, context, table, budget, state, logger }, found);
   return { table, budget, layers };
 }

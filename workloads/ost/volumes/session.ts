@@ -16,11 +16,11 @@ import {
   VOLUME_PROTOCOL_VERSION,
   VolumeRequestDecoder,
 } from "#workloads/core/rawstor/ost/index.ts";
+import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 import { isSameProof, volumeKeyOf, volumeProof } from "#workloads/platform/hash/index.ts";
 import { corkTurn } from "#workloads/platform/sockets/index.ts";
 
-import type { BufferPool } from "../buffers.ts";
 import { OstError, resultOf } from "../errors.ts";
 import { endSoon, OUTPUT_BYTES_MAX } from "../socket-output.ts";
 import type { OstMetrics } from "../metrics.ts";

@@ -1,1 +1,0 @@
-export { BufferPool } from "#workloads/platform/bytes/index.ts";
