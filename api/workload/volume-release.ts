@@ -17,11 +17,6 @@ export function isReleasing(map: StoredMap): boolean {
   return isDeleted(map) && (isLaterStripe(map.spec) || (map.spec.snapshots?.length ?? 0) === 0);
 }
 
-/** Whether the volume is deleted and its map stays only for its snapshots. */
-export function isKeptForSnapshots(map: StoredMap): boolean {
-  return isDeleted(map) && !isReleasing(map);
-}
-
 function isDeleted({ metadata }: StoredMap): boolean {
   return "deletionTimestamp" in metadata && metadata.deletionTimestamp !== undefined;
 }

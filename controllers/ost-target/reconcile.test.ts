@@ -260,6 +260,27 @@ describe("a target with the last current copy of a volume", () => {
   });
 });
 
+it("a target shows the snapshots of its current copies, also of deleted volumes", async () => {
+  await becomeReady();
+  const owned = { volume: { namespace: "shop", name: "data" } };
+  const maps = { used: ["Current", owned], deleted: ["Current", {}], stale: ["Out", {}] } as const;
+  for (const [name, [state, owner]] of Object.entries(maps)) {
+    const snapshots = [{ id: "s", name: "s", state: "Ready" }];
+    const copies = [{ target: KEY.name, state }];
+    world.server.userApply(RAWSTOR_MAP, {
+      apiVersion: "rawstor.io/v1alpha1",
+      kind: "RawstorMap",
+      metadata: { name },
+      spec: { epoch: 2, policy: { copies: 1, minCopies: 1 }, copies, snapshots, ...owner },
+    } as KubeObject);
+    const status = { snapshots: [{ id: "s", usedBytes: 4096 }] };
+    world.server.userPatch(RAWSTOR_MAP, { namespace: "", name }, { status }, "status", "mds");
+  }
+  await world.settled();
+  const { status } = world.server.read(defineKind<OstTarget>(OST_TARGET), KEY) ?? {};
+  expect(status?.snapshots).toEqual({ count: 2, orphans: 1, usedBytes: 8192 });
+});
+
 describe("a target on a lost node", () => {
   const POD = inSystem(`${names.statefulSet}-0`);
   const label = () => world.server.read(KINDS.Pod, POD)?.metadata.labels?.["rawstor.io/vacated"];

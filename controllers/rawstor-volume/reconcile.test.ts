@@ -490,7 +490,7 @@ it("a volume whose map was deleted stays Lost and gets no empty replacement", as
   );
 });
 
-it("fields and values that are not served are refused by path, and no map is made", async () => {
+it("what is not served or not found is named by its path, and no map is made", async () => {
   const text = readFileSync(join(samples, "rawstor-volume-full.yaml"), "utf8");
   world.target("a", 100 * GIB);
   for (const document of parseAllDocuments(text)) {
@@ -500,13 +500,14 @@ it("fields and values that are not served are refused by path, and no map is mad
   }
   await world.clock.advance(60_000);
   const found = world.server.readAll(VOLUMES);
-  expect(found.map((volume) => computeKstatus(volume))).toEqual(["Failed", "Failed", "Failed"]);
+  expect(found.map((volume) => computeKstatus(volume))).toEqual(["Failed", "Failed", "InProgress"]);
   const messages = found.map(
-    ({ status }) => status?.conditions?.find(({ type }) => type === "Stalled")?.message,
+    ({ status }) => status?.conditions?.find(({ type }) => type === "Ready")?.message,
   );
   expect(messages).toEqual([
     expect.stringContaining("spec.policy.redundancy.dataShards"),
-    expect.stringContaining("spec.source"),
+    expect.stringContaining("spec.export.nbd"),
+    expect.stringContaining("spec.source.volume: namespace default has no RawstorVolume"),
   ]);
   expect(world.server.readAll(MAPS)).toEqual([]);
 });

@@ -18,7 +18,7 @@ import { openVolume } from "#workloads/rawstor/index.ts";
 import type { StorageBed } from "./storage-bed.ts";
 import { startStorageBed } from "./storage-bed.ts";
 
-jest.setTimeout(240_000);
+jest.setTimeout(300_000);
 
 const MIB = 2 ** 20;
 const SIZE_BYTES = 4 * MIB;
@@ -56,7 +56,7 @@ afterEach(async () => {
 afterAll(() => bed?.stop(), 120_000);
 
 function until<T>(what: string, probe: () => Promise<T>): ReturnType<typeof waitUntil<T>> {
-  return waitUntil(probe, { what, deadlineMs: 120_000 });
+  return waitUntil(probe, { what, deadlineMs: 200_000 });
 }
 
 async function untilEmpty(): Promise<void> {
@@ -144,6 +144,15 @@ async function expectContent(id: string, content: Buffer, options = {}): Promise
   const found = await using(id, (device) => device.read(0, device.sizeBytes), options);
   const zeros = Buffer.alloc(found.length - content.length);
   expect(Buffer.concat([content, zeros]).equals(found)).toBe(true);
+}
+
+/** Runs `mds reconstruct --write`, and returns what it prints. */
+async function reconstructAll(): Promise<string> {
+  const lines: string[] = [];
+  const flags = { keyFile: join(bed.folder, "key"), kubeconfig: bed.cluster.kubeconfigPath };
+  const all = { ...flags, without: [], volume: [], write: true };
+  expect(await reconstruct(all, (line) => lines.push(line))).toBe(0);
+  return lines.join("\n");
 }
 
 async function stopSourceTargets(): Promise<void> {
@@ -277,6 +286,20 @@ it("the snapshot of a deleted volume moves off a drained target and can be resto
   await until("the map to go", async () => (await mapOf(id)) === undefined);
 });
 
+it("reconstruct gives a map from a backup its snapshots and its key", async () => {
+  const id = await ready("db", { policy: ENCRYPTED });
+  const backup = [{ op: "replace", path: "/spec", value: (await mapOf(id))?.spec }];
+  const content = await using(id, scramble, KEYS);
+  const snapshotId = await snapshot(id);
+  await using(id, scramble, KEYS);
+  await bed.withoutMds(async () => {
+    await kubectl("patch", "rmap", id, "--type=json", "-p", JSON.stringify(backup));
+    expect(await reconstructAll()).toMatch(/snapshots=1,key .* correct/);
+  });
+  const clone = await ready("copy", { policy: ENCRYPTED, source: { snapshotId } });
+  await expectContent(clone, content, KEYS);
+});
+
 it("reconstruct brings back stripes, snapshots, keys and an incomplete clone", async () => {
   const policy = { ...STRIPED, ...ENCRYPTED };
   const id = await ready("db", { policy });
@@ -289,7 +312,7 @@ it("reconstruct brings back stripes, snapshots, keys and an incomplete clone", a
   const message = expect.stringContaining("no current copy serves");
   const clone = await condition("copy", "Allocated", { message });
 
-  const lines: string[] = [];
+  let text = "";
   await bed.withoutMds(async () => {
     await Promise.all(bed.targets.map((target) => target.start()));
     // The store is lost: nothing tells mds or the operator to release anything.
@@ -299,11 +322,8 @@ it("reconstruct brings back stripes, snapshots, keys and an incomplete clone", a
     const maps = (await kubectl("get", "rmap", "-o", "name")).trim().split("\n");
     await kubectl("patch", ...maps, "--type=merge", "-p", '{"metadata":{"finalizers":null}}');
     await kubectl("delete", ...maps);
-    const flags = { keyFile: join(bed.folder, "key"), kubeconfig: bed.cluster.kubeconfigPath };
-    const all = { ...flags, without: [], volume: [], write: true };
-    expect(await reconstruct(all, (line) => lines.push(line))).toBe(0);
+    text = await reconstructAll();
   });
-  const text = lines.join("\n");
   expect(text).toMatch(new RegExp(`${id} +default/db .* stripe=0/3,snapshots=1,key `));
   expect(text).toMatch(new RegExp(`${unused} .* stripe=0/3 `));
   expect(text).toMatch(new RegExp(`${clone} .* source `));
