@@ -13,6 +13,15 @@ const ID = "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d8";
 const layout = { count: 3, chunkBytes: 4 };
 const indexes = [0, 1, 2];
 
+/** STRIPE:OFFSET of each byte of a range. */
+function placesOf(from: number, to: number): readonly string[] {
+  const found: string[] = [];
+  for (const { stripe, offset, lengthBytes, start } of piecesOf(layout, from, to - from)) {
+    for (let at = 0; at < lengthBytes; at++) found[start + at] = `${stripe}:${offset + at}`;
+  }
+  return found;
+}
+
 // Objects on the targets carry these ids, so they must never change.
 it("the ids of stripes are fixed", () => {
   expect(indexes.map((index) => stripeIdOf(ID, index))).toEqual([
@@ -33,11 +42,7 @@ it("pieces put every byte where dealing out the chunks one by one puts it", () =
   });
   for (let from = 0; from <= 40; from++) {
     for (let to = from; to <= 40; to++) {
-      const found: string[] = [];
-      for (const { stripe, offset, lengthBytes, start } of piecesOf(layout, from, to - from)) {
-        for (let at = 0; at < lengthBytes; at++) found[start + at] = `${stripe}:${offset + at}`;
-      }
-      expect(found).toEqual(dealt.slice(from, to));
+      expect(placesOf(from, to)).toEqual(dealt.slice(from, to));
     }
   }
 });

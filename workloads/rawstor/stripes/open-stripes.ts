@@ -1,5 +1,6 @@
 // Opens all stripes of a volume. Stripe 0 comes first, because it decides whether this client may
 // have the volume and tells the layout. A volume without stripes is a list of one.
+import { errorMessage } from "#api/base/index.ts";
 import type { MapStripe, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { AttachRequest } from "#api/workload/volume-attachment.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
@@ -100,12 +101,13 @@ function laterAttachOf(first: RawstorMapSpec, attach: AttachRequest | undefined)
 function failureOf(
   first: MapStripe,
   results: readonly PromiseSettledResult<RedundantVolume>[],
-): unknown {
+): Error | undefined {
   for (const [at, result] of results.entries()) {
     const name = `stripe ${String(at + 1)}`;
     if (result.status === "rejected") {
       const cause: unknown = result.reason;
-      if (!(cause instanceof RawstorError)) return cause;
+      if (!(cause instanceof RawstorError))
+        return new Error(`${name}: ${errorMessage(cause)}`, { cause });
       // The volume exists even if the map of a stripe does not.
       const code = cause.code === "RAWSTOR_NOT_FOUND" ? "RAWSTOR_UNREACHABLE" : cause.code;
       return new RawstorError(code, `${name}: ${cause.message}`, { cause });
