@@ -35,7 +35,7 @@ export interface TableOptions {
   readonly marksFolder: string;
   readonly disk: DiskContext;
   readonly logger: Logger;
-  /** The objects that have a layer which cannot be read. Without it, older layers would be wrong. */
+  /** The objects with a layer that cannot be read. Without it, older layers would be wrong. */
   readonly withDamagedLayer: ReadonlySet<ObjectId>;
   /** Durably removes the layers of an object whose file is gone. */
   readonly releaseLayers: (id: ObjectId) => Promise<void>;

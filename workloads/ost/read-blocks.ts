@@ -4,8 +4,8 @@ import { FilesError, readCached, readFully } from "#workloads/platform/files/ind
 import { BLOCK_BYTES } from "./layout.ts";
 
 /**
- * Fills `into`, a multiple of 4 KiB, from `position`. A block that the medium cannot read comes back
- * as zeros, so that a bad sector counts as one damaged block and does not fail its neighbours.
+ * Fills `into`, a multiple of 4 KiB, from `position`. A block that the medium cannot read comes
+ * back as zeros, so that a bad sector is one damaged block and does not fail its neighbours.
  */
 export async function readBlocks(fd: number, into: Uint8Array, position: number): Promise<void> {
   try {

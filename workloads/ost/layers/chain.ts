@@ -163,7 +163,7 @@ export class Chain implements ChangeGuard {
     throw new OstError("OST_RELEASED", `${this.#describe(layer)} is deleted`);
   }
 
-  /** The rule: afterwards, the member at `index` may change the span without changing any other. */
+  /** Afterwards the member at `index` may change the span without changing any other member. */
   async #preserve(index: number, span: Span): Promise<void> {
     const keepers = keepersOf(this.layers, index);
     const keeper = keepers.at(-1);

@@ -1,4 +1,4 @@
-// The folder of layer files. A file has its final name only once its headers and bitmap are durable.
+// The folder of layer files. A file gets its name only once its headers and bitmap are durable.
 import { open, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 

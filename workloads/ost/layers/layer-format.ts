@@ -21,7 +21,7 @@ const SECTOR_GROUPS = BITS_BYTES * 8;
 
 /** What the header says. */
 export interface LayerHeader extends ChainLayer {
-  /** Orders layers with the same sequence: it is above that of all layers there were at creation. */
+  /** Orders layers with the same sequence: the one that was created later has the higher one. */
   readonly serial: number;
   /** The index entry of an absent block, as hex. It is random, so that no client can forge it. */
   readonly absent: string;

@@ -1,4 +1,4 @@
-// Ranges of blocks. All work on layers is cut into spans, so that it needs one index page at a time.
+// Ranges of blocks. All work on layers is cut into spans, so it needs one index page at a time.
 import { BLOCK_BYTES, GROUP_BLOCKS, segmentsOf } from "../layout.ts";
 
 /** Consecutive blocks of an object that lie within one group. */

@@ -47,7 +47,7 @@ export interface LayerIdentity {
 /** A layer to create. */
 export interface NewLayer extends LayerIdentity {
   readonly state: "filling" | "complete";
-  /** For a filling layer: the room to reserve for its fills, normally the source's `storedBytes`. */
+  /** For a filling layer: the room to reserve for fills, normally the source's `storedBytes`. */
   readonly expectedBytes?: number;
 }
 
