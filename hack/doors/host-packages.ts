@@ -61,6 +61,12 @@ export const TRACE_PROGRAMS: readonly HostProgram[] = [
   { program: "strace", package: "strace", purpose: "records what a program writes" },
 ];
 
+/** The clients of NBD exports. */
+export const QEMU_PROGRAMS: readonly HostProgram[] = [
+  { program: "qemu-img", package: "qemu-utils", purpose: "copies volumes over NBD" },
+  { program: "qemu-io", package: "qemu-utils", purpose: "sends single NBD requests" },
+];
+
 /** The browser in which a test calls the gateway from a web page. */
 export const BROWSER_PROGRAMS: readonly HostProgram[] = [
   { program: "chromium", package: "chromium", purpose: "calls the gateway from a web page" },

@@ -8,8 +8,10 @@ import { deployStorage } from "#hack/doors/storage.ts";
 import { buildImages } from "#hack/images/index.ts";
 
 import { blockVerifier } from "./support/block-verifier.ts";
+import { checkEncryptedClaim } from "./support/encrypted-claim.ts";
 import type { Kube } from "./support/kube.ts";
 import { eventually, waitCondition } from "./support/kube.ts";
+import { copyOverNbd } from "./support/nbd-copy.ts";
 import type { TargetDisk } from "./support/targets.ts";
 import { addTargets, removeTargets, wholeVolume } from "./support/targets.ts";
 import { nextVerifiedPass, VERIFIER_POD } from "./support/verifier.ts";
@@ -70,6 +72,14 @@ async function maps(): Promise<readonly RawstorMap[]> {
 async function nodeOfPod(): Promise<unknown> {
   return (await kube.get("pod", VERIFIER_POD))?.spec?.["nodeName"];
 }
+
+it("the targets hold no plaintext of an encrypted claim", async () => {
+  await checkEncryptedClaim(world, DISKS);
+}, 600_000);
+
+it("qemu-img copies and compares a volume over NBD", async () => {
+  await copyOverNbd(world);
+}, 600_000);
 
 it("a claim of three times the largest disk verifies through the loss of a node", async () => {
   const wanted = { storageClassName: CLASS, mib: VOLUME_MIB, preferredNode: LOST_NODE };

@@ -16,6 +16,7 @@ import {
   CLUSTER_PROGRAMS,
   ensureHostPrograms,
   PYTHON_PROGRAMS,
+  QEMU_PROGRAMS,
   STORAGE_PROGRAMS,
   TRACE_PROGRAMS,
 } from "../host-packages.ts";
@@ -44,6 +45,7 @@ const PROVIDERS: Readonly<Record<Need, () => Promise<void> | void>> = {
   go: () => check(findInPath("go") !== undefined, "go is not in PATH"),
   python: () => install(PYTHON_PROGRAMS),
   strace: () => install(TRACE_PROGRAMS),
+  qemu: () => install(QEMU_PROGRAMS),
   micromamba: () => check(findInPath("micromamba") !== undefined, "micromamba is not in PATH"),
   chromium: () => install(BROWSER_PROGRAMS),
   async history() {

@@ -32,6 +32,8 @@ export const STORED_FORMATS: readonly string[] = [
   "controllers/odgm-collection/plan/grid/entries.ts",
   "workloads/rawstor/volume/stored-snapshots.ts",
   "workloads/mds/reconstruct/stored-fields.ts",
+  ...inFolder("workloads/rawstor", "encryption/encrypted-device", "encryption/wrapped-key"),
+  ...inFolder("workloads", "platform/xts/index", "rawstor/volume/stored-key"),
   ...inFolder("workloads/ost", "blocks", "intents", "layout", "superblock"),
   ...inFolder("workloads/ost/volumes", "dirty", "owner", "records", "sealed"),
   ...inFolder("workloads/ost/layers", "journal-format", "layer-format"),
