@@ -456,6 +456,25 @@ it("a stale copy is taken only when the current ones are gone and a user names i
   expect(world.map().spec.lease).toBeUndefined();
 });
 
+it("the status counts the snapshots that the promotion of a stale copy would lose", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  await world.change({ kind: "open", holder: "h", node: "n", features: ["snapshots"] });
+  await world.change({ kind: "leave-out", holder: "h", target: "a" });
+  await world.change({ kind: "request-snapshot", snapshot: { id: "s", name: "s" } });
+  const taken = {
+    id: "s",
+    layer: "l",
+    targets: ["bb"],
+    sizeBytes: GIB,
+    time: "2026-01-01T00:00:00Z",
+  };
+  await world.change({ kind: "take-snapshot", holder: "h", ...taken });
+  world.target("bb", 10 * GIB, {}, false);
+  await world.clock.advance(5_000);
+  expect(world.message("Ready")).toContain("takes a stale copy (a lacks 1 of the snapshots)");
+});
+
 it("with Delete a volume goes once nothing uses it and its map is gone", async () => {
   world.target("a", 10 * GIB);
   world.volume({ policy: { redundancy: { copies: 1 } }, deletionPolicy: "Delete" });
