@@ -2,7 +2,7 @@
 // the features that it uses, a lease names those that its holder has, and a client that lacks one
 // cannot open the volume. A map never loses a feature (docs/design/snapshots.md).
 import type { RawstorMapSpec } from "../rawstor/v1alpha1/index.ts";
-import type { MapOutcome } from "./volume-map.ts";
+import type { MapOutcome } from "./map-outcome.ts";
 
 /** The features that the clients and the mds of this release have. */
 export const VOLUME_FEATURES = ["snapshots", "stripes", "encryption"] as const;

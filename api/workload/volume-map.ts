@@ -8,6 +8,7 @@ import type {
   MapVolume,
   RawstorMapSpec,
 } from "../rawstor/v1alpha1/index.ts";
+import type { MapOutcome, MapRefusal } from "./map-outcome.ts";
 import type { AccessChange, KeyChange } from "./volume-access.ts";
 import { changeAccess, withKey } from "./volume-access.ts";
 import type { AttachmentChange, AttachRequest } from "./volume-attachment.ts";
@@ -126,36 +127,7 @@ export type MapChange =
   | ReaderChange
   | FillChange;
 
-/**
- * Why a change cannot be: `NotMade` its objects do not exist yet, `Made` they do; `InUse` another
- * client uses it; `Fenced` the lease is another's; `LastCopy` no current copy would be left;
- * `NoCopy` there is no such copy, or not in that state; `Smaller` volumes only grow;
- * `Attached` another node has the volume; `Stale` the change was decided at an older epoch;
- * `Unsupported` a program lacks a feature; `Invalid` a request is malformed; `Exists` another
- * snapshot has the id or name; `TooMany` snapshots; `NoSnapshot` none is in the required state.
- */
-export type MapRefusal =
-  | "Unsupported"
-  | "Invalid"
-  | "Exists"
-  | "TooMany"
-  | "NoSnapshot"
-  | "NotMade"
-  | "Made"
-  | "InUse"
-  | "Attached"
-  | "Stale"
-  | "Fenced"
-  | "LastCopy"
-  | "NoCopy"
-  | "Smaller"
-  | "Owned";
-
-/** `same`: it is so already, nothing needs to be stored. */
-export type MapOutcome =
-  | { readonly kind: "changed"; readonly spec: RawstorMapSpec }
-  | { readonly kind: "same" }
-  | { readonly kind: "refused"; readonly reason: MapRefusal; readonly message: string };
+export type { MapOutcome, MapRefusal };
 
 /** The map of a new volume, whose objects are to be made. */
 export function newMap(

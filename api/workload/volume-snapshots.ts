@@ -4,7 +4,7 @@
 import type { MapCopy, MapSnapshot, RawstorMapSpec } from "../rawstor/v1alpha1/index.ts";
 import { FAILURE_LENGTH_MAX } from "./volume-attachment.ts";
 import { usesFeature, withFeature } from "./volume-features.ts";
-import type { MapOutcome, MapRefusal } from "./volume-map.ts";
+import type { MapOutcome, MapRefusal } from "./map-outcome.ts";
 import { isLaterStripe } from "./volume-stripes.ts";
 
 /** The most snapshots of one volume, including those that are being deleted. */
@@ -139,7 +139,7 @@ export function snapshotsMissingOn(spec: RawstorMapSpec, target: string): readon
   );
 }
 
-/** The map in which the snapshots that the copy on `target` lacks are Lost, before its promotion. */
+/** Marks the snapshots that the copy on `target` lacks as Lost, before its promotion. */
 export function withLossByPromotion(spec: RawstorMapSpec, target: string): RawstorMapSpec {
   const lost = snapshotsMissingOn(spec, target);
   const failure = `the copy on ${target} was promoted, and does not have this snapshot`;

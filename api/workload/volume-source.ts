@@ -3,7 +3,7 @@
 // mds copies the snapshot and removes `source`; the operator then removes the reader. Each step
 // changes one map (docs/design/clones.md). `changeMap` of volume-map.ts applies these changes.
 import type { MapSnapshot, RawstorMapSpec } from "../rawstor/v1alpha1/index.ts";
-import type { MapOutcome, MapRefusal } from "./volume-map.ts";
+import type { MapOutcome, MapRefusal } from "./map-outcome.ts";
 import { changeSnapshots, snapshotOf } from "./volume-snapshots.ts";
 
 /** The most clones that read one snapshot at the same time. */

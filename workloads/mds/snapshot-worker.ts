@@ -22,7 +22,7 @@ import type { MapStore } from "./maps.ts";
 const HOLDER_SUFFIX = "-snapshots";
 const VOLUMES_MAX = 32;
 const POLL_MS = 50;
-/** The longest that a volume stays open, and so the time after which a peer's lease is abandoned. */
+/** The longest that a volume stays open. After this time a peer's lease counts as abandoned. */
 const OPEN_MS_MAX = 120_000;
 /** How long a volume stays open after its work, so that the space of its snapshots is reported. */
 const REVIEW_MS_MAX = 5_000;

@@ -3,10 +3,13 @@ import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
 import { Mds, VolumeMapSchema } from "#api/gen/rawstor-mds_pb.ts";
+import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
 import { addService, startGrpcServer } from "#workloads/platform/grpc/index.ts";
 import { MdsClient } from "#workloads/rawstor/volume/mds-client.ts";
 
 import { ID } from "./volume-bed.ts";
+
+type Handlers = ServiceHandlers<typeof Mds>;
 
 it("a client accepts an older mds only until it has seen that the volume uses a feature", async () => {
   const older = { volumeId: ID, epoch: 5n };
@@ -15,7 +18,7 @@ it("a client accepts an older mds only until it has seen that the volume uses a 
   const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (services) =>
     addService(services, Mds, {
       getVolume: () => Promise.resolve(create(VolumeMapSchema, answers.shift())),
-    }),
+    } as unknown as Handlers),
   );
   const client = new MdsClient({ address: `127.0.0.1:${server.port}`, volumeId: ID, holder: "h" });
   try {

@@ -227,7 +227,7 @@ export class Maintenance {
     await this.#report(undefined);
   }
 
-  /** Fills the layers, and again if a snapshot may have become Ready before the replica is current. */
+  /** Fills the layers and marks the replica current. Repeats that if the epoch has changed. */
   async #makeCurrent(link: CopyLink, layers: LayerRebuild): Promise<void> {
     const { membership, onFailed } = this.#parts;
     const { holder } = membership.options;

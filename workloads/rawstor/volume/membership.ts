@@ -376,7 +376,7 @@ export class Membership {
    */
   async #applyView(view: VolumeView, onFailed: OnFailed): Promise<void> {
     const isNew = view.spec.epoch > this.spec.epoch;
-    // A rebuild connects to an `Out` replica before it joins, and a snapshot may change the map then.
+    // A rebuild connects to an `Out` replica before it joins; a snapshot may come between.
     const joining = copiesIn(this.spec, "Out").filter(({ target }) => !this.writeSet.has(target));
     this.#view = view;
     const out = copiesIn(view.spec, "Out")

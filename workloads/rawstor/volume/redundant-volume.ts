@@ -465,7 +465,7 @@ export class RedundantVolume implements RemoteDevice {
     if (this.#membership.isClosed) return;
     this.#io.handle({ kind: "tick" });
     // While I/O is stalled, the maintenance loop may be blocked too. Check the map here, because it
-    // may show a takeover or a target's new address. A long rebuild must not delay a snapshot either.
+    // may show a takeover or a target's new address. A rebuild must not delay a snapshot either.
     if (this.#calls.waitingForMs !== undefined || this.#isMapStale) void this.#checkMap();
     this.layers.tick();
     this.#options.time.schedule(TICK_MS, () => this.#tick());
