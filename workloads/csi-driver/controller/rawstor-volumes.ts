@@ -54,7 +54,8 @@ export function rawstorVolumes(kube: KubeClient): Volumes {
       const { items } = (await answered(kube({ method: "GET", path }))) as {
         readonly items: readonly RawstorVolume[];
       };
-      return items.map(knownOf).sort((a, b) => (a.volumeId < b.volumeId ? -1 : 1));
+      const kept = items.filter(({ metadata }) => !isDataDeleted(metadata));
+      return kept.map(knownOf).sort((a, b) => (a.volumeId < b.volumeId ? -1 : 1));
     },
     capacity: async (parameters) => roomFor(parsePolicy(parameters), await listTargets(kube)),
   };

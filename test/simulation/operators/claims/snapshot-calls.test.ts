@@ -134,7 +134,9 @@ it("a snapshot is listed and deleted after its volume, which takes no new one", 
   const made = await take("first");
   await world.change(id, { kind: "close", holder });
   patchMap({ attachment: null });
+  expect(await world.csi.list()).toHaveLength(1);
   await world.csi.remove(HANDLE);
+  expect(await world.csi.list()).toEqual([]);
   await world.wait();
   expect(await snapshots.list({ volumeId: HANDLE })).toEqual([made]);
   expect(await snapshots.create({ name: "first", volumeId: HANDLE })).toEqual(made);
