@@ -89,10 +89,7 @@ export class SpaceBudget {
   /** The size of the largest replica that can be allocated now. */
   async freeBytes(): Promise<number> {
     const capacityBytes = await this.#limitBytes();
-    return Math.max(
-      0,
-      Math.min(await this.#unreservedBytes(), capacityBytes - this.usedBytes),
-    );
+    return Math.max(0, Math.min(await this.#unreservedBytes(), capacityBytes - this.usedBytes));
   }
 
   /**
@@ -106,7 +103,9 @@ export class SpaceBudget {
     const strict = isVolume || this.#table.hasOwned;
     const otherPendingBytes = this.#table.comingBytes - moreBytes;
     const free =
-      strict && excessBytes <= 0 ? (await this.#unreservedBytes()) - otherPendingBytes : moreBytes;
+      strict && excessBytes <= 0
+        ? (await this.#unreservedBytes(moreBytes + otherPendingBytes)) - otherPendingBytes
+        : moreBytes;
     if (excessBytes <= 0 && moreBytes <= free) return;
     const left = Math.max(0, excessBytes > 0 ? moreBytes - excessBytes : free);
     const message = `object ${id}: ${String(moreBytes)} bytes wanted, ${String(left)} are free`;
@@ -118,11 +117,19 @@ export class SpaceBudget {
     return Math.floor((await this.capacityBytes()) * (this.#overcommitPercent / 100));
   }
 
-  async #unreservedBytes(): Promise<number> {
+  /**
+   * The room for new objects. If `enoughBytes` fit even with every object counted as empty, that
+   * lower bound is returned, so that an allocation need not look at the files of all objects.
+   */
+  async #unreservedBytes(enoughBytes = Infinity): Promise<number> {
     if (this.#overcommitPercent > 100) {
       const { totalBytes, availableBytes } = await observeSpace(this.#folder);
       return availableBytes < totalBytes * OVERCOMMIT_FREE_SHARE ? 0 : Infinity;
     }
+    let reservedMax = this.#layers().promisedBytes;
+    for (const { sizeBytes } of this.#table.objects) reservedMax += fileBytes(sizeBytes);
+    const leastBytes = freeForObjects(await observeSpace(this.#folder), reservedMax);
+    if (leastBytes >= enoughBytes) return leastBytes;
     return freeForObjects(await observeSpace(this.#folder), await this.#reservedBytes());
   }
 

@@ -1,0 +1,136 @@
+// The order and the limits of repairs: the worker over many maps in memory, with simulated repairs.
+import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
+
+import type { MapCopy, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { silentLogger } from "#workloads/platform/log/index.ts";
+
+import type { MapStore } from "./maps.ts";
+import type { Repairs, TargetObjects } from "./ports.ts";
+import { REPAIR_CAPACITY } from "./repair-queue.ts";
+import { Worker } from "./worker.ts";
+
+const MIB = 1 << 20;
+const LARGE_BYTES = 100 * 2 ** 30;
+/** Longer than the delay before a repair. */
+const DUE_MS = 36_000;
+const TARGETS = ["lost", "a", "b", "c", "new"].map((name) => {
+  const ready = {
+    type: "Ready",
+    status: name === "lost" ? "False" : "True",
+    lastTransitionTime: 0,
+  };
+  return { metadata: { name }, status: { conditions: [ready] } } as unknown as OstTarget;
+});
+
+interface Volume {
+  /** Current copies on running targets. One more is on the lost target. */
+  readonly left: number;
+  readonly sizeBytes?: number;
+  /** How long its repair takes; Infinity for one that is blocked. */
+  readonly seconds: number;
+}
+
+class World {
+  /** The volumes in the order in which their repairs started. */
+  readonly started: string[] = [];
+  readonly running = new Set<string>();
+  runningMax = 0;
+  /** The seconds of repair that each degraded volume still needs. */
+  readonly todo = new Map<string, number>();
+  readonly #maps = new Map<string, RawstorMap>();
+  #notify: (id: string) => void = () => undefined;
+  readonly worker: Worker;
+
+  constructor() {
+    const store = {
+      get: (id: string) => this.#maps.get(id),
+      list: () => [...this.#maps.values()],
+      targets: () => TARGETS,
+      watch: (listener: (id: string) => void) => ((this.#notify = listener), () => undefined),
+    } as unknown as MapStore;
+    const repairs: Repairs = {
+      needs: (_spec, id) => this.todo.has(id),
+      run: (id, mustYield) => this.#repair(id, mustYield),
+      takeOver: () => Promise.resolve(),
+    };
+    this.worker = new Worker(store, {} as TargetObjects, repairs, silentLogger);
+    this.worker.start();
+  }
+
+  add(id: string, { left, sizeBytes = MIB, seconds }: Volume): void {
+    const copies = ["lost", "a", "b", "c"]
+      .slice(0, left + 1)
+      .map((target): MapCopy => ({ target, address: target, state: "Current" }));
+    const policy = { copies: left + 1, minCopies: 1, failureDomain: "Host" } as const;
+    const spec = { sizeBytes, epoch: 1, policy, copies };
+    this.#maps.set(id, { metadata: { name: id }, spec } as unknown as RawstorMap);
+    this.todo.set(id, seconds);
+    this.#notify(id);
+  }
+
+  async #repair(id: string, mustYield: Parameters<Repairs["run"]>[1]): Promise<void> {
+    this.started.push(id);
+    this.runningMax = Math.max(this.runningMax, this.running.add(id).size);
+    for (let left = this.todo.get(id) ?? 0; left > 0; this.todo.set(id, --left)) {
+      if (mustYield?.(left === Infinity) === true) break;
+      await new Promise((resolve) => setTimeout(resolve, 1_000));
+    }
+    if (this.todo.get(id) === 0) this.todo.delete(id);
+    this.running.delete(id);
+    // Closing the volume changes its map.
+    const map = this.#maps.get(id) as RawstorMap;
+    const resourceVersion = String(this.started.length);
+    this.#maps.set(id, { ...map, metadata: { ...map.metadata, resourceVersion } });
+    this.#notify(id);
+  }
+}
+
+let world: World;
+
+beforeEach(() => {
+  jest.useFakeTimers();
+  world = new World();
+});
+
+afterEach(() => {
+  world.worker.stop();
+  jest.useRealTimers();
+});
+
+it("2,000 volumes are repaired a few at a time, fewest current copies first", async () => {
+  const leftOf = (at: number): number => 3 - (at % 3);
+  for (let at = 0; at < 2_000; at++) world.add(String(at), { left: leftOf(at), seconds: 2 });
+  expect(jest.getTimerCount()).toBe(2_000);
+  await jest.advanceTimersByTimeAsync(300_000);
+  expect([world.todo.size, world.runningMax, jest.getTimerCount()]).toEqual([
+    0,
+    REPAIR_CAPACITY,
+    0,
+  ]);
+  // The first ones start as they become due, before the others have joined the queue.
+  const order = world.started.slice(REPAIR_CAPACITY, 1_900).map((id) => leftOf(Number(id)));
+  expect(order).toEqual(order.toSorted());
+}, 120_000);
+
+it("four large volumes run at a time, and one of them yields to a more urgent one", async () => {
+  for (const id of "abcde") world.add(id, { left: 2, sizeBytes: LARGE_BYTES, seconds: 200 });
+  await jest.advanceTimersByTimeAsync(DUE_MS);
+  expect(world.started).toEqual([..."abcd"]);
+  world.add("urgent", { left: 1, sizeBytes: LARGE_BYTES, seconds: 200 });
+  await jest.advanceTimersByTimeAsync(DUE_MS + 2_000);
+  expect(world.started).toEqual([..."abcd", "urgent"]);
+  expect(world.running.size).toBe(4);
+  await jest.advanceTimersByTimeAsync(600_000);
+  expect([world.todo.size, world.runningMax]).toEqual([0, 4]);
+});
+
+it("blocked repairs yield to less urgent ones, and are tried again", async () => {
+  for (const id of "abcd") world.add(id, { left: 1, sizeBytes: LARGE_BYTES, seconds: Infinity });
+  await jest.advanceTimersByTimeAsync(DUE_MS);
+  for (const id of "efghij") world.add(id, { left: 2, sizeBytes: LARGE_BYTES, seconds: 100 });
+  await jest.advanceTimersByTimeAsync(DUE_MS + 2_000);
+  expect([...world.running]).toEqual([..."efgh"]);
+  await jest.advanceTimersByTimeAsync(400_000);
+  expect(world.started.slice(4, 10)).toEqual([..."efghij"]);
+  expect([[...world.todo.keys()], [...world.running].sort()]).toEqual([[..."abcd"], [..."abcd"]]);
+});
