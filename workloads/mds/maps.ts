@@ -3,8 +3,14 @@
 // call.
 import { setTimeout as delay } from "node:timers/promises";
 
-import type { Informer, KubeConfig, KubernetesObject, ObjectCache } from "@kubernetes/client-node";
-import { ApiException, CustomObjectsApi, makeInformer } from "@kubernetes/client-node";
+import type {
+  CustomObjectsApi,
+  Informer,
+  KubeConfig,
+  KubernetesObject,
+  ObjectCache,
+} from "@kubernetes/client-node";
+import { ApiException, makeInformer } from "@kubernetes/client-node";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage, PlatformError } from "#api/base/index.ts";
@@ -20,6 +26,8 @@ import type {
 import { OST_TARGET, RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapChange, MapRefusal } from "#api/workload/volume-map.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/volume-map.ts";
+
+import { customObjectsApiOf } from "./shared-connections.ts";
 
 /** A change to a volume map was refused, or the map does not exist (reason `Missing`). */
 export class MapRefusedError extends PlatformError {
@@ -105,7 +113,7 @@ export class KubeMaps implements MapStore {
   #stopped = false;
 
   private constructor(config: KubeConfig, log: Logger) {
-    this.#api = config.makeApiClient(CustomObjectsApi);
+    this.#api = customObjectsApiOf(config);
     this.#log = log;
     this.#maps = this.#informer<RawstorMap & KubernetesObject>(config, RAWSTOR_MAP);
     this.#targets = this.#informer<OstTarget & KubernetesObject>(config, OST_TARGET);

@@ -30,6 +30,7 @@ export const STORED_FORMATS: readonly string[] = [
   "workloads/odgm/meta/stored-trace.ts",
   "controllers/class-runtime/plan/goals/raised.ts",
   "controllers/odgm-collection/plan/grid/entries.ts",
+  "controllers/ost-target/plan/record.ts",
   "workloads/rawstor/volume/stored-snapshots.ts",
   "workloads/mds/reconstruct/stored-fields.ts",
   ...inFolder("workloads/rawstor", "encryption/encrypted-device", "encryption/wrapped-key"),

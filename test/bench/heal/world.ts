@@ -5,7 +5,8 @@ import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { CustomObjectsApi, KubeConfig } from "@kubernetes/client-node";
+import type { CustomObjectsApi } from "@kubernetes/client-node";
+import { KubeConfig } from "@kubernetes/client-node";
 
 import { OST_TARGET } from "#api/rawstor/v1alpha1/index.ts";
 import type { OstStatus } from "#api/workload/ost.ts";
@@ -16,10 +17,13 @@ import type { OstProcess } from "#test/conformance/ost/ost-process.ts";
 import { keyFile, Scratch, startOst } from "#test/conformance/ost/ost-process.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { KubeMaps } from "#workloads/mds/maps.ts";
+import { customObjectsApiOf } from "#workloads/mds/shared-connections.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 const ANY_PORT = "127.0.0.1:0";
+/** As in the images of both programs. */
+const HEAP_FLAG = "--max-semi-space-size=4";
 const MS_PER_TICK = 10;
 /** Longer than the operator waits before it replaces a target. */
 const LOST_SINCE_MS = 600_000;
@@ -52,7 +56,7 @@ export class World {
     await waitForCrds(cluster);
     const config = new KubeConfig();
     config.loadFromFile(cluster.kubeconfigPath);
-    this.api = config.makeApiClient(CustomObjectsApi);
+    this.api = customObjectsApiOf(config);
     const key = ["--key-file", keyFile(this.#logs)];
     for (const name of NAMES) await this.#addTarget(name, key);
     const common = ["--kubeconfig", cluster.kubeconfigPath, "--health-listen", ANY_PORT];
@@ -140,7 +144,9 @@ export class World {
 
   #run(name: string, main: string, args: readonly string[]): void {
     const log = openSync(join(this.#logs, name), "w");
-    const child = spawn(process.execPath, [main, ...args], { stdio: ["ignore", log, log] });
+    const child = spawn(process.execPath, [HEAP_FLAG, main, ...args], {
+      stdio: ["ignore", log, log],
+    });
     closeSync(log);
     process.once("exit", () => child.kill("SIGKILL"));
     this.#programs.set(name, child);
