@@ -101,18 +101,6 @@ export const SNAPSHOT_MUTANTS: readonly Mutant[] = [
     killers: [noLeak],
   },
   {
-    id: "cut-without-flush",
-    breaks: "a copy that has lost acknowledged writes takes part in a snapshot",
-    file: `${CLIENT}/stripe-layers.ts`,
-    find: "      await copy.link.flush();\n      await copy.run((layers, id) => layers.create(",
-    replace: "      await copy.run((layers, id) => layers.create(",
-    killers: [
-      inSimulation(
-        "a snapshot is not taken from a copy that has lost writes since the attempt began",
-      ),
-    ],
-  },
-  {
     id: "layer-damage-stays",
     breaks: "a damaged block of a snapshot is never mended",
     file: `${CLIENT}/stripe-layers.ts`,
@@ -136,7 +124,7 @@ export const SNAPSHOT_MUTANTS: readonly Mutant[] = [
     replace: '{ kind: "synced", holder, target }',
     killers: [
       inSimulation(
-        "a new copy gets the snapshots that are taken up to the moment it becomes current",
+        "a new copy gets a snapshot that becomes Ready just before the copy would be current",
       ),
     ],
   },

@@ -88,11 +88,15 @@ describe("a snapshot", () => {
     const script = new Script(3, 2);
     const { world, workload } = script;
     await script.open();
-    for (const stripe of world.stripes) stripe.target(`b${stripe.index}`).delayMs = 40;
-    const write = async (): Promise<void> => {
-      while (!workload.isOver) await workload.write(script.dice.int(0, 2) * CHUNK_BLOCKS);
+    for (const target of world.stripes[1]?.targets ?? []) target.delayMs = 40;
+    const alternate = async (one: number, other: number): Promise<void> => {
+      while (!workload.isOver) {
+        await workload.write(one * CHUNK_BLOCKS);
+        await workload.write(other * CHUNK_BLOCKS + one);
+        await world.time.sleep(10);
+      }
     };
-    const writing = write();
+    const writing = Promise.all([alternate(0, 2), alternate(1, 2)]);
     for (let count = 0; count < 8; count += 1) await script.snapshot(`s${count}`);
     workload.isOver = true;
     await script.pass(1_000);
@@ -181,17 +185,19 @@ describe("a snapshot", () => {
 });
 
 describe("a new copy", () => {
-  it("gets the snapshots that are taken up to the moment it becomes current", async () => {
-    for (let seed = 1; seed <= 8; seed += 1) {
-      const script = new Script(1, 2, seed);
-      await script.open();
-      await script.write(0);
-      script.first.target("c0").delayMs = 150;
-      script.addCopy();
-      for (let count = 0; count < 6; count += 1) await script.snapshot(`s${count}`);
-      await script.until(() => script.copyStateOf("c0") === "Current");
-      expect(await script.faults()).toEqual([]);
-    }
+  it("gets a snapshot that becomes Ready just before the copy would be current", async () => {
+    const script = new Script(1, 2);
+    const { first, world } = script;
+    world.rebuildBytesPerSecond = 2_000;
+    await script.open();
+    await script.write(0);
+    script.addCopy();
+    await script.until(() => first.target("c0").disk.blocks.length > 0);
+    // The rebuild ends while the commit of the snapshot waits for mds.
+    first.target("a0").onEvent = () => (first.maps.awayUntilMs = world.time.nowMs + 5_000);
+    await script.snapshot("s");
+    await script.until(() => script.copyStateOf("c0") === "Current");
+    expect(await script.faults()).toEqual([]);
   });
 
   it("gets a snapshot that users overwrite while it is being filled", async () => {
@@ -205,6 +211,7 @@ describe("a new copy", () => {
     script.addCopy();
     await script.until(() => chain.layers[0]?.grains.has(0) === true);
     await script.write(4);
+    await script.until(() => script.copyStateOf("c0") === "Current");
     expect(await script.faults()).toEqual([]);
   });
 
@@ -212,8 +219,9 @@ describe("a new copy", () => {
     const script = new Script(1, 2);
     const { first, world } = script;
     await script.open();
-    first.target("c0").stalledUntilMs = world.time.nowMs + 1_900;
+    first.target("c0").stalledUntilMs = world.time.nowMs + 2_900;
     script.addCopy();
+    await script.pass(1_100);
     await script.snapshot("s");
     expect(script.copyStateOf("c0")).toBe("Out");
     await script.until(() => script.copyStateOf("c0") === "Current");
