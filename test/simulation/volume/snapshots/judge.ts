@@ -69,9 +69,9 @@ export class SnapshotJudge {
     return values.map((value) => history.judge(block, value, sinceMs)).find(Boolean);
   }
 
-  /** Checks all snapshots on the current copies of a stripe, or on those of them in `targets`. */
-  verify(stripe: SimStripe, targets: readonly SimTarget[] = stripe.targets): void {
-    for (const { name, disk } of stripe.holders.filter((one) => targets.includes(one))) {
+  /** Checks all snapshots on these targets of a stripe, by default on all current copies. */
+  verify(stripe: SimStripe, targets: readonly SimTarget[] = stripe.holders): void {
+    for (const { name, disk } of targets) {
       for (const [id, { layer, contents }] of this.taken) {
         const found = contentOf(disk, layer);
         const block = found === undefined ? undefined : differenceOf(found, contents[stripe.index]);
@@ -96,9 +96,11 @@ export class SnapshotJudge {
       if (known === undefined) this.#record(id, layer, sizeBytes);
       else if (known.layer !== layer) world.violate(`changed: ${id} was taken a second time`);
     }
+    // The targets do not know yet that a rebuilt copy is current, so `holders` does not list it.
     const joined = spec.copies
-      .filter(({ target, state }) => state === "Current" && stateOf(before, target) !== "Current")
-      .map(({ target }) => stripe.target(target));
+      .filter(({ target, state }) => state === "Current" && stateOf(before, target) === "Syncing")
+      .map(({ target }) => stripe.target(target))
+      .filter(({ disk }) => !disk.isEmpty);
     if (joined.length > 0 && this.taken.size > 0) world.count("rebuilt-layers");
     this.verify(stripe, joined);
   }

@@ -109,7 +109,8 @@ class Run {
     for (const stripe of world.stripes) {
       for (const target of stripe.targets) {
         target.onEvent = (event) => {
-          if (event === "crashed") world.judge.verify(stripe, [target]);
+          if (event === "crashed" && stripe.holders.includes(target))
+            world.judge.verify(stripe, [target]);
           if (event === "layer-repaired") world.count(event);
           if (RACES.includes(event) && dice.chance(0.4)) {
             world.time.after(0, () => void workload.burst());
