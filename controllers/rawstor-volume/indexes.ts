@@ -66,7 +66,7 @@ export const MAPS_BY_SNAPSHOT: Index<RawstorMap> = {
   values: ({ spec }) => (isLaterStripe(spec) ? [] : (spec.snapshots ?? []).map(({ id }) => id)),
 };
 
-/** Clones that are not complete, by the id of their snapshot or NAMESPACE/NAME of their original. */
+/** Incomplete clones, by the id of their snapshot or NAMESPACE/NAME of their original. */
 export const VOLUMES_BY_SOURCE: Index<RawstorVolume> = {
   kind: VOLUME,
   name: "source",

@@ -15,7 +15,7 @@ export const EXCEPTIONS: readonly TidyException[] = [
   },
   {
     rule: "twice",
-    path: "controllers/rawstor-volume/observe.ts",
+    path: "controllers/rawstor-volume/indexes.ts",
     reason: "each kind declares what it watches, and may not import another kind",
   },
   {

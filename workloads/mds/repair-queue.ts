@@ -24,7 +24,7 @@ const OFFSET_MAX_MS = 5_000;
 
 /**
  * The total weight of the running repairs. A repair weighs 1 per 256 MiB and at most 8, so 4 large
- * volumes share the bandwidth, and 32 small ones overlap their waits for a lost target's read lease.
+ * volumes share the bandwidth, and 32 small ones overlap their waits for expiring read leases.
  */
 export const REPAIR_CAPACITY = 32;
 const WEIGHT_BYTES = 256 << 20;

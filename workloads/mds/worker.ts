@@ -61,7 +61,7 @@ class NoSurvivorError extends PlatformError {
 
 /**
  * Reconciles volume maps. Each volume runs one step at a time. Each kind of step has a lane of
- * limited capacity, so that a backlog of repairs or deletions delays neither fencing nor new volumes.
+ * limited capacity, so a backlog of repairs or deletions delays neither fencing nor new volumes.
  */
 export class Worker {
   readonly #maps: MapStore;

@@ -53,7 +53,7 @@ export interface TargetRecord {
   readonly target: string;
   /** Undefined: formatting is intended. */
   readonly incarnation?: string;
-  /** Uid of the OstTarget whose device was found empty. Removed when the incarnation is recorded. */
+  /** Uid of the OstTarget whose device was found empty. Removed once it has an incarnation. */
   readonly blankFor?: string;
 }
 

@@ -1,32 +1,14 @@
 // Keeps the copies of one map on targets that serve, whether a RawstorVolume owns the map or its
 // data is retained. Pure.
-import type { LabelSelector } from "#api/meta/index.ts";
-import type {
-  MapCopy,
-  MapWork,
-  RawstorMapSpec,
-  SnapshotSpace,
-} from "#api/rawstor/v1alpha1/index.ts";
-import type { MakingChange, WantedChange } from "#api/workload/volume-map.ts";
+import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { WantedChange } from "#api/workload/volume-map.ts";
 import { changeMap } from "#api/workload/volume-map.ts";
 import { copyBytesOf, reserveBytesOf } from "#api/workload/volume-space.ts";
 
+import type { Copies, CopiesPlan } from "./copies-plan.ts";
 import { keptCopies } from "./locality.ts";
 import type { Place, Placement } from "./placement.ts";
 import { place } from "./placement.ts";
-
-/** A map, and the targets that it may use. */
-export interface Copies {
-  readonly id: string;
-  readonly spec: RawstorMapSpec;
-  readonly selector: LabelSelector | undefined;
-  /** The last report of the client that rebuilds its copies. */
-  readonly work?: MapWork | undefined;
-  /** The space of its snapshots, which every copy needs too. */
-  readonly snapshots?: readonly SnapshotSpace[] | undefined;
-  /** Targets that a new copy takes last, such as those of the volume's other stripes. */
-  readonly avoid?: readonly string[] | undefined;
-}
 
 /** A target that has not served for `replaceAfterMs` is replaced. */
 export interface Timing {
@@ -34,14 +16,7 @@ export interface Timing {
   readonly replaceAfterMs: number;
 }
 
-/** Changes of the map, in order. */
-export interface CopiesPlan {
-  readonly changes: readonly (WantedChange | MakingChange)[];
-  /** Why there is no place for a copy that is missing. */
-  readonly shortage?: string;
-  /** When the plan changes without an event, such as when a target counts as lost. */
-  readonly dueInMs?: number;
-}
+export type { Copies, CopiesPlan };
 
 /** No data is lost with a target of a volume that no client has had, and its claim waits. */
 const REPLACE_NEW_AFTER_MS = 60_000;

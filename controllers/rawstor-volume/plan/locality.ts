@@ -5,7 +5,7 @@ import type { MapCopy, VolumeLocality } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { copyBytesOf, reserveBytesOf } from "#api/workload/volume-space.ts";
 
-import type { Copies, CopiesPlan } from "./copies.ts";
+import type { Copies, CopiesPlan } from "./copies-plan.ts";
 import type { Place } from "./placement.ts";
 import { domainOf, place, sizeText } from "./placement.ts";
 

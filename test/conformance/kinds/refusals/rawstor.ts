@@ -90,6 +90,11 @@ export const rawstorVolumeRefusals: readonly Refusal[] = [
     field: "spec.policy.compression",
   },
   {
+    name: "a local copy of a striped volume",
+    spec: { ...volume, policy: { chunkSize: "4Mi", locality: "Preferred" } },
+    field: "spec.policy.locality",
+  },
+  {
     name: "an unknown failure domain",
     spec: { ...volume, policy: { failureDomain: "Room" } },
     field: "spec.policy.failureDomain",
