@@ -4,7 +4,7 @@
 // it serves as a fencing token: a later stripe stores the highest number that has opened it and the
 // highest that was revoked, and refuses anything older. A later stripe is never detached.
 import type { RawstorMapSpec } from "../rawstor/v1alpha1/index.ts";
-import type { AttachmentId, AttachRefusal, AttachRequest } from "./volume-attachment.ts";
+import type { AttachmentId, AttachRefusal, AttachRequest } from "./attach-request.ts";
 
 /** By mds: applies a revocation of stripe 0 to a later stripe. */
 export type RevokeStripe = { readonly kind: "revoke-stripe" } & AttachmentId;
@@ -15,7 +15,7 @@ export function refuseStripeClient(
   { node, attach }: { readonly node: string; readonly attach?: AttachRequest },
 ): AttachRefusal | undefined {
   if (attach === undefined || attach.kind === "new" || attach.number === undefined) {
-    const message = `this is stripe ${String(stripe?.index)}: open volume ${stripe?.volumeId ?? ""}`;
+    const message = `it is stripe ${String(stripe?.index)}: open volume ${stripe?.volumeId ?? ""}`;
     return { reason: "Attached", message };
   }
   const isSame = attachment?.node === node && attachment.number === attach.number;

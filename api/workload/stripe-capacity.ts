@@ -66,7 +66,7 @@ export function stripeShortageOf(
   return `${stripes} wanted${apart}, but the targets have room for ${room}${advice}`;
 }
 
-/** How the volumes of a class are spread. `targets` is the number of stripes, or 0 for automatic. */
+/** How the volumes of a class are spread. `targets` is the number of stripes; 0 is automatic. */
 export interface StripePolicy {
   readonly chunkBytes: number;
   readonly targets: number;

@@ -2,15 +2,15 @@
 // the node's driver does not free the volume, and ends only by a detach or a revocation
 // (docs/design/handover.md). `changeMap` of volume-map.ts applies these changes.
 import type { MapAttachment, RawstorMapSpec } from "../rawstor/v1alpha1/index.ts";
+import type { AttachmentId, AttachRefusal, AttachRequest } from "./attach-request.ts";
 import type { RevokeStripe } from "./stripe-attachment.ts";
 import { refuseStripeClient, revokeStripe, withStripeClient } from "./stripe-attachment.ts";
 import { isLaterStripe } from "./volume-stripes.ts";
 
+export type { AttachmentId, AttachRefusal, AttachRequest };
+
 /** Longest text of a failure that a map stores. */
 export const FAILURE_LENGTH_MAX = 1024;
-
-/** Names one attachment, so that a late change cannot affect its successor. */
-export type AttachmentId = Pick<MapAttachment, "node" | "number">;
 
 /** By the driver of the attached node. */
 export type NodeChange =
@@ -27,21 +27,6 @@ export type AttachmentChange =
   | ({ readonly kind: "revoke" } & AttachmentId)
   /** By mds: every current copy has the epoch of the revocation, or a newer one. */
   | { readonly kind: "fenced"; readonly epoch: number };
-
-/** How a client that opens a volume attaches it. */
-export type AttachRequest =
-  /** Begins an attachment. It replaces an earlier one of the same node and pod. */
-  | { readonly kind: "new"; readonly pod?: string }
-  /** Continues an attachment. No `number`: it began under a release without attachments. */
-  | { readonly kind: "resume"; readonly number?: number }
-  /** Opens a later stripe under the attachment of stripe 0 that has this number. */
-  | { readonly kind: "follow"; readonly number: number };
-
-/** Why a client may not open a volume. */
-export interface AttachRefusal {
-  readonly reason: "Attached" | "Fenced";
-  readonly message: string;
-}
 
 /**
  * The node that uses the volume. The lease of a client that does not attach, such as an older

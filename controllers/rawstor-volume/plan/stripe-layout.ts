@@ -31,6 +31,6 @@ export function layoutProblem(
   if (spec.policy?.chunkSize === undefined || chunkSizeBytes(chunkSize) === stripe.chunkBytes) {
     return undefined;
   }
-  const message = `the volume has chunks of ${sizeText(stripe.chunkBytes)}: adopt it with that size`;
+  const message = `the volume has chunks of ${sizeText(stripe.chunkBytes)}: adopt it with those`;
   return { reason, path: "spec.policy.chunkSize", message };
 }

@@ -121,7 +121,8 @@ export function missingGrowth(
   if (short[0] === undefined) return undefined;
   if (maps.length > 1)
     return short.map((one) => `${one.target} ${one.needs} and ${one.has}`).join(", ");
-  return `each copy ${short[0].needs}, but ${short.map((one) => `${one.target} ${one.has}`).join(", ")}`;
+  const rooms = short.map((one) => `${one.target} ${one.has}`).join(", ");
+  return `each copy ${short[0].needs}, but ${rooms}`;
 }
 
 /** Free bytes of the targets that take volumes, by failure domain. */
