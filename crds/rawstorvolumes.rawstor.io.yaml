@@ -645,7 +645,7 @@ spec:
                         type: string
                         maxLength: 1024
                       id:
-                        description: What source.snapshotId of a clone names.
+                        description: Id to give as source.snapshotId of a clone.
                         type: string
                         maxLength: 63
                       name:

@@ -275,7 +275,7 @@ export interface RawstorVolumeStatus extends StatusBase {
 /** A snapshot of the volume. */
 export interface VolumeSnapshotStatus {
   /**
-   * What source.snapshotId of a clone names.
+   * Id to give as source.snapshotId of a clone.
    *
    * @maxLength 63
    */

@@ -12,7 +12,7 @@ export type StoredFields = Pick<
   "stripe" | "encryption" | "features" | "snapshots" | "source"
 >;
 
-/** `newest` is the document of the newest epoch, and `current` the records of its current copies. */
+/** `newest` is the newest epoch's document, and `current` the records of its current copies. */
 export function storedFieldsOf(
   newest: VolumeMapDocument,
   current: readonly VolumeRecord[],
