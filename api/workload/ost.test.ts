@@ -56,6 +56,7 @@ describe("ost settings", () => {
         listLimit: 1000,
         connectionsMax: 4096,
         spinMicroseconds: 0,
+        overcommitPercent: 100,
         scrubIntervalSeconds: 604_800,
         scrubBytesPerSecond: 32 * 2 ** 20,
         logLevel: "info",

@@ -17,11 +17,16 @@ function parseCount(text: string): number {
   throw new InvalidArgumentError("use a whole number from 1 to 99999");
 }
 
-const { volumes, mds: mdsCount } = new Command("heal")
+const {
+  volumes,
+  mds: mdsCount,
+  compare,
+} = new Command("heal")
   .option("--volumes <n>", "volumes of the large run", parseCount, 2_000)
   .option("--mds <n>", "instances of mds", parseCount, 2)
+  .option("--no-compare", "skip the small run and the comparison with it")
   .parse()
-  .opts<{ volumes: number; mds: number }>();
+  .opts<{ volumes: number; mds: number; compare: boolean }>();
 
 async function run(count: number): Promise<Healing> {
   const result = await heal({ volumes: count, mdsCount }, (text) => console.error(text));
@@ -32,7 +37,7 @@ async function run(count: number): Promise<Healing> {
   return result;
 }
 
-const small = await run(Math.ceil(volumes / FACTOR));
+const small = compare ? await run(Math.ceil(volumes / FACTOR)) : undefined;
 const large = await run(volumes);
 const costs: Readonly<Record<string, (result: Healing) => number>> = {
   seconds: ({ seconds }) => seconds,
@@ -42,6 +47,7 @@ const costs: Readonly<Record<string, (result: Healing) => number>> = {
   "mds-memory": ({ mds }) => mds.peakMiB,
 };
 for (const [name, costOf] of Object.entries(costs)) {
+  if (small === undefined) break;
   const ratio = Number((costOf(large) / costOf(small) / FACTOR).toFixed(2));
   const ok = ratio <= GROWTH_MAX;
   const target = `per volume <= ${GROWTH_MAX}x of the small run`;
