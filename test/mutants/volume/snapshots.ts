@@ -80,8 +80,7 @@ export const SNAPSHOT_MUTANTS: readonly Mutant[] = [
     breaks: "a snapshot is Ready while a later stripe may still drop its layer",
     file: TAKER,
     find: "await allEnded(cuts.slice(1).map(commit));",
-    replace:
-      "await allEnded([...cuts.slice(0, 1).map(commit)]).then(() => allEnded(cuts.slice(1).map(commit)));",
+    replace: "for (const cut of cuts) await commit(cut);",
     killers: [inSimulation("a snapshot is not Ready before every stripe has recorded it")],
   },
   {

@@ -1,4 +1,4 @@
-// The layer operations of a simulated connection (workloads/core/rawstor/ost/volumes/layer-port.ts).
+// The layer operations of a simulated connection, as `layer-port.ts` of the protocol has them.
 import type {
   ByteRange,
   LayerInfo,
@@ -15,14 +15,23 @@ import {
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
 import type { SimChain, StoredLayer } from "./sim-chain.ts";
+import type { SimDisk } from "./sim-disk.ts";
 import { checksumsOf } from "./sim-disk.ts";
-import type { SimTarget } from "./sim-target.ts";
 
 const BLOCK = CHECKSUM_BLOCK_BYTES;
 
+/** What the layer operations need of a target. */
+export interface LayerHost {
+  readonly disk: SimDisk;
+  readonly isFull: boolean;
+  readonly failsSync: boolean;
+  readonly onEvent: (event: "layer-repaired") => void;
+  resumeDeletions(): void;
+}
+
 /** Has the target do something. A request that `isFree` is served under any epoch. */
 export type Ask = <T>(
-  act: (target: SimTarget) => T,
+  act: (target: LayerHost) => T,
   options?: { readonly isFree?: boolean },
 ) => Promise<T>;
 
@@ -60,7 +69,7 @@ export class SimLayers implements TargetLayers {
   }
 
   open(_id: ObjectId, name: string): Promise<TargetLayer | undefined> {
-    const open = ({ disk }: SimTarget): TargetLayer | undefined => {
+    const open = ({ disk }: LayerHost): TargetLayer | undefined => {
       const layer = disk.chain.find(name);
       return layer === undefined ? undefined : new SimLayer(this.#ask, layer);
     };
@@ -155,7 +164,7 @@ class SimLayer implements TargetLayer {
   }
 
   #look<T>(offset: number, lengthBytes: number, look: (chain: SimChain) => T): Promise<T> {
-    const act = (target: SimTarget): T => {
+    const act = (target: LayerHost): T => {
       this.#assertUsable(chainOf(target), offset, lengthBytes);
       return look(target.disk.chain);
     };
@@ -165,7 +174,7 @@ class SimLayer implements TargetLayer {
   #store(
     offset: number,
     payload: Uint8Array,
-    store: (target: SimTarget, block: number, data: Uint8Array) => void,
+    store: (target: LayerHost, block: number, data: Uint8Array) => void,
   ): Promise<void> {
     const data = new Uint8Array(payload);
     return this.#ask((target) => {
@@ -190,12 +199,12 @@ class SimLayer implements TargetLayer {
   }
 }
 
-function chainOf({ disk }: SimTarget): SimChain {
+function chainOf({ disk }: LayerHost): SimChain {
   if (disk.isEmpty) throw new RawstorError("RAWSTOR_NOT_FOUND", "there is no such object");
   return disk.chain;
 }
 
-function writableChainOf(target: SimTarget): SimChain {
+function writableChainOf(target: LayerHost): SimChain {
   if (target.failsSync) throw new RawstorError("RAWSTOR_IO", "simulated");
   return chainOf(target);
 }

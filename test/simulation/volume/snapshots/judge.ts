@@ -7,10 +7,11 @@ import { snapshotOf } from "#api/workload/volume-snapshots.ts";
 import { piecesOf, stripeBytesOf } from "#api/workload/volume-stripes.ts";
 import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 
+import type { History } from "../history.ts";
 import type { SimDisk } from "../sim-disk.ts";
 import type { SimTarget } from "../sim-target.ts";
-import type { SimStripe } from "./stripe.ts";
-import type { SnapshotWorld } from "./world.ts";
+import type { SimTime } from "../sim-time.ts";
+import type { Shape, SimStripe } from "./stripe.ts";
 
 const BLOCK = CHECKSUM_BLOCK_BYTES;
 const SECTOR = 512;
@@ -24,6 +25,18 @@ export interface Taken {
   readonly sizeBytes: number;
   /** By the index of the stripe. */
   readonly contents: readonly Content[];
+}
+
+/** What the judge looks at, and where it reports. */
+interface JudgedWorld {
+  readonly time: SimTime;
+  readonly shape: Shape;
+  readonly stripes: readonly [SimStripe, ...SimStripe[]];
+  readonly history: History;
+  readonly mayBeTorn: boolean;
+  note(line: string): void;
+  count(name: string): void;
+  violate(what: string): void;
 }
 
 /** The distinct values that fill the sectors of a block: one, unless the block is torn. */
@@ -43,9 +56,9 @@ export class SnapshotJudge {
   readonly wanted = new Map<string, number>();
   /** Those of them that have been Ready. */
   readonly taken = new Map<string, Taken>();
-  readonly #world: SnapshotWorld;
+  readonly #world: JudgedWorld;
 
-  constructor(world: SnapshotWorld) {
+  constructor(world: JudgedWorld) {
     this.#world = world;
     for (const stripe of world.stripes) {
       stripe.maps.onChange = (before) => this.#onChange(stripe, before);

@@ -1,4 +1,4 @@
-// Snapshots and stripes under scripted faults, and a few seeds. Thousands: `npm run sim -- snapshots`.
+// Snapshots and stripes under scripted faults, and a few seeds. More: `npm run sim -- snapshots`.
 import { describe, expect, it } from "@jest/globals";
 
 import type { Step } from "../sim-chain.ts";

@@ -10,7 +10,6 @@ import { SimMaps } from "../sim-maps.ts";
 import type { SimClient } from "../sim-target.ts";
 import { SimTarget } from "../sim-target.ts";
 import type { SimTime } from "../sim-time.ts";
-import type { SnapshotWorld } from "./world.ts";
 
 /** The id of the volume, which is also that of stripe 0. */
 export const VOLUME_ID = "v";
@@ -23,6 +22,11 @@ export interface Shape {
   readonly copies: number;
 }
 
+/** The clients of the volume, which all stripes share. */
+interface Clients extends Pick<FaultWorld, "time" | "users" | "kill"> {
+  open(node: string): Promise<unknown>;
+}
+
 /** The faults of `../faults.ts` strike a stripe as if it were a whole volume. */
 export class SimStripe implements FaultWorld {
   readonly id: string;
@@ -32,14 +36,9 @@ export class SimStripe implements FaultWorld {
   readonly maps: SimMaps;
   calmUntilMs = 0;
   fragileUntilMs = 0;
-  readonly #world: SnapshotWorld;
+  readonly #world: Clients;
 
-  constructor(
-    world: SnapshotWorld,
-    index: number,
-    { layout, copies, ...shape }: Shape,
-    dice: Dice,
-  ) {
+  constructor(world: Clients, index: number, { layout, copies, ...shape }: Shape, dice: Dice) {
     this.#world = world;
     this.id = stripeIdOf(VOLUME_ID, index);
     this.index = index;
@@ -72,8 +71,8 @@ export class SimStripe implements FaultWorld {
   }
 
   /**
-   * Whether a current copy has lost its disk unnoticed. If the others then lose power, only a person
-   * can bring the volume back, by promoting a copy.
+   * Whether a current copy has lost its disk unnoticed. If the others then lose power, only a
+   * person can bring the volume back, by promoting a copy.
    */
   get hasLostDisk(): boolean {
     return this.holders.length < currentTargets(this).length;

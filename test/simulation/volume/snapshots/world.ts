@@ -1,5 +1,5 @@
-// The world of one seed: a volume of one to three stripes, the clients that open it through the real
-// wrapper, and the requests for snapshots. Everything follows from the seed.
+// The world of one seed: a volume of one to three stripes, the clients that open it through the
+// real wrapper, and the requests for snapshots. Everything follows from the seed.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { changeMap } from "#api/workload/volume-map.ts";
