@@ -88,7 +88,7 @@ class World {
     const spec = { size: "1Gi", policy: { redundancy: { copies }, ...policy } };
     const metadata = { namespace: "default", name };
     const volume = { apiVersion, kind: "RawstorVolume", metadata, spec };
-    this.server.userApply(RAWSTOR_VOLUME, volume as KubeObject);
+    this.server.userApply(RAWSTOR_VOLUME, volume);
     const uid = this.#idOf(name);
     const map = {
       sizeBytes: GIB,
@@ -98,7 +98,7 @@ class World {
       volume: { ...metadata, uid },
     };
     const stored = { apiVersion, kind: "RawstorMap", metadata: { name: uid }, spec: map };
-    this.server.userApply(RAWSTOR_MAP, stored as KubeObject);
+    this.server.userApply(RAWSTOR_MAP, stored);
   }
 
   patchMap(name: string, part: { readonly spec: object } | { readonly status: object }): void {
