@@ -5,6 +5,7 @@ import {
   closeSync,
   openSync,
   readdirSync,
+  readFileSync,
   rmSync,
   statSync,
   writeSync,
@@ -149,6 +150,26 @@ it("a failed sync of the journal fails the write, and the snapshot is whole afte
   rmSync(join(dataDir, "SUSPECT"));
   const again = await restart(dataDir);
   expect([await textOf(again.layer, 4), await textOf(again.object, 4)]).toEqual(["aaaa", "bbaa"]);
+});
+
+it("a start rewrites the group bitmap, which a failed sync leaves in the page cache only", async () => {
+  const { dataDir, layerFile } = await stoppedDisk();
+  const trace = join(scratch.folder(), "trace");
+  const wrapper = ["strace", "-f", "-qq", "-o", trace, "-P", layerFile, "-e", "trace=pwrite64"];
+  await stopOst(await startOst({ dataDir, wrapper }));
+  expect(readFileSync(trace, "utf8")).toContain(`, 512, ${String(trailerOf(SIZE).bitmapAt)})`);
+});
+
+it("a deletion ends on a disk that has no room to rename the layer's file", async () => {
+  const { dataDir, layerFile } = await stoppedDisk();
+  const fault = ["-P", layerFile, "-e", "inject=/^rename:error=ENOSPC"];
+  const wrapper = ["strace", "-f", "-qq", "-o", "/dev/null", ...fault];
+  const ost = await startOst({ dataDir, args: ["--key-file", keyFile(scratch.folder())], wrapper });
+  const { object, layers } = await openCopy(ost.port);
+  await layers.delete(ID, "old");
+  await deletionsEnded(layers);
+  await object.write(0, Buffer.alloc(BLOCK, "c"));
+  expect(readdirSync(join(dataDir, "layers")).filter((one) => one.startsWith(ID))).toEqual([]);
 });
 
 const OWN_MOUNTS = ["--user", "--map-root-user", "--mount"];

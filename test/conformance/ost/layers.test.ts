@@ -178,6 +178,15 @@ describe("layers", () => {
     expect(await statusOf(again)).toMatchObject({ formatVersion: 3, usedBytes: 0 });
   });
 
+  it("copy ahead once for sequential writes that are in flight together", async () => {
+    const { layers, write } = await start();
+    await layers.create(ID, snapshot(1));
+    await write(0, "x");
+    await Promise.all(Array.from({ length: 32 }, (_, at) => write(1 + at, "x")));
+    const held = await (await openLayer(layers, "s1")).heldRanges(0, SIZE);
+    expect(held).toEqual([{ offset: 0, lengthBytes: 65 * BLOCK }]);
+  });
+
   it("take no space when free space is trimmed", async () => {
     const { object, layers } = await start();
     await layers.create(ID, snapshot(1));

@@ -71,8 +71,7 @@ export class Chain implements ChangeGuard {
     if (last !== undefined) this.#nextBlock = last.first + last.count;
     const copies = spans
       .filter((span) => !isKeptNow(keepers, span))
-      .map((span) => (isSequential ? withBlocksAhead(span) : span))
-      .map((span) => this.locks.run(span, () => this.#preserve(this.layers.length, span)));
+      .map((span) => this.#preserveLive(span, isSequential ? withBlocksAhead(span) : span));
     return copies.length === 0 ? undefined : Promise.all(copies).then(() => undefined);
   }
 
@@ -161,6 +160,15 @@ export class Chain implements ChangeGuard {
   assertOpen(layer: Layer): void {
     if (layer.state !== "deleting" && this.layers.includes(layer)) return;
     throw new OstError("OST_RELEASED", `${this.#describe(layer)} is deleted`);
+  }
+
+  /** Copies `widened` of the live object, unless a write that came first has copied `span`. */
+  #preserveLive(span: Span, widened: Span): Promise<void> {
+    return this.locks.run(widened, async () => {
+      const index = this.layers.length;
+      const keepers = keepersOf(this.layers, index);
+      if (keepers.length > 0 && !isKeptNow(keepers, span)) await this.#preserve(index, widened);
+    });
   }
 
   /** Afterwards the member at `index` may change the span without changing any other member. */

@@ -125,14 +125,19 @@ export function writeHeaders(fd: number, header: LayerHeader): void {
   writeFullySync(fd, sector, trailerOf(header.sizeBytes).headerAt);
 }
 
-/** Renames a layer's file so that a start would remove it, and resolves with the new path. */
+/**
+ * Renames a layer's file so that a start would remove it, and resolves with the new path. If a full
+ * disk has no room for the new name, the file is removed at once, which is slower.
+ */
 export async function hideLayerFile(path: string): Promise<string> {
   try {
     await rename(path, `${path}${TEMPORARY}`);
-    return `${path}${TEMPORARY}`;
   } catch (cause: unknown) {
-    throw toFilesError(`rename ${path}`, cause);
+    const error = toFilesError(`rename ${path}`, cause);
+    if (error.code !== "FILES_NO_SPACE") throw error;
+    await removeFile(path);
   }
+  return `${path}${TEMPORARY}`;
 }
 
 /** Removes a file if it is there. Throws FilesError. */

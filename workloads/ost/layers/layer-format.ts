@@ -92,6 +92,12 @@ export class GroupBitmap {
     this.#changed.add(at - (at % SECTOR_BYTES));
   }
 
+  /** Copies of all sectors. None counts as changed afterwards. */
+  takeAll(): readonly BitmapSector[] {
+    for (let at = 0; at < this.#bytes.byteLength; at += SECTOR_BYTES) this.#changed.add(at);
+    return this.takeChanges();
+  }
+
   /** Copies of the sectors that have changed since the last call. */
   takeChanges(): readonly BitmapSector[] {
     const sectors = [...this.#changed].map((at) => {

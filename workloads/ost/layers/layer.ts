@@ -244,7 +244,20 @@ export class Layer implements ChainLayer, Journaled {
     }
   }
 
-  /** Durably changes the header. Without a change, it makes both stored headers equal again. */
+  /**
+   * Durably rewrites both headers and the bitmap as they were read, before any other change. After
+   * a failed sync, Linux keeps their new content in the page cache but never writes it again.
+   */
+  async rewriteMetadata(): Promise<void> {
+    await this.#durably(async (fd) => {
+      const { bitmapAt } = trailerOf(this.sizeBytes);
+      writeHeaders(fd, this.#header);
+      for (const { at, bytes } of this.#groups.takeAll()) writeFullySync(fd, bytes, bitmapAt + at);
+      await syncData(fd);
+    });
+  }
+
+  /** Durably changes the header. */
   async update(change: Partial<Pick<LayerHeader, "state" | "reservedBytes">>): Promise<void> {
     await this.#durably(async (fd) => {
       const header = Object.assign({}, this.#header, change);

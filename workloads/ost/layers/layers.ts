@@ -124,7 +124,7 @@ export class Layers {
     try {
       for (const { object } of this.#unusable) if (!table.has(object)) await this.release(object);
       await syncDirectory(this.#folder);
-      for (const { layer } of this.all) await layer.update({});
+      for (const { layer } of this.all) await layer.rewriteMetadata();
       if (this.#byHandle.size > 0) await this.#openJournal();
     } catch (cause: unknown) {
       if (!(cause instanceof FilesError || cause instanceof OstError)) throw cause;

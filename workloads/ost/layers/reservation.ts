@@ -56,9 +56,12 @@ export async function trimReservation(chain: Chain): Promise<void> {
 
 /** Before the newest layer is deleted: its older neighbour will take its blocks and its writes. */
 export async function bequeathReservation(chain: Chain, layer: Layer): Promise<void> {
-  const heir = keepersOf(chain.layers, chain.layers.indexOf(layer)).at(-1);
+  const keepers = keepersOf(chain.layers, chain.layers.indexOf(layer));
+  const heir = keepers.at(-1);
   if (heir === undefined || layer !== newestOf(chain)) return;
-  const ownBytes = heir.storedBytes + promisedBytesOf(chain, heir);
+  // The layers between the two are being deleted, so the heir will also store their blocks.
+  const storedBytes = keepers.reduce((sum, one) => sum + one.storedBytes, 0);
+  const ownBytes = storedBytes + promisedBytesOf(chain, heir);
   const leftBytes = Math.max(layer.header.reservedBytes, layer.storedBytes);
   await heir.update({ reservedBytes: ownBytes + leftBytes });
 }
