@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import {
   appendFileSync,
   closeSync,
+  existsSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -20,6 +21,7 @@ import { trailerOf } from "#workloads/ost/layers/layer-format.ts";
 import { dataPosition, sumsPosition } from "#workloads/ost/layout.ts";
 
 import {
+  connect,
   deletionsEnded,
   ID,
   openCopy,
@@ -117,8 +119,8 @@ describe("damage", () => {
     expect(await textOf(layer, 2)).toBe("aa");
   });
 
-  it("in one header of a layer is mended, and in both it stops the copy", async () => {
-    const { dataDir, layerFile } = await stoppedDisk();
+  it("in one header of a layer is mended, and in both it leaves a copy to release", async () => {
+    const { dataDir, layerFile, liveFile } = await stoppedDisk();
     const headers = [20, statSync(layerFile).size - BLOCK + 20];
     for (const position of headers) {
       overwrite(layerFile, position);
@@ -127,7 +129,10 @@ describe("damage", () => {
       await stopOst(ost);
     }
     for (const position of headers) overwrite(layerFile, position);
-    await expect(restart(dataDir)).rejects.toMatchObject(DAMAGED);
+    const { port } = await startTarget(scratch, dataDir);
+    await expect(openCopy(port)).rejects.toMatchObject(DAMAGED);
+    await (await connect(port)).target.release(ID);
+    expect([existsSync(layerFile), existsSync(liveFile)]).toEqual([false, false]);
   });
 });
 

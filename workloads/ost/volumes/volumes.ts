@@ -182,7 +182,9 @@ export class Volumes {
   async release(volume: VolumeId, epoch: number, id: ObjectId): Promise<void> {
     const { table, state } = this.#options;
     state.assertWritable();
-    this.find(volume, id); // A repeated RELEASE finds neither object nor epoch.
+    // The owner of a damaged object is not known, but a replica has the id of its volume.
+    const isDamagedReplica = id === volume && table.isOwned(id) && table.find(id) === undefined;
+    if (!isDamagedReplica) this.find(volume, id); // A repeated RELEASE finds no object.
     const gate = this.#gates.get(volume);
     const remove = async () => {
       await table.remove(id);
