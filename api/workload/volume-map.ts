@@ -14,11 +14,12 @@ import { changeAccess, withKey } from "./volume-access.ts";
 import type { AttachmentChange, AttachRequest } from "./volume-attachment.ts";
 import { attachmentOf, changeAttachment, refuseClient, withClient } from "./volume-attachment.ts";
 import { refuseOlderClient } from "./volume-features.ts";
-import type { SnapshotChange, SnapshotHolderChange } from "./volume-snapshots.ts";
+import type { PendingFailure, SnapshotChange, SnapshotHolderChange } from "./volume-snapshots.ts";
 import {
   changeHeldSnapshots,
   changeSnapshots,
   copyLeftOut,
+  failPending,
   withLossByPromotion,
   withNewerSnapshots,
 } from "./volume-snapshots.ts";
@@ -124,6 +125,7 @@ export type MapChange =
   | HolderChange
   | AttachmentChange
   | SnapshotChange
+  | PendingFailure
   | ReaderChange
   | FillChange;
 
@@ -183,6 +185,8 @@ export function changeMap(spec: RawstorMapSpec, change: MapChange): MapOutcome {
     case "request-snapshot":
     case "delete-snapshot":
       return changeSnapshots(spec, change);
+    case "fail-pending":
+      return failPending(spec, change);
     case "add-reader":
     case "remove-reader":
       return changeReaders(spec, change);

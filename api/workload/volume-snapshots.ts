@@ -35,6 +35,12 @@ export type SnapshotChange =
    */
   | { readonly kind: "delete-snapshot"; readonly id: string };
 
+/** By mds: it cannot open an unused volume, so none of the Pending snapshots can be taken. */
+export interface PendingFailure {
+  readonly kind: "fail-pending";
+  readonly message: string;
+}
+
 /** By the client that holds the lease. */
 export type SnapshotHolderChange = { readonly holder: string; readonly id: string } & (
   | TakenSnapshot
@@ -92,6 +98,16 @@ export function changeSnapshots(spec: RawstorMapSpec, change: SnapshotChange): M
   }
   const { failure: _, deleteWhenRead: _deleteWhenRead, ...rest } = entry;
   return replace(spec, { ...rest, state: "Deleting" });
+}
+
+/** Records a failure in every Pending entry, unless a client has opened the volume since. */
+export function failPending(spec: RawstorMapSpec, { message }: PendingFailure): MapOutcome {
+  const failure = message.slice(0, FAILURE_LENGTH_MAX);
+  const isDue = (one: MapSnapshot): boolean => one.state === "Pending" && one.failure !== failure;
+  const { snapshots = [], lease } = spec;
+  if (lease !== undefined || !snapshots.some(isDue)) return { kind: "same" };
+  const failed = snapshots.map((one) => (isDue(one) ? { ...one, failure } : one));
+  return { kind: "changed", spec: withSnapshots(spec, failed) };
 }
 
 /** What a change by the lease holder makes of a map. The caller has checked the lease. */

@@ -68,6 +68,18 @@ class World {
     this.#notify(id);
   }
 
+  /** Changes the map as a snapshot does. */
+  takeSnapshot(id: string): void {
+    const { metadata, spec, ...rest } = this.#maps.get(id) as RawstorMap;
+    const epoch = spec.epoch + 1;
+    this.#maps.set(id, {
+      ...rest,
+      metadata: { ...metadata, resourceVersion: `e${String(epoch)}` },
+      spec: { ...spec, epoch, features: ["snapshots"] },
+    });
+    this.#notify(id);
+  }
+
   async #repair(id: string, mustYield: Parameters<Repairs["run"]>[1]): Promise<void> {
     this.started.push(id);
     this.runningMax = Math.max(this.runningMax, this.running.add(id).size);
@@ -133,4 +145,15 @@ it("blocked repairs yield to less urgent ones, and are tried again", async () =>
   await jest.advanceTimersByTimeAsync(400_000);
   expect(world.started.slice(4, 10)).toEqual([..."efghij"]);
   expect([[...world.todo.keys()], [...world.running].sort()]).toEqual([[..."abcd"], [..."abcd"]]);
+});
+
+it("frequent snapshots do not put off a repair", async () => {
+  world.add("a", { left: 1, seconds: 2 });
+  const counts = [];
+  for (let count = 0; count < 4; count++) {
+    world.takeSnapshot("a");
+    await jest.advanceTimersByTimeAsync(10_000);
+    counts.push(world.started.length);
+  }
+  expect([counts[1], counts[3]]).toEqual([0, 1]);
 });

@@ -3,6 +3,7 @@
 // blocked one yields to any. Little is lost by that, because a rebuild copies only the blocks that
 // still differ.
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { usesFeature } from "#api/workload/volume-features.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 
 import { Lane } from "./lane.ts";
@@ -47,6 +48,8 @@ export class RepairQueue {
    * seen. `forget` deletes the entry.
    */
   readonly #unchangedSince = new Map<string, { readonly version: string; readonly atMs: number }>();
+  /** When each volume began to wait for its next repair. `run` and `forget` delete the entry. */
+  readonly #waitingSinceMs = new Map<string, number>();
   /**
    * The volumes whose last repair was blocked or failed, each with its replicas' targets at that
    * time. The entry counts only while the targets are the same. `run` and `forget` delete it.
@@ -60,14 +63,19 @@ export class RepairQueue {
     this.#repairs = repairs;
   }
 
-  /** The time until the map has been unchanged for long enough; 0 or less if it has. */
+  /** The time until the volume has waited for long enough; 0 or less if it has. */
   dueInMs({ metadata, spec }: RawstorMap, nowMs: number): number {
     const { name: id = "", resourceVersion: version = "" } = metadata;
     const known = this.#unchangedSince.get(id);
     const since = known?.version === version ? known : { version, atMs: nowMs };
     this.#unchangedSince.set(id, since);
-    const delayMs = spec.lease === undefined ? REPAIR_DELAY_MS : PEER_REPAIR_TIMEOUT_MS;
-    return since.atMs + delayMs + this.#offsetMs - nowMs;
+    const waitingSinceMs = this.#waitingSinceMs.get(id) ?? nowMs;
+    this.#waitingSinceMs.set(id, waitingSinceMs);
+    if (spec.lease !== undefined)
+      return since.atMs + PEER_REPAIR_TIMEOUT_MS + this.#offsetMs - nowMs;
+    // Every snapshot changes the map, and frequent ones must not put off the repair for ever.
+    const fromMs = usesFeature(spec, "snapshots") ? waitingSinceMs : since.atMs;
+    return Math.max(fromMs + REPAIR_DELAY_MS, since.atMs) + this.#offsetMs - nowMs;
   }
 
   /** The rank and weight of a volume's repair in {@link lane}. */
@@ -80,6 +88,7 @@ export class RepairQueue {
   /** Drops what is known of a volume that is in use, deleted, or needs no repair. */
   forget(id: string): void {
     this.#unchangedSince.delete(id);
+    this.#waitingSinceMs.delete(id);
     this.#blocked.delete(id);
   }
 
@@ -96,6 +105,7 @@ export class RepairQueue {
       isBlocked = true;
       throw cause;
     } finally {
+      this.#waitingSinceMs.delete(id);
       if (this.#yielding === id) this.#yielding = undefined;
       if (isBlocked) this.#blocked.set(id, targetsOf(map));
       else this.#blocked.delete(id);

@@ -28,7 +28,7 @@ const OPEN_MS_MAX = 120_000;
 const REVIEW_MS_MAX = 5_000;
 /** The time for a restarting driver to reopen an attached volume; only it can write back caches. */
 const ATTACHED_DELAY_MS = 15_000;
-/** The long delays leave time for repairs, which start only once a map has stopped changing. */
+/** The long delays leave time for repairs, which every attempt interrupts. */
 const BACKOFF = { baseMs: 2_000, maxMs: 300_000 };
 
 /** The dependencies of {@link SnapshotWorker}. */
@@ -137,8 +137,7 @@ export class SnapshotWorker {
       });
     } catch (cause: unknown) {
       const isTaken = cause instanceof RawstorError && cause.code === "RAWSTOR_BUSY";
-      if (!isTaken)
-        log.warn("cannot work on snapshots", { volume: id, error: errorMessage(cause) });
+      if (!isTaken) await this.#reportFailure(id, errorMessage(cause));
     }
     // If the same work is still there, this attempt has failed.
     const waiting = this.#waiting.get(id);
@@ -149,6 +148,17 @@ export class SnapshotWorker {
     this.#running.delete(id);
     this.#lane.finish(id);
     this.#reconcile(id);
+  }
+
+  async #reportFailure(id: string, error: string): Promise<void> {
+    const { log, maps } = this.#parts;
+    log.warn("cannot work on snapshots", { volume: id, error });
+    const message = `mds cannot open the volume: ${error}`;
+    try {
+      await maps.change(id, { kind: "fail-pending", message });
+    } catch (cause: unknown) {
+      log.warn("failure not recorded", { volume: id, error: errorMessage(cause) });
+    }
   }
 
   async #waitForWork({ stripes, snapshots }: OpenedStripes): Promise<void> {
