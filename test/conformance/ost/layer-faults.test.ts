@@ -157,7 +157,7 @@ it("a failed sync of the journal fails the write, and the snapshot is whole afte
   expect([await textOf(again.layer, 4), await textOf(again.object, 4)]).toEqual(["aaaa", "bbaa"]);
 });
 
-it("a start rewrites the group bitmap, which a failed sync leaves in the page cache only", async () => {
+it("a start rewrites the group bitmap, whose last sync may have failed", async () => {
   const { dataDir, layerFile } = await stoppedDisk();
   const trace = join(scratch.folder(), "trace");
   const wrapper = ["strace", "-f", "-qq", "-o", trace, "-P", layerFile, "-e", "trace=pwrite64"];
