@@ -56,7 +56,7 @@ const GUARDING_DATA: readonly E2eSuite[] = [
   { name: "restore", minutes: 2, about: BACKUPS, cluster: "own" },
   { name: "claim-database", minutes: 12, about: [...CLAIMS, "docs/runbooks/wrong-disk.md"] },
   { name: "snapshots", minutes: 6, about: [...CLAIMS, "config/optional/snapshots"] },
-  { name: "claim-sanity", minutes: 4, about: CLAIMS },
+  { name: "claim-sanity", minutes: 3, about: CLAIMS },
   { name: "ost-target", minutes: 6, about: [OST, "controllers/ost-target"] },
   { name: "deletion", minutes: 3, about: [...OPERATOR, ...RUNBOOKS] },
 ];

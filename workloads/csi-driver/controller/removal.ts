@@ -1,22 +1,43 @@
 // DeleteVolume, the only way by which the data of a claim is removed. It deletes the map itself and
 // does not rely on the RawstorVolume, which may be gone or just be letting go of its map.
+import { setTimeout as delay } from "node:timers/promises";
+
 import { ANNOTATIONS, conditions } from "#api/meta/index.ts";
 import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { isClaimVolume, parseVolumeHandle } from "#api/workload/claim-volume.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
+import { KubeError } from "#workloads/platform/kube/index.ts";
 
 import { notNow } from "../refusals.ts";
 import type { Stored } from "./kube-objects.ts";
 import { answered, GROUP, mapPath, orMissing, volumePath } from "./kube-objects.ts";
 import { locate } from "./locate.ts";
 
+/** A map changes several times in a row while mds deletes its snapshots. */
+const ATTEMPTS_MAX = 40;
+const AGAIN_MS = 100;
+
 /**
  * Deletes the volume with its data; one that is gone is fine. Rejects with FAILED_PRECONDITION
  * while a node has it or another RawstorVolume has adopted it.
  */
 export async function removeVolume(kube: KubeClient, volumeId: string): Promise<void> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      await removeOnce(kube, volumeId);
+      return;
+    } catch (failure: unknown) {
+      const cause = failure instanceof Error ? failure.cause : undefined;
+      const isOvertaken = cause instanceof KubeError && cause.status === 409;
+      if (!isOvertaken || attempt === ATTEMPTS_MAX) throw failure;
+    }
+    await delay(AGAIN_MS);
+  }
+}
+
+async function removeOnce(kube: KubeClient, volumeId: string): Promise<void> {
   const { volume, map } = await locate(kube, volumeId);
   const named = volume?.metadata;
   const isByHand = named !== undefined && !isClaimVolume(named) && handleOf(named) === volumeId;
@@ -31,7 +52,7 @@ export async function removeVolume(kube: KubeClient, volumeId: string): Promise<
   }
   if (volume !== undefined) await mark(kube, volume);
   if (map !== undefined) {
-    // A node that attaches meanwhile makes this fail, and the provisioner calls again.
+    // A node that attaches meanwhile makes this fail, and the next attempt sees its attachment.
     const body = { preconditions: { resourceVersion: map.metadata.resourceVersion } };
     await orMissing(kube({ method: "DELETE", path: mapPath(map.metadata.name), body }));
   }

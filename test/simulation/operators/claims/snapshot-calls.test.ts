@@ -146,6 +146,21 @@ it("a snapshot is listed and deleted after its volume, which takes no new one", 
   expect(entries()).toMatchObject([{ state: "Deleting" }]);
 });
 
+it("DeleteVolume tries again if the map changes under it", async () => {
+  await world.change(id, { kind: "close", holder });
+  patchMap({ attachment: null });
+  let epoch = 10;
+  world.server.intercept = ({ method, path }) => {
+    if (method === "DELETE" && path.endsWith(id) && epoch < 12) patchMap({ epoch: (epoch += 1) });
+    return undefined;
+  };
+  await world.csi.remove(HANDLE);
+  expect(world.map(id)).toMatchObject({
+    metadata: { deletionTimestamp: expect.any(String) },
+    spec: { epoch: 12 },
+  });
+});
+
 it("ListSnapshots goes on after a snapshot that was deleted between two pages", async () => {
   const ids: string[] = [];
   for (const name of ["a", "bb", "ccc"]) ids.push((await take(name)).snapshotId);
