@@ -11,6 +11,7 @@ import { podTrouble, present } from "#controllers/objects/index.ts";
 import type { ObservedExport } from "./plan/export.ts";
 import { exportNameOf, exportPodOf, exportSecretOf, isExportDue } from "./plan/export.ts";
 import type { Observed } from "./plan/plan.ts";
+import { isReassigned } from "./plan/plan.ts";
 import { READ_ONLY_FLAG } from "./render.ts";
 import type { computeStatus } from "./status.ts";
 
@@ -53,6 +54,10 @@ function obstacleOf(
   const { volume, map } = observed;
   if (volume.metadata.deletionTimestamp !== undefined) {
     return { reason: REASONS.Deleting, message: "ends with the volume" };
+  }
+  if (isReassigned(observed)) {
+    const message = "is refused: the data belongs to a claim of another namespace";
+    return { reason: REASONS.InUse, message };
   }
   if (map === undefined || !isExportDue(observed)) {
     return { reason: REASONS.Pending, message: "waits until the volume is allocated" };

@@ -184,3 +184,46 @@ it("a retained volume keeps neither the attachment nor the account of its export
   expect([map()?.export, map()?.attachment, map()?.epoch]).toEqual([undefined, undefined, 3]);
   expect(server.readAll(KINDS.ServiceAccount)).toEqual([]);
 });
+
+it("a namespace loses export, clones and snapshots once another one has the PersistentVolume", async () => {
+  await apply(EXPORT);
+  await change({ kind: "made" });
+  const snapshotId = "11111111-2222-4333-8444-555555555555";
+  const holder = { holder: "mds", node: "node-1", features: ["snapshots"] };
+  await change({ kind: "request-snapshot", snapshot: { id: snapshotId, name: "monday" } });
+  await change({ kind: "open", ...holder, isBackground: true });
+  const taken = { layer: "l", targets: ["a"], sizeBytes: 4096, time: "2030-01-01T00:00:00Z" };
+  await change({ kind: "take-snapshot", holder: "mds", id: snapshotId, ...taken });
+  const bindTo = async (namespace: string): Promise<void> => {
+    const volumeAttributes = { volumeId: volume()?.metadata.uid };
+    const csi = { driver: "csi.rawstor.io", volumeHandle: "shop/disk", volumeAttributes };
+    const annotations = { "pv.kubernetes.io/provisioned-by": csi.driver };
+    const metadata = { name: "disk", annotations };
+    const spec = { csi, claimRef: { namespace, name: "data" } };
+    const object = { apiVersion: "v1", kind: "PersistentVolume", metadata, spec };
+    server.userApply(KINDS.PersistentVolume, object);
+    await settle();
+  };
+  await bindTo("shop");
+  expect(server.readAll(KINDS.StatefulSet)).toHaveLength(1);
+  expect(volume()?.status?.snapshots).toHaveLength(1);
+
+  await bindTo("bank");
+  expect(server.readAll(KINDS.StatefulSet)).toEqual([]);
+  expect(map()?.export).toBeUndefined();
+  expect(condition("Exported")).toContain("a claim of another namespace");
+  expect(volume()?.status?.snapshots).toBeUndefined();
+  const clones = [
+    [{ namespace: "shop", name: "of-volume" }, { volume: "disk" }],
+    [{ namespace: "shop", name: "of-snapshot" }, { snapshotId }],
+    [{ namespace: "bank", name: "of-snapshot" }, { snapshotId }],
+  ] as const;
+  for (const [metadata, source] of clones) {
+    const spec = { size: "1Gi", policy: { redundancy: { copies: 1 } }, source };
+    const object = { apiVersion, kind: "RawstorVolume", metadata, spec };
+    server.userApply(RAWSTOR_VOLUME, object);
+  }
+  await settle();
+  const cloning = server.readAll(MAP).filter(({ spec }) => spec.source !== undefined);
+  expect(cloning.map(({ spec }) => spec.volume?.namespace)).toEqual(["bank"]);
+});

@@ -31,10 +31,7 @@ export function observe(key: ObjectKey, reader: Reader): Observed | undefined {
     .map((id) => reader.get(MAP, { namespace: "", name: id }))
     .map((one) => one && observedMapOf(one));
   const name = map && attachmentOf(map.spec)?.node;
-  const isSettled =
-    map?.spec.volume !== undefined && volume.metadata.deletionTimestamp === undefined;
-  const provisioned =
-    map === undefined || isSettled ? undefined : provisionedVolumeOf(map.metadata.name, reader);
+  const provisioned = map && provisionedVolumeOf(map.metadata.name, reader);
   const source = observeSource(volume, map, reader);
   return {
     volume,
@@ -57,10 +54,13 @@ export function volumesOfMap(map: Live<RawstorMap>, reader: Reader): readonly Ob
   return lookUp(reader, VOLUMES_BY_ID, map.spec.stripe?.volumeId ?? map.metadata.name).map(keyOf);
 }
 
-/** Volumes that would adopt the retained map of a PersistentVolume. */
-export function adoptersOf(volume: Live<PersistentVolume>, reader: Reader): readonly ObjectKey[] {
+/** The volume that owns the map of a PersistentVolume, or those that would adopt it. */
+export function volumesOfPersistentVolume(
+  volume: Live<PersistentVolume>,
+  reader: Reader,
+): readonly ObjectKey[] {
   const map = reader.get(MAP, { namespace: "", name: mapIdOf(volume) ?? "" });
-  return map === undefined || map.spec.volume !== undefined ? [] : volumesOfMap(map, reader);
+  return map === undefined ? [] : volumesOfMap(map, reader);
 }
 
 /** Volumes that are attached to the node. */

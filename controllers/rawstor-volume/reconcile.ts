@@ -12,7 +12,6 @@ import { served } from "./fields.ts";
 import { INDEXES } from "./indexes.ts";
 import { isServing, MDS_SELECTOR } from "./mds.ts";
 import {
-  adoptersOf,
   attachedVolumes,
   MAP,
   nodeMatters,
@@ -20,6 +19,7 @@ import {
   VOLUME,
   volumesOfMap,
   volumesOfNode,
+  volumesOfPersistentVolume,
 } from "./observe.ts";
 import { permissions } from "./permissions.ts";
 import { PERSISTENT_VOLUMES } from "./persistent-volumes.ts";
@@ -66,7 +66,7 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
       ...targetWatches,
       exportPodWatch(namespace),
       watch<Node>({ kind: KINDS.Node, wakes: volumesOfNode, matters: nodeMatters }),
-      watch<PersistentVolume>({ ...PERSISTENT_VOLUMES, wakes: adoptersOf }),
+      watch<PersistentVolume>({ ...PERSISTENT_VOLUMES, wakes: volumesOfPersistentVolume }),
       watch<Pod>({
         kind: KINDS.Pod,
         namespaces: [namespace],

@@ -7,6 +7,7 @@ import { present } from "#controllers/objects/index.ts";
 
 import { sizeText } from "./plan/placement.ts";
 import type { Observed } from "./plan/plan.ts";
+import { isReassigned } from "./plan/plan.ts";
 import type { computeStatus, VolumeFields } from "./status.ts";
 import { ratioOf } from "./status.ts";
 
@@ -46,7 +47,9 @@ export function withSnapshotStatus(observed: Observed, status: Status): Status {
   };
 }
 
-function snapshotFieldsOf({ volume, map, laterStripes = [] }: Observed): VolumeFields {
+function snapshotFieldsOf(observed: Observed): VolumeFields {
+  const { volume, map, laterStripes = [] } = observed;
+  if (isReassigned(observed)) return {};
   const entries = map?.spec.snapshots ?? [];
   // A volume that is refused for naming the map of another must not show its snapshots.
   if (entries.length === 0 || map?.spec.volume?.uid !== volume.metadata.uid) return {};

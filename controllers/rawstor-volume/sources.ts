@@ -7,6 +7,7 @@ import { keyOf } from "#controllers/runtime/index.ts";
 
 import { lookUp, MAP, MAPS_BY_SNAPSHOT, VOLUME, VOLUMES_BY_SOURCE } from "./indexes.ts";
 import { observedMapOf } from "./observed-map.ts";
+import { provisionedVolumeOf } from "./persistent-volumes.ts";
 import type { ObservedVolume } from "./plan/plan.ts";
 import { volumeIdOf } from "./plan/plan.ts";
 import type { ObservedSource } from "./plan/source.ts";
@@ -47,13 +48,17 @@ function findSource(volume: ObservedVolume, reader: Reader): Live<RawstorMap> | 
     const snapshot = snapshotOf(map.spec, snapshotId);
     if (snapshot === undefined) return false;
     if (snapshot.readers?.includes(uid) === true) return true;
-    return source.volume === undefined && mayRead(namespace, observedMapOf(map), snapshot);
+    if (source.volume !== undefined) return false;
+    const provisioned = provisionedVolumeOf(map.metadata.name, reader);
+    return mayRead(namespace, observedMapOf(map), snapshot, provisioned);
   });
   if (listing !== undefined || source.volume === undefined) return listing;
   const original = reader.get(VOLUME, { namespace, name: source.volume });
   const map = original && mapOf(volumeIdOf(original), reader);
   // A RawstorVolume can name any map in `volumeId`; only the map says whose it is.
-  return map?.spec.volume?.uid === original?.metadata.uid ? map : undefined;
+  if (map === undefined || map.spec.volume?.uid !== original?.metadata.uid) return undefined;
+  const home = provisionedVolumeOf(map.metadata.name, reader)?.namespace ?? namespace;
+  return home === namespace ? map : undefined;
 }
 
 function mapOf(name: string | undefined, reader: Reader): Live<RawstorMap> | undefined {

@@ -10,7 +10,7 @@ import type { MapExport, MapVolume, RawstorMapSpec } from "#api/rawstor/v1alpha1
 import { stripeIdOf } from "#api/workload/volume-stripes.ts";
 
 import type { Observed, ObservedVolume, VolumeCall, VolumeDefaults } from "./plan.ts";
-import { mapVolumeOf, volumeIdOf } from "./plan.ts";
+import { isReassigned, mapVolumeOf, volumeIdOf } from "./plan.ts";
 
 /** The objects of an export that exist. */
 export interface ObservedExport {
@@ -58,7 +58,7 @@ export function isExportDue(observed: Observed): boolean {
   const isWanted = volume.spec.export?.nbd !== undefined;
   const isGoing = volume.metadata.deletionTimestamp !== undefined || map?.isGoing === true;
   const { epoch = 0, source } = ownMapOf(observed) ?? {};
-  return isWanted && !isGoing && epoch > 0 && source === undefined;
+  return isWanted && !isGoing && !isReassigned(observed) && epoch > 0 && source === undefined;
 }
 
 /** Whether a pod may exist, which needs its ServiceAccount to flush and detach. */

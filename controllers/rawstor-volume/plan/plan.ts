@@ -77,7 +77,7 @@ export interface Observed {
   readonly places: readonly Place[];
   /** The node that the volume is attached to; undefined if there is no attachment. */
   readonly node?: NodeState;
-  /** Looked up only for a volume that is being deleted or would adopt its map. */
+  /** The PersistentVolume that names its map, if the driver provisioned one. */
   readonly provisioned?: ProvisionedVolume;
   /** No pod of mds is Ready. */
   readonly isMdsAway?: boolean;
@@ -202,6 +202,19 @@ export function planMap(
 export function wasAllocated({ spec, metadata, status }: ObservedVolume): boolean {
   const isOwn = spec.volumeId === undefined && status?.volumeId === metadata.uid;
   return isOwn && status.sizeBytes !== undefined;
+}
+
+/**
+ * Whether the volume's PersistentVolume was given to a claim of another namespace. The data is then
+ * that namespace's, and this RawstorVolume gives no access to it.
+ */
+export function isReassigned({
+  volume,
+  provisioned,
+}: Pick<Observed, "volume" | "provisioned">): boolean {
+  return (
+    provisioned?.namespace !== undefined && provisioned.namespace !== volume.metadata.namespace
+  );
 }
 
 /** Current copies on targets that serve the disk of the copy. */

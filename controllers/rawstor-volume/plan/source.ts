@@ -8,7 +8,14 @@ import type { ReaderChange } from "#api/workload/volume-source.ts";
 import { readObstacleOf } from "#api/workload/volume-source.ts";
 
 import { sizeText } from "./placement.ts";
-import type { Observed, ObservedMap, ObservedVolume, VolumeCall, VolumePlan } from "./plan.ts";
+import type {
+  Observed,
+  ObservedMap,
+  ObservedVolume,
+  ProvisionedVolume,
+  VolumeCall,
+  VolumePlan,
+} from "./plan.ts";
 import { wantedBytes, wasAllocated } from "./plan.ts";
 
 /** The map that lists, or will list, the snapshot of a clone. */
@@ -24,9 +31,14 @@ export function snapshotIdOf({ spec, metadata }: ObservedVolume): string {
   return spec.source?.snapshotId ?? metadata.uid;
 }
 
-/** Whether the volumes of a namespace may be made from a snapshot. */
-export function mayRead(namespace: string, map: ObservedMap, snapshot: MapSnapshot): boolean {
-  const home = map.spec.volume?.namespace ?? map.adoptableBy;
+/** Whether the volumes of a namespace may be made from a snapshot. A claim takes precedence. */
+export function mayRead(
+  namespace: string,
+  map: ObservedMap,
+  snapshot: MapSnapshot,
+  provisioned: ProvisionedVolume | undefined,
+): boolean {
+  const home = provisioned?.namespace ?? map.spec.volume?.namespace ?? map.adoptableBy;
   return namespace === home || snapshot.namespaces?.includes(namespace) === true;
 }
 
