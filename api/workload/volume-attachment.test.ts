@@ -39,6 +39,8 @@ const restarting = after(attached, { kind: "close", holder: "h" });
 const detached = after(attached, { kind: "detach", ...ON_A });
 const revoked = after(attached, { kind: "revoke", ...ON_A });
 const olderDriver = after(made, open("h", "a"));
+const EXPORT = { kind: "export", export: { account: "n/a" } } as const;
+const exported = after(made, EXPORT);
 const resume = open("next", "a", { kind: "resume", number: 2 });
 const resumeOlder = open("next", "a", { kind: "resume" });
 const visit: readonly MapChange[] = [open("i", "b", NEW), { kind: "detach", node: "b", number: 3 }];
@@ -49,6 +51,9 @@ it.each<[string, RawstorMapSpec, MapChange, string]>([
   ["an older driver on another node", restarting, open("i", "b"), "Attached"],
   ["another node than an older driver's", olderDriver, open("i", "b", NEW), "Attached"],
   ["a pod on the same node", attached, open("i", "a", { kind: "new", pod: "n/p" }), "Attached"],
+  ["a node while an export has no pod", exported, open("i", "a", NEW), "Attached"],
+  ["the next pod of an export", exported, open("i", "a", { kind: "new", pod: "n/p" }), "changed"],
+  ["a node that an export waits for", after(attached, EXPORT), open("i", "a", NEW), "changed"],
   ["the same node after a reboot", attached, open("i", "a", NEW), "changed"],
   ["another node after a detach", detached, open("i", "b", NEW), "changed"],
   ["another node after a revocation", revoked, open("i", "b", NEW), "changed"],

@@ -63,6 +63,11 @@ export function refuseClient(
         : spec.attachment?.node !== node || spec.attachment.number !== attach.number;
     return isOver ? revoked : undefined;
   }
+  // The export's client may be waiting to reconnect while the export's pod is replaced.
+  const isMount = attach?.kind === "new" && attach.pod === undefined;
+  if (isMount && present === undefined && spec.export !== undefined) {
+    return { reason: "Attached", message: "the volume is exported over NBD: remove spec.export" };
+  }
   // Among clients that do not attach, the last one to open the volume has it.
   if (present === undefined || (attach === undefined && present !== spec.attachment)) {
     return undefined;
