@@ -1,4 +1,4 @@
-# A block device with all fields set.
+# A block device with all fields that go together.
 apiVersion: rawstor.io/v1alpha1
 kind: RawstorVolume
 metadata:
@@ -30,13 +30,9 @@ spec:
   qos:
     iops: 5000
     bytesPerSecond: 200Mi
-  export:
-    nbd:
-      readOnly: false
-      port: 10809
   deletionPolicy: Delete
 ---
-# Local storage: one chunk on one target, filled from another volume.
+# Local storage: one chunk on one target, filled from another volume, and exported over NBD.
 apiVersion: rawstor.io/v1alpha1
 kind: RawstorVolume
 metadata:
@@ -53,6 +49,10 @@ spec:
     locality: Preferred
   source:
     volume: sample-minimal
+  export:
+    nbd:
+      readOnly: false
+      port: 10809
   deletionPolicy: Delete
 ---
 # Written once: compressed, with parity, from a snapshot.

@@ -519,13 +519,17 @@ it("what is not served or not found is named by its path, and no map is made", a
   }
   await world.clock.advance(60_000);
   const found = world.server.readAll(VOLUMES);
-  expect(found.map((volume) => computeKstatus(volume))).toEqual(["Failed", "Failed", "InProgress"]);
+  expect(found.map((volume) => computeKstatus(volume))).toEqual([
+    "Failed",
+    "InProgress",
+    "InProgress",
+  ]);
   const messages = found.map(
     ({ status }) => status?.conditions?.find(({ type }) => type === "Ready")?.message,
   );
   expect(messages).toEqual([
     expect.stringContaining("spec.policy.redundancy.dataShards"),
-    expect.stringContaining("spec.export.nbd"),
+    expect.stringContaining("spec.volumeId"),
     expect.stringContaining("spec.source.volume: namespace default has no RawstorVolume"),
   ]);
   expect(world.server.readAll(MAPS)).toEqual([]);

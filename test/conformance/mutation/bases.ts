@@ -303,6 +303,7 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
   RawstorVolume: [
     base("volume-full", sample("sample-full", "RawstorVolume")),
     base("volume-local", sample("sample-local", "RawstorVolume")),
+    base("volume-minimal", sample("sample-minimal", "RawstorVolume")),
     base("volume-archive", sample("sample-archive", "RawstorVolume")),
   ],
 };

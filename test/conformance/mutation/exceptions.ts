@@ -112,6 +112,9 @@ export const SILENT: ByProperty<string> = {
   OstTarget: {
     weight: "counts when volumes are placed",
   },
+  RawstorVolume: {
+    "policy.redundancy.minCopies": "counts when a volume that has copies loses one",
+  },
 };
 
 const NEVER_LOWERED = "a plan never lowers the number of data pods";
