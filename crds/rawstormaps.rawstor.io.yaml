@@ -157,7 +157,7 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                 export:
-                  description: "Who may open the volume to export it. Default: nobody."
+                  description: "The NBD export of the volume. Default: none."
                   type: object
                   properties:
                     account:

@@ -8,7 +8,7 @@ import { DEFAULT_NBD_PORT } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { podTrouble, present } from "#controllers/objects/index.ts";
 
-import type { ObservedExport } from "./plan/export.ts";
+import type { ObservedExport } from "./plan/export-model.ts";
 import { exportNameOf, exportPodOf, exportSecretOf, isExportDue } from "./plan/export.ts";
 import type { Observed } from "./plan/plan.ts";
 import { isReassigned } from "./plan/plan.ts";
@@ -65,7 +65,7 @@ function obstacleOf(
   const name = exportPodOf(volume, seen);
   const attachment = attachmentOf(map.spec);
   if (attachment !== undefined && attachment.pod !== name) {
-    const message = `waits while node ${attachment.node} uses the volume: end the pods that mount it`;
+    const message = `waits while node ${attachment.node} has the volume mounted: end its pods`;
     return { reason: REASONS.InUse, message };
   }
   const { pod } = seen;

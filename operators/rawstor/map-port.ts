@@ -5,7 +5,7 @@ import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapChange } from "#api/workload/volume-map.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/volume-map.ts";
 import { snapshotOf } from "#api/workload/volume-snapshots.ts";
-import type { CreateExportKey } from "#controllers/rawstor-volume/plan/export.ts";
+import type { CreateExportKey } from "#controllers/rawstor-volume/plan/export-model.ts";
 import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
 import type { Client, Live } from "#controllers/runtime/index.ts";

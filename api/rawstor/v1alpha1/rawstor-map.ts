@@ -112,7 +112,7 @@ export interface RawstorMapSpec {
   readonly encryption?: MapEncryption;
   /** Limits of the client. Default: none. */
   readonly qos?: MapQos;
-  /** Who may open the volume to export it. Default: nobody. */
+  /** The NBD export of the volume. Default: none. */
   readonly export?: MapExport;
 }
 

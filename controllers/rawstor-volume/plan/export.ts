@@ -3,36 +3,13 @@
 // The export's pod runs in the operator's namespace, so no tenant gets credentials for mds or the
 // targets, and the operator needs no right to create workloads in other namespaces. The map names
 // the pod's ServiceAccount, which mds then admits to this volume only.
-import type { Pod } from "kubernetes-types/core/v1.js";
-
 import { RAWSTOR_SYSTEM_NAMESPACE, REASONS } from "#api/meta/index.ts";
-import type { MapExport, MapVolume, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapExport, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { stripeIdOf } from "#api/workload/volume-stripes.ts";
 
+import type { CreateExportKey, ObservedExport } from "./export-model.ts";
 import type { Observed, ObservedVolume, VolumeCall, VolumeDefaults } from "./plan.ts";
 import { isReassigned, mapVolumeOf, volumeIdOf } from "./plan.ts";
-
-/** The objects of an export that exist. */
-export interface ObservedExport {
-  /** The operator's namespace, where they are. */
-  readonly namespace: string;
-  readonly pod?: Pod;
-  readonly accountUid?: string;
-  /** Whether its StatefulSet exists, and so may still create a pod. */
-  readonly hasWorkload: boolean;
-}
-
-/** Draws a pre-shared key, stores it in two Secrets, and records their name in the map. */
-export interface CreateExportKey {
-  readonly kind: "create-export-key";
-  readonly id: string;
-  /** The name of both Secrets begins with this. */
-  readonly prefix: string;
-  /** Owns the Secret for clients. */
-  readonly volume: MapVolume;
-  /** Owns the Secret that the pod mounts. */
-  readonly account: MapVolume;
-}
 
 /** Keeps the name of a Secret readable. */
 const SECRET_STEM_MAX = 48;

@@ -26,7 +26,7 @@ import { parseQuantity } from "#controllers/objects/index.ts";
 import { accessChanges, accessOf, accessProblem } from "./access.ts";
 import type { Copies, Timing } from "./copies.ts";
 import { planCopies } from "./copies.ts";
-import type { CreateExportKey, ObservedExport } from "./export.ts";
+import type { CreateExportKey, ObservedExport } from "./export-model.ts";
 import { planLocality } from "./locality.ts";
 import type { NodeState } from "./handover.ts";
 import type { Place } from "./placement.ts";

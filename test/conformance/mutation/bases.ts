@@ -303,7 +303,10 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
   RawstorVolume: [
     base("volume-full", sample("sample-full", "RawstorVolume")),
     base("volume-local", sample("sample-local", "RawstorVolume")),
-    base("volume-minimal", sample("sample-minimal", "RawstorVolume")),
+    base("volume-plain", {
+      ...sample("sample-minimal", "RawstorVolume"),
+      spec: { size: "1Gi", policy: { redundancy: { copies: 2 } } },
+    }),
     base("volume-archive", sample("sample-archive", "RawstorVolume")),
   ],
 };

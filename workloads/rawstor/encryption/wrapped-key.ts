@@ -21,7 +21,7 @@ const SALT_BYTES = 16;
 const NONCE_BYTES = 12;
 const CHECK_BYTES = 16;
 
-/** A derivation takes 32 MiB and a thread, so a node that stages many volumes runs one at a time. */
+/** A derivation takes 32 MiB and a thread, so a process runs one at a time. */
 const derivations = new SerialQueue();
 
 /** Draws a data key, and returns it with its stored form. */

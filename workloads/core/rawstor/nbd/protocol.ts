@@ -1,5 +1,5 @@
-// Numbers of the NBD protocol (doc/proto.md of the NetworkBlockDevice project), and the limits of
-// our server. All integers on the wire are big-endian.
+// Numbers of the NBD protocol (as the NetworkBlockDevice project specifies it), and the
+// limits of our server. All integers on the wire are big-endian.
 
 /** Options of the handshake that the server knows. */
 export const nbdOption = { exportName: 1, abort: 2, list: 3, startTls: 5, info: 6, go: 7 } as const;

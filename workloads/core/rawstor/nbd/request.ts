@@ -32,7 +32,7 @@ export function decodeRequest(head: Uint8Array): NbdRequest | string {
   const command = COMMANDS[view.getUint16(6)] ?? "unknown";
   const lengthBytes = view.getUint32(24);
   if (command === "write" && lengthBytes > NBD_PAYLOAD_BYTES_MAX) {
-    return `a write has ${String(lengthBytes)} bytes; the limit is ${String(NBD_PAYLOAD_BYTES_MAX)}`;
+    return `a write has ${String(lengthBytes)} bytes, more than ${String(NBD_PAYLOAD_BYTES_MAX)}`;
   }
   return {
     command,

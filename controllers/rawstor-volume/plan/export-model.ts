@@ -1,0 +1,26 @@
+// The export's parts of a volume's observation and of its calls.
+import type { Pod } from "kubernetes-types/core/v1.js";
+
+import type { MapVolume } from "#api/rawstor/v1alpha1/index.ts";
+
+/** The objects of an export that exist. */
+export interface ObservedExport {
+  /** The operator's namespace, where they are. */
+  readonly namespace: string;
+  readonly pod?: Pod;
+  readonly accountUid?: string;
+  /** Whether its StatefulSet exists, and so may still create a pod. */
+  readonly hasWorkload: boolean;
+}
+
+/** Draws a pre-shared key, stores it in two Secrets, and records their name in the map. */
+export interface CreateExportKey {
+  readonly kind: "create-export-key";
+  readonly id: string;
+  /** The name of both Secrets begins with this. */
+  readonly prefix: string;
+  /** Owns the Secret for clients. */
+  readonly volume: MapVolume;
+  /** Owns the Secret that the pod mounts. */
+  readonly account: MapVolume;
+}
