@@ -106,8 +106,13 @@ it("the rawstor operator writes workloads in its own namespace only", () => {
     "pods",
     "rawstormaps",
     "rawstorvolumes",
+    "rawstorvolumes/finalizers",
     "rawstorvolumes/status",
+    "secrets",
   ]);
+  // The key of an NBD export is created in the volume's namespace, and no Secret there is read.
+  const secrets = wide.filter(({ resources }) => resources.includes("secrets"));
+  expect(secrets.flatMap(({ verbs }) => verbs)).toEqual(["create"]);
 });
 
 it("every rule that does not follow from a declaration has its reason", async () => {
