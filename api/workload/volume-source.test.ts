@@ -67,6 +67,8 @@ it("only the holder of the lease fills a clone, and users open it only afterward
   expect(after(clone, [fills("a"), progress, user])).toBe("NotMade");
   expect(after(clone, [fills("a"), fills("b"), progress])).toBe("Fenced");
   expect(after(clone, [fills("a"), fills("b"), filled])).toBe("Fenced");
+  const done: MapChange = { kind: "filled", holder: "b" };
+  expect(after(clone, [fills("a"), fills("b"), done, progress])).toBe("Fenced");
   expect(after(clone, [fills("a"), filled, progress, user])).toMatchObject({
     lease: { holder: "u" },
   });

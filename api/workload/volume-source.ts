@@ -54,10 +54,11 @@ export function changeReaders(spec: RawstorMapSpec, change: ReaderChange): MapOu
 /** What a step of filling makes of a clone's map. */
 export function changeFill(spec: RawstorMapSpec, change: FillChange): MapOutcome {
   const { source, ...filled } = spec;
-  if (source === undefined) return { kind: "same" };
+  // Also for a complete clone: a former holder may have opened the later stripes after their user.
   if (change.holder !== undefined && change.holder !== spec.lease?.holder) {
     return refused("Fenced", "another instance of mds fills the clone");
   }
+  if (source === undefined) return { kind: "same" };
   if (change.kind === "fill") {
     const { filledBytes, totalBytes } = change;
     return { kind: "changed", spec: { ...spec, source: { ...source, filledBytes, totalBytes } } };

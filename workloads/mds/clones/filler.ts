@@ -199,6 +199,7 @@ export class CloneFiller implements Clones {
       await this.#maps.change(id, { kind: "fill", holder, filledBytes, totalBytes });
       recordedAtMs = performance.now();
     };
+    // This record proves that no other instance completed the clone while its stripes were opened.
     await reached(fromBytes);
     await copySnapshot(reader, device, fromBytes, reached);
     await device.flush();
