@@ -6,16 +6,12 @@ import type {
   VolumeMapDocument,
   VolumeTarget,
 } from "#workloads/core/rawstor/ost/index.ts";
-import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { parseObjectId, RELEASED, WITH_LAYERS } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import { connectWith } from "#workloads/rawstor/volume/open-volume.ts";
 
 import type { TargetObjects } from "./ports.ts";
 
-/**
- * A flag in a target's record of a volume, set while mds is deleting the replica on that target.
- */
-export const RELEASED = "isReleased";
 /**
  * All mds instances use this client name on targets, so that one can retry another's allocation.
  */
@@ -41,7 +37,9 @@ export function targetObjects(keyOf: (volumeId: string) => Uint8Array): TargetOb
   return {
     make: (copy, volumeId, spec) =>
       withTarget(copy, volumeId, async (target, id) => {
-        await target.install(1, firstDocumentOf(spec));
+        // An older mds may have begun with another document, which the target would not replace.
+        const begun = await target.record();
+        await target.install(1, begun?.epoch === 1 ? begun.map : firstDocumentOf(spec));
         const existing = await target.open(id);
         if (existing === undefined) await target.allocate(id, spec.sizeBytes);
         else if (existing.sizeBytes < spec.sizeBytes) await target.resize(id, spec.sizeBytes);
@@ -57,8 +55,10 @@ export function targetObjects(keyOf: (volumeId: string) => Uint8Array): TargetOb
         // outdated.
         const isMarked = record.map[RELEASED] === true;
         await confirm(isMarked ? record.epoch - 1 : record.epoch);
+        const hasLayers = record.objects.some(({ layers }) => layers !== undefined);
+        const mark = { [RELEASED]: true, ...(hasLayers ? { [WITH_LAYERS]: true } : {}) };
         if (isMarked) await target.install(record.epoch, record.map);
-        else await target.install(record.epoch + 1, { [RELEASED]: true });
+        else await target.install(record.epoch + 1, mark);
         await target.release(id);
       }),
   };

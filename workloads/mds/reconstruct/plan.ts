@@ -10,10 +10,9 @@ import type {
 import type { NewerMap } from "#api/workload/volume-map.ts";
 import { isLaterStripe, stripeIdsOf } from "#api/workload/volume-stripes.ts";
 import type { VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
-import { isRecord } from "#workloads/core/rawstor/ost/index.ts";
+import { isRecord, RELEASED } from "#workloads/core/rawstor/ost/index.ts";
 import { storedAttachment } from "#workloads/rawstor/volume/stored-attachment.ts";
 
-import { RELEASED } from "../target-objects.ts";
 import type { StoredFields } from "./stored-fields.ts";
 import { storedFieldsOf } from "./stored-fields.ts";
 

@@ -11,7 +11,12 @@ import type {
   VolumeRecord,
   VolumesAnswer,
 } from "#workloads/core/rawstor/ost/index.ts";
-import { CHECKSUM_BLOCK_BYTES, FEATURE_LAYERS } from "#workloads/core/rawstor/ost/index.ts";
+import {
+  CHECKSUM_BLOCK_BYTES,
+  FEATURE_LAYERS,
+  RELEASED,
+  WITH_LAYERS,
+} from "#workloads/core/rawstor/ost/index.ts";
 import { FilesError } from "#workloads/platform/files/index.ts";
 
 import type { DiskState } from "../disk-state.ts";
@@ -99,6 +104,9 @@ export class Volumes {
   async install(volume: VolumeId, epoch: number, map: VolumeMapDocument): Promise<void> {
     this.#assertReadable(volume);
     if (epoch === 0) throw new OstError("OST_INVALID", "epoch: begins with 1");
+    if (map[RELEASED] === true && map[WITH_LAYERS] !== true && this.#hasLayers(volume)) {
+      throw new OstError("OST_INVALID", `volume ${volume} has snapshots: upgrade mds`);
+    }
     this.#options.state.assertWritable();
     await this.#options.disk.admitVolumes();
     let gate = this.#gates.get(volume);
@@ -221,6 +229,12 @@ export class Volumes {
         throw cause;
       }
     }, installed);
+  }
+
+  #hasLayers(volume: VolumeId): boolean {
+    return [...this.#options.table.objects].some(
+      ({ id, owned }) => owned?.owner.volume === volume && this.layers.list(id).length > 0,
+    );
   }
 
   #assertReadable(volume: VolumeId): void {

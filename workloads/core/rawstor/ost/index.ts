@@ -95,6 +95,8 @@ export {
   CHECKSUMS_RANGE_BYTES_MAX,
   FEATURE_LAYERS,
   REGION_BYTES,
+  RELEASED,
+  WITH_LAYERS,
 } from "./volumes/port.ts";
 export type {
   FillToken,

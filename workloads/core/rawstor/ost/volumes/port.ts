@@ -34,8 +34,16 @@ export interface TargetHello {
 /** The entry of {@link TargetHello.features} of a target that serves layers. */
 export const FEATURE_LAYERS = "layers";
 
-/** The volume's map as JSON; the target stores it with the epoch and never looks inside. */
+/** The volume's map as JSON, which the target stores with the epoch. It reads only two flags. */
 export type VolumeMapDocument = Readonly<Record<string, unknown>>;
+
+/** A flag in the document that mds installs before it deletes the replica on a target. */
+export const RELEASED = "isReleased";
+/**
+ * Must accompany {@link RELEASED} if the replica has layers. An older mds never sets it, and so
+ * cannot release a deleted volume that stays for its snapshots.
+ */
+export const WITH_LAYERS = "withLayers";
 
 /** What a target knows of one volume. */
 export interface VolumeRecord {
