@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import type { RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
 import { newMap } from "#api/workload/volume-map.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { CloneFiller } from "#workloads/mds/clones/filler.ts";
@@ -211,4 +212,18 @@ it("a block that is damaged on every copy keeps the clone closed", async () => {
   await expect(instance().run(clone.map)).rejects.toThrow(/no current copy serves.*t0.*t1/);
   expect(clone.map.spec.source).toMatchObject({ filledBytes: 8 * MIB });
   expect(clone.map.spec).not.toHaveProperty("lease");
+});
+
+it("takes the key from the source's targets if a restored map lacks it", async () => {
+  const encryption = { ...NEW_ENCRYPTION, wrappedKey: "the key" };
+  for (const { port } of osts.slice(0, 2)) {
+    const { target } = await openCopy(port);
+    await target.install(2, { encryption });
+    target.close();
+  }
+  for (const store of [source, clone]) {
+    store.map = { ...store.map, spec: { ...store.map.spec, encryption: NEW_ENCRYPTION } };
+  }
+  await instance().run(clone.map);
+  expect(clone.map.spec.encryption).toEqual(encryption);
 });

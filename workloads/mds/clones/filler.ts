@@ -9,10 +9,12 @@ import type { MapSource, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha
 import { copiesIn } from "#api/workload/volume-map.ts";
 import { snapshotOf } from "#api/workload/volume-snapshots.ts";
 import { readObstacleOf } from "#api/workload/volume-source.ts";
+import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import type { OpenedStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
 import { openStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
 import type { RedundantVolumeOptions } from "#workloads/rawstor/volume/redundant-volume.ts";
+import { withStoredKey } from "#workloads/rawstor/volume/stored-key.ts";
 
 import type { MapStore } from "../maps.ts";
 import { isBeingDeleted, MapRefusedError } from "../maps.ts";
@@ -125,6 +127,23 @@ export class CloneFiller implements Clones {
    * and filling it again would overwrite what its users have written. Throws if no copy answers.
    */
   async #wasFilled(id: string, spec: RawstorMapSpec): Promise<boolean> {
+    const documents = await this.#documentsOf(id, spec);
+    return documents.some((document) => "copies" in document && !("source" in document));
+  }
+
+  /**
+   * The key of the snapshot's volume. A map from a backup may lack the key that its targets have,
+   * and a clone without it would get a new key, which cannot read the copied data.
+   */
+  async #wrappedKeyOf({ volumeId, spec }: ReadySnapshot): Promise<string | undefined> {
+    const { encryption } = spec;
+    if (encryption === undefined || encryption.wrappedKey !== undefined)
+      return encryption?.wrappedKey;
+    return withStoredKey(encryption, await this.#documentsOf(volumeId, spec))?.wrappedKey;
+  }
+
+  /** What the current copies that answer have stored of the map. Throws if no copy answers. */
+  async #documentsOf(id: string, spec: RawstorMapSpec): Promise<readonly VolumeMapDocument[]> {
     const { connect, volume } = this.#parts.optionsOf(id);
     const answers = await Promise.allSettled(
       copiesIn(spec, "Current").map(async ({ address }) => {
@@ -139,7 +158,7 @@ export class CloneFiller implements Clones {
     const documents = answers.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
     const failed = answers.find((one) => one.status === "rejected");
     if (documents.length === 0 && failed !== undefined) throw failed.reason;
-    return documents.some((document) => "copies" in document && !("source" in document));
+    return documents;
   }
 
   async #snapshotOf({ volumeId, snapshotId }: MapSource): Promise<ReadySnapshot> {
@@ -187,7 +206,7 @@ export class CloneFiller implements Clones {
     if (device.sizeBytes < totalBytes && (await device.resized()) < totalBytes) {
       throw new CloneError(`the snapshot has ${String(totalBytes)} bytes: raise spec.size`);
     }
-    const wrappedKey = snapshot.spec.encryption?.wrappedKey;
+    const wrappedKey = await this.#wrappedKeyOf(snapshot);
     if (wrappedKey !== undefined) await first.storeKey(wrappedKey);
     const fromBytes = source.filledBytes ?? 0;
     this.#parts.log.info("filling a clone", { volume: id, fromBytes, totalBytes });
