@@ -108,6 +108,7 @@ async function serve(
     close: async () => {
       const untilMs = performance.now() + MOUNTS_END_MS;
       unwatch?.();
+      volumes?.endLimits();
       await Promise.all([
         registration?.close(CALLS_END_MS),
         server.close(volumes === undefined ? CALLS_END_MS : MOUNTS_END_MS),

@@ -1,5 +1,5 @@
-// An encrypted volume as a mounted file system and as a block device, over a real mds and target.
-// Needs root, /dev/fuse and loop devices.
+// An encrypted volume as a mounted file system and as a block device, also with limits, over a real
+// mds and target. Needs root, /dev/fuse and loop devices.
 import { execFile } from "node:child_process";
 import { closeSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
@@ -21,6 +21,7 @@ import { startKeeper } from "#workloads/csi-driver/keeper/keeper.ts";
 import { nodeService } from "#workloads/csi-driver/node/service.ts";
 import { unstage } from "#workloads/csi-driver/node/staging.ts";
 import { NodeVolumes } from "#workloads/csi-driver/node/volumes.ts";
+import { isAnswering } from "#workloads/csi-driver/node/write-back.ts";
 import { openSource } from "#workloads/csi-driver/source.ts";
 import type { ServerContext } from "#workloads/platform/grpc/index.ts";
 import { status } from "#workloads/platform/grpc/index.ts";
@@ -126,4 +127,19 @@ it("the block device has 4 KiB sectors, and takes buffers that do not begin a pa
     () => 4096,
   );
   await run(FIO, [...job, ...verify, `--iomem_align=${Math.max(512, align)}`]);
+});
+
+it("requests that wait for a limit hold up neither a probe nor the driver's exit", async () => {
+  await stage(SECRETS, "block");
+  const before = await served();
+  await bed.store.change(ID, { kind: "qos", qos: { bytesPerSecond: 4096 } });
+  await before.device.resized();
+  // At this rate, the second read waits for more than an hour.
+  const backlog = () => Promise.all([0, 1].map(() => before.device.read(0, 16 << 20)));
+  const first = backlog();
+  expect(await isAnswering(before, 60_000)).toBe(true);
+  await first;
+  const second = backlog();
+  volumes.endLimits();
+  await second;
 });

@@ -12,7 +12,9 @@ export type VolumeContext = Readonly<Record<string, string>>;
 
 /** The data of a volume. An object on a single target has no attachment. */
 export type VolumeDevice = BlockDevice &
-  Partial<Pick<OpenedVolume, "health" | "attachmentNumber" | "sectorBytes" | "dataKey">>;
+  Partial<
+    Pick<OpenedVolume, "health" | "attachmentNumber" | "sectorBytes" | "dataKey" | "suspendLimits">
+  >;
 
 /** Opens the data of a volume; undefined if there is no such volume. Rejects with RawstorError. */
 export type OpenVolume = (

@@ -299,8 +299,19 @@ export class NodeVolumes {
     await Promise.all(aborted.map(({ held }) => this.#store.set(held, { failure })));
   }
 
+  /**
+   * Ends the limits of all volumes, because the driver is about to exit. A volume fails if a sync,
+   * or before Linux 6.9 any request, outlasts the driver.
+   */
+  endLimits(): void {
+    for (const one of this.#volumes.values()) {
+      if (one.kind === "served") one.device.suspendLimits?.();
+    }
+  }
+
   /** Leaves every volume to the next process. The attachments stay. */
   async leave(): Promise<void> {
+    this.endLimits();
     this.#stopped = true;
     for (const timer of this.#timers) clearInterval(timer);
     const adoptions = [...this.#volumes.values()].map(async (one) => {

@@ -45,6 +45,18 @@ describe("LimitedDevice", () => {
     expect(below.calls).toHaveLength(3);
   });
 
+  it("a suspension lets waiting requests pass, and the limits return after it", async () => {
+    const { clock, below, device, write } = limited({ iops: 1 });
+    void write(50);
+    const resume = device.suspendLimits();
+    await clock.advance(100);
+    expect(below.calls).toHaveLength(50);
+    resume();
+    void write(50);
+    await clock.advance(100);
+    expect(below.calls).toHaveLength(51);
+  });
+
   it("refuses an endless queue, never delays a flush, and loses nothing at close", async () => {
     const { below, device, write } = limited({ iops: 1 });
     const accepted = write(WAITING_MAX + 1);

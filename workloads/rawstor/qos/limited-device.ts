@@ -24,10 +24,12 @@ export class LimitedDevice implements RemoteDevice {
   readonly #waiting: { readonly bytes: number; readonly start: () => void }[] = [];
   /** Set by `close` and `abort`. The device below then answers or refuses all requests. */
   #isEnding = false;
+  /** The calls of `suspendLimits` that have not been ended. */
+  #suspensions = 0;
 
   constructor(device: RemoteDevice, limits: () => MapQos | undefined, time: VolumeTime) {
     this.#device = device;
-    this.#limits = limits;
+    this.#limits = () => (this.#suspensions > 0 ? undefined : limits());
     this.#time = time;
   }
 
@@ -57,6 +59,12 @@ export class LimitedDevice implements RemoteDevice {
 
   resized(): Promise<number> {
     return this.#device.resized();
+  }
+
+  /** Lets all requests pass, also those that wait, until the returned function is called once. */
+  suspendLimits(): () => void {
+    this.#suspensions += 1;
+    return () => void (this.#suspensions -= 1);
   }
 
   abort(): void {

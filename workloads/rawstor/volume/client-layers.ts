@@ -20,7 +20,7 @@ export interface EncryptionFacts {
 export async function withClientLayers(
   { device, stripes: [first], attachmentNumber }: OpenedStripes,
   unlocker: Unlocker,
-): Promise<RemoteDevice & EncryptionFacts & Pick<OpenedStripes, "attachmentNumber">> {
+): Promise<LimitedDevice & EncryptionFacts & Pick<OpenedStripes, "attachmentNumber">> {
   const limited = (below: RemoteDevice) =>
     Object.assign(new LimitedDevice(below, () => first.spec.qos, systemTime), { attachmentNumber });
   try {

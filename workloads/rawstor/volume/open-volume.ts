@@ -63,6 +63,8 @@ export interface OpenVolumeOptions {
 export interface OpenedVolume extends RemoteDevice, EncryptionFacts {
   /** To resume or detach with; undefined without an attachment, as with an older mds. */
   readonly attachmentNumber: number | undefined;
+  /** Suspends the limits of `qos` until the returned function is called once. */
+  suspendLimits(): () => void;
 }
 
 export { systemTime };
