@@ -8,9 +8,8 @@ import { keyOf } from "#controllers/runtime/index.ts";
 import { lookUp, MAP, MAPS_BY_SNAPSHOT, VOLUME, VOLUMES_BY_SOURCE } from "./indexes.ts";
 import { observedMapOf } from "./observed-map.ts";
 import { provisionedVolumeOf } from "./persistent-volumes.ts";
-import type { ObservedVolume } from "./plan/plan.ts";
+import type { ObservedSource, ObservedVolume } from "./plan/plan.ts";
 import { volumeIdOf } from "./plan/plan.ts";
-import type { ObservedSource } from "./plan/source.ts";
 import { mayRead, snapshotIdOf } from "./plan/source.ts";
 
 /**

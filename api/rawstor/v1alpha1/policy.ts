@@ -8,7 +8,8 @@ import type { DnsName, Int32, LabelSelector } from "../../meta/index.ts";
 export interface StoragePolicy {
   /**
    * Size of a chunk, a power of two from 1Mi to 1Ti. Chunks are spread over several targets, so the
-   * volume may be larger than any disk. Whole: each copy is on one target. Immutable. Default Whole.
+   * volume may be larger than any disk. Whole: each copy is on one target. Immutable.
+   * Default Whole.
    */
   readonly chunkSize?: ChunkSize;
   /** Copies, or data and parity. Default: two copies, one of which suffices to read and write. */

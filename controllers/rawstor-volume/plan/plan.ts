@@ -31,7 +31,6 @@ import { planLocality } from "./locality.ts";
 import type { NodeState } from "./handover.ts";
 import type { Place } from "./placement.ts";
 import { sizeText } from "./placement.ts";
-import type { ObservedSource } from "./source.ts";
 import { layoutProblem } from "./stripe-layout.ts";
 import type { PlacedStripe } from "./stripe-placement.ts";
 import { placeVolume } from "./stripe-placement.ts";
@@ -62,6 +61,14 @@ export interface ProvisionedVolume {
   readonly name: string;
   /** Of its present or last claim. */
   readonly namespace: string | undefined;
+}
+
+/** The map that lists, or will list, the snapshot of a clone. */
+export interface ObservedSource {
+  readonly id: string;
+  readonly map: ObservedMap;
+  /** The size of that volume, summed over its stripes. */
+  readonly volumeBytes: number;
 }
 
 /** Everything that was seen in one pass. */

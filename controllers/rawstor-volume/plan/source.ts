@@ -11,20 +11,13 @@ import { sizeText } from "./placement.ts";
 import type {
   Observed,
   ObservedMap,
+  ObservedSource,
   ObservedVolume,
   ProvisionedVolume,
   VolumeCall,
   VolumePlan,
 } from "./plan.ts";
 import { wantedBytes, wasAllocated } from "./plan.ts";
-
-/** The map that lists, or will list, the snapshot of a clone. */
-export interface ObservedSource {
-  readonly id: string;
-  readonly map: ObservedMap;
-  /** The size of that volume, summed over its stripes. */
-  readonly volumeBytes: number;
-}
 
 /** The snapshot that a volume is made from. That of `source.volume` is named by the clone. */
 export function snapshotIdOf({ spec, metadata }: ObservedVolume): string {

@@ -22,7 +22,7 @@ export class RequestMemory {
     return (this.#readBuffer ??= payloads.take(REQUEST_BYTES_MAX));
   }
 
-  /** The bytes of `payload`, a part of the read buffer, which stay as they are until {@link reuse}. */
+  /** Returns the bytes of `payload`, a part of the read buffer, unchanged until {@link reuse}. */
   keep(payload: Uint8Array): Uint8Array {
     if (payload.byteLength < TRANSFER_BYTES_MAX) {
       const copy = payloads.take(payload.byteLength);

@@ -199,7 +199,7 @@ export class Chain implements ChangeGuard {
     disk.buffers.give(buffer);
   }
 
-  /** Throws FILES_NO_SPACE if an overcommitted disk has no room for the blocks and an index page. */
+  /** Throws FILES_NO_SPACE if an overcommitted disk lacks room for the blocks and an index page. */
   #admit({ hashes }: Blocks): void {
     const { disk } = this.#context;
     if (disk.guard === undefined) return;
