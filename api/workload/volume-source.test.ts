@@ -88,4 +88,8 @@ it("a deleted volume is released only without snapshots", () => {
   expect(isReleasing({ metadata: {}, spec: plain })).toBe(false);
   expect(isReleasing({ metadata, spec: ready })).toBe(false);
   expect(isReleasing({ metadata, spec: plain })).toBe(true);
+  const deleting = [{ id: "d", name: "d", state: "Deleting" }] as const;
+  expect(isReleasing({ metadata, spec: { snapshots: deleting } })).toBe(true);
+  const mixed = [...deleting, ...(ready.snapshots ?? [])];
+  expect(isReleasing({ metadata, spec: { snapshots: mixed } })).toBe(false);
 });

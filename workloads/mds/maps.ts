@@ -26,6 +26,7 @@ import type {
 import { OST_TARGET, RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapChange, MapRefusal } from "#api/workload/volume-map.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/volume-map.ts";
+import { isReleasing } from "#api/workload/volume-release.ts";
 
 import { customObjectsApiOf } from "./shared-connections.ts";
 
@@ -176,7 +177,8 @@ export class KubeMaps implements MapStore {
   async change(id: string, change: MapChange): Promise<RawstorMapSpec> {
     return this.#compareAndSwap(id, (map) => {
       // The map of a deleted volume may stay for its snapshots, but only mds may still open it.
-      if (change.kind === "open" && change.isBackground !== true && isBeingDeleted(map)) {
+      const isOpen = change.kind === "open";
+      if (isOpen && (change.isBackground === true ? isReleasing(map) : isBeingDeleted(map))) {
         throw new MapRefusedError("Missing", `volume ${id} is deleted`);
       }
       const outcome = changeMap(map.spec, this.#withAddresses(change));

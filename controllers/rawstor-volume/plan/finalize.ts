@@ -28,8 +28,11 @@ export function finalize(observed: Observed): VolumeFinalization {
   if (map?.spec.volume?.uid !== uid) return { kind: "done" };
   const id = volumeIdOf(volume);
   const isKeptForSnapshots = map.isGoing && (map.spec.snapshots?.length ?? 0) > 0;
+  // A claim's clone has no PersistentVolume until it is filled, so no DeleteVolume will come.
+  const isUnfinished = isClaimVolume(volume.metadata) && map.spec.source !== undefined;
+  const isDeleted = isUnfinished || deletesData(volume);
   // Labels, annotations and policy can be edited. DeleteVolume deletes the map itself.
-  if (isKeptForSnapshots || !deletesData(volume) || (provisioned !== undefined && !map.isGoing)) {
+  if (isKeptForSnapshots || !isDeleted || (provisioned !== undefined && !map.isGoing)) {
     const { selector } = volume.spec.policy ?? {};
     const calls: VolumeCall[] = [
       { kind: "change-map", id, change: { kind: "disown", uid, selector } },

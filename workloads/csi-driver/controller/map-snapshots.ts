@@ -48,16 +48,18 @@ async function request(kube: KubeClient, { name, volumeId }: WantedSnapshot): Pr
   const id = nameUuidOf(name);
   const { map } = await locate(kube, volumeId);
   const labelled = await listMaps(kube, snapshotLabelOf(id));
+  const gone = notFound(`source_volume_id: there is no volume ${volumeId}`);
   for (const { metadata, spec } of map === undefined ? labelled : [map, ...labelled]) {
     const entry = snapshotOf(spec, id);
     if (entry === undefined) continue;
-    if (isDeleted(entry)) throw beingDeleted(name);
+    // Until it gets a final error, the snapshotter refuses to delete the VolumeSnapshot.
+    const isOfDeleted = entry.owner === volumeId && metadata.deletionTimestamp !== undefined;
+    if (isDeleted(entry)) throw isOfDeleted ? gone : beingDeleted(name);
     // The volume may have been deleted since the first call.
     if (entry.owner === volumeId) return { mapId: metadata.name, id };
     const text = `snapshot ${name} exists, and is of volume ${entry.owner ?? metadata.name}`;
     throw new GrpcFailure(status.ALREADY_EXISTS, "OTHER_SOURCE", text);
   }
-  const gone = notFound(`source_volume_id: there is no volume ${volumeId}`);
   if (map === undefined) throw gone;
   const key = { mapId: map.metadata.name, id };
   const snapshot = { id, name: ENTRY_NAME.test(name) ? name : id, owner: volumeId };
@@ -84,6 +86,9 @@ async function taken(kube: KubeClient, key: SnapshotKey, forMs: number): Promise
     const isLate = performance.now() > until;
     if (entry.failure !== undefined && (isLate || isNoRoomFailure(entry.failure))) {
       await withdraw(kube, key, entry.failure);
+    } else if (isLate && map.metadata.deletionTimestamp !== undefined) {
+      // Its targets may be lost for good, and the request would keep the map forever.
+      await withdraw(kube, key, "its volume has been deleted");
     } else if (isLate) {
       const { lease } = map.spec;
       const who = lease === undefined ? "mds" : `the client on node ${lease.node}`;

@@ -126,3 +126,11 @@ it("names a stripe that no target has, and stores stripe 0 after the others and 
   const order = [stripeIdOf(ID, 1), stripeIdOf(ID, 2), "clone", ID];
   expect(inStoringOrder(found).map(({ id }) => id)).toEqual(order);
 });
+
+it("an outdated stripe 0 gets an epoch with which the later stripes can be attached", () => {
+  const stripe = { volumeId: ID, index: 0, count: 2, chunkBytes: 4096 };
+  const attachment = { node: "node-1", number: 200 };
+  const later = alone(stripeIdOf(ID, 1), { stripe: { ...stripe, index: 1 }, attachment });
+  const steps = planOf(alone(ID, { stripe }), later).map(({ step }) => step);
+  expect(steps).toMatchObject([{ spec: { epoch: 200 } }, { spec: { epoch: 8 } }]);
+});

@@ -89,7 +89,7 @@ export function planMaps(
     return { id, owner: stored.owner, newer, step: stepOf(newer, stored.policy, map_) };
   });
   const indexOf = ({ newer }: FoundVolume): number => newer.stripe?.index ?? 0;
-  return [...planned, ...missingStripes(planned, known)].sort((a, b) => {
+  return [...aboveAttachments(planned), ...missingStripes(planned, known)].sort((a, b) => {
     if (wholeIdOf(a) === wholeIdOf(b)) return indexOf(a) - indexOf(b);
     return wholeIdOf(a) < wholeIdOf(b) ? -1 : 1;
   });
@@ -110,6 +110,21 @@ export function inStoringOrder(volumes: readonly FoundVolume[]): readonly FoundV
     return newer.source === undefined ? 2 : 1;
   };
   return volumes.toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
+/**
+ * Raises the epoch of a new stripe 0 to the attachment numbers of the later stripes, which refuse
+ * lower ones. It is below them if its newest copy was given up.
+ */
+function aboveAttachments(found: readonly FoundVolume[]): readonly FoundVolume[] {
+  const stripes = Map.groupBy(found, wholeIdOf);
+  return found.map((one) => {
+    if (one.step.kind !== "create") return one;
+    const { spec } = one.step;
+    const numbers = (stripes.get(one.id) ?? []).map(({ newer }) => newer.attachment?.number ?? 0);
+    const epoch = Math.max(spec.epoch, ...numbers);
+    return { ...one, step: { kind: "create", spec: { ...spec, epoch } } };
+  });
 }
 
 /** The stripes that other stripes name, and that neither a target nor a map has. */

@@ -166,6 +166,21 @@ it("DeleteVolume goes by the PersistentVolume, not by a RawstorVolume of its nam
   expect([isDeleted(), world.map(kept)?.metadata.deletionTimestamp]).toEqual([true, undefined]);
 });
 
+it.each([
+  [false, true],
+  [true, false],
+])("an incomplete clone with a PersistentVolume: %p, is deleted: %p", async (hasVolume, want) => {
+  const source = { volumeId: "v", snapshotId: "s" };
+  world.server.userPatch(MAP, { namespace: "", name: id }, { spec: { source } });
+  if (!hasVolume) {
+    world.server.userDelete(KINDS.PersistentVolume, { namespace: "", name: "pvc-data" });
+  }
+  await world.wait();
+  world.server.userDelete(RAWSTOR_VOLUME, KEY);
+  await world.wait(20);
+  expect(isDeleted()).toBe(want);
+});
+
 it("a deleted volume names the target that it waits for, and how to remove that", async () => {
   world.target("b", { isDown: true });
   world.phase("pvc-data", "Released");

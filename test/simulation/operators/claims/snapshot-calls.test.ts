@@ -97,6 +97,16 @@ describe("CreateSnapshot", () => {
     await expect(snapshots.create(wanted)).rejects.toMatchObject({ status: status.ABORTED });
   });
 
+  it("fails for good once a volume that does not serve is deleted", async () => {
+    const call = () => mapSnapshots(world.kube, 0).create({ name: "first", volumeId: HANDLE });
+    await expect(call()).rejects.toMatchObject({ status: status.UNAVAILABLE });
+    await world.change(id, { kind: "close", holder });
+    await world.csi.remove(HANDLE);
+    await expect(call()).rejects.toMatchObject({ status: status.FAILED_PRECONDITION });
+    expect(entries()).toMatchObject([{ state: "Deleting" }]);
+    await expect(call()).rejects.toMatchObject({ status: status.NOT_FOUND });
+  });
+
   it("says what to do about an older client and about too many snapshots", async () => {
     const wanted = { name: "first", volumeId: HANDLE };
     const many = Array.from({ length: SNAPSHOTS_MAX }, (_, at) => {
