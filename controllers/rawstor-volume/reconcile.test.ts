@@ -12,7 +12,7 @@ import type { MapChange } from "#api/workload/volume-map.ts";
 import { changeMap, copiesIn } from "#api/workload/volume-map.ts";
 import { computeKstatus } from "#controllers/runtime/conditions/kstatus.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
-import { defineKind, Manager } from "#controllers/runtime/index.ts";
+import { defineKind, KINDS, Manager } from "#controllers/runtime/index.ts";
 import { FakeApiServer, fakeWorld, memoryLogger } from "#controllers/runtime/testing/index.ts";
 import { OperatorVolumePort } from "#operators/rawstor/map-port.ts";
 import { keepRetainedVolumes } from "#operators/rawstor/retained-volumes.ts";
@@ -507,6 +507,30 @@ it("a volume whose map was deleted stays Lost and gets no empty replacement", as
   expect(world.seen().conditions).toEqual(
     expect.arrayContaining(["Ready=False Lost", "Redundant=False Lost"]),
   );
+});
+
+it("the steps of DeleteVolume cause no Warning", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  const key = { namespace: "default", name: "v" };
+  const uid = world.map().metadata.name ?? "";
+  const annotations = { "rawstor.io/delete-data": uid };
+  world.server.userPatch(RAWSTOR_VOLUME, key, { metadata: { annotations } });
+  world.server.userDelete(RAWSTOR_MAP, { namespace: "", name: uid });
+  await world.clock.advance(20_000);
+  expect(world.seen().conditions).toContain("Ready=False Deleting");
+  world.server.userPatch(
+    RAWSTOR_MAP,
+    { namespace: "", name: uid },
+    { metadata: { finalizers: null } },
+  );
+  await world.clock.advance(20_000);
+  expect(world.seen().conditions).toContain("Redundant=False Deleting");
+  world.server.userDelete(RAWSTOR_VOLUME, key);
+  await world.clock.advance(20_000);
+  const events = world.server.readAll(KINDS.Event).map(({ type, reason }) => `${type} ${reason}`);
+  expect(events).toContain("Normal Deleting");
+  expect(events.filter((one) => one.startsWith("Warning"))).toEqual([]);
 });
 
 it("what is not served or not found is named by its path, and no map is made", async () => {

@@ -2,6 +2,7 @@
 import { ANNOTATIONS, conditions, REASONS } from "#api/meta/index.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";
 import type { MapCopy, RawstorMapSpec, RawstorVolumeStatus } from "#api/rawstor/v1alpha1/index.ts";
+import { isDataDeleted } from "#api/workload/claim-volume.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { copiesIn, IO_WAITS } from "#api/workload/volume-map.ts";
 import { snapshotsMissingOn } from "#api/workload/volume-snapshots.ts";
@@ -11,7 +12,7 @@ import { canonicalQuantity, present, warningsOf } from "#controllers/objects/ind
 import { fullTargets, leastDiskFree } from "./plan/full-disks.ts";
 import { sizeText } from "./plan/placement.ts";
 import type { Observed, ObservedMap, VolumePlan } from "./plan/plan.ts";
-import { servedCopies, volumeIdOf, wasAllocated } from "./plan/plan.ts";
+import { DATA_DELETED, servedCopies, volumeIdOf, wasAllocated } from "./plan/plan.ts";
 
 /** Everything in status but what the framework adds. */
 export type VolumeFields = Omit<RawstorVolumeStatus, "conditions" | "observedGeneration">;
@@ -128,6 +129,7 @@ function allocatedWord(map: ObservedMap | undefined, { trouble }: VolumePlan): W
 function redundantWord(observed: Observed, shortage: string | undefined): Word {
   const { volume, map, places } = observed;
   if (map === undefined && wasAllocated(volume)) {
+    if (isDataDeleted(volume.metadata)) return { status: "False", ...DATA_DELETED };
     return { status: "False", reason: REASONS.Lost, message: "its map was deleted" };
   }
   if (map === undefined || map.spec.epoch === 0) {

@@ -14,6 +14,7 @@ import type {
   VolumeLocality,
 } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import { isDataDeleted } from "#api/workload/claim-volume.ts";
 import type { AttachmentChange } from "#api/workload/volume-attachment.ts";
 import type { MakingChange, WantedChange } from "#api/workload/volume-map.ts";
 import { copiesIn, newMap } from "#api/workload/volume-map.ts";
@@ -139,6 +140,12 @@ export interface VolumeDefaults {
   readonly imagePullSecrets?: readonly string[];
 }
 
+/** Why a volume has no map after DeleteVolume. */
+export const DATA_DELETED: Problem = {
+  reason: REASONS.Deleting,
+  message: "its data is being deleted with its PersistentVolume",
+};
+
 /** Sizes of objects are multiples of this. */
 const BLOCK_BYTES = 4096;
 
@@ -167,6 +174,8 @@ export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): V
   if (volume.metadata.deletionTimestamp !== undefined) return { calls: [] };
   if (map === undefined && !wasAllocated(volume)) return make(observed, effective);
   if (map === undefined || map.isGoing) {
+    // DeleteVolume marks the volume, deletes the map, and only then deletes the volume.
+    if (isDataDeleted(volume.metadata)) return { calls: [], trouble: DATA_DELETED };
     const message = "its map was deleted; docs/runbooks/lost-maps.md says when its data remains";
     return { calls: [], trouble: { reason: REASONS.Lost, message } };
   }

@@ -247,6 +247,40 @@ it("growth beyond the room of a target is refused, and a smaller request succeed
   expect(await volumes.grow("shop/pvc-1", 64 * MIB)).toBe(64 * MIB);
 });
 
+describe("growth of a Stalled volume", () => {
+  /** The PATCH makes generation 2. The volume has grown by the third read after it. */
+  const grow = (observedGeneration: number): Promise<number> => {
+    const message = "spec.qos.bytesPerSecond: 100m is no rate";
+    const conditions = [{ type: "Stalled", status: "True", message, observedGeneration }];
+    let reads = 0;
+    const kube = ({ method, path }: KubeRequest): Promise<unknown> => {
+      if (path.includes("/persistentvolumes")) return Promise.resolve({ items: [], spec: {} });
+      if (path.includes("/rawstormaps/")) {
+        return Promise.reject(new KubeError("KUBE_REFUSED", "none", 404));
+      }
+      if (method === "PATCH" || reads > 0) reads += 1;
+      const [generation, size] = reads === 0 ? [1, "48Mi"] : [2, "64Mi"];
+      return Promise.resolve({
+        metadata: { namespace: "shop", name: "pvc-1", uid: "0190-id", generation },
+        spec: { size },
+        status: reads > 3 ? { sizeBytes: 64 * MIB } : { sizeBytes: 48 * MIB, conditions },
+      });
+    };
+    return rawstorVolumes(kube).grow("shop/pvc-1", 64 * MIB);
+  };
+
+  it("fails at once and names the cause", async () => {
+    await expect(grow(2)).rejects.toMatchObject({
+      status: status.UNAVAILABLE,
+      message: expect.stringContaining("is Stalled: spec.qos.bytesPerSecond: 100m is no rate"),
+    });
+  });
+
+  it("waits if the condition is about an earlier spec", async () => {
+    expect(await grow(1)).toBe(64 * MIB);
+  });
+});
+
 it("objects of published targets are named as upstream names them", () => {
   const id = "0190aaaa-bbbb-7ccc-8ddd-000000000001";
   expect(parseTargetObject(`ost://10.0.0.1:7777/${id}`)).toMatchObject({

@@ -10,7 +10,7 @@ import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";
 
-import { invalid, notFound } from "../refusals.ts";
+import { invalid, notFound, unavailable } from "../refusals.ts";
 import { VOLUME_ID_KEY } from "../source.ts";
 import { parseAccess, stageSecretOf } from "./access-parameters.ts";
 import { missingGrowth, roomFor } from "./capacity.ts";
@@ -177,13 +177,25 @@ async function grow(kube: KubeClient, volumeId: string, sizeBytes: number): Prom
 
 /** Waits until every copy has the size; until then nothing may count on it. */
 async function grown(volumeId: string, read: Read, sizeBytes: number): Promise<KnownVolume> {
-  return await waitFor(volumeId, read, GROWN_MS, ({ status: seen }) => {
+  return await waitFor(volumeId, read, GROWN_MS, (volume) => {
+    const { status: seen } = volume;
     const size = seen?.sizeBytes ?? 0;
     if (size >= sizeBytes) return undefined;
+    assertNotStalled(volumeId, volume);
     const found = seen?.conditions?.find(({ type }) => type === conditions.RECONCILING);
     const why = found === undefined ? "" : `: ${found.message}`;
     return `has ${String(size)} bytes so far, not ${String(sizeBytes)}${why}`;
   });
+}
+
+/** A Stalled volume does not grow until somebody edits it, so there is nothing to wait for. */
+function assertNotStalled(volumeId: string, { metadata, status: seen }: RawstorVolume): void {
+  const stalled = seen?.conditions?.find(({ type }) => type === conditions.STALLED);
+  if (stalled?.status !== "True" || stalled.observedGeneration !== metadata.generation) return;
+  // After FAILED_PRECONDITION the resizer would not try again while a pod uses the claim.
+  throw unavailable(
+    `RawstorVolume ${volumeId} cannot grow while it is Stalled: ${stalled.message}`,
+  );
 }
 
 type Read = () => Promise<RawstorVolume | undefined>;
