@@ -12,7 +12,8 @@
 //   objects/<uuid>        one sparse file per Rawstor object
 //   layers/<uuid>.<uuid>  one sparse file per layer, see layers/layer-format.ts; from version 3 on
 //   layers/journal        redo journal of all layers, see layers/journal-format.ts
-//   layers/spare          room for deleting a layer on a full disk, see layers/deletion.ts
+//   layers/spare          room for deleting a layer on a full disk, see layers/spare.ts
+//   layers/<id>.records   records for a layer that was unreadable, see layers/kept-records.ts
 //
 // Object file, all numbers little-endian:
 //

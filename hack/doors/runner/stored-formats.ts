@@ -37,7 +37,7 @@ export const STORED_FORMATS: readonly string[] = [
   ...inFolder("workloads", "platform/xts/index", "rawstor/volume/stored-key"),
   ...inFolder("workloads/ost", "blocks", "intents", "layout", "superblock"),
   ...inFolder("workloads/ost/volumes", "dirty", "owner", "records", "sealed"),
-  ...inFolder("workloads/ost/layers", "journal-format", "layer-format"),
+  ...inFolder("workloads/ost/layers", "journal-format", "kept-records", "layer-format"),
 ];
 
 /** The test files, and folders of them, that open the data of another release. */

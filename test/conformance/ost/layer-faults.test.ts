@@ -17,6 +17,7 @@ import { afterEach, describe, expect, it, jest } from "@jest/globals";
 
 import { describeOrSkip } from "#test/support/skip.ts";
 import { waitUntil } from "#test/support/wait.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { trailerOf } from "#workloads/ost/layers/layer-format.ts";
 import { dataPosition, sumsPosition } from "#workloads/ost/layout.ts";
 
@@ -177,6 +178,87 @@ it("a deletion ends on a disk that has no room to rename the layer's file", asyn
   expect(readdirSync(join(dataDir, "layers")).filter((one) => one.startsWith(ID))).toEqual([]);
 });
 
+describe("the journal after a crash", () => {
+  function startWithFault(dataDir: string, path: string, fault: string) {
+    const wrapper = ["strace", "-f", "-qq", "-o", "/dev/null", "-P", path, "-e", `inject=${fault}`];
+    return startOst({ dataDir, args: ["--key-file", keyFile(scratch.folder())], wrapper });
+  }
+
+  /** Only the journal knows that "old" has zeros in the first three blocks from 2 MiB on. */
+  async function crashedDisk() {
+    const disk = await stoppedDisk();
+    const { ost, object } = await restart(disk.dataDir);
+    // A layer of another volume makes every start replay and empty the journal.
+    const volume = "0190aaaa-bbbb-7ccc-8ddd-000000000002" as ObjectId;
+    const { target, layers } = await connect(ost.port, { volume });
+    await target.install(1, {});
+    await target.allocate(volume, SIZE);
+    await layers.create(volume, { name: "old", sequence: 1, sizeBytes: SIZE, state: "complete" });
+    for (const block of [2, 1, 0]) {
+      await object.write(2 * MIB + block * BLOCK, Buffer.alloc(BLOCK, "c"));
+    }
+    ost.kill("SIGKILL");
+    await ost.ended;
+    return disk;
+  }
+
+  async function expectZeros(port: number): Promise<void> {
+    const layer = await openLayer((await openCopy(port)).layers, "old");
+    expect(Buffer.alloc(3 * BLOCK).equals(await layer.read(2 * MIB, 3 * BLOCK))).toBe(true);
+  }
+
+  it.each(["layerFile", "liveFile"] as const)("waits for an unreadable %s", async (file) => {
+    const disk = await crashedDisk();
+    const { dataDir } = disk;
+    const refusing = await startWithFault(dataDir, disk[file], "openat:error=EIO");
+    await expect(openCopy(refusing.port)).rejects.toMatchObject(DAMAGED);
+    await stopOst(refusing);
+    expect(existsSync(join(dataDir, "SUSPECT"))).toBe(false);
+    await expectZeros((await startTarget(scratch, dataDir)).port);
+    expect(readdirSync(join(dataDir, "layers")).join()).not.toContain(".records");
+  });
+
+  // A start first writes the two headers and the bitmap of a layer, which needs no room.
+  it("is replayed again if the disk has no room at first", async () => {
+    const { dataDir, layerFile } = await crashedDisk();
+    const ost = await startWithFault(dataDir, layerFile, "pwrite64:error=ENOSPC:when=4");
+    await expectZeros(ost.port);
+  });
+
+  it("needs no room for the blocks that a deletion has freed", async () => {
+    const { dataDir, layerFile } = await stoppedDisk();
+    const first = await restart(dataDir);
+    await first.layers.create(ID, { name: "new", sequence: 2, sizeBytes: SIZE, state: "complete" });
+    await stopOst(first.ost);
+    const paths = readdirSync(join(dataDir, "layers")).map((one) => join(dataDir, "layers", one));
+    const deleted = paths.find((path) => path.includes(ID) && path !== layerFile) ?? "";
+    const dying = await startWithFault(dataDir, deleted, "/^rename:error=EIO:signal=KILL");
+    const { object, layers } = await openCopy(dying.port);
+    await object.write(0, Buffer.alloc(MIB, "c"));
+    // The process may be killed before its answer has left.
+    await Promise.allSettled([layers.delete(ID, "new"), dying.ended]);
+
+    const ost = await startWithFault(dataDir, deleted, "pwrite64:error=ENOSPC:when=4+");
+    expect(existsSync(join(dataDir, "SUSPECT"))).toBe(false);
+    const again = await openCopy(ost.port);
+    await deletionsEnded(again.layers);
+    expect(await textOf(await openLayer(again.layers, "old"), 5)).toBe("aaaa.");
+  });
+
+  it.each([
+    { what: "reports a damaged record that was synced", record: 1, errors: [{ code: "Checksum" }] },
+    { what: "takes a torn last record for no damage", record: 2, errors: [] },
+  ])("$what", async ({ record, errors }) => {
+    const { dataDir } = await crashedDisk();
+    const journal = join(dataDir, "layers", "journal");
+    const recordBytes = 56;
+    // The first run has used the first half, so these records are in the second.
+    overwrite(journal, statSync(journal).size / 2 + BLOCK + record * recordBytes + 8);
+    const { lastErrors } = await statusOf(await startTarget(scratch, dataDir));
+    expect(lastErrors).toMatchObject(errors);
+  });
+});
+
 const OWN_MOUNTS = ["--user", "--map-root-user", "--mount"];
 const canMount = spawnSync("unshare", [...OWN_MOUNTS, "true"]).status === 0;
 
@@ -191,7 +273,7 @@ describeOrSkip("a file system of 64 MiB", canMount ? undefined : "no user namesp
       wrapper,
     });
     const sizeBytes = 16 * MIB;
-    const { object, layers } = await openCopy(ost.port, sizeBytes);
+    const { target, object, layers } = await openCopy(ost.port, sizeBytes);
     const take = (name: string, sequence: number) =>
       layers.create(ID, { name, sequence, sizeBytes, state: "complete" });
     await object.write(0, Buffer.alloc(sizeBytes, "a"));
@@ -204,9 +286,15 @@ describeOrSkip("a file system of 64 MiB", canMount ? undefined : "no user namesp
 
     // Something else takes the last byte. The layer "middle" has 16 MiB to hand over.
     const other = join("/proc", String(ost.pid), "root", dataDir, "other");
-    expect(() => appendFileSync(other, Buffer.alloc(64 * MIB))).toThrow("ENOSPC");
-    await layers.delete(ID, "middle");
-    await deletionsEnded(layers);
+    const fill = () => appendFileSync(other, Buffer.alloc(64 * MIB));
+    for (const epoch of [2, 3]) {
+      expect(fill).toThrow("ENOSPC");
+      await target.install(epoch, {});
+    }
+    expect(fill).toThrow("ENOSPC");
+    const renewed = (await connect(ost.port, { epoch: 3 })).layers;
+    await renewed.delete(ID, "middle");
+    await deletionsEnded(renewed);
     for (const [name, letter] of [
       ["old", "a"],
       ["new", "b"],

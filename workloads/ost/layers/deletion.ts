@@ -1,12 +1,11 @@
 // Finishes the deletion of layers in the background, one layer at a time. A layer hands its blocks
 // to its older neighbour in small batches and frees each batch before the next, so a deletion needs
 // only a few MiB of room. A spare file holds that room for a disk that is completely full.
-import { closeSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { Logger } from "#api/base/index.ts";
 import { keepersOf } from "#workloads/core/rawstor/ost/index.ts";
-import { FilesError, openOrCreate, reserveSpace } from "#workloads/platform/files/index.ts";
+import { FilesError } from "#workloads/platform/files/index.ts";
 
 import type { DiskState } from "../disk-state.ts";
 import { OstError } from "../errors.ts";
@@ -15,11 +14,10 @@ import type { Chain } from "./chain.ts";
 import type { Layer } from "./layer.ts";
 import { removeFile } from "./layer-files.ts";
 import { trimReservation } from "./reservation.ts";
+import type { Spare } from "./spare.ts";
 
 /** A batch ends with the group that reaches this many blocks; an index page counts as one. */
 const BATCH_BLOCKS = 256;
-/** Room for one batch, which is below 3.1 MiB. */
-export const SPARE_BYTES = 4 << 20;
 const RETRY_MS = 1_000;
 
 /** What deletions work on. */
@@ -27,7 +25,9 @@ export interface DeletionParts {
   readonly chains: () => Iterable<Chain>;
   /** Durably takes a layer out of its chain, and resolves with the path that is left to remove. */
   readonly detach: (chain: Chain, layer: Layer) => Promise<string>;
-  readonly sparePath: string;
+  /** Resolves when no journal record from before the call can be replayed. */
+  readonly checkpoint: () => Promise<void>;
+  readonly spare: Spare;
   readonly state: DiskState;
   readonly logger: Logger;
 }
@@ -52,18 +52,6 @@ export class Deletions {
   async stop(): Promise<void> {
     this.#stop.abort();
     await this.#running;
-  }
-
-  /** Allocates the spare file. A file system that cannot do so goes without it. */
-  keepSpare(): void {
-    const fd = openOrCreate(this.#parts.sparePath);
-    try {
-      reserveSpace(fd, 0, SPARE_BYTES);
-    } catch (cause: unknown) {
-      if (!(cause instanceof FilesError) || cause.code !== "FILES_UNSUPPORTED") throw cause;
-    } finally {
-      closeSync(fd);
-    }
   }
 
   get #isOver(): boolean {
@@ -94,14 +82,12 @@ export class Deletions {
 
   /** False if the deletion failed and has to be repeated. */
   async #attempt(chain: Chain, layer: Layer): Promise<boolean> {
-    const { state, logger, sparePath } = this.#parts;
+    const { state, logger, spare, checkpoint } = this.#parts;
     try {
-      await this.#delete(chain, layer).catch(async (cause: unknown) => {
-        if (!(cause instanceof FilesError) || cause.code !== "FILES_NO_SPACE") throw cause;
-        await removeFile(sparePath);
-        await this.#delete(chain, layer);
-      });
-      if (!this.#isOver) this.keepSpare();
+      // Otherwise a replay would bring back freed blocks, for which the disk may have no room.
+      await checkpoint();
+      await spare.spendOn(() => this.#delete(chain, layer));
+      if (!this.#isOver) spare.keep();
       return true;
     } catch (cause: unknown) {
       if (!(cause instanceof FilesError || cause instanceof OstError)) throw cause;

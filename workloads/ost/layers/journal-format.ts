@@ -2,11 +2,14 @@
 // The header is one line of sealed JSON. A record, little-endian:
 //
 //   0   XXH3 of the rest of the record u64     32  first block u32 | 36 block count u32
-//   8   the salt of the half's header u64      40  data bytes u32  | 44 u32 0
+//   8   the salt of the half's header u64      40  data bytes u32  | 44 synced bytes u32
 //   16  layer id, 16 bytes                     48  one index entry u64 per block, then the data
 //
 // The records of a half end at the first one with a wrong salt or checksum, so writing a header
-// with a new salt empties the half.
+// with a new salt empties the half. "Synced bytes" is how much of the half was durable when the
+// record was written. It tells damage from a record that a crash has torn.
+import { randomBytes } from "node:crypto";
+
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 
@@ -35,6 +38,11 @@ export interface JournalRecord {
   readonly data: Uint8Array;
 }
 
+/** A header with a new salt. */
+export function newHalfHeader(order: number): HalfHeader {
+  return { order, salt: randomBytes(8).toString("hex") };
+}
+
 /** The first sector of a half. */
 export function encodeHalfHeader(header: HalfHeader): Buffer {
   const sector = Buffer.alloc(SECTOR_BYTES);
@@ -48,32 +56,53 @@ export function recordBytes({ entries, data }: JournalRecord): number {
 }
 
 /** Encodes a record into `bytes`, which has the length `recordBytes`. */
-export function encodeRecord(record: JournalRecord, salt: string, bytes: Buffer): void {
+export function encodeRecord(
+  record: JournalRecord,
+  { salt, syncedBytes }: { readonly salt: string; readonly syncedBytes: number },
+  bytes: Buffer,
+): void {
   const { layer, span, entries, data } = record;
   bytes.write(salt, 8, "hex");
   bytes.write(layer.replaceAll("-", ""), 16, "hex");
   bytes.writeUInt32LE(span.first, 32);
   bytes.writeUInt32LE(span.count, 36);
   bytes.writeUInt32LE(data.byteLength, 40);
-  bytes.writeUInt32LE(0, 44);
+  bytes.writeUInt32LE(syncedBytes, 44);
   bytes.set(new Uint8Array(entries.buffer, entries.byteOffset, entries.byteLength), HEAD_BYTES);
   bytes.set(data, HEAD_BYTES + entries.byteLength);
   bytes.writeBigUInt64LE(xxh3Direct(bytes.subarray(8)), 0);
 }
 
-/** The order and the records of a half; undefined if its header is damaged. */
-export function decodeHalf(
-  half: Buffer,
-): { readonly order: number; readonly records: readonly JournalRecord[] } | undefined {
+/** A half that is just large enough for `records`. */
+export function encodeHalf(records: readonly JournalRecord[]): Buffer {
+  const header = newHalfHeader(0);
+  const page = Buffer.alloc(HALF_HEADER_BYTES);
+  page.set(encodeHalfHeader(header));
+  const encoded = records.map((record) => {
+    const bytes = Buffer.alloc(recordBytes(record));
+    encodeRecord(record, { salt: header.salt, syncedBytes: 0 }, bytes);
+    return bytes;
+  });
+  return Buffer.concat([page, ...encoded]);
+}
+
+/** What a half holds. */
+export interface HalfContent {
+  readonly order: number;
+  readonly records: readonly JournalRecord[];
+  /** False if the records end at one that is known to have been durable. */
+  readonly isWhole: boolean;
+}
+
+/** Undefined if the header of the half is damaged. */
+export function decodeHalf(half: Buffer): HalfContent | undefined {
   const { order, salt } = decodeSealed(half.subarray(0, half.indexOf(0))) ?? {};
-  if (typeof order !== "number") return undefined;
+  if (typeof order !== "number" || typeof salt !== "string") return undefined;
   const records: JournalRecord[] = [];
   let rest = half.subarray(HALF_HEADER_BYTES);
-  while (rest.byteLength >= HEAD_BYTES && rest.toString("hex", 8, 16) === salt) {
+  for (let end = lengthOf(rest, salt); end !== undefined; end = lengthOf(rest, salt)) {
     const span = { first: rest.readUInt32LE(32), count: rest.readUInt32LE(36) };
     const dataAt = HEAD_BYTES + span.count * 8;
-    const end = dataAt + rest.readUInt32LE(40);
-    if (xxh3Direct(rest.subarray(8, end)) !== rest.readBigUInt64LE(0)) break;
     const hex = rest.toString("hex", 16, 32);
     records.push({
       layer: hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, "$1-$2-$3-$4-$5") as ObjectId,
@@ -83,5 +112,24 @@ export function decodeHalf(
     });
     rest = rest.subarray(end);
   }
-  return { order, records };
+  const endBytes = half.byteLength - rest.byteLength;
+  return { order, records, isWhole: syncedBytesIn(rest, salt) <= endBytes };
+}
+
+/** The length of the record that `bytes` begin with; undefined if there is no valid one. */
+function lengthOf(bytes: Buffer, salt: string): number | undefined {
+  if (bytes.byteLength < HEAD_BYTES || bytes.toString("hex", 8, 16) !== salt) return undefined;
+  const end = HEAD_BYTES + bytes.readUInt32LE(36) * 8 + bytes.readUInt32LE(40);
+  return xxh3Direct(bytes.subarray(8, end)) === bytes.readBigUInt64LE(0) ? end : undefined;
+}
+
+/** The highest "synced bytes" of the valid records that lie anywhere in `bytes`. */
+function syncedBytesIn(bytes: Buffer, salt: string): number {
+  let syncedBytes = 0;
+  for (let at = bytes.indexOf(salt, 8, "hex"); at !== -1; at = bytes.indexOf(salt, at + 1, "hex")) {
+    const record = bytes.subarray(at - 8);
+    if (lengthOf(record, salt) === undefined) continue;
+    syncedBytes = Math.max(syncedBytes, record.readUInt32LE(44));
+  }
+  return syncedBytes;
 }

@@ -4,7 +4,6 @@
 //
 // Records go into one half until it is full. The other half then takes over, and a checkpoint
 // syncs the layers that the full half names and empties it. journal-format.ts has the format.
-import { randomBytes } from "node:crypto";
 import { closeSync, fstatSync } from "node:fs";
 
 import { assert } from "#api/base/index.ts";
@@ -25,6 +24,7 @@ import {
   encodeHalfHeader,
   encodeRecord,
   HALF_HEADER_BYTES,
+  newHalfHeader,
   recordBytes,
 } from "./journal-format.ts";
 
@@ -44,6 +44,8 @@ interface Half {
   readonly position: number;
   header: HalfHeader;
   usedBytes: number;
+  /** The part of `usedBytes` that is known to be durable. */
+  syncedBytes: number;
   /** The layers that its records name. */
   readonly layers: Set<Journaled>;
   /** The records that are written but not yet applied. */
@@ -59,7 +61,7 @@ export function journalBytesOf(diskBytes: number): number {
 export async function createJournal(path: string, diskBytes: number): Promise<void> {
   const halfBytes = journalBytesOf(diskBytes) / 2;
   const bytes = Buffer.alloc(2 * halfBytes);
-  for (const order of [0, 1]) bytes.set(encodeHalfHeader(newHeader(order)), order * halfBytes);
+  for (const order of [0, 1]) bytes.set(encodeHalfHeader(newHalfHeader(order)), order * halfBytes);
   await replaceFile(path, bytes);
 }
 
@@ -92,7 +94,7 @@ export class Journal {
 
   /**
    * Replays what the last run left, and empties the journal. `replay` must make the records durable
-   * in their layers; `isWhole` is false if a damaged header hides some.
+   * in their layers; `isWhole` is false if damage hides some.
    */
   static async open(
     path: string,
@@ -108,13 +110,13 @@ export class Journal {
       const bytes = Buffer.alloc(journal.#halfBytes);
       await readFully(journal.#fd, bytes, half.position);
       const content = decodeHalf(bytes);
-      found.push({ half, order: content?.order ?? 0, records: content?.records });
+      found.push({ half, order: content?.order ?? 0, content });
     }
     found.sort((a, b) => a.order - b.order);
-    const records = found.flatMap((one) => one.records ?? []);
+    const records = found.flatMap((one) => one.content?.records ?? []);
     await replay(
       records,
-      found.every((one) => one.records !== undefined),
+      found.every((one) => one.content?.isWhole === true),
     );
     // The older half is emptied first: replaying it alone would undo records of the newer one.
     let order = Math.max(...found.map((one) => one.order));
@@ -138,7 +140,9 @@ export class Journal {
       try {
         this.#append(half, record, lengthBytes);
         half.layers.add(layer);
+        const { usedBytes } = half;
         await this.#sync.wait();
+        half.syncedBytes = Math.max(half.syncedBytes, usedBytes);
         await layer.apply(record);
       } catch (cause: unknown) {
         this.#disk.fail("journal of layers", cause);
@@ -167,7 +171,7 @@ export class Journal {
 
   #append(half: Half, record: JournalRecord, lengthBytes: number): void {
     const bytes = this.#disk.buffers.take(lengthBytes);
-    encodeRecord(record, half.header.salt, bytes);
+    encodeRecord(record, { salt: half.header.salt, syncedBytes: half.syncedBytes }, bytes);
     writeFullySync(this.#fd, bytes, half.position + half.usedBytes);
     this.#disk.buffers.give(bytes);
     half.usedBytes += lengthBytes;
@@ -198,19 +202,23 @@ export class Journal {
   }
 
   async #empty(half: Half, order: number): Promise<void> {
-    half.header = newHeader(order);
+    half.header = newHalfHeader(order);
     writeFullySync(this.#fd, encodeHalfHeader(half.header), half.position);
     await this.#sync.wait();
     half.usedBytes = HALF_HEADER_BYTES;
+    half.syncedBytes = 0;
     half.layers.clear();
   }
 }
 
-function newHeader(order: number): HalfHeader {
-  return { order, salt: randomBytes(8).toString("hex") };
-}
-
 function emptyHalf(position: number): Half {
   const usedBytes = HALF_HEADER_BYTES;
-  return { position, header: newHeader(0), usedBytes, layers: new Set(), applying: new Running() };
+  return {
+    position,
+    header: newHalfHeader(0),
+    usedBytes,
+    syncedBytes: 0,
+    layers: new Set(),
+    applying: new Running(),
+  };
 }

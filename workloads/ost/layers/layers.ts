@@ -22,9 +22,10 @@ import type { OpenDisk } from "../superblock.ts";
 import { LAYERS } from "../superblock.ts";
 import type { ChainContext } from "./chain.ts";
 import { Chain } from "./chain.ts";
-import { Deletions, SPARE_BYTES } from "./deletion.ts";
+import { Deletions } from "./deletion.ts";
 import { createJournal, Journal, journalBytesOf } from "./journal.ts";
 import type { JournalRecord } from "./journal-format.ts";
+import { keepRecords, keptRecordsPath, readKeptRecords } from "./kept-records.ts";
 import type { LayerContext } from "./layer.ts";
 import { Layer } from "./layer.ts";
 import type { FoundLayer, LayerMetadata, LayerPlace } from "./layer-files.ts";
@@ -35,6 +36,7 @@ import {
   reservationOf,
   trimReservation,
 } from "./reservation.ts";
+import { Spare, SPARE_BYTES } from "./spare.ts";
 
 /** Index pages in memory: 32 MiB, for 16 GiB of changed groups. */
 const PAGES_MAX = 8192;
@@ -61,6 +63,7 @@ export interface ChainedLayer {
 
 /** The caller calls `recover` before it serves anything, and `start` once the disk is serving. */
 export class Layers {
+  readonly spare: Spare;
   readonly #options: LayersOptions;
   readonly #folder: string;
   readonly #context: LayerContext & ChainContext;
@@ -80,6 +83,7 @@ export class Layers {
     const { context: disk, table, state, logger } = options;
     this.#options = options;
     this.#folder = join(options.disk.dataDir, LAYERS);
+    this.spare = new Spare(join(this.#folder, "spare"));
     const lanes = Array.from({ length: LARGE_COPIES_MAX }, () => new SerialQueue());
     let turn = 0;
     this.#context = {
@@ -91,7 +95,8 @@ export class Layers {
     this.#deletions = new Deletions({
       chains: () => this.#chains.values(),
       detach: (chain, layer) => this.#detach(chain, layer),
-      sparePath: join(this.#folder, "spare"),
+      checkpoint: () => this.#usableJournal().checkpoint(),
+      spare: this.spare,
       state,
       logger,
     });
@@ -235,7 +240,10 @@ export class Layers {
       for (const layer of layers) await layer.abandon();
       places.push(...layers.map(({ place }) => place));
     });
-    for (const { path } of places) await removeFile(path);
+    for (const place of places) {
+      await removeFile(keptRecordsPath(place));
+      await removeFile(place.path);
+    }
     if (places.length > 0) await this.#syncFolder();
   }
 
@@ -306,7 +314,7 @@ export class Layers {
         throw new OstError("OST_NO_ROOM", `layer ${name}: ${need}; delete snapshots or add a disk`);
       }
       if (isFirst) await disk.admitLayers().then(() => this.#openJournal());
-      this.#deletions.keepSpare();
+      this.spare.keep();
       this.#comingBytes += grantedBytes;
     });
     await work().finally(() => (this.#comingBytes -= grantedBytes));
@@ -316,23 +324,39 @@ export class Layers {
     const { budget, context } = this.#options;
     const path = join(this.#folder, "journal");
     if (!existsSync(path)) await createJournal(path, await budget.capacityBytes());
-    this.#journal = await Journal.open(path, context, (records, isWhole) =>
-      this.#replay(records, isWhole),
-    );
+    this.#journal = await Journal.open(path, context, async (records, isWhole) => {
+      if (!isWhole) this.#reportLostRecords(path);
+      await this.spare.spendOn(() => this.#replay(records));
+      this.spare.refill();
+    });
   }
 
-  async #replay(records: readonly JournalRecord[], isWhole: boolean): Promise<void> {
-    const { state, logger } = this.#options;
-    if (!isWhole) {
-      const message = "a header of the journal of layers is damaged, so its records are lost";
-      state.remember("Checksum", message);
-      logger.error(message);
-    }
+  /** Makes each record durable outside the journal; harmless to repeat. */
+  async #replay(records: readonly JournalRecord[]): Promise<void> {
     const layers = new Map([...this.all].map(({ layer }) => [layer.id, layer]));
+    for (const layer of layers.values()) await this.#replayKept(layer);
     for (const record of records) await layers.get(record.layer)?.replay(record);
     for (const layer of layers.values()) await layer.sync();
-    if (records.length > 0)
-      logger.info("replayed the journal of layers", { records: records.length });
+    for (const place of this.#unusable) await keepRecords(place, records);
+    if (records.length === 0) return;
+    this.#options.logger.info("replayed the journal of layers", { records: records.length });
+  }
+
+  async #replayKept(layer: Layer): Promise<void> {
+    const kept = await readKeptRecords(layer.place);
+    if (kept === undefined) return;
+    const path = keptRecordsPath(layer.place);
+    if (!kept.isWhole) this.#reportLostRecords(path);
+    for (const record of kept.records) await layer.replay(record);
+    await layer.sync();
+    await removeFile(path);
+    await this.#syncFolder();
+  }
+
+  #reportLostRecords(path: string): void {
+    const message = `${path} is damaged, so snapshots may show writes from just before the crash`;
+    this.#options.state.remember("Checksum", message);
+    this.#options.logger.error(message);
   }
 
   #usableJournal(): Journal {

@@ -221,7 +221,8 @@ export class Volumes {
   #makeGate(volume: VolumeId, installed?: Installed): VolumeGate {
     return new VolumeGate(async (next) => {
       try {
-        await writeVolumeRecord(this.#folder, volume, next);
+        // A client stores a new epoch before it deletes a snapshot, also on a full disk.
+        await this.layers.spare.lendTo(() => writeVolumeRecord(this.#folder, volume, next));
       } catch (cause: unknown) {
         // Without room nothing has changed; after any other failure the record is unknown.
         const isFull = cause instanceof FilesError && cause.code === "FILES_NO_SPACE";

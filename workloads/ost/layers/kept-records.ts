@@ -1,0 +1,42 @@
+// Journal records that a start could not replay, because their layer or its object was unreadable.
+// They wait in `layers/<layer id>.records` until a later start can read both, or the object is
+// released. The file has the format of one half of the journal.
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+
+import { replaceFile, toFilesError } from "#workloads/platform/files/index.ts";
+
+import type { JournalRecord } from "./journal-format.ts";
+import { decodeHalf, encodeHalf, HALF_HEADER_BYTES, recordBytes } from "./journal-format.ts";
+import type { LayerPlace } from "./layer-files.ts";
+
+/** The file with the kept records of a layer. */
+export function keptRecordsPath({ path, id }: LayerPlace): string {
+  return join(dirname(path), `${id}.records`);
+}
+
+/** Durably keeps those of `records` that belong to the layer. */
+export async function keepRecords(
+  place: LayerPlace,
+  records: readonly JournalRecord[],
+): Promise<void> {
+  const path = keptRecordsPath(place);
+  const own = records.filter(({ layer }) => layer === place.id);
+  // The layer was not served since an existing file was written, so that file has all of them.
+  if (own.length > 0 && !existsSync(path)) await replaceFile(path, encodeHalf(own));
+}
+
+/** The kept records of a layer, if it has any. `isWhole` is false if damage hides some. */
+export async function readKeptRecords(
+  place: LayerPlace,
+): Promise<{ readonly records: readonly JournalRecord[]; readonly isWhole: boolean } | undefined> {
+  const path = keptRecordsPath(place);
+  if (!existsSync(path)) return undefined;
+  const bytes = await readFile(path).catch((cause: unknown) => {
+    throw toFilesError(`read ${path}`, cause);
+  });
+  const records = decodeHalf(bytes)?.records ?? [];
+  const endBytes = records.reduce((sum, one) => sum + recordBytes(one), HALF_HEADER_BYTES);
+  return { records, isWhole: endBytes === bytes.byteLength };
+}
