@@ -37,6 +37,10 @@ class World {
   runningMax = 0;
   /** The seconds of repair that each degraded volume still needs. */
   readonly todo = new Map<string, number>();
+  /** The volumes whose next repair fails. */
+  readonly failing = new Set<string>();
+  /** The volumes that were taken over to fence their node. */
+  readonly fenced: string[] = [];
   readonly #maps = new Map<string, RawstorMap>();
   #notify: (id: string) => void = () => undefined;
   readonly worker: Worker;
@@ -46,12 +50,13 @@ class World {
       get: (id: string) => this.#maps.get(id),
       list: () => [...this.#maps.values()],
       targets: () => TARGETS,
+      report: () => Promise.resolve(),
       watch: (listener: (id: string) => void) => ((this.#notify = listener), () => undefined),
     } as unknown as MapStore;
     const repairs: Repairs = {
       needs: (_spec, id) => this.todo.has(id),
       run: (id, mustYield) => this.#repair(id, mustYield),
-      takeOver: () => Promise.resolve(),
+      takeOver: (id) => this.#takeOver(id),
     };
     this.worker = new Worker(store, {} as TargetObjects, repairs, silentLogger);
     this.worker.start();
@@ -68,6 +73,21 @@ class World {
     this.#notify(id);
   }
 
+  /** Takes the volume from its node. */
+  revoke(id: string): void {
+    const map = this.#maps.get(id) as RawstorMap;
+    const revocation = { node: "gone", number: 1, epoch: 1 };
+    this.#maps.set(id, { ...map, spec: { ...map.spec, revocation } });
+    this.#notify(id);
+  }
+
+  /** Without a copy on a running target, a takeover fails after its time limit. */
+  async #takeOver(id: string): Promise<void> {
+    if (this.#maps.get(id)?.spec.copies.length !== 1) return void this.fenced.push(id);
+    await new Promise((resolve) => setTimeout(resolve, 60_000));
+    throw new Error("no current copy answers");
+  }
+
   /** Changes the map as a snapshot does. */
   takeSnapshot(id: string): void {
     const { metadata, spec, ...rest } = this.#maps.get(id) as RawstorMap;
@@ -82,6 +102,7 @@ class World {
 
   async #repair(id: string, mustYield: Parameters<Repairs["run"]>[1]): Promise<void> {
     this.started.push(id);
+    if (this.failing.delete(id)) throw new Error("the API server does not answer");
     this.runningMax = Math.max(this.runningMax, this.running.add(id).size);
     for (let left = this.todo.get(id) ?? 0; left > 0; this.todo.set(id, --left)) {
       if (mustYield?.(left === Infinity) === true) break;
@@ -156,4 +177,22 @@ it("frequent snapshots do not put off a repair", async () => {
     counts.push(world.started.length);
   }
   expect([counts[1], counts[3]]).toEqual([0, 1]);
+});
+
+it("a volume whose repair failed once does not wait for all less urgent ones", async () => {
+  for (const id of "abcdefghijkl") world.add(id, { left: 2, sizeBytes: LARGE_BYTES, seconds: 900 });
+  await jest.advanceTimersByTimeAsync(DUE_MS);
+  world.failing.add("urgent");
+  world.add("urgent", { left: 1, sizeBytes: LARGE_BYTES, seconds: 100 });
+  await jest.advanceTimersByTimeAsync(600_000);
+  expect([world.failing.size, world.todo.has("urgent")]).toEqual([0, false]);
+});
+
+it("volumes without a running copy do not delay the fencing of others", async () => {
+  const ids = Array.from({ length: 100 }, (_, at) => String(at));
+  for (const id of ids) world.add(id, { left: 0, seconds: 2 });
+  world.add("mirrored", { left: 1, seconds: 2 });
+  for (const id of [...ids, "mirrored"]) world.revoke(id);
+  await jest.advanceTimersByTimeAsync(1_000);
+  expect(world.fenced).toEqual(["mirrored"]);
 });

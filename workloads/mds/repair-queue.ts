@@ -2,14 +2,14 @@
 // replicas on running targets goes first. A running repair yields to a more urgent volume, and a
 // blocked one yields to any. Little is lost by that, because a rebuild copies only the blocks that
 // still differ.
+import { backoffMs } from "#api/base/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { usesFeature } from "#api/workload/volume-features.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
 
 import { Lane } from "./lane.ts";
 import type { MapStore } from "./maps.ts";
 import type { Repairs } from "./ports.ts";
-import { downForMs } from "./target-health.ts";
+import { runningCopiesOf } from "./target-health.ts";
 
 /**
  * How long the map of an unused volume must stay unchanged before a repair starts. The delay gives
@@ -35,6 +35,16 @@ const WEIGHT_MAX = 8;
 const REDUNDANT_RANK = 17;
 /** The rank of a volume whose last repair was blocked or failed, or that has no running replica. */
 const BLOCKED_RANK = 18;
+/** How long a volume keeps that rank after a blocked or failed repair. It doubles with each one. */
+const DEMOTION = { baseMs: 5 * 60_000, maxMs: 24 * 3_600_000 };
+
+/** The consecutive blocked or failed repairs of a volume. */
+interface Blocked {
+  /** The targets of its replicas at that time. The record counts only while they are the same. */
+  readonly targets: string;
+  readonly count: number;
+  readonly untilMs: number;
+}
 
 /** The repairs of one mds instance. */
 export class RepairQueue {
@@ -50,11 +60,8 @@ export class RepairQueue {
   readonly #unchangedSince = new Map<string, { readonly version: string; readonly atMs: number }>();
   /** When each volume began to wait for its next repair. `run` and `forget` delete the entry. */
   readonly #waitingSinceMs = new Map<string, number>();
-  /**
-   * The volumes whose last repair was blocked or failed, each with its replicas' targets at that
-   * time. The entry counts only while the targets are the same. `run` and `forget` delete it.
-   */
-  readonly #blocked = new Map<string, string>();
+  /** The volumes whose last repair was blocked or failed. `run` and `forget` delete the entry. */
+  readonly #blocked = new Map<string, Blocked>();
   /** The volume whose repair is ending for a more urgent one. Only one yields at a time. */
   #yielding: string | undefined;
 
@@ -78,9 +85,14 @@ export class RepairQueue {
     return Math.max(fromMs + REPAIR_DELAY_MS, since.atMs) + this.#offsetMs - nowMs;
   }
 
+  /** How long the volume still ranks last because of its last repair; 0 or less if it does not. */
+  demotedForMs(map: RawstorMap, nowMs: number): number {
+    return (this.#blockedOf(map)?.untilMs ?? nowMs) - nowMs;
+  }
+
   /** The rank and weight of a volume's repair in {@link lane}. */
-  placeOf(map: RawstorMap): { readonly rank: number; readonly weight: number } {
-    const isBlocked = this.#blocked.get(map.metadata.name ?? "") === targetsOf(map);
+  placeOf(map: RawstorMap, nowMs: number): { readonly rank: number; readonly weight: number } {
+    const isBlocked = this.demotedForMs(map, nowMs) > 0;
     const weight = Math.min(WEIGHT_MAX, Math.ceil(map.spec.sizeBytes / WEIGHT_BYTES));
     return { rank: isBlocked ? BLOCKED_RANK : this.#urgencyOf(map), weight };
   }
@@ -107,9 +119,20 @@ export class RepairQueue {
     } finally {
       this.#waitingSinceMs.delete(id);
       if (this.#yielding === id) this.#yielding = undefined;
-      if (isBlocked) this.#blocked.set(id, targetsOf(map));
+      if (isBlocked) this.#demote(map);
       else this.#blocked.delete(id);
     }
+  }
+
+  #blockedOf(map: RawstorMap): Blocked | undefined {
+    const blocked = this.#blocked.get(map.metadata.name ?? "");
+    return blocked?.targets === targetsOf(map) ? blocked : undefined;
+  }
+
+  #demote(map: RawstorMap): void {
+    const count = (this.#blockedOf(map)?.count ?? 0) + 1;
+    const untilMs = performance.now() + backoffMs(DEMOTION, count - 1);
+    this.#blocked.set(map.metadata.name ?? "", { targets: targetsOf(map), count, untilMs });
   }
 
   #isDisplaced(id: string): boolean {
@@ -121,9 +144,7 @@ export class RepairQueue {
   }
 
   #urgencyOf({ spec }: RawstorMap): number {
-    const running = copiesIn(spec, "Current").filter(
-      ({ target }) => downForMs(this.#maps, target) === undefined,
-    );
+    const running = runningCopiesOf(this.#maps, spec);
     if (running.length === 0) return BLOCKED_RANK;
     return running.length < spec.policy.copies ? running.length : REDUNDANT_RANK;
   }

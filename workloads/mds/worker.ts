@@ -14,6 +14,7 @@ import { isMissing, uidOf } from "./maps.ts";
 import type { Clones, Repairs, TargetObjects } from "./ports.ts";
 import { RepairQueue } from "./repair-queue.ts";
 import { followingChangeOf, laterIdsOf, STRIPE_POLL_MS, waitsForLaterStripes } from "./stripes.ts";
+import { runningCopiesOf } from "./target-health.ts";
 
 /**
  * The interval for polling the targets' epochs while another client takes over a revoked volume.
@@ -75,6 +76,8 @@ export class Worker {
     create: new Lane(STEPS_MAX),
     delete: new Lane(STEPS_MAX),
     fence: new Lane(STEPS_MAX),
+    /** Fencing without a running replica lasts until its timeout, and must not delay others. */
+    blockedFence: new Lane(STEPS_MAX),
     fill: new Lane(FILLS_MAX),
   };
   /** The volumes for which a step is running. */
@@ -189,7 +192,8 @@ export class Worker {
     }
     const { revocation } = map.spec;
     if (revocation !== undefined && revocation.fenced !== true) {
-      return { lane: lanes.fence, run: () => this.#fence(map) };
+      const isBlocked = runningCopiesOf(this.#maps, map.spec).length === 0;
+      return { lane: isBlocked ? lanes.blockedFence : lanes.fence, run: () => this.#fence(map) };
     }
     const retired = map.spec.copies.find((copy) => this.#mayDeleteCopy(copy));
     if (retired !== undefined) {
@@ -218,10 +222,15 @@ export class Worker {
       queue.forget(id);
       return undefined;
     }
-    const waitMs = queue.dueInMs(map, performance.now());
-    if (waitMs <= 0) return { lane: queue.lane, ...queue.placeOf(map), run: () => queue.run(map) };
-    this.#requeueAfter(id, waitMs);
-    return undefined;
+    const nowMs = performance.now();
+    const waitMs = queue.dueInMs(map, nowMs);
+    if (waitMs > 0) {
+      this.#requeueAfter(id, waitMs);
+      return undefined;
+    }
+    const demotedMs = queue.demotedForMs(map, nowMs);
+    if (demotedMs > 0) this.#requeueAfter(id, demotedMs);
+    return { lane: queue.lane, ...queue.placeOf(map, nowMs), run: () => queue.run(map) };
   }
 
   async #run(id: string, step: Step): Promise<void> {
