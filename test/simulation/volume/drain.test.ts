@@ -99,3 +99,15 @@ describe.each([false, true])("a drained copy (older mds: %p)", (isOlder) => {
     expect(world.time.nowMs - startMs).toBeLessThan(100);
   });
 });
+
+it("a rebuild that finds no differences still reports its progress", async () => {
+  const world = worldWithCopies(2, Infinity);
+  const sizeBytes = 192 << 20;
+  world.maps.spec = { ...world.maps.spec, sizeBytes };
+  for (const { disk } of world.targets.slice(0, 2)) disk.sizeBytes = sizeBytes;
+  const reported: number[] = [];
+  world.maps.onProgress = (doneBytes) => void reported.push(doneBytes);
+  await opened(world);
+  await drain(world);
+  expect(reported[0]).toBe(64 << 20);
+});

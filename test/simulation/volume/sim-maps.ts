@@ -24,6 +24,8 @@ export class SimMaps {
   onChange: (before: RawstorMapSpec) => void = () => undefined;
   /** Called with each error that a client reports for the status. */
   onTrouble: (trouble: string) => void = () => undefined;
+  /** Called with each number of rebuilt bytes that a client reports for the status. */
+  onProgress: (doneBytes: number) => void = () => undefined;
   readonly #time: SimTime;
   readonly #dice: Dice;
   /** Maps of the past, for backups. */
@@ -80,7 +82,10 @@ export class SimMaps {
       get: () => call(() => this.#view()),
       change: (change) => call(() => this.#answer(change)),
       report: (work) =>
-        call(() => (work?.trouble === undefined ? undefined : this.onTrouble(work.trouble))),
+        call(() => {
+          if (work?.trouble !== undefined) this.onTrouble(work.trouble);
+          if (work?.doneBytes !== undefined) this.onProgress(work.doneBytes);
+        }),
       watch: (changed) => {
         const tell = (): void => {
           if (!client.isDead) changed();

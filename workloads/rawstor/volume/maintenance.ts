@@ -272,6 +272,8 @@ export class Maintenance {
     for (let offset = 0; offset < sizeBytes; offset += COMPARE_BYTES) {
       const lengthBytes = Math.min(COMPARE_BYTES, sizeBytes - offset);
       if (membership.isClosing) throw new RawstorError("RAWSTOR_CLOSED", "the volume is closing");
+      // Report also while nothing differs: another mds takes over a repair that stays silent.
+      if (offset > 0) await this.#reportProgress(offset, sizeBytes);
       const source = this.#pickSource(link.target);
       for (const piece of await findDifferences(source, link, { offset, lengthBytes })) {
         // Use the normal read path, which picks any current replica and repairs damaged blocks.
