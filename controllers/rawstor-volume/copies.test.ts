@@ -184,6 +184,18 @@ describe("when a target is lost", () => {
     expect(withSpare()).toHaveLength(4);
   });
 
+  it("a replacement avoids an overcommitted disk that it might fill, if it can", async () => {
+    const names = ["v1", "v2", "v3", "v4", "v5", "v6", "v7", "v8"];
+    for (const name of ["lost", "a"]) world.target(name);
+    for (const name of ["tight1", "tight2"]) world.target(name, { diskFreeGiB: 0.5 });
+    world.target("roomy", { freeGiB: 7 });
+    for (const name of names) world.volume(name, ["lost", "a"]);
+    world.target("lost", { isDown: true });
+    await world.run(6 * MINUTE_MS);
+    const on = (target: string) => names.filter((name) => world.copies(name).includes(target));
+    expect([on("roomy").length, on("tight").length]).toEqual([7, 1]);
+  });
+
   it("a replacement needs room for the volume's snapshots", async () => {
     world.target("a");
     world.target("lost", { isDown: true });

@@ -107,7 +107,10 @@ function copiesWanted(given: Copies, places: readonly Place[], timing: Timing): 
   };
 }
 
-/** Finds `count` further places, if possible with room for all that a snapshot may reserve. */
+/**
+ * Finds `count` further places, if possible with room for all that a snapshot may reserve. An
+ * overcommitted disk that the copy might fill comes last, because that would stop its other copies.
+ */
 function placeMore(
   { id: volumeId, spec, selector, snapshots, avoid }: Copies,
   { stays, count }: { readonly stays: readonly MapCopy[]; readonly count: number },
@@ -120,6 +123,14 @@ function placeMore(
   const taken = stays.map(({ target }) => target);
   const wanted = { volumeId, count, failureDomain, selector, avoid, taken };
   const sizeBytes = copyBytesOf(spec, snapshots);
-  const roomy = place({ ...wanted, sizeBytes: sizeBytes + reserveBytesOf(spec) }, open);
-  return roomy.kind === "placed" ? roomy : place({ ...wanted, sizeBytes }, open);
+  const physical = open.map((one) => ({
+    ...one,
+    freeBytes: Math.min(one.freeBytes, one.diskFreeBytes ?? Infinity),
+  }));
+  const roomy = { ...wanted, sizeBytes: sizeBytes + reserveBytesOf(spec) };
+  for (const candidates of [physical, open]) {
+    const found = place(roomy, candidates);
+    if (found.kind === "placed") return found;
+  }
+  return place({ ...wanted, sizeBytes }, open);
 }
