@@ -10,6 +10,8 @@ import { run } from "./programs.ts";
 
 /** Both leave a last group out that is too small for its own tables, which take less than this. */
 const REST_BYTES_MAX = 8 << 20;
+/** Sizes of claims are multiples of this. */
+const STEP_BYTES = 1 << 20;
 const SUPERBLOCK_AT = 1024;
 const HAS_64_BITS = 0x80;
 
@@ -27,7 +29,23 @@ export async function canGrow(
   deviceBytes: number,
   type: FileSystem,
 ): Promise<boolean> {
-  return deviceBytes - fileSystemBytes(await firstBytes(device), type) > REST_BYTES_MAX;
+  const start = await firstBytes(device);
+  const restBytes = deviceBytes - fileSystemBytes(start, type);
+  if (restBytes > REST_BYTES_MAX) return true;
+  return type === "ext4" && restBytes >= STEP_BYTES && takesSmallStep(start);
+}
+
+/**
+ * Whether ext4 can use one more step: its last group has room for it, or its blocks have 1 KiB, so
+ * that the tables of a new group are smaller than a step.
+ */
+function takesSmallStep(device: Buffer): boolean {
+  const at = (offset: number): number => device.readUInt32LE(SUPERBLOCK_AT + offset);
+  const blockBytes = 2 ** (10 + at(24));
+  if (blockBytes === 1024) return true;
+  const groupBytes = at(32) * blockBytes;
+  const lastGroupBytes = fileSystemBytes(device, "ext4") % groupBytes;
+  return lastGroupBytes > 0 && groupBytes - lastGroupBytes >= STEP_BYTES;
 }
 
 /** Whether this process may grow a file system of this type while it is mounted. */
