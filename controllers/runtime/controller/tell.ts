@@ -52,7 +52,7 @@ export class Teller {
     const well = told.type === types.READY && told.status === "True";
     const working = stalled === undefined && current.some(({ type }) => type === types.RECONCILING);
     // What was well and is not any more is worth a warning, even if it is being worked on.
-    // A deletion is not, because somebody asked for it.
+    // A deletion is not, because a user asked for it.
     const lost =
       told.type === types.READY && old?.status === "True" && told.reason !== REASONS.Deleting;
     const type = well || (working && !lost) ? "Normal" : "Warning";

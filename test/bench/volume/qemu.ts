@@ -1,5 +1,6 @@
 // The peer of the benchmark: qemu-storage-daemon mirrors over two qemu-nbd servers and exports the
 // mirror through FUSE, with a loop device on top. It has no checksums, fencing or dirty regions.
+// It uses Unix sockets: over TCP, QEMU 7.2 stalls for 40 ms at a time when requests overlap.
 import type { ChildProcess } from "node:child_process";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -9,7 +10,6 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 
 import type { HostProgram } from "#hack/doors/host-packages.ts";
-import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 /** What {@link startQemuMirror} runs. */
@@ -50,14 +50,14 @@ export async function startQemuMirror(
   defer: Defer,
 ): Promise<string> {
   const children = [];
-  for (const port of await freePorts(2)) {
-    const disk = join(folder, `qemu-${port}`);
+  for (const name of ["qemu-0", "qemu-1"]) {
+    const disk = join(folder, name);
     await writeFile(disk, "");
     await truncate(disk, sizeBytes);
-    const listen = ["--bind=127.0.0.1", `--port=${port}`, `--pid-file=${disk}.pid`];
+    const listen = [`--socket=${disk}.sock`, `--pid-file=${disk}.pid`];
     const serve = ["--format=raw", "--persistent", "--cache=writeback", disk];
     await start(["qemu-nbd", ...listen, ...serve], `${disk}.pid`, defer);
-    children.push({ driver: "nbd", server: { type: "inet", host: "127.0.0.1", port: `${port}` } });
+    children.push({ driver: "nbd", server: { type: "unix", path: `${disk}.sock` } });
   }
   const mirror = { "node-name": "mirror", "vote-threshold": 1, "read-pattern": "fifo", children };
   const file = join(folder, "qemu-mirror");

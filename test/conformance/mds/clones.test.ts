@@ -149,7 +149,7 @@ it("copies the snapshot without its holes", async () => {
   expect(statSync(objectFile(2)).blocks * 512).toBeLessThan(22 * MIB);
 });
 
-it("continues where a stopped instance has left off, and nobody opens it in between", async () => {
+it("continues where a stopped instance has left off, and no client opens it in between", async () => {
   const first: CloneFiller = instance((filledBytes) => void (filledBytes > 0 && first.stop()));
   await first.run(clone.map);
   const { filledBytes = 0 } = clone.map.spec.source ?? {};

@@ -125,7 +125,7 @@ export class LayerHistory {
 
   async #delete({ layers }: Copy, name: string): Promise<void> {
     const known = this.#known.find((one) => one.name === name);
-    if (known === undefined) throw new Error(`nobody made layer ${name}`);
+    if (known === undefined) throw new Error(`the history has no layer ${name}`);
     known.deleteSentAtMs = Math.min(known.deleteSentAtMs, Date.now());
     await layers.delete(ID, name);
     known.deletedAtMs = Date.now() + 1;

@@ -188,7 +188,7 @@ async function grown(volumeId: string, read: Read, sizeBytes: number): Promise<K
   });
 }
 
-/** A Stalled volume does not grow until somebody edits it, so there is nothing to wait for. */
+/** A Stalled volume does not grow until its spec is corrected, so there is nothing to wait for. */
 function assertNotStalled(volumeId: string, { metadata, status: seen }: RawstorVolume): void {
   const stalled = seen?.conditions?.find(({ type }) => type === conditions.STALLED);
   if (stalled?.status !== "True" || stalled.observedGeneration !== metadata.generation) return;

@@ -75,7 +75,7 @@ describe("CreateSnapshot", () => {
     await expect(none).rejects.toMatchObject({ status: status.NOT_FOUND });
   });
 
-  it("keeps a request that nobody has served, and does not list it", async () => {
+  it("keeps a request that no client has served, and does not list it", async () => {
     const call = mapSnapshots(world.kube, 0).create({ name: "first", volumeId: HANDLE });
     await expect(call).rejects.toMatchObject({ status: status.UNAVAILABLE });
     expect(entries()).toMatchObject([{ state: "Pending" }]);
