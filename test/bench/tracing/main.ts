@@ -1,6 +1,6 @@
 // `npm run bench -- tracing`: what tracing costs in calls per CPU second. Two `oaas dev` serve the
-// same load at the same time, so that both see the same machine. Two processes with equal code
-// differ by a few percent for as long as they live, so each ratio comes from a new pair.
+// same load at the same time, so that both see the same machine. The ratio varies by several
+// percent from one pair of processes to the next, so the figure is the median over many pairs.
 // JSON lines on stdout, progress on stderr. Exit code 1 if tracing that is switched off costs 2 %
 // or more.
 import { once } from "node:events";
