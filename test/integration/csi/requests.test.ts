@@ -1,5 +1,6 @@
 // Requests of the kernel that wait or fail, and the memory that they hold. Needs root, /dev/fuse and
 // loop devices.
+import { randomBytes } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
@@ -10,7 +11,7 @@ import { abortGuarded } from "#workloads/csi-driver/device/exit-guard.ts";
 import { RequestMemory } from "#workloads/csi-driver/device/request-memory.ts";
 import { Readiness } from "#workloads/platform/kernel/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
-import { RawstorError } from "#workloads/rawstor/index.ts";
+import { payloads, RawstorError } from "#workloads/rawstor/index.ts";
 
 import { MemoryDevice } from "./memory-device.ts";
 
@@ -64,14 +65,32 @@ it("writes wait for a stalled device within their allowance of memory", async ()
   expect([device.bytes.equals(data), attachment.failure]).toEqual([true, undefined]);
 });
 
-it("a payload never changes, not even after its write has returned", async () => {
+it("a payload does not change while its write runs", async () => {
+  const changed: boolean[] = [];
+  const writes = jest.spyOn(device, "write").mockImplementation(async (_, data) => {
+    const copy = Buffer.from(data);
+    await device.gate;
+    changed.push(!copy.equals(data));
+  });
+  stall();
+  const writing = write(randomBytes(8 * MIB));
+  await waitUntil(() => writes.mock.calls.length >= 2, { ...SOON, what: "two running writes" });
+  release();
+  await writing;
+  expect(new Set(changed)).toEqual(new Set([false]));
+});
+
+it.each([
+  ["has failed", () => Promise.reject(new RawstorError("RAWSTOR_NO_SPACE", "full"))],
+  ["is still being sent", (data: Uint8Array) => Promise.resolve(payloads.forget(data))],
+])("the payload of a write that %s never changes", async (_name, answer) => {
   const seen: (readonly [payload: Uint8Array, copy: Buffer])[] = [];
   jest.spyOn(device, "write").mockImplementation((_, data) => {
     seen.push([data, Buffer.from(data)]);
-    return Promise.resolve();
+    return answer(data);
   });
   for (const bytes of [4096, MIB / 4, 4 * MIB, MIB, 4096]) {
-    await write(Buffer.alloc(bytes, `${String(seen.length)} `));
+    await Promise.allSettled([write(Buffer.alloc(bytes, `${String(seen.length)} `))]);
   }
   expect(seen.length).toBeGreaterThanOrEqual(5);
   expect(seen.filter(([payload, copy]) => !copy.equals(payload)).length).toBe(0);
