@@ -136,6 +136,13 @@ export const UNUSED: readonly UnusedRights[] = [
     verbs: ["create"],
     reason: "the deleted RawstorVolume of a bound claim comes back (test/integration/volumes)",
   },
+  {
+    operator: RAWSTOR,
+    part: "served",
+    resources: ["rawstorvolumes/finalizers"],
+    verbs: ["update"],
+    reason: FINALIZERS,
+  },
   { operator: RAWSTOR, part: "served", verbs: ["get"], reason: NAME },
   { operator: RAWSTOR, part: "served", verbs: ["list"], reason: LIST },
   { operator: RAWSTOR, part: "served", resources: ["events"], verbs: ["patch"], reason: SERIES },
