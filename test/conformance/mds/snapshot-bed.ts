@@ -12,7 +12,12 @@ import { snapshotOf } from "#api/workload/volume-snapshots.ts";
 import { stripeBytesOf, stripeIdOf } from "#api/workload/volume-stripes.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import type { LayerInfo, ObjectId, TargetLayers } from "#workloads/core/rawstor/ost/index.ts";
+import type {
+  LayerInfo,
+  ObjectId,
+  TargetLayers,
+  VolumeTarget,
+} from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import type { MapStore } from "#workloads/mds/maps.ts";
 import { Repair } from "#workloads/mds/repair.ts";
@@ -63,23 +68,47 @@ export class Stripe {
 
   /** The layers on a copy that are not being deleted. */
   async layers(copy: number): Promise<readonly LayerInfo[]> {
-    const all = await this.withLayers(copy, (layers, id) => layers.list(id));
+    const all = await this.#withLayers(copy, (layers, id) => layers.list(id));
     return all.filter(({ state }) => state !== "deleting");
   }
 
   /** The content of a snapshot on one copy, read as a clone reads it: without a lease. */
   read(copy: number, snapshotId: string): Promise<Buffer> {
-    return this.withLayers(copy, async (layers, id) => {
+    return this.#withLayers(copy, async (layers, id) => {
       const layer = await layers.open(id, snapshotOf(this.spec, snapshotId)?.layer ?? "none");
       assert(layer?.state === "complete", `copy ${String(copy)} has snapshot ${snapshotId}`);
       return Buffer.from(await layer.read(0, layer.sizeBytes));
     });
   }
 
-  async withLayers<T>(
+  /** Changes the layers of a copy behind the back of the client that holds the lease. */
+  async changeLayers(
+    copy: number,
+    change: (layers: TargetLayers, id: ObjectId) => Promise<unknown>,
+  ): Promise<void> {
+    // A new epoch is in the map before the client has installed it on the targets.
+    const { epoch } = this.spec;
+    await until(`epoch ${String(epoch)} on copy ${String(copy)}`, () =>
+      this.#withTarget(copy, 0, async (target) => (await target.record())?.epoch === epoch),
+    );
+    await this.#withLayers(copy, change, epoch);
+  }
+
+  #withLayers<T>(
     copy: number,
     use: (layers: TargetLayers, id: ObjectId) => Promise<T>,
     epoch = 0,
+  ): Promise<T> {
+    return this.#withTarget(copy, epoch, ({ layers }, id) => {
+      assert(layers !== undefined, "the target has layers");
+      return use(layers, id);
+    });
+  }
+
+  async #withTarget<T>(
+    copy: number,
+    epoch: number,
+    use: (target: VolumeTarget, id: ObjectId) => Promise<T>,
   ): Promise<T> {
     const volume = parseObjectId(this.id);
     assert(volume !== undefined, "the id of a stripe is a UUID");
@@ -91,8 +120,7 @@ export class Stripe {
       epoch,
     });
     try {
-      assert(target.layers !== undefined, "the target has layers");
-      return await use(target.layers, volume);
+      return await use(target, volume);
     } finally {
       target.close();
     }

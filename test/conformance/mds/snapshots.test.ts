@@ -149,7 +149,7 @@ it("deletes the layer of an attempt that was never recorded, and keeps the older
   await first.write(0, filled(1, MIB));
   const a = await first.take("a");
   const layer = { name: "orphan", sequence: 1000, sizeBytes: MIB, state: "complete" } as const;
-  await stripe.withLayers(0, (layers, id) => layers.create(id, layer), stripe.spec.epoch);
+  await stripe.changeLayers(0, (layers, id) => layers.create(id, layer));
   await first.write(0, filled(2, MIB));
   await first.volume.close();
   const b = await (await openWithImage()).take("b");
@@ -213,7 +213,7 @@ it("rebuilds a current copy that lacks a snapshot", async () => {
   const a = await first.take("a");
   await first.write(0, filled(2));
   const name = bed.entry("a")?.layer ?? "";
-  await stripe.withLayers(1, (layers, id) => layers.delete(id, name), stripe.spec.epoch);
+  await stripe.changeLayers(1, (layers, id) => layers.delete(id, name));
   await first.volume.close();
   await bed.open();
   await until("the layer", async () => (await stripe.layers(1))[0]?.state === "complete");
