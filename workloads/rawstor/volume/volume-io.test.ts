@@ -1,0 +1,44 @@
+import { expect, it } from "@jest/globals";
+
+import { startVolume } from "#workloads/core/rawstor/volume/index.ts";
+
+import { payloads } from "../payloads.ts";
+import type { CopyLink } from "./copy-link.ts";
+import { VolumeIo } from "./volume-io.ts";
+
+const lengthBytes = 1 << 20;
+const memberOf = (target: string) => ({ target, state: "Current", isLocal: false }) as const;
+
+/** Starts a write to the replicas `a`, which answers at once, and `b`, which does as it is told. */
+function startWrite(data: Uint8Array, answerOfB: Promise<void>) {
+  const linkOf = (target: string, answer: Promise<void>) =>
+    [target, { target, runChange: () => answer } as unknown as CopyLink] as const;
+  const io = new VolumeIo({
+    state: startVolume({ members: [memberOf("a"), memberOf("b")], minCopies: 1 }, 0),
+    links: new Map([linkOf("a", Promise.resolve()), linkOf("b", answerOfB)]),
+    time: { nowMs: () => 0, schedule: () => () => undefined },
+    timeoutMs: Infinity,
+    onLeaveOut: () => undefined,
+    onDamaged: () => undefined,
+  });
+  return { io, written: io.request({ kind: "write", offset: 0, lengthBytes }, { data }) };
+}
+
+function isLentAgain(data: Uint8Array): boolean {
+  payloads.give(data);
+  return payloads.take(lengthBytes).buffer === data.buffer;
+}
+
+it("lets the pool reuse the payload of a write that every replica has answered", async () => {
+  const data = payloads.take(lengthBytes);
+  await startWrite(data, Promise.resolve()).written;
+  expect(isLentAgain(data)).toBe(true);
+});
+
+it("keeps the payload out of the pool while a replica that was left out may still be sent it", async () => {
+  const data = payloads.take(lengthBytes);
+  const { io, written } = startWrite(data, new Promise(() => undefined));
+  io.handle({ kind: "members", members: [memberOf("a")], minCopies: 1 });
+  await written;
+  expect(isLentAgain(data)).toBe(false);
+});
