@@ -92,7 +92,8 @@ afterAll(async () => {
 it("brings back the map of a volume with its data, after a dry run", async () => {
   const copies = NAMES.map((target, at) => ({ target, address: `127.0.0.1:${osts[at]?.port}` }));
   const policy = { copies: 2, minCopies: 1, failureDomain: "Host" } as const;
-  const spec = newMap({ sizeBytes: 1 << 20, policy, copies });
+  const owner = { namespace: "shop", name: "archive", uid: ID };
+  const spec = newMap({ sizeBytes: 1 << 20, policy, copies, volume: owner });
   const metadata = { name: ID, finalizers: [MAP_FINALIZER] };
   await apply({ ...head, kind: "RawstorMap", metadata, spec });
   mds = await serve();
@@ -116,6 +117,10 @@ it("brings back the map of a volume with its data, after a dry run", async () =>
   expect(dry.text).toContain("1 of 1 maps to be stored: run it again with --write");
   expect(await mapNames()).toBe("");
   expect((await run(true)).text).toContain("1 of 1 maps stored");
+  const annotations = ["get", "rawstormap", ID, "-o=jsonpath={.metadata.annotations}"];
+  expect(JSON.parse((await cluster.kubectl(annotations)).stdout)).toEqual({
+    "rawstor.io/adoptable-by": "shop",
+  });
   mds = await serve();
   const again = await open();
   expect(await again.read(4096, 8192)).toEqual(data);

@@ -38,11 +38,15 @@ export async function prepareContent(
     : await fromVolume(kube, source.id, wanted, namespace);
 }
 
-/** Throws ALREADY_EXISTS unless a RawstorVolume of the wanted name is what the call asks for. */
-export function assertAsWanted({ metadata, spec }: RawstorVolume, wanted: WantedVolume): void {
+/** Rejects with ALREADY_EXISTS unless the RawstorVolume is what the call asks for. */
+export async function assertAsWanted(
+  kube: KubeClient,
+  { metadata, spec }: RawstorVolume,
+  wanted: WantedVolume,
+): Promise<void> {
   const { sizeBytes, limitBytes = Infinity, source } = wanted;
   const exists = `RawstorVolume ${metadata.namespace ?? ""}/${metadata.name} exists with`;
-  if (!isSameSource(spec.source, source)) {
+  if (!(await isSameSource(kube, spec.source, source))) {
     const text = `${exists} ${spec.source === undefined ? "no" : "another"} source`;
     throw new GrpcFailure(status.ALREADY_EXISTS, "OTHER_SOURCE", text);
   }
@@ -121,11 +125,18 @@ function sizeFor({ sizeBytes, limitBytes = Infinity }: WantedVolume, sourceBytes
   throw new GrpcFailure(status.OUT_OF_RANGE, "TOO_SMALL", text);
 }
 
-function isSameSource(found: VolumeSource | undefined, wanted: ContentSource | undefined): boolean {
+async function isSameSource(
+  kube: KubeClient,
+  found: VolumeSource | undefined,
+  wanted: ContentSource | undefined,
+): Promise<boolean> {
   if (found === undefined || wanted === undefined) return found === wanted;
-  const [name, wantedName] =
-    wanted.kind === "snapshot"
-      ? [found.snapshotId, parseSnapshotId(wanted.id)?.id]
-      : [found.volume, parseVolumeHandle(wanted.id)?.name];
-  return name !== undefined && name === wantedName;
+  const { snapshotId, volume } = found;
+  if (wanted.kind === "snapshot") {
+    return snapshotId !== undefined && snapshotId === parseSnapshotId(wanted.id)?.id;
+  }
+  if (volume === undefined) return false;
+  if (volume === parseVolumeHandle(wanted.id)?.name) return true;
+  // A RawstorVolume of another name may have adopted the data of the source.
+  return volume === (await locate(kube, wanted.id)).volume?.metadata.name;
 }

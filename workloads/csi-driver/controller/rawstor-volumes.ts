@@ -103,7 +103,7 @@ async function make(kube: KubeClient, wanted: WantedVolume): Promise<string> {
     }
   }
   const found = await answered(kube({ method: "GET", path: volumePath({ namespace, name }) }));
-  assertAsWanted(found as RawstorVolume, wanted);
+  await assertAsWanted(kube, found as RawstorVolume, wanted);
   return volumeId;
 }
 

@@ -7,6 +7,7 @@ import { ApiException, CustomObjectsApi } from "@kubernetes/client-node";
 
 import { errorMessage, PlatformError } from "#api/base/index.ts";
 import type { KindId } from "#api/meta/index.ts";
+import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/volume-map.ts";
@@ -67,12 +68,17 @@ async function recordsOf(target: OstTarget, key: Uint8Array): Promise<TargetReco
 }
 
 /** Stores one map. A map that has changed since {@link findVolumes} is left as it is. */
-export async function storeMap(cluster: KubeConfig, { id, step }: FoundVolume): Promise<void> {
+export async function storeMap(
+  cluster: KubeConfig,
+  { id, owner, step }: FoundVolume,
+): Promise<void> {
   const api = cluster.makeApiClient(CustomObjectsApi);
   const { group, version, plural, kind } = RAWSTOR_MAP;
   const place = { group, version, plural, fieldManager: "rawstor-mds" };
   if (step.kind === "create") {
-    const metadata = { name: id, finalizers: [MAP_FINALIZER] };
+    const [namespace = ""] = owner.split("/");
+    const annotations = namespace === "" ? {} : { [ANNOTATIONS.adoptableBy]: namespace };
+    const metadata = { name: id, annotations, finalizers: [MAP_FINALIZER] };
     const body = { apiVersion: `${group}/${version}`, kind, metadata, spec: step.spec };
     await storing(id, () => api.createClusterCustomObject({ ...place, body }));
   }

@@ -149,7 +149,7 @@ it("another namespace adopts a claim's data only when an administrator allows it
   expect(world.map(id)?.spec.volume).toMatchObject(other);
 });
 
-it("a map whose origin is not recorded, as after mds reconstruct, can be adopted", async () => {
+it("a map whose origin is not recorded can be adopted", async () => {
   await world.deleteWithNamespace("data");
   world.server.userDelete(KINDS.PersistentVolume, { namespace: "", name: "pvc-data" });
   world.server.userPatch(MAP, { namespace: "", name: id }, { metadata: { annotations: null } });

@@ -239,6 +239,29 @@ describe("CreateVolume with a source", () => {
     expect(entries()[0]?.namespaces).toBeUndefined();
   });
 
+  it("clones a volume that a RawstorVolume of another name has adopted", async () => {
+    const adopter = { namespace: SHOP, name: "adopter" };
+    await world.deleteWithNamespace("data");
+    world.server.userApply(VOLUME, {
+      apiVersion: "rawstor.io/v1alpha1",
+      kind: "RawstorVolume",
+      metadata: adopter,
+      spec: { size: "1Gi", volumeId: id },
+    });
+    await world.wait();
+    await world.end();
+    const copy = { ...COPY, namespace: SHOP };
+    const call = world.csi.create({
+      ...wantedOf("volume", HANDLE),
+      parameters: { "csi.storage.k8s.io/pvc/namespace": SHOP },
+    });
+    await waitUntil(() => world.server.read(VOLUME, copy) !== undefined, MADE);
+    expect(world.server.read(VOLUME, copy)?.spec).toMatchObject({ source: { volume: "adopter" } });
+    const conditions = [{ type: "Allocated", status: "True" }];
+    world.server.userPatch(VOLUME, copy, { status: { conditions } }, "status");
+    await expect(call).resolves.toMatchObject({ sizeBytes: GIB });
+  });
+
   it("discards a volume whose source has gone before it was read", async () => {
     const { snapshotId } = await take("first");
     await world.end();
