@@ -121,7 +121,8 @@ describe.each([
     for (const id of ids) await snapshots.remove(id);
     const isEmpty = async (): Promise<boolean> => (await bed.client.list(MAP, {})).length === 0;
     await waitUntil(isEmpty, { what: "all maps to go", deadlineMs: 120_000 });
-    await bed.cluster.kubectl(removal);
+    // The policy reads the maps from a cache of the API server.
+    await waitUntil(() => bed.cluster.kubectl(removal), { what: "admission", deadlineMs: 60_000 });
     for (const target of bed.targets) expect(await target.usedBytes()).toBe(0);
   });
 });
