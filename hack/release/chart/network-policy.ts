@@ -12,7 +12,7 @@ interface Rule {
   readonly ports: readonly { readonly port: string | number }[];
 }
 
-type PortGroup = "gateway" | "gatewayTls" | "ost" | "metrics";
+type PortGroup = "gateway" | "gatewayTls" | "zenoh" | "ost" | "metrics";
 
 /** Function and data pods, in any namespace. */
 const CLASS_PODS = {
@@ -24,6 +24,7 @@ const CLASS_PODS = {
 const OWN_PEERS: Readonly<Record<PortGroup, readonly object[]>> = {
   gateway: [CLASS_PODS],
   gatewayTls: [CLASS_PODS],
+  zenoh: [CLASS_PODS],
   ost: [RAWSTOR_SYSTEM_NAMESPACE, "rawstor-csi"].map((name) => ({
     namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": name } },
   })),
@@ -35,6 +36,7 @@ const OWN_PEERS: Readonly<Record<PortGroup, readonly object[]>> = {
 const GROUPS: Readonly<Record<string, PortGroup>> = {
   http: "gateway",
   [TLS_PORT.name]: "gatewayTls",
+  zenoh: "zenoh",
   7777: "ost",
   9090: "metrics",
   health: "metrics",

@@ -65,6 +65,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       "gateway.httpRoute.parentRefs: name at least one Gateway",
     ],
   },
+  zenoh: { folders: ["optional/zenoh"], when: "($.Values.zenoh).enabled" },
   monitoring: { folders: ["optional/monitoring"], when: "$.Values.monitoring.enabled" },
 };
 
@@ -72,6 +73,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
 export const WORKLOAD_VALUES: Readonly<Record<string, WorkloadValues>> = {
   "oaas-operator": { at: "$.Values.operator", hasResources: true },
   gateway: { at: "$.Values.gateway", hasResources: true },
+  zenoh: { at: "$.Values.zenoh", hasResources: true },
   "rawstor-operator": { at: "$.Values.rawstor.operator", hasResources: true },
   "rawstor-mds": { at: "$.Values.rawstor.mds", hasResources: true },
   "csi-controller": { at: "$.Values.csi.controller", hasResources: true },

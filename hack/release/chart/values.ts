@@ -73,6 +73,7 @@ export function valuesOf(source: ImageSource, config: readonly Manifest[]): Grou
         "docs/runbooks/",
       ),
     }),
+    zenoh: zenoh(pods, workload("zenoh")),
     tracing: tracingValues(),
     global: value("Of a chart that has this one as a part; not used.", { type: "object" }, {}),
   });
@@ -188,6 +189,15 @@ function gatewayTls(): Group {
   });
 }
 
+function zenoh(pods: PodValues, { spec }: Workload): Group {
+  const address = "zenoh.oaas-system.svc:7447";
+  return group(`A Zenoh router. List ${address} in zenohRouters of an Environment.`, {
+    enabled: value("Whether it is installed.", SWITCH, false),
+    image: value("Its image.", TEXT, spec.template.spec.containers[0]?.image),
+    ...pods("zenoh"),
+  });
+}
+
 function networkPolicy(): Group {
   const peer = closed({ podSelector: SELECTOR, namespaceSelector: SELECTOR, ipBlock: SELECTOR });
   const schema = { type: ["array", "null"], items: { ...peer, minProperties: 1 } };
@@ -196,6 +206,7 @@ function networkPolicy(): Group {
   return group("Lists of peers, as in the field from of a NetworkPolicy.", {
     gateway: peers("the gateway without TLS", "function and data pods"),
     gatewayTls: peers("the gateway's port 8443", "function and data pods"),
+    zenoh: peers("the Zenoh router", "function and data pods"),
     ost: peers("storage targets", "Rawstor's own pods"),
     metrics: peers("the metrics of the chart's pods and of targets", "the operators"),
   });

@@ -138,12 +138,13 @@ function withKubeletDir(text: TemplateText, workload: Workload): Workload {
   ) as Workload;
 }
 
-/** An image of ours by registry and tag, any other by its container's name among the sidecars. */
+/** An image of ours by registry and tag, any other by the value for its container's name. */
 function withImage(text: TemplateText, container: ContainerPart): ContainerPart {
   const [, name] = OWN_IMAGE.exec(container.image) ?? [];
+  const other = container.name === "zenoh" ? "zenoh.image" : `csi.sidecars.${container.name}`;
   const image = text.value(
     name === undefined
-      ? `$.Values.csi.sidecars.${container.name} | default "${container.image}"`
+      ? `$.Values.${other} | default "${container.image}"`
       : `include "oaas-operator.image" (list $ "${name}")`,
   );
   return { ...container, image, imagePullPolicy: text.value("$.Values.image.pullPolicy") };

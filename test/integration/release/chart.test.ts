@@ -249,6 +249,19 @@ describe("settings of pods and clusters", () => {
     expect(text).not.toMatch(/^\s*- Egress$/m);
   });
 
+  it("add a Zenoh router with one pod, which only the given peers and our pods reach", async () => {
+    const peer = { ipBlock: { cidr: "192.0.2.0/24" } };
+    const zenoh = { enabled: true, image: "mirror.example/zenoh:1" };
+    const { find, pod } = await render({ zenoh, networkPolicy: { zenoh: [peer] } });
+    expect(pod("zenoh").spec).toHaveProperty("containers.0.image", zenoh.image);
+    expect(find("Deployment", "zenoh")).not.toHaveProperty("spec.replicas");
+    expect(find("Service", "zenoh")).toHaveProperty("spec.ports.0.port", 7447);
+    expect(find("NetworkPolicy", "zenoh")).toHaveProperty("spec.ingress.0.from", [
+      expect.objectContaining({ namespaceSelector: {} }),
+      peer,
+    ]);
+  });
+
   it("move every path of the driver to the kubelet's folder", async () => {
     const { pod } = await render({ csi: { enabled: true, kubeletDir: "/var/lib/k0s/kubelet/" } });
     for (const name of ["csi-node", "csi-keeper"]) {
