@@ -1,0 +1,58 @@
+// The contract of the relay, the one address that a cluster exposes to its peers. The relay reads
+// the server name of a TLS connection and passes the bytes to the member that the name stands for,
+// if the operator has listed that member. It holds no key and sees no plaintext.
+import { parseHostPort } from "./gateway.ts";
+
+/** Ports of the relay's container. */
+export const RELAY_PORTS = {
+  /** TLS connections of other clusters. */
+  peer: 8444,
+  /** Plain HTTP: health and metrics. */
+  health: 9090,
+} as const;
+
+/** The ConfigMap in the operator's namespace that lists what the relay may reach, and its key. */
+export const RELAY_TARGETS = { configMap: "oaas-relay-targets", key: "targets" } as const;
+
+const SERVER_NAME_LENGTH_MAX = 253;
+
+/**
+ * The TLS server name that stands for a member's host:port, such as "p8081.cart-256.cart-peers.
+ * shop.svc". Undefined if the address does not fit into a server name, as an IPv6 address does not.
+ */
+export function relayServerName(address: string): string | undefined {
+  const parsed = parseHostPort(address);
+  if (parsed === undefined || !/^[a-z0-9-]+(\.[a-z0-9-]+)*$/.test(parsed.host)) return undefined;
+  const name = `p${parsed.port}.${parsed.host}`;
+  return name.length <= SERVER_NAME_LENGTH_MAX ? name : undefined;
+}
+
+/** The relay's list: one host:port per line, sorted, each once. */
+export function encodeRelayTargets(addresses: readonly string[]): string {
+  return [...new Set(addresses)]
+    .toSorted()
+    .map((address) => `${address}\n`)
+    .join("");
+}
+
+/** A list as the relay uses it. */
+export interface RelayTargets {
+  /** host:port by server name. */
+  readonly addresses: ReadonlyMap<string, string>;
+  /** One for each line that was left out. */
+  readonly problems: readonly string[];
+}
+
+/** Reads the relay's list. A faulty line is left out, so that it cannot cut off other members. */
+export function parseRelayTargets(text: string): RelayTargets {
+  const addresses = new Map<string, string>();
+  const problems: string[] = [];
+  for (const [index, line] of text.split("\n").entries()) {
+    const address = line.trim();
+    if (address === "") continue;
+    const name = relayServerName(address);
+    if (name !== undefined) addresses.set(name, address);
+    else problems.push(`line ${index + 1}: "${address}" must be HOST:PORT, in lower case`);
+  }
+  return { addresses, problems };
+}
