@@ -127,6 +127,7 @@ export const REASON_ROWS = {
   /** The group has no leader that is known here: nothing was proposed. */
   NO_LEADER: { code: unavailable, http: 503, later: true, notDone: true, passes: true },
   INCARNATION_MISMATCH: { code: failedPrecondition, http: 409 },
+  OTHER_HISTORY: { code: failedPrecondition, http: 409 },
   GENERATION_CONFLICT: { code: failedPrecondition, http: 409 },
   /** A backup is restored into partitions without objects only. */
   NOT_EMPTY: { code: failedPrecondition, http: 409 },

@@ -9,6 +9,7 @@ import { checkConversion, checkConversionSteps } from "./conversion.ts";
 import { checkMoves, checkMoveSteps } from "./moves.ts";
 import type { SpecProblem } from "./problem.ts";
 import { invalid, unsupported } from "./problem.ts";
+import { checkSites, checkSiteSteps } from "./sites.ts";
 
 /** Partitions of one collection; the shard number in the store's keys leaves room for these. */
 export const PARTITIONS_MAX = 1 << 20;
@@ -19,6 +20,8 @@ const SHARD_TYPES: ReadonlySet<string> = new Set(["Basic", "Mst", "Raft"]);
 export function checkSpec(spec: CollectionSpec): SpecProblem | undefined {
   const count = spec.partitions.length;
   if (spec.collection === "") return invalid("collection is empty");
+  const sites = checkSites(spec);
+  if (sites !== undefined) return sites;
   if (spec.grid !== undefined) {
     if (count > 0) return invalid("a grid has no partitions of its own");
     return checkMembers(spec) ?? checkVoters(spec) ?? checkGrid(spec.grid, spec.package, checkSpec);
@@ -51,8 +54,8 @@ export function checkTransition(
     return checkGridTransition(current.grid, wanted.grid, checkTransition);
   }
   if (current.grid !== wanted.grid) return unsupported("changing between a grid and a collection");
-  const conversion = checkConversionSteps(current, wanted);
-  if (conversion !== undefined) return conversion;
+  const step = checkSiteSteps(current, wanted) ?? checkConversionSteps(current, wanted);
+  if (step !== undefined) return step;
   if (wanted.partitioning !== current.partitioning) return unsupported("changing the partitioning");
   // The operator disables a collection and sees that it is empty before it changes the rule.
   if (wanted.objectIds !== current.objectIds && !current.disabled) {

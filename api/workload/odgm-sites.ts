@@ -1,0 +1,45 @@
+// The sites of a generation (docs/design/sites.md). A member's ordinal says which site it belongs
+// to, because planners and stores identify members by ordinal.
+import type { CollectionFunction, CollectionSite, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+
+import { collectionIdentity } from "./odgm-names.ts";
+
+/** Site n has the ordinals from n times this number on, and at most so many members. */
+export const SITE_ORDINALS = 256;
+
+/** The highest number of a site: a pod's ordinal has at most six digits. */
+export const SITE_NUMBER_MAX = 3905;
+
+/** The `ordinals.start` of a site's StatefulSet. */
+export function firstOrdinalOf(site: number): number {
+  return site * SITE_ORDINALS;
+}
+
+/** The number of the site that has this ordinal. It applies only to generations with sites. */
+export function siteNumberOf(ordinal: number): number {
+  return Math.floor(ordinal / SITE_ORDINALS);
+}
+
+/** The site of the member with this ordinal; undefined if the generation does not list it. */
+export function siteOf(
+  spec: Pick<CollectionSpec, "sites">,
+  ordinal: number,
+): CollectionSite | undefined {
+  const wanted = siteNumberOf(ordinal);
+  return spec.sites.find(({ number }) => number === wanted);
+}
+
+/** The functions that the member with this ordinal calls. */
+export function siteFunctionsOf(
+  spec: Pick<CollectionSpec, "sites" | "functions">,
+  ordinal: number,
+): readonly CollectionFunction[] {
+  return siteOf(spec, ordinal)?.functions ?? spec.functions;
+}
+
+/** URI SAN of a site's members. */
+export function siteIdentityOf(
+  site: Pick<CollectionSite, "cluster" | "namespace" | "name">,
+): string {
+  return collectionIdentity(site.cluster, site);
+}

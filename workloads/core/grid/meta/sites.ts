@@ -1,0 +1,62 @@
+// What a generation may say about its sites, and how they may change; see docs/design/sites.md.
+import type { CollectionSite, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { SITE_NUMBER_MAX, siteIdentityOf, siteNumberOf, siteOf } from "#api/workload/odgm-sites.ts";
+
+import type { SpecProblem } from "./problem.ts";
+import { invalid, unsupported } from "./problem.ts";
+
+/** Undefined if the generation has no sites, or if they are distinct and hold all its members. */
+export function checkSites(spec: CollectionSpec): SpecProblem | undefined {
+  const { sites, members, founder, nextSite } = spec;
+  if (sites.length === 0) return undefined;
+  if (spec.grid !== undefined) return unsupported("a grid with sites");
+  if (founder === "") return invalid("founder is empty: a generation with sites must name it");
+  if (nextSite > SITE_NUMBER_MAX + 1) return unsupported(`${nextSite} site numbers`);
+  if (new Set(sites.map(({ number }) => number)).size !== sites.length) {
+    return invalid("two sites have one number");
+  }
+  if (new Set(sites.map(siteIdentityOf)).size !== sites.length) {
+    return invalid("two sites have one OdgmCollection");
+  }
+  const stray = members.find(({ ordinal }) => siteOf(spec, ordinal) === undefined);
+  if (stray !== undefined) {
+    const number = siteNumberOf(stray.ordinal);
+    return invalid(`member ${stray.ordinal} belongs to site ${number}, which sites does not list`);
+  }
+  return sites.map((site) => checkSite(site, nextSite)).find((problem) => problem !== undefined);
+}
+
+function checkSite(site: CollectionSite, nextSite: number): SpecProblem | undefined {
+  const { number, functions } = site;
+  if (number >= nextSite) return invalid(`site ${number}: next_site must be higher than that`);
+  const fields = ["environment", "cluster", "namespace", "name"] as const;
+  const empty = fields.find((field) => site[field] === "");
+  if (empty !== undefined) return invalid(`site ${number}: ${empty} is empty`);
+  if (new Set(functions.map(({ name }) => name)).size === functions.length) return undefined;
+  return invalid(`site ${number}: two functions have one name`);
+}
+
+/** Undefined if the history stays, every site stays where it is, and new sites have new numbers. */
+export function checkSiteSteps(
+  current: CollectionSpec,
+  wanted: CollectionSpec,
+): SpecProblem | undefined {
+  if (current.sites.length === 0) return undefined;
+  if (wanted.sites.length === 0) {
+    // The collection of site 0 continues alone, and proposes for itself again.
+    const other = current.sites.find(({ number }) => number !== 0);
+    return other && invalid(`sites is empty while site ${other.number} has not been drained`);
+  }
+  if (wanted.founder !== current.founder) return invalid("the founder never changes");
+  if (wanted.nextSite < current.nextSite) return invalid("next_site never decreases");
+  for (const site of wanted.sites) {
+    const had = current.sites.find(({ number }) => number === site.number);
+    if (had === undefined && site.number < current.nextSite) {
+      return invalid(`site ${site.number} was removed, and its number is never used again`);
+    }
+    if (had !== undefined && siteIdentityOf(had) !== siteIdentityOf(site)) {
+      return invalid(`site ${site.number} cannot move to another cluster or OdgmCollection`);
+    }
+  }
+  return undefined;
+}
