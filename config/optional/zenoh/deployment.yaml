@@ -18,6 +18,7 @@ spec:
       labels:
         app.kubernetes.io/name: zenoh
     spec:
+      serviceAccountName: zenoh
       automountServiceAccountToken: false
       enableServiceLinks: false
       # The router keeps no state.
@@ -37,6 +38,10 @@ spec:
           ports:
             - name: zenoh
               containerPort: 7447
+          livenessProbe:
+            tcpSocket:
+              port: zenoh
+            failureThreshold: 6
           readinessProbe:
             tcpSocket:
               port: zenoh

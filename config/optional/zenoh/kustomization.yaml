@@ -6,6 +6,7 @@ labels:
       app.kubernetes.io/part-of: oaas-operator
       app.kubernetes.io/managed-by: kustomize
 resources:
+  - service-account.yaml
   - deployment.yaml
   - service.yaml
   - network-policy.yaml
