@@ -11,7 +11,7 @@ import { describeObject, keyOf } from "../kinds/kind.ts";
 import type { Metrics } from "../base/metrics.ts";
 import { claimOf } from "./claim.ts";
 import type { DecideContext, Held, Planned } from "./decide.ts";
-import { CHANGED, decideChildren, inventoryOf, lookup, placeOf, targetsOf } from "./decide.ts";
+import { CHANGED, decideChildren, inventoryOf, lookup, placeOf } from "./decide.ts";
 import { differences } from "./match.ts";
 import { migrateManagedFields } from "./migrate.ts";
 import type { Parent, StampNames } from "./stamp.ts";
@@ -160,8 +160,8 @@ export class Applier {
   }
 
   /** Why it is not known which children are there; undefined if it is. */
-  problem(parent: Parent): string | undefined {
-    for (const { name, problem } of targetsOf(this.#context, parent)) {
+  get problem(): string | undefined {
+    for (const { name, problem } of this.#options.targets.all()) {
       const text = problem();
       if (text !== undefined) return name === "" ? text : `cluster ${name} ${text}`;
     }
@@ -195,9 +195,8 @@ export class Applier {
       } catch (cause) {
         // A create that meets an existing object is sorted out by the real apply.
         if (cause instanceof ApiError && cause.status === 409) continue;
-        // Another cluster must not hold up the remaining children; the real apply reports it.
-        if (one.target.name !== "" && !(cause instanceof NotLeaderError) && !signal.aborted)
-          continue;
+        // Another cluster that does not answer must not hold up the children in this one.
+        if (one.target.name !== "" && cause instanceof TransportError && !cause.aborted) continue;
         return this.#failure(one, one.child.object, cause, progress, signal);
       }
     }

@@ -243,20 +243,6 @@ describe("children in another cluster", () => {
     expect(world.server.readAll(WIDGET)).toEqual([]);
   });
 
-  it("that their parent does not use are neither pruned nor waited for", async () => {
-    const { world, edge } = open();
-    world.server.userApply(WIDGET, widget("w", { text: "a" }));
-    running = world.start({ clusters: { edge } }, { ...overrides, clusters: () => [] });
-    await world.clock.advance(15_000);
-    edge.intercept = () => ({ kind: "lost-request" });
-    edge.breakWatches();
-    await world.clock.advance(60_000);
-    world.server.userDelete(WIDGET, inShop("w"));
-    await world.clock.advance(1_000);
-    expect(world.server.readAll(WIDGET)).toEqual([]);
-    expect(maps(edge)).toEqual(["edge/w-there"]);
-  });
-
   it("that does not answer are a condition, prune nothing, and hold up nobody else", async () => {
     const { world, edge } = open();
     world.server.userApply(WIDGET, widget("w", { text: "a" }));

@@ -96,12 +96,7 @@ export function placeOf(cluster: string, declared: ChildKind, key: ObjectKey): s
   return `${cluster} ${kindId(declared.kind)} ${keyText(key)}`;
 }
 
-/** The manager's own cluster, and the others that are known and that the parent uses. */
-export function targetsOf({ targets }: DecideContext, { clusters }: Parent): readonly Target[] {
-  return targets.all().filter(({ name }) => name === "" || (clusters?.includes(name) ?? true));
-}
-
-/** Objects of ours that are there: label and owner annotation, in the parent's clusters. */
+/** Objects of ours that are there: label and owner annotation, in all clusters that answer. */
 export function inventoryOf(
   context: DecideContext,
   parent: Parent,
@@ -112,7 +107,7 @@ export function inventoryOf(
   const index = ownerIndex(parent.kind.group);
   const isOtherController = (one: OwnerReference): boolean =>
     one.controller === true && one.uid !== uid;
-  return targetsOf(context, parent).flatMap((target) =>
+  return context.targets.all().flatMap((target) =>
     context.children.flatMap((declared) => {
       const informers = target.view.get(kindId(declared.kind)) ?? [];
       const found = new Map<string, Live>();

@@ -55,8 +55,6 @@ export interface StampedChild {
 export interface Parent {
   readonly kind: KindId;
   readonly object: Live;
-  /** The other clusters in which its children are looked for; all if undefined. */
-  readonly clusters?: readonly string[] | undefined;
 }
 
 /** `Kind/namespace/name`: survives the parent's uid. */

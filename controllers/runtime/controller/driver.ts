@@ -204,8 +204,8 @@ export class Driver {
     const { name } = this.#steps.finalizer;
     if (!hasFinalizer(pass.live, name) || this.#isHeld(pass, rendered)) return;
     const { applier, client, controller } = this.#options;
-    const parent = this.#steps.parent(pass);
-    if (applier.problem(parent) !== undefined || applier.outOfReach(parent).length > 0) return;
+    if (applier.problem !== undefined || applier.outOfReach(this.#steps.parent(pass)).length > 0)
+      return;
     const { fieldManager } = controller;
     const options = { name, fieldManager, signal };
     const answer = await removeFinalizer(client, this.#steps.kind, pass.live, options);

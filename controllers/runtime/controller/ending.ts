@@ -76,7 +76,7 @@ export class Ending {
     if (isOrphaning(pass.live)) return undefined;
     const { applier } = this.#options;
     const parent = this.#steps.parent(pass);
-    const message = applier.problem(parent);
+    const message = applier.problem;
     if (message !== undefined) return { reason: REASONS.Unreachable, message };
     const result = await applier.prune(parent, "out-of-reach", signal);
     this.#steps.tell(pass, result.changeSet);
@@ -107,7 +107,7 @@ export class Ending {
       this.#steps.tell(pass, result.changeSet);
       const left =
         result.kind === "done"
-          ? applier.problem(this.#steps.parent(pass))
+          ? applier.problem
           : result.kind === "refused"
             ? result.refusal.message
             : result.message;

@@ -169,9 +169,8 @@ export class Steps {
   }
 
   /** The object as the parent of its children. */
-  parent(pass: Pass): Parent {
-    const clusters = this.spec.clusters?.(pass.observed, pass.plan);
-    return { kind: this.kind, object: pass.live, clusters };
+  parent(pass: Pass): { readonly kind: Kind; readonly object: Live } {
+    return { kind: this.kind, object: pass.live };
   }
 
   now(): Date {

@@ -370,11 +370,6 @@ export interface Controller<
    * as it is if not given.
    */
   explain?(observed: Observed, plan: Plan, refusal: Refusal): Refusal;
-  /**
-   * The other clusters that this object uses now. Children elsewhere are neither pruned nor waited
-   * for when it is deleted. Pure; all clusters if not given.
-   */
-  clusters?(observed: Observed, plan: Plan): readonly string[];
   /** The calls outside Kubernetes that the plan wants now. Pure; none if not given. */
   calls?(plan: Plan): readonly Call[];
   /** Makes these calls in order. Each is idempotent; results come back through `observe` only. */
