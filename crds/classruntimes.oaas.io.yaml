@@ -131,6 +131,17 @@ spec:
                                 type: string
                                 pattern: ^[^\s/]+:[0-9]{1,5}$
                                 maxLength: 260
+                              cluster:
+                                description: "UID of its cluster. Default: this cluster."
+                                type: string
+                                minLength: 1
+                                maxLength: 64
+                              collection:
+                                description: "Name of its OdgmCollection. Default: the name of this one."
+                                type: string
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                minLength: 1
+                                maxLength: 63
                               environment:
                                 description: Its environment.
                                 type: string
@@ -138,7 +149,7 @@ spec:
                                 minLength: 1
                                 maxLength: 63
                               id:
-                                description: Number of the member, never reused.
+                                description: Its site number plus 1, never reused.
                                 type: integer
                                 format: int32
                                 minimum: 1
@@ -151,6 +162,17 @@ spec:
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - id
+                        revision:
+                          description: The `revision` of the OdgmGroup that this spec was written for.
+                          type: string
+                          maxLength: 64
+                        site:
+                          description: Number of this site. Its data pods have the ordinals from 256 times this number.
+                            Default 0.
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 3000
                       required:
                         - members
                     nodes:

@@ -134,6 +134,17 @@ spec:
                             type: string
                             pattern: ^[^\s/]+:[0-9]{1,5}$
                             maxLength: 260
+                          cluster:
+                            description: "UID of its cluster. Default: this cluster."
+                            type: string
+                            minLength: 1
+                            maxLength: 64
+                          collection:
+                            description: "Name of its OdgmCollection. Default: the name of this one."
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            minLength: 1
+                            maxLength: 63
                           environment:
                             description: Its environment.
                             type: string
@@ -141,7 +152,7 @@ spec:
                             minLength: 1
                             maxLength: 63
                           id:
-                            description: Number of the member, never reused.
+                            description: Its site number plus 1, never reused.
                             type: integer
                             format: int32
                             minimum: 1
@@ -154,6 +165,17 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - id
+                    revision:
+                      description: The `revision` of the OdgmGroup that this spec was written for.
+                      type: string
+                      maxLength: 64
+                    site:
+                      description: Number of this site. Its data pods have the ordinals from 256 times this number.
+                        Default 0.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 3000
                   required:
                     - members
                 image:
@@ -1315,9 +1337,6 @@ spec:
                     : 1)"
                   message: assignments needs one entry per partition (partitions defaults to 1)
                   fieldPath: .assignments
-                - rule: "!has(self.group) || (has(self.shardType) && self.shardType != 'Basic')"
-                  message: "group needs shardType Raft or Mst: Basic data has one home"
-                  fieldPath: .group
                 - rule: "!has(self.shardType) || self.shardType != 'Raft' || !has(self.resolvedClass) ||
                     !has(self.resolvedClass.persistent) || self.resolvedClass.persistent"
                   message: "shardType Raft needs resolvedClass.persistent true: term, vote and log are always durable"
@@ -1601,6 +1620,54 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
                   maxLength: 63
+                site:
+                  description: "With `group`: the stores that the OdgmGroup may admit."
+                  type: object
+                  properties:
+                    identity:
+                      description: Identity with which its stores are formatted.
+                      type: string
+                      maxLength: 64
+                    number:
+                      description: The site that the recorded stores belong to; `group.site` while there are none.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 3000
+                    stores:
+                      description: Its stores.
+                      type: array
+                      items:
+                        description: One store of a site.
+                        type: object
+                        properties:
+                          incarnation:
+                            description: Drawn when it was formatted.
+                            type: string
+                            maxLength: 64
+                          ordinal:
+                            description: Ordinal of its pod.
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                          state:
+                            description: "Intent: it is being formatted. Evacuated: it holds nothing, and its pod may go."
+                            type: string
+                            enum:
+                              - Intent
+                              - Formatted
+                              - Evacuated
+                        required:
+                          - ordinal
+                          - state
+                      maxItems: 256
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - ordinal
+                  required:
+                    - identity
+                    - number
                 storeCount:
                   description: Data pods that the existing data is laid out for, also while none runs.
                   type: integer

@@ -121,6 +121,7 @@ export const FIELD_MANAGERS = {
   opackage: "oaas-opackage",
   classRuntime: "oaas-class-runtime",
   odgmCollection: "oaas-odgm-collection",
+  odgmGroup: "oaas-odgm-group",
   odgmBackup: "oaas-odgm-backup",
   odgmRestore: "oaas-odgm-restore",
   routes: "oaas-routes",

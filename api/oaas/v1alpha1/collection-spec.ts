@@ -126,6 +126,14 @@ export interface ShardAssignment {
 
 /** Members of a group that spans environments. */
 export interface ReplicationGroup {
+  /** Number of this site. Its data pods have the ordinals from 256 times this number. Default 0. */
+  readonly site?: SiteNumber;
+  /**
+   * The `revision` of the OdgmGroup that this spec was written for.
+   *
+   * @maxLength 64
+   */
+  readonly revision?: string;
   /**
    * The members.
    *
@@ -140,13 +148,17 @@ export interface ReplicationGroup {
 /** One environment of a group. */
 export interface GroupMember {
   /**
-   * Number of the member, never reused.
+   * Its site number plus 1, never reused.
    *
    * @minimum 1
    */
   readonly id: Int32;
   /** Its environment. */
   readonly environment: DnsLabel;
+  /** UID of its cluster. Default: this cluster. */
+  readonly cluster?: ClusterUid;
+  /** Name of its OdgmCollection. Default: the name of this one. */
+  readonly collection?: DnsLabel;
   /**
    * How the others reach it. Default: the environment's peerAddress.
    *
@@ -155,3 +167,21 @@ export interface GroupMember {
    */
   readonly address?: string;
 }
+
+/**
+ * Number of a site in its group, never reused.
+ *
+ * @asType integer
+ * @format int32
+ * @minimum 0
+ * @maximum 3000
+ */
+export type SiteNumber = number;
+
+/**
+ * UID of a cluster: that of its namespace kube-system.
+ *
+ * @minLength 1
+ * @maxLength 64
+ */
+export type ClusterUid = string;

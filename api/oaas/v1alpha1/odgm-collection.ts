@@ -11,7 +11,7 @@ import type {
 } from "../../meta/index.ts";
 
 import type { BindingName, ObjectIds, ResolvedClass } from "./class-spec.ts";
-import type { CollectionShape } from "./collection-spec.ts";
+import type { CollectionShape, SiteNumber } from "./collection-spec.ts";
 import type { HostPort } from "./environment.ts";
 import type { BuiltinFunction, Macro, VariableName } from "./function-spec.ts";
 import type { FunctionProtocol } from "./pod-parts.ts";
@@ -113,11 +113,6 @@ export interface OdgmCollection extends KubeResource<OdgmCollectionSpec, OdgmCol
  *       self.partitions : 1)",
  *     message: "assignments needs one entry per partition (partitions defaults to 1)",
  *     fieldPath: ".assignments",
- *   },
- *   {
- *     rule: "!has(self.group) || (has(self.shardType) && self.shardType != 'Basic')",
- *     message: "group needs shardType Raft or Mst: Basic data has one home",
- *     fieldPath: ".group",
  *   },
  *   {
  *     rule: "!has(self.shardType) || self.shardType != 'Raft' || !has(self.resolvedClass) || \
@@ -360,6 +355,42 @@ export interface OdgmCollectionStatus extends StatusBase {
    * @x-kubernetes-list-map-keys ["collection"]
    */
   readonly classes?: readonly GridClassSummary[];
+  /** With `group`: the stores that the OdgmGroup may admit. */
+  readonly site?: SiteStores;
+}
+
+/** The stored identity record of a site. A collection that reports it proposes no generation. */
+export interface SiteStores {
+  /** The site that the recorded stores belong to; `group.site` while there are none. */
+  readonly number: SiteNumber;
+  /**
+   * Identity with which its stores are formatted.
+   *
+   * @maxLength 64
+   */
+  readonly identity: string;
+  /**
+   * Its stores.
+   *
+   * @maxItems 256
+   * @x-kubernetes-list-type map
+   * @x-kubernetes-list-map-keys ["ordinal"]
+   */
+  readonly stores?: readonly SiteStore[];
+}
+
+/** One store of a site. */
+export interface SiteStore {
+  /** Ordinal of its pod. */
+  readonly ordinal: Int32;
+  /** Intent: it is being formatted. Evacuated: it holds nothing, and its pod may go. */
+  readonly state: "Intent" | "Formatted" | "Evacuated";
+  /**
+   * Drawn when it was formatted.
+   *
+   * @maxLength 64
+   */
+  readonly incarnation?: string;
 }
 
 /** A class whose data a grid holds. */
