@@ -13,7 +13,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file oprc-route.proto.
  */
 export const file_oprc_route: GenFile = /*@__PURE__*/
-  fileDesc("ChBvcHJjLXJvdXRlLnByb3RvEgRvcHJjIhMKEUNsc1JvdXRpbmdSZXF1ZXN0IlYKD0Nsc1JvdXRpbmdUYWJsZRIeCgRjbHNzGAEgAygLMhAub3ByYy5DbHNSb3V0aW5nEiMKB2lzc3VlcnMY6AcgAygLMhEub3ByYy5Jc3N1ZXJSb3V0ZSKTBQoKQ2xzUm91dGluZxIMCgRuYW1lGAEgASgJEhIKCnBhcnRpdGlvbnMYAiABKAUSJwoHcm91dGluZxgDIAMoCzIWLm9wcmMuUGFydGl0aW9uUm91dGluZxITCgpnZW5lcmF0aW9uGOgHIAEoBBIpCgxwYXJ0aXRpb25pbmcY6QcgASgOMhIub3ByYy5QYXJ0aXRpb25pbmcSHwoFc2xvdHMY6gcgAygLMg8ub3ByYy5TbG90UmFuZ2USJwoJZnVuY3Rpb25zGOsHIAMoCzITLm9wcmMuRnVuY3Rpb25Sb3V0ZRIVCgxsaW5rX2FkZHJlc3MY7AcgASgJEhYKDWxpbmtfaWRlbnRpdHkY7QcgASgJEhEKCGRpc2FibGVkGO4HIAEoCBIQCgdyZW1vdmVkGO8HIAEoCBIVCgxzbmFwc2hvdF9lbmQY8AcgASgIEhAKB3BhY2thZ2UY8QcgASgJEhMKCnNoYXJkX3R5cGUY8gcgASgJEhIKCW5hbWVzcGFjZRjzByABKAkSGQoQb3RoZXJfbmFtZXNwYWNlcxj0ByADKAkSIgoJZXhhY3RfaWRzGPUHIAEoCzIOLm9wcmMuRXhhY3RJZHMSJQoKcHJvdGVjdGlvbhj2ByABKAsyEC5vcHJjLlByb3RlY3Rpb24SEAoHb3JpZ2lucxj3ByADKAkSJAoKcmF0ZV9saW1pdBj4ByABKAsyDy5vcHJjLlJhdGVMaW1pdBIjCgdpc3N1ZXJzGPkHIAMoCzIRLm9wcmMuSXNzdWVyUm91dGUSFgoNY29kZV9yZXZpc2lvbhj6ByABKAkSHAoOc2FtcGxpbmdfcmF0aW8YpAggASgBSACIAQFCEQoPX3NhbXBsaW5nX3JhdGlvInwKClByb3RlY3Rpb24SEAoIZGlzYWJsZWQYASABKAgSDAoEY2FsbBgCIAEoCRIMCgRyZWFkGAMgASgJEg0KBXdyaXRlGAQgASgJEh4KCGFwaV9rZXlzGAUgAygLMgwub3ByYy5BcGlLZXkSEQoJYXVkaXRfYWxsGAYgASgIIiYKBkFwaUtleRIMCgRuYW1lGAEgASgJEg4KBnNoYTI1NhgCIAEoCSIuCglSYXRlTGltaXQSEgoKcGVyX3NlY29uZBgBIAEoDRINCgVidXJzdBgCIAEoDSJ1CgtJc3N1ZXJSb3V0ZRIMCgRuYW1lGAEgASgJEgsKA3VybBgCIAEoCRIRCglhdWRpZW5jZXMYAyADKAkSEgoKbmFtZXNwYWNlcxgEIAMoCRIRCgljYV9idW5kbGUYBSABKAkSEQoJandrc19qc29uGAYgASgJIhwKCEV4YWN0SWRzEhAKCGRpc2FibGVkGAEgASgIIjsKCVNsb3RSYW5nZRINCgVmaXJzdBgBIAEoDRIMCgRsYXN0GAIgASgNEhEKCXBhcnRpdGlvbhgDIAEoDSLbAQoQUGFydGl0aW9uUm91dGluZxIfCgRkYXRhGAEgASgLMhEub3ByYy5EYXRhUm91dGluZxI4CglmdW5jdGlvbnMYAyADKAsyJS5vcHJjLlBhcnRpdGlvblJvdXRpbmcuRnVuY3Rpb25zRW50cnkSJwoIcmVwbGljYXMY6AcgAygLMhQub3ByYy5SZXBsaWNhUm91dGluZxpDCg5GdW5jdGlvbnNFbnRyeRILCgNrZXkYASABKAkSIAoFdmFsdWUYAiABKAsyES5vcHJjLkZ1bmNSb3V0aW5nOgI4ASI2Cg5SZXBsaWNhUm91dGluZxIOCgZtZW1iZXIYASABKAQSFAoMbGlua19hZGRyZXNzGAIgASgJIjEKC0RhdGFSb3V0aW5nEgsKA3VybBgBIAEoCRIVCgxsaW5rX2FkZHJlc3MY6AcgASgJIhoKC0Z1bmNSb3V0aW5nEgsKA3VybBgBIAEoCSLhAwoNRnVuY3Rpb25Sb3V0ZRIMCgRuYW1lGAEgASgJEgsKA3VybBgCIAEoCRIRCglzdGF0ZWxlc3MYAyABKAgSJAoGYWNjZXNzGAQgASgOMhQub3ByYy5BY2Nlc3NNb2RpZmllchIQCghkaXNhYmxlZBgFIAEoCBISCgp0aW1lb3V0X21zGAYgASgNEhEKCWltbXV0YWJsZRgHIAEoCBIVCg1kZWZhdWx0X3JvdXRlGAggASgIEjoKDGRlZmF1bHRfYXJncxgJIAMoCzIkLm9wcmMuRnVuY3Rpb25Sb3V0ZS5EZWZhdWx0QXJnc0VudHJ5EhcKD21heF9jb25jdXJyZW5jeRgKIAEoDRIRCgljb25kaXRpb24YCyABKAkSEAoIcHJvdG9jb2wYDCABKAkSFwoPbGF0ZW5jeV9nb2FsX21zGA0gASgNEhcKD3dha2VfdGltZW91dF9tcxgOIAEoDRINCgVhbGxvdxgPIAEoCRIQCghleHRlcm5hbBgQIAEoCBIPCgdkdXJhYmxlGBEgASgIEhoKEnJlcXVpcmVkX3ZhcmlhYmxlcxhGIAMoCRoyChBEZWZhdWx0QXJnc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEqYAoMUGFydGl0aW9uaW5nEhwKGFBBUlRJVElPTklOR19VTlNQRUNJRklFRBAAEhcKE1BBUlRJVElPTklOR19IQVNIRUQQARIZChVQQVJUSVRJT05JTkdfRVhQTElDSVQQAiqIAQoOQWNjZXNzTW9kaWZpZXISHwobQUNDRVNTX01PRElGSUVSX1VOU1BFQ0lGSUVEEAASGgoWQUNDRVNTX01PRElGSUVSX1BVQkxJQxABEhwKGEFDQ0VTU19NT0RJRklFUl9JTlRFUk5BTBACEhsKF0FDQ0VTU19NT0RJRklFUl9QUklWQVRFEAMykQEKDlJvdXRpbmdTZXJ2aWNlEj8KDUdldENsc1JvdXRpbmcSFy5vcHJjLkNsc1JvdXRpbmdSZXF1ZXN0GhUub3ByYy5DbHNSb3V0aW5nVGFibGUSPgoPV2F0Y2hDbHNSb3V0aW5nEhcub3ByYy5DbHNSb3V0aW5nUmVxdWVzdBoQLm9wcmMuQ2xzUm91dGluZzABYgZwcm90bzM");
+  fileDesc("ChBvcHJjLXJvdXRlLnByb3RvEgRvcHJjIhMKEUNsc1JvdXRpbmdSZXF1ZXN0IlYKD0Nsc1JvdXRpbmdUYWJsZRIeCgRjbHNzGAEgAygLMhAub3ByYy5DbHNSb3V0aW5nEiMKB2lzc3VlcnMY6AcgAygLMhEub3ByYy5Jc3N1ZXJSb3V0ZSK0BQoKQ2xzUm91dGluZxIMCgRuYW1lGAEgASgJEhIKCnBhcnRpdGlvbnMYAiABKAUSJwoHcm91dGluZxgDIAMoCzIWLm9wcmMuUGFydGl0aW9uUm91dGluZxITCgpnZW5lcmF0aW9uGOgHIAEoBBIpCgxwYXJ0aXRpb25pbmcY6QcgASgOMhIub3ByYy5QYXJ0aXRpb25pbmcSHwoFc2xvdHMY6gcgAygLMg8ub3ByYy5TbG90UmFuZ2USJwoJZnVuY3Rpb25zGOsHIAMoCzITLm9wcmMuRnVuY3Rpb25Sb3V0ZRIVCgxsaW5rX2FkZHJlc3MY7AcgASgJEhYKDWxpbmtfaWRlbnRpdHkY7QcgASgJEhEKCGRpc2FibGVkGO4HIAEoCBIQCgdyZW1vdmVkGO8HIAEoCBIVCgxzbmFwc2hvdF9lbmQY8AcgASgIEhAKB3BhY2thZ2UY8QcgASgJEhMKCnNoYXJkX3R5cGUY8gcgASgJEhIKCW5hbWVzcGFjZRjzByABKAkSGQoQb3RoZXJfbmFtZXNwYWNlcxj0ByADKAkSIgoJZXhhY3RfaWRzGPUHIAEoCzIOLm9wcmMuRXhhY3RJZHMSJQoKcHJvdGVjdGlvbhj2ByABKAsyEC5vcHJjLlByb3RlY3Rpb24SEAoHb3JpZ2lucxj3ByADKAkSJAoKcmF0ZV9saW1pdBj4ByABKAsyDy5vcHJjLlJhdGVMaW1pdBIjCgdpc3N1ZXJzGPkHIAMoCzIRLm9wcmMuSXNzdWVyUm91dGUSFgoNY29kZV9yZXZpc2lvbhj6ByABKAkSHAoOc2FtcGxpbmdfcmF0aW8YpAggASgBSACIAQESHwoFc2l0ZXMYuAggAygLMg8ub3ByYy5TaXRlUm91dGVCEQoPX3NhbXBsaW5nX3JhdGlvIpsBCglTaXRlUm91dGUSEwoLZW52aXJvbm1lbnQYASABKAkSFQoNbGlua19pZGVudGl0eRgCIAEoCRIPCgdtZW1iZXJzGAMgAygJEhMKC3NlcnZlc19oZXJlGAQgASgIEhQKDGxpbmtfYWRkcmVzcxgFIAEoCRImCglmdW5jdGlvbnMYBiADKAsyEy5vcHJjLkZ1bmN0aW9uUm91dGUifAoKUHJvdGVjdGlvbhIQCghkaXNhYmxlZBgBIAEoCBIMCgRjYWxsGAIgASgJEgwKBHJlYWQYAyABKAkSDQoFd3JpdGUYBCABKAkSHgoIYXBpX2tleXMYBSADKAsyDC5vcHJjLkFwaUtleRIRCglhdWRpdF9hbGwYBiABKAgiJgoGQXBpS2V5EgwKBG5hbWUYASABKAkSDgoGc2hhMjU2GAIgASgJIi4KCVJhdGVMaW1pdBISCgpwZXJfc2Vjb25kGAEgASgNEg0KBWJ1cnN0GAIgASgNInUKC0lzc3VlclJvdXRlEgwKBG5hbWUYASABKAkSCwoDdXJsGAIgASgJEhEKCWF1ZGllbmNlcxgDIAMoCRISCgpuYW1lc3BhY2VzGAQgAygJEhEKCWNhX2J1bmRsZRgFIAEoCRIRCglqd2tzX2pzb24YBiABKAkiHAoIRXhhY3RJZHMSEAoIZGlzYWJsZWQYASABKAgiOwoJU2xvdFJhbmdlEg0KBWZpcnN0GAEgASgNEgwKBGxhc3QYAiABKA0SEQoJcGFydGl0aW9uGAMgASgNItsBChBQYXJ0aXRpb25Sb3V0aW5nEh8KBGRhdGEYASABKAsyES5vcHJjLkRhdGFSb3V0aW5nEjgKCWZ1bmN0aW9ucxgDIAMoCzIlLm9wcmMuUGFydGl0aW9uUm91dGluZy5GdW5jdGlvbnNFbnRyeRInCghyZXBsaWNhcxjoByADKAsyFC5vcHJjLlJlcGxpY2FSb3V0aW5nGkMKDkZ1bmN0aW9uc0VudHJ5EgsKA2tleRgBIAEoCRIgCgV2YWx1ZRgCIAEoCzIRLm9wcmMuRnVuY1JvdXRpbmc6AjgBIjYKDlJlcGxpY2FSb3V0aW5nEg4KBm1lbWJlchgBIAEoBBIUCgxsaW5rX2FkZHJlc3MYAiABKAkiMQoLRGF0YVJvdXRpbmcSCwoDdXJsGAEgASgJEhUKDGxpbmtfYWRkcmVzcxjoByABKAkiGgoLRnVuY1JvdXRpbmcSCwoDdXJsGAEgASgJIuEDCg1GdW5jdGlvblJvdXRlEgwKBG5hbWUYASABKAkSCwoDdXJsGAIgASgJEhEKCXN0YXRlbGVzcxgDIAEoCBIkCgZhY2Nlc3MYBCABKA4yFC5vcHJjLkFjY2Vzc01vZGlmaWVyEhAKCGRpc2FibGVkGAUgASgIEhIKCnRpbWVvdXRfbXMYBiABKA0SEQoJaW1tdXRhYmxlGAcgASgIEhUKDWRlZmF1bHRfcm91dGUYCCABKAgSOgoMZGVmYXVsdF9hcmdzGAkgAygLMiQub3ByYy5GdW5jdGlvblJvdXRlLkRlZmF1bHRBcmdzRW50cnkSFwoPbWF4X2NvbmN1cnJlbmN5GAogASgNEhEKCWNvbmRpdGlvbhgLIAEoCRIQCghwcm90b2NvbBgMIAEoCRIXCg9sYXRlbmN5X2dvYWxfbXMYDSABKA0SFwoPd2FrZV90aW1lb3V0X21zGA4gASgNEg0KBWFsbG93GA8gASgJEhAKCGV4dGVybmFsGBAgASgIEg8KB2R1cmFibGUYESABKAgSGgoScmVxdWlyZWRfdmFyaWFibGVzGEYgAygJGjIKEERlZmF1bHRBcmdzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASpgCgxQYXJ0aXRpb25pbmcSHAoYUEFSVElUSU9OSU5HX1VOU1BFQ0lGSUVEEAASFwoTUEFSVElUSU9OSU5HX0hBU0hFRBABEhkKFVBBUlRJVElPTklOR19FWFBMSUNJVBACKogBCg5BY2Nlc3NNb2RpZmllchIfChtBQ0NFU1NfTU9ESUZJRVJfVU5TUEVDSUZJRUQQABIaChZBQ0NFU1NfTU9ESUZJRVJfUFVCTElDEAESHAoYQUNDRVNTX01PRElGSUVSX0lOVEVSTkFMEAISGwoXQUNDRVNTX01PRElGSUVSX1BSSVZBVEUQAzKRAQoOUm91dGluZ1NlcnZpY2USPwoNR2V0Q2xzUm91dGluZxIXLm9wcmMuQ2xzUm91dGluZ1JlcXVlc3QaFS5vcHJjLkNsc1JvdXRpbmdUYWJsZRI+Cg9XYXRjaENsc1JvdXRpbmcSFy5vcHJjLkNsc1JvdXRpbmdSZXF1ZXN0GhAub3ByYy5DbHNSb3V0aW5nMAFiBnByb3RvMw");
 
 /**
  * @generated from message oprc.ClsRoutingRequest
@@ -208,6 +208,14 @@ export type ClsRouting = Message<"oprc.ClsRouting"> & {
    * @generated from field: optional double sampling_ratio = 1060;
    */
   samplingRatio?: number | undefined;
+
+  /**
+   * Empty for a class with one environment. Otherwise `functions`, `link_address` and
+   * `link_identity` are those of the default site, the first one that serves in this cluster.
+   *
+   * @generated from field: repeated oprc.SiteRoute sites = 1080;
+   */
+  sites: SiteRoute[];
 };
 
 /**
@@ -216,6 +224,63 @@ export type ClsRouting = Message<"oprc.ClsRouting"> & {
  */
 export const ClsRoutingSchema: GenMessage<ClsRouting> = /*@__PURE__*/
   messageDesc(file_oprc_route, 2);
+
+/**
+ * One environment of a class that has several.
+ *
+ * @generated from message oprc.SiteRoute
+ */
+export type SiteRoute = Message<"oprc.SiteRoute"> & {
+  /**
+   * Its name at the hub. A gateway's --environment chooses among the sites that serve here.
+   *
+   * @generated from field: string environment = 1;
+   */
+  environment: string;
+
+  /**
+   * URI SAN of its members, which also names its cluster. Empty for a class without data.
+   *
+   * @generated from field: string link_identity = 2;
+   */
+  linkIdentity: string;
+
+  /**
+   * host:port of the link of each of its members, inside their own cluster.
+   *
+   * @generated from field: repeated string members = 3;
+   */
+  members: string[];
+
+  /**
+   * It is in this cluster and takes calls. The remaining fields are set only then.
+   *
+   * @generated from field: bool serves_here = 4;
+   */
+  servesHere: boolean;
+
+  /**
+   * Replaces ClsRouting.link_address.
+   *
+   * @generated from field: string link_address = 5;
+   */
+  linkAddress: string;
+
+  /**
+   * Where and how this site runs the functions of ClsRouting.functions, whose rules and access
+   * still apply. Empty for the default site.
+   *
+   * @generated from field: repeated oprc.FunctionRoute functions = 6;
+   */
+  functions: FunctionRoute[];
+};
+
+/**
+ * Describes the message oprc.SiteRoute.
+ * Use `create(SiteRouteSchema)` to create a new message.
+ */
+export const SiteRouteSchema: GenMessage<SiteRoute> = /*@__PURE__*/
+  messageDesc(file_oprc_route, 3);
 
 /**
  * The rules of a class, in CEL (api/workload/rules.ts). An empty rule refuses.
@@ -263,7 +328,7 @@ export type Protection = Message<"oprc.Protection"> & {
  * Use `create(ProtectionSchema)` to create a new message.
  */
 export const ProtectionSchema: GenMessage<Protection> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 3);
+  messageDesc(file_oprc_route, 4);
 
 /**
  * @generated from message oprc.ApiKey
@@ -287,7 +352,7 @@ export type ApiKey = Message<"oprc.ApiKey"> & {
  * Use `create(ApiKeySchema)` to create a new message.
  */
 export const ApiKeySchema: GenMessage<ApiKey> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 4);
+  messageDesc(file_oprc_route, 5);
 
 /**
  * A token bucket per caller and package.
@@ -311,7 +376,7 @@ export type RateLimit = Message<"oprc.RateLimit"> & {
  * Use `create(RateLimitSchema)` to create a new message.
  */
 export const RateLimitSchema: GenMessage<RateLimit> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 5);
+  messageDesc(file_oprc_route, 6);
 
 /**
  * A source of signed tokens that gateways accept.
@@ -367,7 +432,7 @@ export type IssuerRoute = Message<"oprc.IssuerRoute"> & {
  * Use `create(IssuerRouteSchema)` to create a new message.
  */
 export const IssuerRouteSchema: GenMessage<IssuerRoute> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 6);
+  messageDesc(file_oprc_route, 7);
 
 /**
  * @generated from message oprc.ExactIds
@@ -386,7 +451,7 @@ export type ExactIds = Message<"oprc.ExactIds"> & {
  * Use `create(ExactIdsSchema)` to create a new message.
  */
 export const ExactIdsSchema: GenMessage<ExactIds> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 7);
+  messageDesc(file_oprc_route, 8);
 
 /**
  * Slots first..last, both included.
@@ -415,7 +480,7 @@ export type SlotRange = Message<"oprc.SlotRange"> & {
  * Use `create(SlotRangeSchema)` to create a new message.
  */
 export const SlotRangeSchema: GenMessage<SlotRange> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 8);
+  messageDesc(file_oprc_route, 9);
 
 /**
  * @generated from message oprc.PartitionRouting
@@ -444,7 +509,7 @@ export type PartitionRouting = Message<"oprc.PartitionRouting"> & {
  * Use `create(PartitionRoutingSchema)` to create a new message.
  */
 export const PartitionRoutingSchema: GenMessage<PartitionRouting> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 9);
+  messageDesc(file_oprc_route, 10);
 
 /**
  * @generated from message oprc.ReplicaRouting
@@ -470,7 +535,7 @@ export type ReplicaRouting = Message<"oprc.ReplicaRouting"> & {
  * Use `create(ReplicaRoutingSchema)` to create a new message.
  */
 export const ReplicaRoutingSchema: GenMessage<ReplicaRouting> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 10);
+  messageDesc(file_oprc_route, 11);
 
 /**
  * @generated from message oprc.DataRouting
@@ -496,7 +561,7 @@ export type DataRouting = Message<"oprc.DataRouting"> & {
  * Use `create(DataRoutingSchema)` to create a new message.
  */
 export const DataRoutingSchema: GenMessage<DataRouting> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 11);
+  messageDesc(file_oprc_route, 12);
 
 /**
  * @generated from message oprc.FuncRouting
@@ -513,7 +578,7 @@ export type FuncRouting = Message<"oprc.FuncRouting"> & {
  * Use `create(FuncRoutingSchema)` to create a new message.
  */
 export const FuncRoutingSchema: GenMessage<FuncRouting> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 12);
+  messageDesc(file_oprc_route, 13);
 
 /**
  * One binding of the class as the gateway must treat it.
@@ -639,7 +704,7 @@ export type FunctionRoute = Message<"oprc.FunctionRoute"> & {
  * Use `create(FunctionRouteSchema)` to create a new message.
  */
 export const FunctionRouteSchema: GenMessage<FunctionRoute> = /*@__PURE__*/
-  messageDesc(file_oprc_route, 13);
+  messageDesc(file_oprc_route, 14);
 
 /**
  * @generated from enum oprc.Partitioning

@@ -49,10 +49,14 @@ export function memberAddresses(
   namespace: string,
   name: string,
   ordinal: number,
-): { readonly link: string; readonly data: string } {
+): { readonly link: string; readonly data: string; readonly admin: string } {
   const names = collectionNames(namespace, name);
   const host = `${names.statefulSet}-${ordinal}.${names.peers}.${namespace}.svc`;
-  return { link: `${host}:${ODGM_PORTS.link}`, data: `http://${host}:${ODGM_PORTS.grpc}` };
+  return {
+    link: `${host}:${ODGM_PORTS.link}`,
+    data: `http://${host}:${ODGM_PORTS.grpc}`,
+    admin: `${host}:${ODGM_PORTS.admin}`,
+  };
 }
 
 /** host:port of the plaintext data service for functions: value of ODGM_SERVICE. */

@@ -5,6 +5,8 @@ import type { PeerCertificate } from "node:tls";
 import type { ChannelCredentials, ServerCredentials } from "@grpc/grpc-js";
 import { experimental } from "@grpc/grpc-js";
 
+import type { MemberWay, Peer } from "#api/workload/peers.ts";
+import { wayToMember } from "#api/workload/peers.ts";
 import { uriNames } from "#controllers/certificates/peer-names.ts";
 
 /** CA bundle, certificate and key, all PEM. */
@@ -12,6 +14,12 @@ export interface TlsFiles {
   readonly caPem: string;
   readonly certificatePem: string;
   readonly privateKeyPem: string;
+}
+
+/** This cluster's UID and the other clusters that it knows. */
+export interface KnownPeers {
+  readonly ownCluster: string;
+  readonly peers: readonly Peer[];
 }
 
 type CaListener = experimental.CaCertificateUpdateListener;
@@ -26,6 +34,8 @@ export class OwnCertificate implements experimental.CertificateProvider {
   #files: TlsFiles | undefined;
   readonly #caListeners = new Set<CaListener>();
   readonly #identityListeners = new Set<IdentityListener>();
+  #peers: KnownPeers | undefined;
+  readonly #peerListeners = new Set<() => void>();
 
   /** Whether a certificate was set. */
   get ready(): boolean {
@@ -46,6 +56,23 @@ export class OwnCertificate implements experimental.CertificateProvider {
     this.#files = files;
     for (const listener of this.#caListeners) listener(this.#ca(files));
     for (const listener of this.#identityListeners) listener(this.#identity(files));
+  }
+
+  /** Replaces the peers. Clients whose way to their member changes connect again. */
+  setPeers(peers: KnownPeers): void {
+    this.#peers = peers;
+    for (const listener of [...this.#peerListeners]) listener();
+  }
+
+  /** Calls back after each {@link setPeers}; answers how to end that. */
+  onPeers(listener: () => void): () => void {
+    this.#peerListeners.add(listener);
+    return () => this.#peerListeners.delete(listener);
+  }
+
+  /** How a member is reached now. Before the first {@link setPeers} every member is local. */
+  wayTo(member: { readonly address: string; readonly identity: string }): MemberWay {
+    return this.#peers === undefined ? { kind: "local" } : wayToMember(this.#peers, member);
   }
 
   addCaCertificateListener(listener: CaListener): void {
@@ -102,15 +129,29 @@ export function peerIdentity(
   return names.length === 1 ? names[0] : undefined;
 }
 
-/** Client credentials that admit exactly the server whose URI SAN is `serverIdentity`. */
-export function clientCredentials(own: OwnCertificate, serverIdentity: string): ChannelCredentials {
-  return experimental.createCertificateProviderChannelCredentials(own, own, {
+/**
+ * Client credentials that admit exactly the server whose URI SAN is `serverIdentity`. With
+ * `caBundle`, that of another cluster, no other CA counts, not even our own.
+ */
+export function clientCredentials(
+  own: OwnCertificate,
+  serverIdentity: string,
+  caBundle?: string,
+): ChannelCredentials {
+  const authorities = caBundle === undefined ? own : authoritiesOf(caBundle);
+  return experimental.createCertificateProviderChannelCredentials(authorities, own, {
     checkServerIdentity: (_host, certificate) => {
       const name = peerIdentity(certificate);
       if (name === serverIdentity) return undefined;
       return new Error(`server is ${name ?? "an unknown owner"}, expected ${serverIdentity}`);
     },
   });
+}
+
+function authoritiesOf(caPem: string): experimental.CertificateProvider {
+  const provider = new OwnCertificate();
+  provider.set({ caPem, certificatePem: "", privateKeyPem: "" });
+  return provider;
 }
 
 /** Server credentials that demand a certificate of our CA; admission is checked per call. */

@@ -1,5 +1,7 @@
 // One member of a collection as the operator sees it: a watch on its status that reconnects by
 // itself, and the calls that change something. No state but the last status that arrived.
+import { isDeepStrictEqual } from "node:util";
+
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { create } from "@bufbuild/protobuf";
 import type { ClientReadableStream, ServiceError } from "@grpc/grpc-js";
@@ -18,6 +20,7 @@ import {
 } from "#api/gen/oaas-admin_pb.ts";
 import type { Retry } from "#api/base/index.ts";
 import { backoffMs, PlatformError } from "#api/base/index.ts";
+import type { MemberWay } from "#api/workload/peers.ts";
 import type { MemberTarget, MemberView } from "#controllers/odgm-collection/port.ts";
 
 import { methodDefinition } from "./definition.ts";
@@ -26,6 +29,7 @@ import { clientCredentials } from "./identity.ts";
 import { plainWords } from "./plain-words.ts";
 
 const getStatusWatch = methodDefinition(OdgmAdmin.method.watchStatus);
+const getStatus = methodDefinition(OdgmAdmin.method.getStatus);
 const format = methodDefinition(OdgmAdmin.method.format);
 const propose = methodDefinition(OdgmAdmin.method.propose);
 const adopt = methodDefinition(OdgmAdmin.method.adopt);
@@ -35,6 +39,9 @@ const resign = methodDefinition(OdgmAdmin.method.resign);
 
 const CALL_DEADLINE_MS = 10_000;
 const RECONNECT = { baseMs: 250, maxMs: 10_000 };
+const RELAYED_RECONNECT = { baseMs: 250, maxMs: 2_000 };
+/** TCP, TLS and the first status take four round trips of up to 200 ms, and may lose a packet. */
+const RELAYED_FIRST_STATUS_MS = 5_000;
 
 /** Codes of {@link MemberError}. */
 export type MemberErrorCode =
@@ -58,35 +65,39 @@ export class MemberError extends PlatformError {
 /** The address of a member and its expected identity. */
 export type MemberAddress = Pick<MemberTarget, "address" | "identity">;
 
-/** A connection to one member. `onChange` fires after every change of `view`. */
+/**
+ * A connection to one member. `onChange` fires after every change of `view`.
+ *
+ * A member of another cluster is reached through that cluster's relay. Its absence must delay
+ * nobody: `heard` does not wait for it, and calls fail at once while its watch is down.
+ */
 export class MemberClient {
   readonly target: MemberAddress;
   #view: MemberView = { kind: "connecting" };
-  readonly #client: Client;
+  readonly #own: OwnCertificate;
   readonly #onChange: () => void;
+  readonly #stopFollowingPeers: () => void;
+  #way: MemberWay;
+  /** Set by `#watch`, reset by `#disconnect`. There is none while the way is refused. */
+  #client: Client | undefined;
+  /** The current watch. Events of earlier ones are ignored. */
   #stream: ClientReadableStream<MemberStatus> | undefined;
+  /** The pause before the next watch, or the wait for the first status of a relayed one. */
   #timer: NodeJS.Timeout | undefined;
   #failures = 0;
-  #closed = false;
   readonly #heard = Promise.withResolvers<void>();
 
   constructor(target: MemberAddress, own: OwnCertificate, onChange: () => void) {
     this.target = target;
+    this.#own = own;
     this.#onChange = onChange;
-    this.#client = new Client(target.address, clientCredentials(own, target.identity), {
-      // Members are called by address; a TLS server name must be a name. The SAN identifies it.
-      "grpc.ssl_target_name_override": "member.oaas.internal",
-      "grpc.keepalive_time_ms": 10_000,
-      "grpc.keepalive_timeout_ms": 5_000,
-      "grpc.keepalive_permit_without_calls": 1,
-      "grpc.initial_reconnect_backoff_ms": RECONNECT.baseMs,
-      "grpc.max_reconnect_backoff_ms": RECONNECT.maxMs,
-      "grpc.use_local_subchannel_pool": 1,
-    });
+    this.#way = own.wayTo(target);
+    if (this.#way.kind === "refused") this.#view = unreachable(this.#way.problem);
+    this.#stopFollowingPeers = own.onPeers(() => this.#followPeers());
     this.#watch();
   }
 
-  /** Resolves once the member has said something or cannot be reached. */
+  /** Resolves once the member has spoken or cannot be reached; for a foreign one at once. */
   get heard(): Promise<void> {
     return this.#heard.promise;
   }
@@ -94,6 +105,11 @@ export class MemberClient {
   /** The newest status, or why there is none. */
   get view(): MemberView {
     return this.#view;
+  }
+
+  /** The status as of now, which `view` may show up to a second later. */
+  async status(): Promise<MemberStatus> {
+    return await this.#call(getStatus, create(GetStatusRequestSchema));
   }
 
   /** Formats an empty store; answers its incarnation. Safe to repeat. */
@@ -133,11 +149,9 @@ export class MemberClient {
 
   /** Ends the watch and every call in flight. */
   close(): void {
-    this.#closed = true;
+    this.#stopFollowingPeers();
     this.#heard.resolve();
-    clearTimeout(this.#timer);
-    this.#stream?.cancel();
-    this.#client.close();
+    this.#disconnect();
   }
 
   #set(view: MemberView): void {
@@ -146,8 +160,34 @@ export class MemberClient {
     this.#onChange();
   }
 
+  #followPeers(): void {
+    const way = this.#own.wayTo(this.target);
+    if (isDeepStrictEqual(way, this.#way)) return;
+    this.#way = way;
+    this.#failures = 0;
+    this.#disconnect();
+    this.#watch();
+    if (way.kind === "refused") this.#set(unreachable(way.problem));
+  }
+
+  #endWatch(): void {
+    clearTimeout(this.#timer);
+    const stream = this.#stream;
+    this.#stream = undefined;
+    stream?.cancel();
+  }
+
+  #disconnect(): void {
+    this.#endWatch();
+    this.#client?.close();
+    this.#client = undefined;
+  }
+
   #watch(): void {
-    if (this.#closed) return;
+    const way = this.#way;
+    if (way.kind !== "local") this.#heard.resolve();
+    if (way.kind === "refused") return;
+    this.#client ??= connect(this.target, way, this.#own);
     const stream = this.#client.makeServerStreamRequest(
       getStatusWatch.path,
       getStatusWatch.requestSerialize,
@@ -155,30 +195,34 @@ export class MemberClient {
       create(GetStatusRequestSchema, {}),
     );
     this.#stream = stream;
+    const retry = (message: string): void => {
+      if (this.#stream === stream) this.#retry(message);
+    };
+    if (way.kind === "relayed") {
+      const message = `no answer through the relay at ${way.relay}`;
+      this.#timer = setTimeout(() => retry(message), RELAYED_FIRST_STATUS_MS);
+    }
     stream.on("data", (status: MemberStatus) => {
+      if (this.#stream !== stream) return;
+      clearTimeout(this.#timer);
       this.#failures = 0;
       this.#set({ kind: "known", status });
     });
-    stream.on("error", (error: ServiceError) => {
-      this.#retry(plainWords(error.details || error.message));
-    });
-    stream.on("end", () => this.#retry("the member ended the watch"));
+    stream.on("error", (error: ServiceError) => retry(plainWords(error.details || error.message)));
+    stream.on("end", () => retry("the member ended the watch"));
   }
 
   #retry(message: string): void {
-    if (this.#closed || this.#timer !== undefined) return;
-    if (this.#view.kind !== "unreachable" || this.#view.message !== message) {
-      this.#set({ kind: "unreachable", message });
-    }
-    const delayMs = backoffMs(RECONNECT, this.#failures);
+    const isRelayed = this.#way.kind === "relayed";
+    // grpc-js never gives up a connection attempt whose packets are dropped.
+    if (isRelayed) this.#disconnect();
+    else this.#endWatch();
+    const delayMs = backoffMs(isRelayed ? RELAYED_RECONNECT : RECONNECT, this.#failures);
     this.#failures += 1;
-    this.#timer = setTimeout(
-      () => {
-        this.#timer = undefined;
-        this.#watch();
-      },
-      delayMs * (0.8 + Math.random() * 0.4),
-    );
+    this.#timer = setTimeout(() => this.#watch(), delayMs * (0.8 + Math.random() * 0.4));
+    if (this.#view.kind !== "unreachable" || this.#view.message !== message) {
+      this.#set(unreachable(message));
+    }
   }
 
   #call<Request, Response>(
@@ -189,8 +233,14 @@ export class MemberClient {
     },
     request: Request,
   ): Promise<Response> {
+    const client = this.#client;
+    const view = this.#view;
+    if (client === undefined || (this.#way.kind === "relayed" && view.kind === "unreachable")) {
+      const why = view.kind === "unreachable" ? view.message : "the connection was closed";
+      return Promise.reject(this.#failure(method.path, new Error(why)));
+    }
     return new Promise((resolve, reject) => {
-      this.#client.makeUnaryRequest(
+      client.makeUnaryRequest(
         method.path,
         method.requestSerialize,
         method.responseDeserialize,
@@ -218,4 +268,28 @@ export class MemberClient {
       error.code === grpcStatus.CANCELLED;
     return new MemberError(away ? "MEMBER_UNREACHABLE" : "MEMBER_REFUSED", text, error);
   }
+}
+
+function unreachable(message: string): MemberView {
+  return { kind: "unreachable", message };
+}
+
+function connect(
+  { address, identity }: MemberAddress,
+  way: Exclude<MemberWay, { kind: "refused" }>,
+  own: OwnCertificate,
+): Client {
+  const relayed = way.kind === "relayed" ? way : undefined;
+  const credentials = clientCredentials(own, identity, relayed?.caBundle);
+  return new Client(relayed?.relay ?? address, credentials, {
+    // Members are called by address; a TLS server name must be a name. The SAN identifies it.
+    "grpc.ssl_target_name_override": relayed?.serverName ?? "member.oaas.internal",
+    // A link between clusters fails without closing anything, and only a ping shows that.
+    "grpc.keepalive_time_ms": relayed === undefined ? 10_000 : 3_000,
+    "grpc.keepalive_timeout_ms": 5_000,
+    "grpc.keepalive_permit_without_calls": 1,
+    "grpc.initial_reconnect_backoff_ms": RECONNECT.baseMs,
+    "grpc.max_reconnect_backoff_ms": RECONNECT.maxMs,
+    "grpc.use_local_subchannel_pool": 1,
+  });
 }
