@@ -51,8 +51,10 @@ export type OnCallEnd = (seen: {
 export interface CallOptions {
   readonly services: GrpcServices;
   readonly maxMessageBytes: number;
-  /** Why no call on this connection is served; undefined = all are. */
+  /** Why the call is not served; undefined = it is. */
   readonly refusal?: GrpcFailure | undefined;
+  /** The verified URI name of the client; undefined without TLS. */
+  readonly peer?: string | undefined;
   readonly onEnd?: OnCallEnd | undefined;
 }
 
@@ -82,6 +84,8 @@ export function isGrpc(fields: FieldList): boolean {
  */
 export class ServerCall extends Timed implements StreamListener {
   readonly path: string;
+  /** The verified URI name of the client; undefined without TLS. */
+  readonly peer: string | undefined;
   /** Milliseconds that the caller waits from now on; undefined = it did not say. */
   readonly timeoutMs: number | undefined;
   /** When the caller gives up, milliseconds since the epoch; Infinity = never. */
@@ -108,6 +112,7 @@ export class ServerCall extends Timed implements StreamListener {
     this.#stream = stream;
     this.#fields = fields;
     this.#onEnd = options.onEnd;
+    this.peer = options.peer;
     this.#reader = new MessageReader(options.maxMessageBytes);
     this.#messageBytesMax = options.maxMessageBytes;
     this.path = fieldOf(fields, ":path") ?? "";

@@ -3,8 +3,7 @@
 // (`docs/design/protocols.md`).
 import type { Server, Socket } from "node:net";
 import { createServer } from "node:net";
-import type { TLSSocket } from "node:tls";
-import { createServer as createTlsServer } from "node:tls";
+import { createServer as createTlsServer, TLSSocket } from "node:tls";
 
 import { hostToBind } from "#api/base/index.ts";
 import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
@@ -13,11 +12,10 @@ import { encodeFields } from "#workloads/core/net/http2/index.ts";
 import type { UnreadOptions } from "../http2/index.ts";
 import { Http2Connections, NO_ONE, UnreadAnswers } from "../http2/index.ts";
 import type { TlsFolder } from "../tls/index.ts";
-import { isAdmitted } from "../tls/index.ts";
+import type { Admit } from "./admissions.ts";
+import { Admissions } from "./admissions.ts";
 import type { CallOptions } from "./call.ts";
 import { GrpcServices, isGrpc, ServerCall } from "./call.ts";
-import { GrpcFailure } from "./failure.ts";
-import { status } from "./status.ts";
 
 /** An address, or the path of a Unix socket, which must not exist. */
 export type GrpcListen =
@@ -26,10 +24,10 @@ export type GrpcListen =
 /** Where to listen, and which clients to admit. */
 export interface GrpcServerOptions {
   readonly listen: GrpcListen;
-  /** Mutual TLS; `admit` are the URI SANs that a client may have. Absent = plaintext. */
+  /** Mutual TLS; `admit` decides by the URI SAN of a client. Absent = plaintext. */
   readonly tls?: {
     readonly folder: TlsFolder;
-    readonly admit: readonly string[];
+    readonly admit: Admit;
     /** Clients of older versions are served on the same port. */
     readonly allowsPlaintext?: boolean;
   };
@@ -43,6 +41,8 @@ export interface GrpcServerOptions {
 export interface GrpcServer {
   /** 0 on a Unix socket. */
   readonly port: number;
+  /** Closes each connection that has made a call which `admit` would refuse now. */
+  readmit(): void;
   /** Ends long streams, lets calls end for `graceMs`, then cuts them. */
   close(graceMs: number): Promise<void>;
 }
@@ -68,15 +68,19 @@ export async function startGrpcServer(
     services,
     maxMessageBytes: options.maxMessageBytes ?? GRPC_MESSAGE_BYTES_MAX,
   };
-  const server = listener(options, (socket, refusal) => {
-    const served = refusal === undefined ? calls : { ...calls, refusal };
-    connections.serve(socket, (stream, fields) => serveCall(stream, fields, served));
+  const admissions = new Admissions(options.tls?.admit ?? [], calls);
+  const server = listener(options, (socket) => {
+    const optionsOf = socket instanceof TLSSocket ? admissions.add(socket) : () => calls;
+    connections.serve(socket, (stream, fields) => serveCall(stream, fields, optionsOf(fields)));
   });
+  const forget = options.tls?.folder.onRenewed(() => admissions.review());
+  server.on("close", () => forget?.());
   const sockets = socketsOf(server);
   const unread = options.unread && new UnreadAnswers(() => connections.all, options.unread);
   const port = await bind(server, options.listen);
   return {
     port,
+    readmit: () => admissions.review(),
     close: (graceMs) =>
       new Promise((resolve) => {
         const cut = setTimeout(() => {
@@ -109,12 +113,11 @@ function serveCall(stream: Stream, fields: FieldList, options: CallOptions): Str
   return NO_ONE;
 }
 
-type OnSocket = (socket: Socket, refusal: GrpcFailure | undefined) => void;
+type OnSocket = (socket: Socket) => void;
 
 function listener({ tls }: GrpcServerOptions, serve: OnSocket): Server {
-  if (tls === undefined) return createServer((socket) => serve(socket, undefined));
+  if (tls === undefined) return createServer(serve);
   const { folder } = tls;
-  const admitted = new Set(tls.admit);
   const server = createTlsServer(
     {
       ...contextOf(folder),
@@ -123,7 +126,9 @@ function listener({ tls }: GrpcServerOptions, serve: OnSocket): Server {
       ALPNProtocols: ["h2"],
       handshakeTimeout: HANDSHAKE_MS,
     },
-    (socket) => serve(socket, refusalOf(socket, admitted)),
+    (socket) => {
+      if (folder.vouchFor(socket)) serve(socket);
+    },
   );
   const forget = folder.onRenewed(() => server.setSecureContext(contextOf(folder)));
   // A client that is not let in is the client's trouble; its side says why.
@@ -150,7 +155,7 @@ function eitherServer(server: Server, serve: OnSocket): Server {
       // Streams flow again only after this event is over.
       setImmediate(() => {
         if (head[0] === TLS_HANDSHAKE) server.emit("connection", socket);
-        else serve(socket, undefined);
+        else serve(socket);
       });
     });
   });
@@ -158,15 +163,7 @@ function eitherServer(server: Server, serve: OnSocket): Server {
 
 function contextOf(folder: TlsFolder) {
   const { ca, certificate, privateKey } = folder.current();
-  return { ca, cert: certificate, key: privateKey };
-}
-
-function refusalOf(socket: TLSSocket, admitted: ReadonlySet<string>): GrpcFailure | undefined {
-  const peer = socket.getPeerCertificate();
-  if (isAdmitted(peer, admitted)) return undefined;
-  const name = peer.subjectaltname ?? "a peer without a name";
-  const text = `${name} is not admitted here`;
-  return new GrpcFailure(status.PERMISSION_DENIED, "PEER_NOT_ADMITTED", text);
+  return { ca: folder.trust()?.bundle ?? ca, cert: certificate, key: privateKey };
 }
 
 function bind(server: Server, listen: GrpcServerOptions["listen"]): Promise<number> {

@@ -1,4 +1,5 @@
-// Connections to where a name points now: no address is cached.
+// Connections to where a name points now: no address is cached. A server whose URI name belongs to
+// another cluster is reached through that cluster's relay, and verified by that cluster's CA alone.
 import { connect, Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 
@@ -20,26 +21,38 @@ const SERVER_NAME = "member.oaas";
 const UNIX = "unix:";
 const PORT_MAX = 65_535;
 
+/** Whether the target is in another cluster, where a connection takes several long round trips. */
+export function isRemote({ tls }: DialTarget): boolean {
+  return tls?.folder.trust()?.isForeign(tls.serverIdentity) ?? false;
+}
+
 /** A socket that connects, or fails to. Bytes that are written at once wait for that. */
 export function dial({ address, tls }: DialTarget): Socket {
   if (address.startsWith(UNIX)) return connect({ path: address.slice(UNIX.length) });
-  const at = address.lastIndexOf(":");
-  const host = address.slice(0, at).replace(/^\[|\]$/g, "");
-  const port = Number(address.slice(at + 1));
+  const way = tls?.folder.trust()?.wayTo(address, tls.serverIdentity);
+  if (way?.kind === "refused") return new Socket().destroy(new Error(way.problem));
+  const relayed = way?.kind === "relayed" ? way : undefined;
+  const next = relayed?.relay ?? address;
+  const at = next.lastIndexOf(":");
+  const host = next.slice(0, at).replace(/^\[|\]$/g, "");
+  const port = Number(next.slice(at + 1));
   // Node would throw; a bad address from a peer must not end the process.
   if (!Number.isInteger(port) || port < 0 || port > PORT_MAX) {
-    return new Socket().destroy(new Error(`"${address}" has no port`));
+    return new Socket().destroy(new Error(`"${next}" has no port`));
   }
   if (tls === undefined) return connect({ host, port, lookup: LOOKUP });
   const { ca, certificate, privateKey } = tls.folder.current();
-  return connectTls({
+  const socket = connectTls({
     host,
     port,
-    ca,
+    // Never a string: for an empty one Node would trust the public CAs.
+    ca: relayed === undefined ? ca : Buffer.from(relayed.caBundle),
     cert: certificate,
     key: privateKey,
-    servername: SERVER_NAME,
+    servername: relayed?.serverName ?? SERVER_NAME,
     ALPNProtocols: ["h2"],
     checkServerIdentity: serverCheck(tls.serverIdentity),
   });
+  if (relayed !== undefined) socket.once("secureConnect", () => tls.folder.vouchFor(socket));
+  return socket;
 }

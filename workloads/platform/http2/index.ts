@@ -1,7 +1,7 @@
 // Public face of HTTP/2 over sockets.
 export { Http2Connections } from "./connections.ts";
 export type { OnStream } from "./connections.ts";
-export { dial } from "./dial.ts";
+export { dial, isRemote } from "./dial.ts";
 export type { DialTarget } from "./dial.ts";
 export { Http2Transport, NO_ONE } from "./transport.ts";
 export type { TransportOptions } from "./transport.ts";

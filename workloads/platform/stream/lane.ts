@@ -8,6 +8,7 @@ import type { OnReply, StreamCall, StreamClientOptions } from "./call.ts";
 import { Channel } from "./channel.ts";
 import type { SentCall, WireReply } from "./codec.ts";
 import { callBytes, decodeReplies, encodeCalls, failedReply } from "./codec.ts";
+import { limitsOf } from "./limits.ts";
 import type { FrameSink } from "./outbox.ts";
 import { Outbox } from "./outbox.ts";
 import { Assemblies, PIECE_BYTES_MAX, piecesOf, WHOLE_BYTES_MAX } from "./pieces.ts";
@@ -59,20 +60,11 @@ interface ActiveStream {
 }
 
 /**
- * How long calls wait for a connection before they fail with LINK_DOWN. The connection attempt
- * itself continues, so a later call can use it.
- */
-const CONNECT_WAIT_MS = 1_000;
-/**
  * Calls also wait for a connection for at least this many turns of the event loop, because a
  * handshake needs several turns however slow this process is.
  */
 const CONNECT_WAIT_TURNS = 10;
-/**
- * Timeout of the first connection attempt. The next attempt resolves the peer's name again and gets
- * twice the time, because the slow side may be this machine.
- */
-const RECONNECT_MS = 1_500;
+/** Longest timeout of a connection attempt. */
 const RECONNECT_MS_MAX = 6_000;
 /** Minimum time between the starts of two connection attempts. */
 const DIAL_INTERVAL_MS_MIN = 200;
@@ -80,13 +72,6 @@ const DIAL_INTERVAL_MS_MIN = 200;
 const DEAD_AFTER_MS = 7_000;
 /** A PING is sent once the peer has been silent for this fraction of `silentMs`. */
 const PING_AFTER_SHARE = 0.4;
-/**
- * A silent stream is dropped if it stays silent this long after a new connection to the peer became
- * ready. A running peer would answer on both connections, so the old one is broken.
- */
-const RECONNECT_GRACE_MS = 500;
-/** A peer counts as away once calls have waited this long for a connection to it. */
-const AWAY_AFTER_MS = 250;
 /** A peer counts as away for this long after its stream was lost, even if it has reconnected. */
 const AWAY_AFTER_LOSS_MS = 500;
 const DEADLINE_CHECK_MS = 25;
@@ -125,8 +110,8 @@ export class StreamLane {
   #lostAtMs = Number.NEGATIVE_INFINITY;
   /** Start time of the latest connection attempt; in the future while that attempt is delayed. */
   #dialAtMs = Number.NEGATIVE_INFINITY;
-  /** Timeout of the next connection attempt. Grows with each attempt; `#openStream` resets it. */
-  #connectMs = RECONNECT_MS;
+  /** Timeout of the last connection attempt. Grows with each attempt; `#openStream` resets it. */
+  #connectMs = 0;
   /** The current stream. Set by `#ensureStream` and cleared by `#dropStream`. */
   #stream: ActiveStream | undefined;
   #assemblies = new Assemblies();
@@ -163,7 +148,7 @@ export class StreamLane {
     const sinceMs = this.#unconnectedSinceMs;
     if (sinceMs === undefined) return false;
     if (this.#stream === undefined) return !this.#checkReconnected();
-    return performance.now() - sinceMs > AWAY_AFTER_MS;
+    return performance.now() - sinceMs > limitsOf(this.#target).awayAfterMs;
   }
 
   /**
@@ -274,8 +259,9 @@ export class StreamLane {
     const nowMs = performance.now();
     const delayMs = Math.max(0, this.#dialAtMs + DIAL_INTERVAL_MS_MIN - nowMs);
     this.#dialAtMs = nowMs + delayMs;
-    const connectMs = this.#connectMs;
-    this.#connectMs = Math.min(RECONNECT_MS_MAX, connectMs * 2);
+    const { reconnectMs } = limitsOf(this.#target);
+    const connectMs = Math.min(RECONNECT_MS_MAX, Math.max(reconnectMs, this.#connectMs * 2));
+    this.#connectMs = connectMs;
     const options = { target: this.#target, path: this.#path, delayMs, connectMs };
     const channel: Channel = new Channel(options, {
       ready: () => {
@@ -301,7 +287,7 @@ export class StreamLane {
   #openStream(stream: ActiveStream): void {
     stream.state = "open";
     stream.pulse.heard();
-    this.#connectMs = RECONNECT_MS;
+    this.#connectMs = 0;
     this.#unconnectedSinceMs = undefined;
     stream.sink = stream.channel.open(this.#metadata);
     this.#outbox.attach(stream.sink);
@@ -310,10 +296,12 @@ export class StreamLane {
   /** Applies the timeouts of the stream's state, given for how long the peer has been silent. */
   #checkLiveness(stream: ActiveStream, quietMs: number, turns: number): void {
     switch (stream.state) {
-      case "connecting":
-        if (quietMs < CONNECT_WAIT_MS || turns < CONNECT_WAIT_TURNS) return;
-        this.#dropStream(`no connection within ${CONNECT_WAIT_MS} ms`);
+      case "connecting": {
+        const { connectWaitMs } = limitsOf(this.#target);
+        if (quietMs < connectWaitMs || turns < CONNECT_WAIT_TURNS) return;
+        this.#dropStream(`no connection within ${connectWaitMs} ms`);
         return;
+      }
       case "open":
         if (quietMs >= this.#silentMs * PING_AFTER_SHARE) pingOnce(stream);
         if (quietMs >= this.#silentMs) this.#becomeSilent(stream);
@@ -365,13 +353,13 @@ export class StreamLane {
 
   /**
    * Returns true if a silent stream should be dropped: the silence has lasted `DEAD_AFTER_MS`, or
-   * has continued for `RECONNECT_GRACE_MS` although a new connection is ready.
+   * has continued for `reconnectGraceMs` although a new connection is ready.
    */
   #checkDead(stream: ActiveStream, quietMs: number): boolean {
     if (this.#ensureChannel().isReady) stream.quietMsAtReconnect ??= quietMs;
     return (
       quietMs >= DEAD_AFTER_MS ||
-      quietMs - (stream.quietMsAtReconnect ?? quietMs) >= RECONNECT_GRACE_MS
+      quietMs - (stream.quietMsAtReconnect ?? quietMs) >= limitsOf(this.#target).reconnectGraceMs
     );
   }
 
@@ -447,13 +435,14 @@ export class StreamLane {
 
   /**
    * Fails the calls whose deadline has passed. While the peer is silent, an unsent call that can
-   * fail over is failed earlier, `CONNECT_WAIT_MS` after its start.
+   * fail over is failed earlier, `connectWaitMs` after its start.
    */
   #expireCalls(): void {
     const now = performance.now();
     const isSilent = this.#stream?.state === "silent";
     for (const [id, { deadlineAtMs, failoverStartedAtMs = now, sent }] of this.#pending) {
-      const isFailoverDue = isSilent && !sent && now - failoverStartedAtMs >= CONNECT_WAIT_MS;
+      const isFailoverDue =
+        isSilent && !sent && now - failoverStartedAtMs >= limitsOf(this.#target).connectWaitMs;
       if (deadlineAtMs > now && !isFailoverDue) continue;
       this.#failCall(
         id,

@@ -1,16 +1,22 @@
 // Certificates from a folder that another program renews: ca.crt (one or two authorities while one
 // rotates), tls.crt, tls.key. Read again when they change; a half-written set is never used, the
 // last good one stays. New connections use the new set, open ones live on.
+//
+// The folder may also hold the peers document. It is read on its own, so that a faulty one stops no
+// renewal and a faulty certificate no revocation. Connections of a revoked peer are closed.
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { PeerCertificate } from "node:tls";
+import type { PeerCertificate, TLSSocket } from "node:tls";
 import { createSecureContext } from "node:tls";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage, errorReasons, PlatformError } from "#api/base/index.ts";
+import type { Peer } from "#api/workload/peers.ts";
+import { parsePeers, PEERS_FILE } from "#api/workload/peers.ts";
 
-import { isAdmitted } from "./identity.ts";
+import { isAdmitted, uriNames } from "./identity.ts";
+import { PeerTrust } from "./peer-trust.ts";
 
 /** TLS_FOLDER: the three files are not there, not readable, or do not belong together. */
 export class TlsError extends PlatformError {
@@ -35,7 +41,17 @@ export class TlsFolder {
   readonly #isServerOnly: boolean;
   readonly #timer: NodeJS.Timeout;
   readonly #renewedListeners = new Set<() => void>();
+  /** Open connections with other clusters, and the certificate that each has shown. */
+  readonly #foreign = new Map<TLSSocket, X509Certificate>();
   #material: TlsMaterial;
+  #peers: readonly Peer[] = [];
+  /**
+   * Set by `#apply` with the first peer, and never reset: a handshake that began while a peer was
+   * trusted may end after the last peer is gone.
+   */
+  #trust: PeerTrust | undefined;
+  /** The last refusal that was logged. A refused peer tries again several times a second. */
+  #refusal: string | undefined;
 
   /** Use {@link openTlsFolder}. */
   constructor(path: string, material: TlsMaterial, options: TlsFolderOptions) {
@@ -52,8 +68,56 @@ export class TlsFolder {
     return this.#material;
   }
 
-  /** Reads the folder now; answers whether a new set is in use. Trouble is logged, never thrown. */
+  /** The other clusters, including revoked ones. */
+  peers(): readonly Peer[] {
+    return this.#peers;
+  }
+
+  /** Undefined if there never were peers; then ca.crt vouches for every name. */
+  trust(): PeerTrust | undefined {
+    return this.#trust;
+  }
+
+  /**
+   * Takes a connection whose handshake has ended. Destroys it and answers false unless the CA of
+   * the cluster in its name has signed its certificate; destroys it later if that CA is revoked.
+   */
+  vouchFor(socket: TLSSocket): boolean {
+    const trust = this.#trust;
+    if (trust === undefined) return true;
+    const certificate = new X509Certificate(socket.getPeerCertificate().raw);
+    if (!this.#keep(socket, trust.problemOf(certificate))) return false;
+    if (uriNames(certificate.subjectAltName).some((name) => trust.isForeign(name))) {
+      this.#foreign.set(socket, certificate);
+      socket.once("close", () => this.#foreign.delete(socket));
+    }
+    return true;
+  }
+
+  /** Reads the folder now; answers whether anything new is in use. Trouble is logged, not thrown. */
   async refresh(): Promise<boolean> {
+    const changes = await Promise.all([this.#refreshMaterial(), this.refreshPeers()]);
+    return changes.includes(true);
+  }
+
+  /** As {@link refresh}, for the peers document alone. */
+  async refreshPeers(): Promise<boolean> {
+    if (this.#isServerOnly) return false;
+    try {
+      const next = await readPeers(this.#path);
+      if (JSON.stringify(next) === JSON.stringify(this.#peers)) return false;
+      this.#peers = next;
+    } catch (cause: unknown) {
+      this.#log.warn("peers not reloaded", { folder: this.#path, error: errorReasons(cause) });
+      return false;
+    }
+    this.#apply();
+    const peers = this.#peers.map((one) => one.cluster + (one.isRevoked ? " (revoked)" : ""));
+    this.#log.info("peers loaded", { folder: this.#path, peers: peers.join(", ") });
+    return true;
+  }
+
+  async #refreshMaterial(): Promise<boolean> {
     try {
       const next = await readMaterial(this.#path, this.#isServerOnly);
       if (sameMaterial(next, this.#material)) return false;
@@ -65,13 +129,31 @@ export class TlsFolder {
       });
       return false;
     }
-    for (const listener of this.#renewedListeners) listener();
+    this.#apply();
     const expiresAt = new Date(this.#material.expiresAtMs).toISOString();
     this.#log.info("certificates renewed", { folder: this.#path, expiresAt });
     return true;
   }
 
-  /** Runs `listener` after each change of the set in use; answers how to stop that. */
+  #apply(): void {
+    if (this.#trust !== undefined || this.#peers.length > 0) {
+      const trust = new PeerTrust(this.#material, this.#peers);
+      this.#trust = trust;
+      for (const [socket, shown] of this.#foreign) this.#keep(socket, trust.problemOf(shown));
+    }
+    for (const listener of this.#renewedListeners) listener();
+  }
+
+  #keep(socket: TLSSocket, problem: string | undefined): boolean {
+    if (problem === undefined) return true;
+    if (problem !== this.#refusal) this.#log.warn("peer refused", { problem });
+    this.#refusal = problem;
+    // The connection's user may not listen for errors yet.
+    socket.on("error", () => undefined).destroy(new TlsError(problem));
+    return false;
+  }
+
+  /** Runs `listener` after each change of the set or the peers; answers how to stop that. */
   onRenewed(listener: () => void): () => void {
     this.#renewedListeners.add(listener);
     return () => void this.#renewedListeners.delete(listener);
@@ -105,7 +187,23 @@ export interface TlsFolderOptions {
 
 /** Reads the folder once and goes on watching it. Throws {@link TlsError}. */
 export async function openTlsFolder(path: string, options: TlsFolderOptions): Promise<TlsFolder> {
-  return new TlsFolder(path, await readMaterial(path, options.isServerOnly), options);
+  const folder = new TlsFolder(path, await readMaterial(path, options.isServerOnly), options);
+  await folder.refreshPeers();
+  return folder;
+}
+
+/** None if there is no document. Throws if it cannot be read or is invalid. */
+async function readPeers(path: string): Promise<readonly Peer[]> {
+  let text: string;
+  try {
+    text = await readFile(join(path, PEERS_FILE), "utf8");
+  } catch (cause: unknown) {
+    if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return [];
+    throw cause;
+  }
+  const parsed = parsePeers(text);
+  if (parsed.kind === "invalid") throw new TlsError(parsed.problem);
+  return parsed.peers;
 }
 
 /** Reads the folder once. Throws {@link TlsError}. */

@@ -1,0 +1,43 @@
+// How long a lane waits for a connection. One takes three round trips (TCP, TLS, SETTINGS), which
+// is 600 ms between clusters at the longest supported round trip, so those links wait longer.
+import type { DialTarget } from "../http2/index.ts";
+import { isRemote } from "../http2/index.ts";
+
+interface LaneLimits {
+  /**
+   * How long calls wait for a connection before they fail with LINK_DOWN. The connection attempt
+   * itself continues, so a later call can use it.
+   */
+  readonly connectWaitMs: number;
+  /**
+   * Timeout of the first connection attempt. The next attempt resolves the peer's name again and
+   * gets twice the time, because the slow side may be this machine.
+   */
+  readonly reconnectMs: number;
+  /**
+   * A silent stream is dropped if it stays silent this long after a new connection to the peer
+   * became ready. A running peer would answer on both connections, so the old one is broken.
+   */
+  readonly reconnectGraceMs: number;
+  /** A peer counts as away once calls have waited this long for a connection to it. */
+  readonly awayAfterMs: number;
+}
+
+const LOCAL: LaneLimits = {
+  connectWaitMs: 1_000,
+  reconnectMs: 1_500,
+  reconnectGraceMs: 500,
+  awayAfterMs: 250,
+};
+
+const REMOTE: LaneLimits = {
+  connectWaitMs: 2_000,
+  reconnectMs: 3_000,
+  reconnectGraceMs: 1_000,
+  awayAfterMs: 1_000,
+};
+
+/** The limits for this peer. */
+export function limitsOf(target: DialTarget): LaneLimits {
+  return isRemote(target) ? REMOTE : LOCAL;
+}
