@@ -36,6 +36,18 @@ describe("parseGatewayEnv", () => {
     expect(parsed({ ...routed, REQUEST_TIMEOUT_MS: "7" }).requestTimeoutMs).toBe(7);
   });
 
+  it("takes the name of its environment", () => {
+    expect(parsed({ ...routed, OPRC_GW_ENVIRONMENT: "edge-1" }).environment).toBe("edge-1");
+    expect(parsed({ ...routed, ENVIRONMENT: "production" }).environment).toBeUndefined();
+    const alone = { OPRC_GW_ODGM: "127.0.0.1:8080", OPRC_GW_ENVIRONMENT: "Edge 1" };
+    expect(parseGatewayEnv(alone)).toMatchObject({
+      problems: [
+        'OPRC_GW_ENVIRONMENT: "Edge 1" is not the name of an Environment, such as edge-1',
+        "OPRC_GW_ENVIRONMENT: a standalone odgm has no sites; remove environment or odgm",
+      ],
+    });
+  });
+
   it("serves health on a port of its own, standalone only when asked", () => {
     const odgm = { OPRC_GW_ODGM: "127.0.0.1:8080", OPRC_GW_LISTEN: "127.0.0.1:8090" };
     expect(parsed(odgm).healthListen).toBeUndefined();

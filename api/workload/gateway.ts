@@ -32,6 +32,7 @@ export const GATEWAY_ENV = {
   routingIdentityFile: "ROUTING_IDENTITY_FILE",
   tlsDir: "TLS_DIR",
   routesFile: "ROUTES",
+  environment: "ENVIRONMENT",
   odgm: "ODGM",
   insecure: "INSECURE",
   corsOrigins: "CORS_ORIGINS",
@@ -94,6 +95,8 @@ export interface GatewayConfig {
   /** undefined = no health server (standalone without an address for it). */
   readonly healthListen: HostPort | undefined;
   readonly targets: GatewayTargets;
+  /** Its own site, for classes that have several in this cluster. Absent: the first of them. */
+  readonly environment?: string;
   /** Folder with ca.crt, tls.crt, tls.key for links and routing; absent only if `insecure`. */
   readonly tlsDir?: string;
   /** Plaintext links; refused unless every listener is on loopback. */
@@ -284,6 +287,24 @@ function readTlsPort(read: Reader, plain: HostPort): Pick<GatewayConfig, "tlsPor
   return {};
 }
 
+function readEnvironment(
+  read: Reader,
+  targets: GatewayTargets,
+): Pick<GatewayConfig, "environment"> {
+  const environment = read.text(GATEWAY_ENV.environment);
+  if (environment === undefined) return {};
+  const name = GATEWAY_ENV_PREFIX + GATEWAY_ENV.environment;
+  if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(environment)) {
+    read.problems.push(
+      `${name}: "${environment}" is not the name of an Environment, such as edge-1`,
+    );
+  }
+  if (targets.kind === "standalone") {
+    read.problems.push(`${name}: a standalone odgm has no sites; remove environment or odgm`);
+  }
+  return { environment };
+}
+
 function checkSecurity(read: Reader, config: GatewayConfig): void {
   if (config.insecure) {
     for (const at of [config.listen, config.tlsPort?.listen, config.healthListen]) {
@@ -334,6 +355,7 @@ export function parseGatewayEnv(env: Env): GatewayEnvResult {
     ...readTlsPort(read, listen),
     healthListen: readHealthListen(read, listen, targets),
     targets,
+    ...readEnvironment(read, targets),
     ...(tlsDir === undefined ? {} : { tlsDir }),
     insecure: read.flag(GATEWAY_ENV.insecure),
     requestTimeoutMs: read.integer(GATEWAY_ENV.requestTimeoutMs, {

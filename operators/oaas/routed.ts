@@ -18,7 +18,7 @@ export interface RoutedCollection {
   readonly committed: CollectionSpec;
   /** The class is switched off. */
   readonly disabled: boolean;
-  /** `status.codeRevision` of its ClassRuntime. */
+  /** `status.codeRevision` of the ClassRuntimes of its class. */
   readonly codeRevision?: string | undefined;
 }
 
@@ -102,9 +102,7 @@ export function routedClasses(
       .filter((runtime) => runtime.spec.state === "Disabled")
       .map((runtime) => classKey(runtime, runtime.spec.class)),
   );
-  const revisions = new Map(
-    runtimes.map((one) => [classKey(one, one.spec.class), one.status?.codeRevision]),
-  );
+  const byClass = Map.groupBy(runtimes, (one) => classKey(one, one.spec.class));
   for (const collection of collections) {
     const { spec } = collection;
     if (spec.gridOf !== undefined) continue;
@@ -116,7 +114,10 @@ export function routedClasses(
       unknown.push({ ...placeOf(collection, spec.collection), disabled, access });
       continue;
     }
-    const codeRevision = revisions.get(classKey(collection, spec.collection));
+    // Any site of the class may answer a watched method.
+    const sites = byClass.get(classKey(collection, spec.collection)) ?? [];
+    const revisions = new Set(sites.flatMap(({ status }) => status?.codeRevision ?? []));
+    const codeRevision = [...revisions].sort().join();
     routed.push({ kind: "collection", collection, committed, disabled, codeRevision });
   }
   for (const runtime of runtimes) {

@@ -2,6 +2,7 @@
 // meta groups committed. Pure but for the class that remembers the last table.
 import { create, equals, fromJsonString, toJson } from "@bufbuild/protobuf";
 
+import { assert } from "#api/base/index.ts";
 import type { ClsRouting, ClsRoutingTable, IssuerRoute } from "#api/gen/oprc-route_pb.ts";
 import {
   AccessModifier,
@@ -34,6 +35,7 @@ import type { ClassAddresses } from "./addresses.ts";
 import type { RouteSource } from "./grpc/routing-server.ts";
 import { sameIssuers } from "./issuers/routes.ts";
 import { switchedOff, withAccess } from "./route-access.ts";
+import { joinSites } from "./route-sites.ts";
 import type { RoutedClass, RoutedClasses, RoutedCollection } from "./routed.ts";
 import { collectionAccess, runtimeAccess } from "./routed.ts";
 
@@ -43,19 +45,25 @@ const ACCESS: Readonly<Record<Access, AccessModifier>> = {
   Private: AccessModifier.PRIVATE,
 };
 
-/** The entry of one class; `before` is the one that it had. */
+/**
+ * The entry of one class; `before` is the one that it had. `younger` are the other objects of its
+ * namespace that claim the class, among which it may have sites.
+ */
 export function classRoute(
-  routed: RoutedClass,
+  oldest: RoutedClass,
   clusterUid: string,
   before?: ClsRouting,
+  younger: readonly RoutedClass[] = [],
 ): ClsRouting {
-  if (routed.kind === "collection") {
-    const access = collectionAccess(routed.collection, routed.committed);
-    return withAccess(collectionRoute(routed, clusterUid), access, routed.disabled, before);
+  const routeOf = (one: RoutedClass): ClsRouting =>
+    one.kind === "collection" ? collectionRoute(one, clusterUid) : functionsRoute(one.runtime);
+  const { first, route } = joinSites(oldest, younger, { clusterUid, routeOf });
+  if (first.kind === "collection") {
+    const access = collectionAccess(first.collection, first.committed);
+    return withAccess(route, access, first.disabled, before);
   }
-  const { runtime } = routed;
-  const disabled = runtime.spec.state === "Disabled";
-  return withAccess(functionsRoute(runtime), runtimeAccess(runtime), disabled, before);
+  const { runtime } = first;
+  return withAccess(route, runtimeAccess(runtime), runtime.spec.state === "Disabled", before);
 }
 
 function collectionRoute(routed: RoutedCollection, clusterUid: string): ClsRouting {
@@ -174,9 +182,9 @@ function packageOf(className: string): string {
 /**
  * The table, sorted by name. The owner of the short address of a class has it there; the others are
  * named with their namespace, which gateways that know none do not find. Where two objects of one
- * namespace claim one class, the older one is served. Entries that did not change are the objects
- * of `before`. Unknown classes keep the entry that they had, but switching them off takes effect
- * at once, and so do the rules of an accepted spec.
+ * namespace claim one class and are not its sites, the older one is served. Entries that did not
+ * change are the objects of `before`. Unknown classes keep the entry that they had, but switching
+ * them off takes effect at once, and so do the rules of an accepted spec.
  */
 export function routingTable(
   { routed, unknown }: RoutedClasses,
@@ -199,10 +207,11 @@ export function routingTable(
   );
   const oldestFirst = [...routed].sort((a, b) => compare(ageKey(a), ageKey(b)));
   const routes = new Map<string, ClsRouting>();
-  for (const entry of oldestFirst) {
-    const key = `${namespaceOf(entry)}/${classOf(entry)}`;
-    if (routes.has(key)) continue;
-    routes.set(key, placed(classRoute(entry, clusterUid, known.get(key)), namespaceOf(entry)));
+  const claims = Map.groupBy(oldestFirst, (entry) => `${namespaceOf(entry)}/${classOf(entry)}`);
+  for (const [key, [oldest, ...younger]] of claims) {
+    assert(oldest !== undefined, "a group has an entry");
+    const route = classRoute(oldest, clusterUid, known.get(key), younger);
+    routes.set(key, placed(route, namespaceOf(oldest)));
   }
   for (const { cls, namespace, disabled, access } of unknown) {
     const key = `${namespace}/${cls}`;

@@ -6,10 +6,11 @@ import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import { podOwnerName } from "#api/workload/odgm-names.ts";
+import { SITE_ORDINALS } from "#api/workload/odgm-sites.ts";
 import { ODGM_PORTS } from "#api/workload/odgm.ts";
 import { ISSUERS } from "#controllers/issuer/observe.ts";
 import { collectionIdentity } from "#controllers/odgm-collection/plan/san.ts";
-import type { MemberTarget } from "#controllers/odgm-collection/port.ts";
+import type { CollectionKey, MemberTarget } from "#controllers/odgm-collection/port.ts";
 import { COMPONENT, podSelector } from "#controllers/odgm-collection/render.ts";
 import type { CacheView, Client, Live, Manager } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS, sleep, systemTimers, whenAborted } from "#controllers/runtime/index.ts";
@@ -21,6 +22,7 @@ import type { ClusterIssuer } from "./issuers/cluster-issuer.ts";
 import { issuerRoutes } from "./issuers/routes.ts";
 import { classGeneration, routedClasses } from "./routed.ts";
 import { parseRoutesJson, routesFile, RouteTable } from "./routes.ts";
+import { ServedGenerations } from "./served.ts";
 
 const COLLECTION = defineKind<OdgmCollection>(ODGM_COLLECTION);
 const RUNTIME = defineKind<ClassRuntime>(CLASS_RUNTIME);
@@ -28,7 +30,7 @@ const RUNTIME = defineKind<ClassRuntime>(CLASS_RUNTIME);
 /** Name and key of the ConfigMap that gateways start from. */
 export const ROUTES_CONFIG_MAP = { name: "oaas-routes", key: "routes.json" } as const;
 
-/** Voters of the meta group are among the members of the lowest ordinals. */
+/** Voters of the meta group are among the members of the lowest ordinals in each site. */
 const VOTERS_MAX = 5;
 const RETRY_MS = 2_000;
 
@@ -37,7 +39,7 @@ export interface RoutingOptions {
   readonly manager: Manager;
   readonly namespace: string;
   readonly clusterUid: string;
-  /** A pool of its own: it watches the voters only. */
+  /** A pool of its own: it watches only the first members of each collection. */
   readonly pool: MemberPool<MemberClient>;
   readonly addresses: AddressBook;
   readonly clusterIssuer: ClusterIssuer;
@@ -54,10 +56,19 @@ export class Routing {
   readonly #options: RoutingOptions;
   readonly #view: CacheView;
   readonly #written: CacheView;
+  readonly #served: ServedGenerations;
+  /** True while `keep` runs. A later update would open connections that nobody closes. */
+  #isKeeping = false;
   #scheduled = false;
 
   constructor(options: RoutingOptions) {
     this.#options = options;
+    this.#served = new ServedGenerations({
+      ask: (target) => options.pool.call(target, (member) => member.served()),
+      onChange: () => this.#schedule(),
+      timers: systemTimers,
+      log: options.log,
+    });
     const pods = `${LABELS.component}=${COMPONENT}`;
     this.#view = options.manager.view([
       { kind: COLLECTION },
@@ -89,9 +100,11 @@ export class Routing {
       pool.subscribe(() => this.#schedule()),
       clusterIssuer.subscribe(() => this.#schedule()),
     ];
+    this.#isKeeping = true;
     this.#update();
     await whenAborted(signal);
     for (const stop of stops) stop();
+    this.#isKeeping = false;
     pool.close();
   }
 
@@ -164,7 +177,7 @@ export class Routing {
     this.#scheduled = true;
     setImmediate(() => {
       this.#scheduled = false;
-      this.#update();
+      if (this.#isKeeping) this.#update();
     });
   }
 
@@ -173,19 +186,25 @@ export class Routing {
     const { reader } = this.#view;
     const collections = reader.list(COLLECTION);
     pool.retain(collections.map(keyOf));
+    this.#served.retain(collections.map((one) => collectionIdentity(clusterUid, keyOf(one))));
     const classes = routedClasses(reader.list(RUNTIME), collections, (collection) => {
       const key = { ...keyOf(collection), name: podOwnerName(collection) };
       const { status } = reader.get(COLLECTION, key) ?? {};
       // The leader reports Ready from its own connections, while these may still be in backoff.
       pool.catchUp(key, BigInt(status?.assignmentGeneration ?? 0));
-      pool.views(key, this.#voters(key));
-      return classGeneration(collection, pool.committed(key));
+      const isSite = collection.spec.group !== undefined;
+      const targets = this.#firstMembers(key, isSite);
+      const views = pool.views(key, targets);
+      const committed = pool.committed(key);
+      const known = isSite ? this.#served.newest(targets, views, committed) : committed;
+      return classGeneration(collection, known);
     });
     const issuers = issuerRoutes(reader.list(ISSUERS), clusterIssuer.current());
     this.table.update(classes, { clusterUid, addresses: addresses.current(), issuers });
   }
 
-  #voters(key: { readonly namespace: string; readonly name: string }): readonly MemberTarget[] {
+  /** Only members of this cluster, so that routes need no link to another one. */
+  #firstMembers(key: CollectionKey, isSite: boolean): readonly MemberTarget[] {
     const identity = collectionIdentity(this.#options.clusterUid, key);
     return this.#view.reader
       .list(KINDS.Pod, { namespace: key.namespace, labels: podSelector(key.name) })
@@ -195,7 +214,7 @@ export class Routing {
         address: `${bracketed(pod.status?.podIP ?? "")}:${ODGM_PORTS.admin}`,
         identity,
       }))
-      .filter(({ ordinal }) => ordinal < VOTERS_MAX);
+      .filter(({ ordinal }) => (isSite ? ordinal % SITE_ORDINALS : ordinal) < VOTERS_MAX);
   }
 }
 
@@ -203,10 +222,7 @@ function ordinalOf(podName: string): number {
   return Number(/-(\d+)$/.exec(podName)?.[1] ?? "0");
 }
 
-function keyOf({ metadata }: OdgmCollection): {
-  readonly namespace: string;
-  readonly name: string;
-} {
+function keyOf({ metadata }: OdgmCollection): CollectionKey {
   return { namespace: metadata.namespace ?? "", name: metadata.name ?? "" };
 }
 

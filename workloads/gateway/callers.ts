@@ -9,6 +9,7 @@ import type { SaidCaller, TlsFolder } from "#workloads/platform/tls/index.ts";
 import { CallerCredentials } from "#workloads/platform/tls/index.ts";
 
 import type { DispatcherOptions } from "./calls/options.ts";
+import type { ClassRoute } from "./routing/class-route.ts";
 import type { Caller } from "./routing/find-class.ts";
 import type { RouteTable } from "./routing/table.ts";
 
@@ -58,5 +59,12 @@ export function callerIn(
   }
   const namespace = said.signers.map(namespaceOfMember).find((name) => name !== "") ?? "";
   const own = table.find(cls, namespace === "" ? undefined : namespace);
-  return { cls, namespace, isTrusted: said.signers.includes(own?.linkIdentity ?? "") };
+  const isTrusted = own !== undefined && said.signers.some((name) => isOwnMember(own, name));
+  return { cls, namespace, isTrusted };
+}
+
+/** A credential counts only in the cluster that signed it, whichever site of the class did so. */
+function isOwnMember({ linkIdentity, siteMembers }: ClassRoute, name: string): boolean {
+  if (name === linkIdentity) return true;
+  return [...siteMembers.values()].some((one) => one.identity === name && one.distance < 2);
 }

@@ -86,7 +86,7 @@ function openSources(
   config: GatewayConfig,
   folder: TlsFolder | undefined,
   about: { readonly metrics: GatewayMetrics; readonly log: Logger },
-  table: RouteTable = new RouteTable(about.log),
+  table: RouteTable = new RouteTable(about.log, config.environment),
 ): Sources {
   const { targets } = config;
   const { log } = about;

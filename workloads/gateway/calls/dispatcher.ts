@@ -186,7 +186,8 @@ export class Dispatcher implements Caller {
       if (of === "open" && route.rules !== undefined) continue;
       for (const address of route.links) {
         if (address === "") continue;
-        const { linkIdentity: identity, namespace } = route;
+        const { linkIdentity, siteMembers, namespace } = route;
+        const identity = siteMembers.get(address)?.identity ?? linkIdentity;
         found.set(`${identity}@${address}`, { address, identity, namespace });
       }
     }

@@ -293,12 +293,28 @@ export class CallRun {
    * hold the partition and then any member, because it may know others.
    */
   #candidate(destination: MemberDestination): string {
-    const { name, partition, address, identity } = destination;
-    const first = this.#host.leaders.get(name, partition) ?? address;
+    const { name, partition, address } = destination;
+    const first =
+      this.#nearReader(destination) ?? this.#host.leaders.get(name, partition) ?? address;
     const isFirst = this.#refusals.size === 0 && first !== "" && !isAnyMember(destination, first);
     // As nearly always: then it is asked first.
-    if (isFirst && !this.#host.isAway(first, identity)) return first;
+    if (isFirst && !this.#isAway(destination, first)) return first;
     return this.#nextCandidate(destination, first);
+  }
+
+  /**
+   * The replica of our own site that answers a read instead of a distant leader. Only a caller with
+   * a session gets one, because without its marks a follower could miss the caller's own write.
+   */
+  #nearReader({ replicas, siteMembers }: MemberDestination): string | undefined {
+    if (this.#call.headers?.session === undefined || !READS.has(this.#call.method))
+      return undefined;
+    const address = replicas[0]?.address ?? "";
+    return siteMembers?.get(address)?.distance === 0 ? address : undefined;
+  }
+
+  #isAway(destination: MemberDestination, address: string): boolean {
+    return this.#host.isAway(address, identityAt(destination, address));
   }
 
   /**
@@ -307,8 +323,8 @@ export class CallRun {
    * has to be asked again.
    */
   #nextCandidate(destination: MemberDestination, first: string): string {
-    const { address, replicas, anyAddress, identity, hasLeader } = destination;
-    const isAway = (other: string): boolean => this.#host.isAway(other, identity);
+    const { address, replicas, anyAddress, hasLeader } = destination;
+    const isAway = (other: string): boolean => this.#isAway(destination, other);
     const isAny = (other: string): boolean => isAnyMember(destination, other);
     const all = [first, address, ...replicas.map((other) => other.address), anyAddress];
     const candidates = [...new Set(all)].filter((candidate) => candidate !== "");
@@ -352,7 +368,9 @@ export class CallRun {
       canFailOver: maySendAgain && hasOthers(destination),
     };
     let isAnswered = false;
-    const cancel = this.#host.send(destination, call, (reply) => {
+    const { address } = destination;
+    const member = { address, identity: identityAt(destination, address) };
+    const cancel = this.#host.send(member, call, (reply) => {
       isAnswered ||= !reply.more;
       if (this.#ended) return;
       if (reply.code === GrpcCode.ok) this.#deliver(destination, reply);
@@ -477,7 +495,7 @@ export class CallRun {
     const address = listed?.address ?? leader.address;
     if (address === "" || address === destination.address) return false;
     // The member has not noticed yet; another one will lead.
-    if (this.#host.isAway(address, destination.identity)) return false;
+    if (this.#isAway(destination, address)) return false;
     this.#hints += 1;
     this.#host.leaders.remember(destination.name, destination.partition, address);
     this.#callMember({ ...destination, address }, this.#requestFor(destination.partition));
@@ -513,6 +531,10 @@ export class CallRun {
     this.#answered(told);
     this.#sink.fail(told);
   }
+}
+
+function identityAt({ siteMembers, identity }: MemberDestination, address: string): string {
+  return siteMembers?.get(address)?.identity ?? identity;
 }
 
 /** Whether this address is asked only because the member there may know others. */

@@ -9,6 +9,8 @@ import { makeSlotTable } from "#workloads/core/grid/slots/index.ts";
 
 import type { ClassPolicy } from "../access/policy.ts";
 import { policyOf } from "../access/policy.ts";
+import type { SiteMember } from "./sites.ts";
+import { nearestFirst, ownSiteOf } from "./sites.ts";
 
 /** Who may call a function. */
 export type FunctionAccess = "Public" | "Internal" | "Private";
@@ -64,9 +66,9 @@ export interface ClassRoute extends ClassPolicy {
   readonly partitionCount: number;
   /** Owner of each of the 4096 slots; undefined = Explicit, the caller chooses. */
   readonly slots: SlotTable | undefined;
-  /** host:port of the link of each partition's owner. */
+  /** host:port of the link of each partition's owner; of Mst sites, of its nearest replica. */
   readonly links: readonly string[];
-  /** Every member that holds a partition, by partition; empty where the table names none. */
+  /** Every member that holds a partition, by partition and nearest first; may be empty. */
   readonly replicas: readonly (readonly ReplicaLink[])[];
   /** "Basic", "Mst" or "Raft"; empty for a class without data. */
   readonly shardType: string;
@@ -74,8 +76,10 @@ export interface ClassRoute extends ClassPolicy {
   readonly hasLeaders: boolean;
   /** host:port of a link that answers for every partition. */
   readonly anyLink: string;
-  /** URI SAN of the members. */
+  /** URI SAN of the members of the gateway's own site. */
   readonly linkIdentity: string;
+  /** The members of all sites, by address. Empty for a class with one environment. */
+  readonly siteMembers: ReadonlyMap<string, SiteMember>;
   readonly disabled: boolean;
   readonly functions: ReadonlyMap<string, FunctionTarget>;
   /** Origins of web pages that may call the class, in addition to those of the gateway. */
@@ -93,8 +97,11 @@ export type IndexResult =
 
 const PARTITIONS_MAX = 65_536;
 
-/** Checks an entry of the table. An invalid one must not replace a valid one. */
-export function indexClass(entry: ClsRouting): IndexResult {
+/**
+ * Checks an entry of the table. An invalid one must not replace a valid one. `environment` is the
+ * gateway's, and chooses among the sites of the class.
+ */
+export function indexClass(entry: ClsRouting, environment?: string): IndexResult {
   if (entry.name === "") return { kind: "invalid", problem: "a class without a name" };
   const partitionCount = entry.partitions > 0 ? entry.partitions : entry.routing.length;
   if (partitionCount < 1 || partitionCount > PARTITIONS_MAX) {
@@ -106,15 +113,19 @@ export function indexClass(entry: ClsRouting): IndexResult {
     if (made.kind === "invalid") return { kind: "invalid", problem: made.message };
     slots = made.table;
   }
-  const links = Array.from({ length: partitionCount }, (_, partition) => {
-    const owner = entry.routing[partition]?.data?.linkAddress ?? "";
-    return owner === "" ? entry.linkAddress : owner;
-  });
-  const replicas = Array.from({ length: partitionCount }, (_, partition) =>
-    (entry.routing[partition]?.replicas ?? [])
+  const site = ownSiteOf(entry, environment);
+  const replicas = Array.from({ length: partitionCount }, (_, partition) => {
+    const listed = (entry.routing[partition]?.replicas ?? [])
       .filter(({ linkAddress }) => linkAddress !== "")
-      .map(({ member, linkAddress }) => ({ member, address: linkAddress })),
-  );
+      .map(({ member, linkAddress }) => ({ member, address: linkAddress }));
+    return nearestFirst(listed, site);
+  });
+  const isAnyReplica = entry.shardType === "Mst" && site.members.size > 0;
+  const links = replicas.map(([nearest], partition) => {
+    const owner = entry.routing[partition]?.data?.linkAddress ?? "";
+    if (isAnyReplica && nearest !== undefined) return nearest.address;
+    return owner === "" ? site.linkAddress : owner;
+  });
   return {
     kind: "ok",
     route: {
@@ -128,10 +139,11 @@ export function indexClass(entry: ClsRouting): IndexResult {
       replicas,
       shardType: entry.shardType,
       hasLeaders: entry.shardType === "Raft",
-      anyLink: entry.linkAddress,
-      linkIdentity: entry.linkIdentity,
+      anyLink: site.linkAddress,
+      linkIdentity: site.linkIdentity,
+      siteMembers: site.members,
       disabled: entry.protection?.disabled ?? entry.exactIds?.disabled ?? entry.disabled,
-      functions: new Map(entry.functions.map((fn) => [fn.name, indexFunction(fn, entry)])),
+      functions: new Map(site.functions.map((fn) => [fn.name, indexFunction(fn, entry)])),
       origins: entry.origins,
       samplingRatio: entry.samplingRatio,
       rulesDigest: rulesDigest(entry.namespace, entry.name.replace(/^.*\//, ""), entry),

@@ -13,6 +13,7 @@ import { mayReach, RULES_CHANGED } from "../access/pass.ts";
 import type { ClassRoute, FunctionTarget, ReplicaLink } from "./class-route.ts";
 import type { Caller, ClassSubject } from "./find-class.ts";
 import { findClass, noClass } from "./find-class.ts";
+import type { SiteMember } from "./sites.ts";
 import type { Routes } from "./table.ts";
 
 /** A call before it is routed. */
@@ -42,11 +43,14 @@ export interface MemberDestination {
   readonly namespace: string;
   readonly partition: number;
   readonly address: string;
+  /** URI SAN of every member that `siteMembers` does not list. */
   readonly identity: string;
+  /** The members of all sites, by address; absent or empty for a class with one environment. */
+  readonly siteMembers?: ReadonlyMap<string, SiteMember>;
   readonly generation: bigint;
   /** A link that answers for every partition, or hands on to another replica; may be empty. */
   readonly anyAddress: string;
-  /** Every member that holds the partition, as far as the table says. */
+  /** Every member that holds the partition, as far as the table says; the nearest first. */
   readonly replicas: readonly ReplicaLink[];
   /** One of them leads and takes the writes. */
   readonly hasLeader: boolean;
@@ -275,6 +279,7 @@ function destination(
     partition,
     address,
     identity: route.linkIdentity,
+    siteMembers: route.siteMembers,
     generation: route.generation,
     anyAddress: route.anyLink,
     replicas: route.replicas[partition] ?? [],

@@ -30,6 +30,7 @@ export interface Routes {
  */
 export class RouteTable implements Routes {
   readonly #log: Logger;
+  readonly #environment: string | undefined;
   #file: Map<string, ClassRoute> = new Map();
   #operator: Map<string, ClassRoute> = new Map();
   /** Classes named since the watch began; undefined after its snapshot was complete. */
@@ -42,8 +43,10 @@ export class RouteTable implements Routes {
   #issuers: readonly IssuerRoute[] = [];
   readonly #issuerListeners: ((issuers: readonly IssuerRoute[]) => void)[] = [];
 
-  constructor(log: Logger) {
+  /** `environment` chooses the gateway's own site where a class has several in this cluster. */
+  constructor(log: Logger, environment?: string) {
     this.#log = log;
+    this.#environment = environment;
   }
 
   get loaded(): boolean {
@@ -167,7 +170,7 @@ export class RouteTable implements Routes {
   }
 
   #index(entry: ClsRouting, source: string): ClassRoute | undefined {
-    const result = indexClass(entry);
+    const result = indexClass(entry, this.#environment);
     if (result.kind === "ok") return result.route;
     this.#log.warn("a route was refused", {
       class: entry.name,

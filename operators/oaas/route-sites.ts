@@ -1,0 +1,121 @@
+// What the route of a class says about its sites. A cluster has one entry per class, however many
+// of its sites are there. Pure.
+import { create } from "@bufbuild/protobuf";
+
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import type { ClsRouting, FunctionRoute } from "#api/gen/oprc-route_pb.ts";
+import { ClsRoutingSchema, FunctionRouteSchema, SiteRouteSchema } from "#api/gen/oprc-route_pb.ts";
+import { DEFAULT_ENVIRONMENT } from "#api/oaas/v1alpha1/index.ts";
+import { siteIdentityOf, siteNumberOf } from "#api/workload/odgm-sites.ts";
+
+import { withAccess } from "./route-access.ts";
+import type { RoutedClass, RoutedCollection, RoutedFunctions } from "./routed.ts";
+import { runtimeAccess } from "./routed.ts";
+
+/** The entry that one site would have alone, without rules. */
+type RouteOf = (routed: RoutedClass) => ClsRouting;
+
+/** The entry of a class without its rules, and the site that it takes them from. */
+export interface JoinedSites {
+  readonly first: RoutedClass;
+  readonly route: ClsRouting;
+}
+
+/**
+ * Joins the objects that claim one class in one namespace. The oldest is served, together with
+ * those that are other sites of the same class.
+ */
+export function joinSites(
+  oldest: RoutedClass,
+  younger: readonly RoutedClass[],
+  context: { readonly clusterUid: string; readonly routeOf: RouteOf },
+): JoinedSites {
+  if (oldest.kind === "functions") {
+    const others = younger.filter((one) => one.kind === "functions");
+    return { first: oldest, route: joinRuntimes(oldest, others, context.routeOf) };
+  }
+  const { sites, founder } = oldest.committed;
+  if (sites.length === 0) return { first: oldest, route: context.routeOf(oldest) };
+  const others = younger
+    .filter((one) => one.kind === "collection")
+    .filter(({ committed }) => committed.founder === founder);
+  return joinCollections(oldest, others, context);
+}
+
+/** A site whose members are all silent is not among the arguments, so another one is the default. */
+function joinCollections(
+  oldest: RoutedCollection,
+  others: readonly RoutedCollection[],
+  { clusterUid, routeOf }: { readonly clusterUid: string; readonly routeOf: RouteOf },
+): JoinedSites {
+  const committed = others.reduce(
+    (newest, one) => (one.committed.generation > newest.generation ? one.committed : newest),
+    oldest.committed,
+  );
+  const serving = [oldest, ...others].filter(({ disabled }) => !disabled);
+  const here = committed.sites.map(({ cluster, name }) =>
+    serving.find(({ collection }) => cluster === clusterUid && collection.metadata.name === name),
+  );
+  const first = here.find((one) => one !== undefined) ?? oldest;
+  const sites = committed.sites.map((site, at) => {
+    const routed = here[at];
+    const own = routed && routeOf({ ...routed, committed });
+    return create(SiteRouteSchema, {
+      environment: site.environment,
+      linkIdentity: siteIdentityOf(site),
+      members: committed.members
+        .filter(({ ordinal }) => siteNumberOf(ordinal) === site.number)
+        .map(({ linkAddress }) => linkAddress),
+      servesHere: own !== undefined,
+      linkAddress: own?.linkAddress ?? "",
+      functions: own === undefined || routed === first ? [] : forwarded(own.functions, committed),
+    });
+  });
+  const route = routeOf({ ...first, committed });
+  const functions = forwarded(route.functions, committed);
+  return { first, route: create(ClsRoutingSchema, { ...route, functions, sites }) };
+}
+
+/** A function that this site has disabled goes to a member, which calls a site that runs it. */
+function forwarded(
+  functions: readonly FunctionRoute[],
+  { sites }: CollectionSpec,
+): FunctionRoute[] {
+  const running = sites.flatMap((site) => site.functions).filter(({ disabled }) => !disabled);
+  return functions.map((fn) => {
+    const other = fn.disabled ? running.find(({ name }) => name === fn.name) : undefined;
+    if (other === undefined) return fn;
+    const { timeoutMs, wakeTimeoutMs } = other;
+    const changes = { disabled: false, stateless: false, url: "", timeoutMs, wakeTimeoutMs };
+    return create(FunctionRouteSchema, { ...fn, ...changes });
+  });
+}
+
+/** Without members nothing forwards, so only a site of this cluster can stand in for another. */
+function joinRuntimes(
+  oldest: RoutedFunctions,
+  others: readonly RoutedFunctions[],
+  routeOf: RouteOf,
+): ClsRouting {
+  const byEnvironment = Map.groupBy(
+    [oldest, ...others],
+    ({ runtime }) => runtime.spec.environment ?? DEFAULT_ENVIRONMENT,
+  );
+  const route = routeOf(oldest);
+  if (byEnvironment.size === 1) return route;
+  const sites = [...byEnvironment].map(([environment, [routed = oldest]]) => {
+    const functions = routed === oldest ? [] : functionsOf(routed, routeOf);
+    const running = functions.filter(({ disabled }) => !disabled);
+    return create(SiteRouteSchema, { environment, servesHere: true, functions: running });
+  });
+  const running = sites.flatMap((site) => site.functions);
+  const functions = route.functions.map(
+    (fn) => (fn.disabled ? running.find(({ name }) => name === fn.name) : undefined) ?? fn,
+  );
+  return create(ClsRoutingSchema, { ...route, functions, sites });
+}
+
+/** With the mark of those that must not get the credential of a protected class. */
+function functionsOf(routed: RoutedFunctions, routeOf: RouteOf): readonly FunctionRoute[] {
+  return withAccess(routeOf(routed), runtimeAccess(routed.runtime), false, undefined).functions;
+}
