@@ -49,6 +49,8 @@ export const CONVERTING = "Converting";
 export const REACHABLE = "Reachable";
 /** Environment: an operator of a known version works there. */
 export const OPERATOR_READY = "OperatorReady";
+/** Environment, only after its cluster was given up: no remaining cluster lists its CA. */
+export const REVOKED = "Revoked";
 
 /** OstTarget: the disk is ours and answers without errors. */
 export const DISK_HEALTHY = "DiskHealthy";

@@ -50,4 +50,5 @@ export { canonicalQuantity, parseQuantity, sumQuantities } from "./quantity.ts";
 export type { ParsedQuantity } from "./quantity.ts";
 export { REASONS } from "./reasons.ts";
 export type { Reason } from "./reasons.ts";
+export type { RemoteProblem, RemoteWrite } from "./remote.ts";
 export { sha256, sha256Hex } from "./sha256.ts";

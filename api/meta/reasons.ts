@@ -68,6 +68,8 @@ export const REASONS = {
   Forbidden: "Forbidden",
   ApplyFailed: "ApplyFailed",
   NotFound: "NotFound",
+  NotJoined: "NotJoined",
+  Revoked: "Revoked",
   OperatorMissing: "OperatorMissing",
   OperatorTooOld: "OperatorTooOld",
   CleanupTimedOut: "CleanupTimedOut",

@@ -3,7 +3,7 @@
 import type { KindId } from "../../meta/index.ts";
 import { OAAS_GROUP } from "../../meta/index.ts";
 
-import type { EnvironmentSpec, EnvironmentTier } from "./environment.ts";
+import type { Environment, EnvironmentSpec, EnvironmentTier } from "./environment.ts";
 import type { Template } from "./requirements.ts";
 
 /** Identity of the kind. */
@@ -52,4 +52,12 @@ export function effectiveEnvironment(spec: EnvironmentSpec): EffectiveEnvironmen
     zenohRouters: spec.zenohRouters ?? [],
     kubeconfigKey: ref === undefined ? undefined : (ref.key ?? "kubeconfig"),
   };
+}
+
+/** On an Environment, with its uid as the value: the data there is lost for good. */
+export const GIVE_UP_ANNOTATION = "oaas.io/accept-data-loss";
+
+/** True if an administrator has given up the environment's stores, and its cluster's CA. */
+export function isGivenUp({ metadata }: Pick<Environment, "metadata">): boolean {
+  return metadata.uid !== undefined && metadata.annotations?.[GIVE_UP_ANNOTATION] === metadata.uid;
 }

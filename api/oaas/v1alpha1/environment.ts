@@ -82,23 +82,18 @@ export interface EnvironmentSpec {
    * @maxProperties 16
    */
   readonly nodeSelector?: { readonly [label: string]: LabelValue };
-  /**
-   * Another cluster: its credentials. Not served yet: the operator deploys only to its own cluster.
-   */
+  /** Another cluster: its credentials. `oaas join` prints what that cluster needs. */
   readonly kubeconfigSecretRef?: KubeconfigSecretRef;
   /**
-   * Namespace there for every package. Default: the package's own. Not served yet: it is for
-   * environments in other clusters.
+   * Namespace there for every package. Default: the package's own. Not served yet: the namespace
+   * is part of a class's identity, so it has the same name in every cluster.
    */
   readonly remoteNamespace?: DnsLabel;
-  /**
-   * host:port of its gateway, for callers elsewhere. Not served yet: calls are not forwarded
-   * between environments.
-   */
+  /** host:port of its gateway, shown to callers in the status of packages. */
   readonly gatewayAddress?: HostPort;
   /**
-   * host:port at which data pods and routers elsewhere reach its data pods. Not served yet: data
-   * pods replicate only within one environment.
+   * host:port at which other clusters reach the relay of its cluster. Needed for classes that span
+   * clusters. Environments of one cluster must not name different addresses.
    */
   readonly peerAddress?: HostPort;
   /**
@@ -197,8 +192,10 @@ export interface KubeconfigSecretRef {
   readonly key?: string;
 }
 
-/** Observed state of an environment. Conditions: Ready, Reachable, OperatorReady. */
+/** Observed state of an environment. Conditions: Ready, Reachable, OperatorReady, Revoked. */
 export interface EnvironmentStatus extends StatusBase {
+  /** Another cluster, as it last described itself. Absent for this cluster. */
+  readonly site?: SiteInfo;
   /** Nodes that belong to it. */
   readonly nodes?: Int32;
   /** Nodes that are ready and schedulable. */
@@ -221,6 +218,16 @@ export interface EnvironmentStatus extends StatusBase {
   readonly defaultTemplate?: Template;
   /** ClassRuntimes placed here. */
   readonly runtimes?: Int32;
+}
+
+/** The identity of another cluster. */
+export interface SiteInfo {
+  /**
+   * UID of its namespace kube-system. An Environment stays with the first cluster that it joined.
+   *
+   * @maxLength 64
+   */
+  readonly uid: string;
 }
 
 /** How long the nodes of an environment were ready. Sums fade out over about a month. */

@@ -52,6 +52,8 @@ export interface Informer {
   readonly synced: boolean;
   /** What holds up the reflectors; empty if nothing does. */
   readonly problems: readonly string[];
+  /** The errors of the reflectors whose last attempt failed. */
+  readonly failures: readonly unknown[];
   /** False while the API server does not serve an optional kind. */
   readonly isInstalled: boolean;
   /** Calls the listener whenever `isInstalled` may have changed. */
@@ -72,6 +74,8 @@ export interface InformersOptions {
   readonly freeze?: boolean;
   /** See {@link ReflectorOptions.silenceMs}. */
   readonly silenceMs?: number;
+  /** Called when `synced` or `failures` of an informer may have changed. */
+  readonly onHealthChange?: () => void;
 }
 
 class SharedInformer implements Informer {
@@ -119,6 +123,7 @@ class SharedInformer implements Informer {
           metrics,
           transform: this.#transform,
           onInstalledChange: () => this.#installListeners.forEach((listener) => listener()),
+          onHealthChange: () => options.onHealthChange?.(),
           ...(silenceMs === undefined ? {} : { silenceMs }),
         }),
     );
@@ -165,6 +170,10 @@ class SharedInformer implements Informer {
     return this.reflectors
       .filter((reflector) => reflector.lastError !== "")
       .map((reflector) => `${this.kind.plural}: ${reflector.lastError}`);
+  }
+
+  get failures(): readonly unknown[] {
+    return this.reflectors.map(({ failure }) => failure).filter((one) => one !== undefined);
   }
 
   async whenSynced(): Promise<void> {

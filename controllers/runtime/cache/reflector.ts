@@ -43,6 +43,8 @@ export interface ReflectorOptions {
   readonly silenceMs?: number;
   /** {@link Reflector.isInstalled} has changed. */
   readonly onInstalledChange?: () => void;
+  /** {@link Reflector.synced} or {@link Reflector.failure} may have changed. */
+  readonly onHealthChange?: () => void;
 }
 
 const BACKOFF = { baseMs: 800, maxMs: 30_000 };
@@ -91,6 +93,8 @@ interface Collecting {
  * store back in time.
  */
 export class Reflector {
+  /** Set when an attempt fails, and reset when a list or a watch succeeds. */
+  failure: unknown;
   readonly #options: ReflectorOptions;
   readonly #log: Logger;
   readonly #bytes: Counter.Internal;
@@ -211,7 +215,13 @@ export class Reflector {
       response.close();
       throw cause;
     }
+    this.#setFailure(undefined);
     await this.#follow(response, signal);
+  }
+
+  #setFailure(cause: unknown): void {
+    this.failure = cause;
+    this.#options.onHealthChange?.();
   }
 
   /** Throws if the server's data is older than what was seen of it. */
@@ -442,8 +452,8 @@ export class Reflector {
     const { clock, rng } = this.#options.world;
     this.#followsSinceMs = clock.monotonicMs();
     this.#relistAtMs = clock.monotonicMs() + RELIST_MS * (0.75 + rng.next() / 4);
-    if (this.#synced) return;
     this.#synced = true;
+    this.#setFailure(undefined);
     for (const resolve of this.#syncWaiters.splice(0)) resolve();
   }
 
@@ -503,6 +513,7 @@ export class Reflector {
     if (message === this.#lastError) this.#log.debug("watch failed again", fields);
     else this.#log.warn("watch failed", fields);
     this.#lastError = message;
+    this.#setFailure(cause);
   }
 
   #needsRelist(cause: unknown): RelistReason | undefined {

@@ -422,6 +422,7 @@ export class ControllerRunner {
     switch (result.kind) {
       case "gone":
         queue.forget(key);
+        this.#options.controller.spec.sources?.forEach((one) => one.forget?.(parseKey(key)));
         reconciles.inc({ controller, result: "success" });
         break;
       case "done":

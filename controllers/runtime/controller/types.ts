@@ -276,6 +276,8 @@ export interface WatchedKind<T extends object = object> {
 export interface Source {
   /** Begins; returns how to end. Called once on the leader, after the caches are filled. */
   start(wake: (key: ObjectKey) => void): () => void;
+  /** Called when an object is gone, so that the source can release what it keeps for it. */
+  forget?(key: ObjectKey): void;
 }
 
 /** What a finalizer has to say about an object that is being deleted. */

@@ -1,6 +1,7 @@
 import type { Logger } from "#api/base/index.ts";
 import { assert, errorMessage } from "#api/base/index.ts";
 
+import type { InformersOptions } from "../cache/informers.ts";
 import { Informers } from "../cache/informers.ts";
 import { BreakerTransport } from "../client/breaker.ts";
 import { Client } from "../client/client.ts";
@@ -29,6 +30,12 @@ export interface ClusterDefaults {
   readonly onRequest?: (entry: RequestLogEntry) => void;
 }
 
+/** Caches that their user starts and stops, and a client whose writes they show at once. */
+export interface OwnCaches {
+  readonly informers: Informers;
+  readonly client: Client;
+}
+
 /**
  * One cluster as the runtime uses it: connections, calls, caches. A manager has its own cluster, on
  * which everything depends, and any number of others beside it, which may be away for as long as
@@ -43,6 +50,7 @@ export class Cluster {
   /** The same for direct calls: the caches know of its writes before they return. */
   readonly directClient: Client;
   readonly informers: Informers;
+  readonly #cacheOptions: InformersOptions;
   readonly #transport: Transport;
   readonly #breaker: BreakerTransport | undefined;
   readonly #stop = new AbortController();
@@ -75,14 +83,22 @@ export class Cluster {
       ...(onRequest === undefined ? {} : { onRequest }),
     });
     this.client = new Client(rest);
-    this.informers = new Informers({
+    this.#cacheOptions = {
       ...base,
       rest,
       freeze: freeze ?? false,
       ...(namespaces === undefined ? {} : { namespaces }),
       ...(silenceMs === undefined ? {} : { silenceMs }),
-    });
+    };
+    this.informers = new Informers(this.#cacheOptions);
     this.directClient = new WriteThroughClient(rest, this.informers);
+  }
+
+  /** Caches of one namespace, apart from {@link informers}. They must end before {@link close}. */
+  openCaches(namespace: string, onHealthChange: () => void): OwnCaches {
+    const options = { ...this.#cacheOptions, namespaces: [namespace], onHealthChange };
+    const informers = new Informers(options);
+    return { informers, client: new WriteThroughClient(options.rest, informers) };
   }
 
   /** False while a cluster beside the manager's own does not answer. */

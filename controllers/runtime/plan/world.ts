@@ -146,6 +146,7 @@ export class PlanWorld {
       store: new Store({ logger: this.#logger, freeze: true }),
       synced: true,
       problems: [],
+      failures: [],
       isInstalled: kind.optional !== true || ((await this.#state.isInstalled?.(kind)) ?? false),
       onInstalledChange: () => undefined,
       matches: compileSelector(labelSelector),

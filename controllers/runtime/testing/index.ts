@@ -4,6 +4,7 @@ export { FakeApiServer, StatusError } from "./fake-api-server.ts";
 export type { FakeApiServerOptions, Fault, LoggedRequest } from "./fake-api-server.ts";
 export { seededRng } from "#api/base/testing/seeded-rng.ts";
 export { FakeClock, fakeWorld, settle } from "./fake-clock.ts";
+export { FakeRemotes } from "./fake-remotes.ts";
 export { memoryLogger } from "./memory-logger.ts";
 export { Dice } from "./simulation/dice.ts";
 export { SimProcess } from "./simulation/process.ts";

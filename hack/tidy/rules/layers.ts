@@ -70,7 +70,7 @@ const FOLDER_ORDERS: readonly FolderOrder[] = [
     unit: "controllers/runtime",
     folders: [
       ...["base", "kinds", "queue", "fields", "client", "cache", "finalizers", "apply"],
-      ...["conditions", "controller", "lifecycle", "plan"],
+      ...["conditions", "controller", "lifecycle", "remote", "plan"],
     ],
     // What a controller says is a word of all folders.
     sharesTypes: true,
