@@ -63,6 +63,8 @@ export interface Callers {
   issue(cls: string): string;
   /** The class that a credential vouches for; undefined: it is worth nothing here. */
   callerOf(credential: string): string | undefined;
+  /** The class has sites, and this cluster has not signed the credential. Absent: never. */
+  mayBeForeign?(credential: string): boolean;
 }
 
 /** The class whose function calls, as the headers of a call say; undefined: an outside client. */

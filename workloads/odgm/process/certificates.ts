@@ -1,11 +1,15 @@
 // The certificates of a member: its own towards others, and the credentials of the functions that
 // call.
 import type { Logger } from "#api/base/index.ts";
+import type { CollectionSite } from "#api/gen/oaas-admin_pb.ts";
 import { namespaceOfMember } from "#api/workload/class-address.ts";
+import { siteIdentityOf } from "#api/workload/odgm-sites.ts";
 import type { OdgmRole } from "#api/workload/odgm.ts";
+import { mayLink } from "#api/workload/peers.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { TlsFolder } from "#workloads/platform/index.ts";
 import { CallerCredentials, openTlsFolder } from "#workloads/platform/index.ts";
+import { CredentialReader } from "#workloads/platform/tls/index.ts";
 
 import type { Callers } from "../invoke/function-call.ts";
 import type { Member } from "../member/member.ts";
@@ -37,24 +41,38 @@ export async function openTls(
   return { ...tls, folder, peers: { folder, identity } };
 }
 
-/** Members vouch for their own classes, gateways for those whose functions they call. */
+/**
+ * Members vouch for their own classes, gateways for those whose functions they call. For a class
+ * with sites so do those of its other sites, whose calls arrive over the link.
+ */
 export function callersOf({ folder, linkIdentities }: MemberTls, member: Member): Callers {
   const credentials = new CallerCredentials(folder, systemClock);
+  const ofAnyCluster = new CredentialReader(
+    () => folder.trust()?.bundle ?? folder.current().ca,
+    systemClock,
+    (certificate) => folder.trust()?.problemOf(certificate) === undefined,
+  );
   const [own = "", ...gateways] = linkIdentities;
   const ownNamespace = namespaceOfMember(own);
+  const sites = (): readonly CollectionSite[] => member.served?.sites ?? [];
   return {
     namespace: ownNamespace,
     issue: (cls) => credentials.issue(cls),
+    mayBeForeign: (text) => sites().length > 0 && credentials.read(text) === undefined,
     callerOf: (text) => {
-      const said = credentials.read(text);
+      const members = sites().map(siteIdentityOf);
+      const said = (members.length === 0 ? credentials : ofAnyCluster).read(text);
       if (said === undefined) return undefined;
       const [cls = "", namespace] = said.cls.split("/").reverse();
       if (namespace !== undefined && namespace !== ownNamespace) return undefined;
       const isOwn = member.isGrid
         ? member.collections.some(({ name }) => name === cls)
         : cls === member.owner.collection;
-      if (isOwn && said.signers.includes(own)) return cls;
-      if (!gateways.some((name) => said.signers.includes(name))) return undefined;
+      const isMember = (name: string): boolean => name === own || members.includes(name);
+      const isGateway = (name: string): boolean =>
+        gateways.includes(name) || (!isMember(name) && mayLink(folder.peers(), name, members));
+      if (isOwn && said.signers.some(isMember)) return cls;
+      if (!said.signers.some(isGateway)) return undefined;
       // A gateway omits the namespace for an open package that exists in only one. Such a
       // credential may have been issued to a class of the same name in another namespace.
       const needsNamespace = member.collections.some(({ spec }) => isProtected(spec));

@@ -104,7 +104,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
     call: (...one) => context.calls.handle(...one),
   });
   const calls: Calls = new Calls(member, config, { functions, inner, events, callers, log });
-  const context = { calls, metrics };
+  const context = { calls, metrics, callers };
   const servers = await startServers(options, { member, context, tls, fixed });
   fixed?.member.start();
   const { zenohRouters: routers } = config;

@@ -35,6 +35,7 @@ import {
 
 import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
+import type { Callers } from "../invoke/function-call.ts";
 import type { Calls } from "./calls.ts";
 
 /** Time of a call whose caller names none. */
@@ -52,6 +53,7 @@ export interface CallObserver {
 export interface ServiceContext {
   readonly calls: Calls;
   readonly metrics: CallObserver;
+  readonly callers?: Callers | undefined;
 }
 
 const { method: data } = DataService;
@@ -98,23 +100,42 @@ export function addLink(
   addExchange(services, "Link", exchange(context, true), refusalOf);
 }
 
-function exchange({ calls, metrics }: ServiceContext, isFromMember: boolean): StreamHandler {
+function exchange(context: ServiceContext, isFromMember: boolean): StreamHandler {
+  const { calls, metrics, callers } = context;
   return (call, respond) => {
     const timeoutMs = call.deadlineMs === 0 ? DEFAULT_TIMEOUT_MS : call.deadlineMs;
     const forwarded = isFromMember && call.forwarded;
+    const whole = {
+      ...call,
+      isFromMember,
+      forwarded,
+      timeoutMs: Math.min(timeoutMs, TIMEOUT_MS_MAX),
+    };
     return calls.handle(
-      { ...call, isFromMember, forwarded, timeoutMs: Math.min(timeoutMs, TIMEOUT_MS_MAX) },
+      isFromMember ? whole : withOwnCredential(whole, callers),
       new CountedCall(respond, metrics, call.method),
     );
   };
 }
 
+/**
+ * Another cluster's credential counts only on the link. On port 8080 it is replaced with an invalid
+ * one, so that neither this member nor the one that the call is forwarded to believes it.
+ */
+function withOwnCredential(call: DataCall, callers: Callers | undefined): DataCall {
+  const credential = call.headers[CALLER_HEADER];
+  if (credential === undefined || callers?.mayBeForeign?.(credential) !== true) return call;
+  return { ...call, headers: { ...call.headers, [CALLER_HEADER]: "unverified" } };
+}
+
 /** One request; the answer is one message, or one for each entry of a listing. */
-function served({ calls, metrics }: ServiceContext, method: Method): GrpcMethod {
+function served({ calls, metrics, callers }: ServiceContext, method: Method): GrpcMethod {
   return unaryMethod((request, call) => {
     const read = dataCall(request, call, method);
     const respond = new CountedCall(new CallResponder(call, read, method), metrics, method);
-    if (!(read instanceof GrpcFailure)) return calls.handle(read, respond);
+    if (!(read instanceof GrpcFailure)) {
+      return calls.handle(withOwnCredential(read, callers), respond);
+    }
     respond.fail(read);
     return undefined;
   });

@@ -27,17 +27,28 @@ interface Verified extends SaidCaller {
   readonly endsMs: number;
 }
 
+type Vouch = (certificate: X509Certificate) => boolean;
+
 /** Reads credentials. */
 export class CredentialReader {
   readonly #currentBundle: () => Buffer;
   readonly #clock: Pick<Clock, "nowMs">;
+  readonly #isVouched: Vouch;
   readonly #verified = new Map<string, Verified>();
   /** The PEM that `#authorities` was parsed from and that `#verified` was checked against. */
   #bundle: Buffer = Buffer.alloc(0);
   #authorities: readonly X509Certificate[] = [];
 
-  /** `currentBundle` returns the PEM of the authorities; there are several during a rotation. */
-  constructor(currentBundle: () => Buffer, clock: Pick<Clock, "nowMs">) {
+  /**
+   * `currentBundle` returns the PEM of the authorities; there are several during a rotation. If it
+   * has those of several clusters, `isVouched` says whether the right one has signed a certificate.
+   */
+  constructor(
+    currentBundle: () => Buffer,
+    clock: Pick<Clock, "nowMs">,
+    isVouched: Vouch = () => true,
+  ) {
+    this.#isVouched = isVouched;
     this.#currentBundle = currentBundle;
     this.#clock = clock;
   }
@@ -48,7 +59,7 @@ export class CredentialReader {
     const nowMs = this.#clock.nowMs();
     const known = this.#verified.get(text);
     if (known !== undefined) return known.endsMs > nowMs ? known : undefined;
-    const verified = verifyCredential(text, this.#authorities, nowMs);
+    const verified = verifyCredential(text, this.#authorities, nowMs, this.#isVouched);
     if (verified === undefined) return undefined;
     this.#verified.set(text, verified);
     const [oldest = ""] = this.#verified.keys();
@@ -86,6 +97,7 @@ function verifyCredential(
   text: string,
   authorities: readonly X509Certificate[],
   nowMs: number,
+  isVouched: Vouch,
 ): Verified | undefined {
   if (text.length > LENGTH_MAX || !/^[\w-]+\.[\w-]+\.[\w-]+$/.test(text)) return undefined;
   const [said, raw, signature] = text.split(".").map((part) => Buffer.from(part, "base64url"));
@@ -99,7 +111,7 @@ function verifyCredential(
       (one) =>
         endOf(one) > nowMs && certificate.checkIssued(one) && certificate.verify(one.publicKey),
     );
-    if (authority === undefined) return undefined;
+    if (authority === undefined || !isVouched(certificate)) return undefined;
     const endsMs = Math.min(Number(end), endOf(certificate), endOf(authority));
     if (endsMs <= nowMs || !verify("sha256", said, certificate.publicKey, signature))
       return undefined;
