@@ -413,7 +413,7 @@ describe("a member that comes back", () => {
     expect(state.storeState).toBe(StoreState.FOREIGN);
     expect(state.storeMessage).toMatch(/formatted for shop\.Cart ordinal 1, not for .* ordinal 5/);
     await stopOdgm(foreign.odgm);
-    writeFileSync(join(dataDir, "format.json"), JSON.stringify({ formatVersion: 5 }));
+    writeFileSync(join(dataDir, "format.json"), JSON.stringify({ formatVersion: 6 }));
     const newer = await grid.start(1);
     const refused = await newer.admin.getStatus({}, options);
     expect(refused.storeState).toBe(StoreState.REFUSED);

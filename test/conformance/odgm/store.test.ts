@@ -185,7 +185,7 @@ describe("a program and stores of other formats", () => {
 
   it("refuses a newer one by its number and changes nothing", async () => {
     const dataDir = await stopped({ a: "1" });
-    const format = { ...readFormat(dataDir), formatVersion: 5 };
+    const format = { ...readFormat(dataDir), formatVersion: 6 };
     writeFileSync(join(dataDir, "format.json"), JSON.stringify(format));
     const before = filesOf(dataDir);
     expect(await refusalOf(dataDir)).toMatchObject({

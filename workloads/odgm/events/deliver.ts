@@ -1,5 +1,6 @@
 // Calls the target function of an event and classifies the result. A class that this member serves
 // is called through the member's own request handler, any other class through the gateway.
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { EffectiveEvents } from "#api/oaas/v1alpha1/index.ts";
@@ -42,6 +43,7 @@ export interface DeliveryRoutes {
 interface Delivery extends Attempt {
   readonly policy: EffectiveEvents;
   readonly principal: string | undefined;
+  readonly spec: Pick<CollectionSpec, "sites">;
 }
 
 /** gRPC statuses that a retry would get again. The event becomes a dead letter at once. */
@@ -91,7 +93,7 @@ export function gatewayInvoker(address: string, functions: Pick<FunctionPool, "c
 export function deliver(
   routes: DeliveryRoutes,
   source: EventSource,
-  { stored, failures, isWanted, traceparent, policy, principal }: Delivery,
+  { stored, failures, isWanted, traceparent, policy, principal, spec }: Delivery,
   done: DeliveryCallback,
 ): void {
   const { kind, target, depth } = stored.event;
@@ -115,8 +117,20 @@ export function deliver(
   const call = { ...target, ...payload, id, timeoutMs, headers, isWanted, isAsyncIfDurable: true };
   invoker.invoke({ ...call, spanName: `trigger ${kind} ${source.cls}` }, (outcome) => {
     const { verdict, why } = verdictOf(outcome);
-    done(verdict, why);
+    const isUnreached = outcome.kind === "failed" && mayBeInOtherSite(spec, outcome.failure);
+    done(isUnreached ? "unreached" : verdict, why);
   });
+}
+
+/**
+ * Whether a call of the class with this generation has failed only because of where it was made. A
+ * gateway knows only the classes with a site in its cluster, and the leader may move to another.
+ */
+export function mayBeInOtherSite(
+  spec: Pick<CollectionSpec, "sites"> | undefined,
+  failure: GrpcFailure,
+): boolean {
+  return failure.code === "NO_CLASS" && spec !== undefined && spec.sites.length > 1;
 }
 
 /** Maps the outcome of a call to a delivery verdict and an error text (empty on success). */

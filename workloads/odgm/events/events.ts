@@ -180,7 +180,7 @@ export class Events {
         const { spec } = collection;
         const declared = classEvents(spec, defaults);
         const principal = eventPrincipal(spec, declared, attempt.stored, routes);
-        deliver(routes, source, { ...attempt, policy, principal }, done);
+        deliver(routes, source, { ...attempt, policy, principal, spec }, done);
       },
       time,
       log: log.child({ collection: collection.name, partition }),

@@ -44,10 +44,9 @@ import { invocationIdOf, tokenOf } from "../base/request-identity.ts";
 import { nodeTime } from "../base/timers.ts";
 import type { EndedCall } from "../events/events.ts";
 import { calledCollection } from "../member/called-collection.ts";
-import type { Owner, ServedCollection } from "../member/collection.ts";
+import type { ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
 import { isProtected } from "../meta/protection.ts";
-import { replicasOf } from "../meta/replicas.ts";
 import { storedTraceOf } from "../meta/stored-trace.ts";
 import type { Shard, StoredObject } from "../shards/shard.ts";
 import type { NewDurableCall } from "./durable/durable-invocations.ts";
@@ -71,6 +70,7 @@ import { chained, isLockConflict, lockConflict, runUnconflicted } from "./lock-c
 import type { ObjectLock, ReleaseLock } from "./object-locks.ts";
 import { lockNameOf, ObjectLocks } from "./object-locks.ts";
 import { ownPrincipal, withPrincipal } from "../meta/principals.ts";
+import { isPrimaryOnly, replicaFor, runnerAmong } from "./placement.ts";
 import { findActive } from "./standby.ts";
 
 /** The member's settings for function calls. */
@@ -201,6 +201,10 @@ export class Invocations {
     const job = { call, fn, timeLimitMs: this.#timeLimitMs(fn), at: classTarget, spec };
     const onObject = call.method === Method.INVOKE_OBJ;
     const isDurable = isDurableCall(call, fn, collection);
+    if (!onObject && !isDurable && fn.disabled) {
+      const owner = runnerAmong({ ...classTarget, call, fn }, collection.members);
+      return forward(member, { call, collection, owner }, respond);
+    }
     if (!onObject && !isDurable) {
       return this.#run({ ...job, call: withFlow(job, collection, () => undefined) }, respond);
     }
@@ -210,7 +214,7 @@ export class Invocations {
     const id = isDurable ? (invocationIdOf(call) ?? randomUUID()) : "";
     const identified = isDurable ? { ...call, identity: call.identity ?? keyIdentity(id) } : call;
     const partition = collection.partitionOf(object ?? id, request.partition);
-    const owner = remotePrimary(collection, fn, partition) ?? collection.ownerOf(partition);
+    const owner = replicaFor({ call, collection, fn, partition });
     if (owner.kind === "remote") {
       return forward(member, { call: identified, collection, owner }, respond);
     }
@@ -342,7 +346,7 @@ export class Invocations {
     const principal = isAlarm(id, invocation)
       ? ownPrincipal(collection.spec, this.#host.callers?.namespace)
       : queued?.principal;
-    const declared = collection.spec.functions.find((fn) => fn.name === name);
+    const declared = collection.functions.find(name);
     const fn =
       name === SEND_FUNCTION
         ? SEND_BUILTIN
@@ -504,29 +508,6 @@ interface DecodedCall {
   readonly request: { readonly id: string | undefined; readonly partition: number };
 }
 
-/**
- * Whether the class option `invoke_only_primary` restricts the function to the primary replica of a
- * partition. Standby functions are exempt, because they already run on a single replica.
- */
-function isPrimaryOnly({ spec }: ServedCollection, fn: CollectionFunction): boolean {
-  return spec.options["invoke_only_primary"] === "true" && !fn.standby;
-}
-
-/**
- * Returns the primary replica to forward to, if `invoke_only_primary` applies to an Mst partition
- * (which has no leader) and the primary is another member. Otherwise returns undefined.
- */
-function remotePrimary(
-  collection: ServedCollection,
-  fn: CollectionFunction,
-  partition: number,
-): Owner | undefined {
-  if (!isPrimaryOnly(collection, fn) || collection.spec.shardType !== "Mst") return undefined;
-  const [primary] = replicasOf(collection.spec, partition);
-  const member = collection.members.find(({ id }) => id === primary?.id);
-  return member && { kind: "remote", member, others: [], partition };
-}
-
 /** Returns the call with the local partition that it runs on. */
 function bindToShard(
   { call, fn }: Pick<PlacedJob, "fn"> & { readonly call: DataCall },
@@ -617,15 +598,16 @@ function keyIdentity(key: string) {
   return { kind: "key" as const, key };
 }
 
-/** Throws if the function is disabled, has no workload, or is exclusive but has no object. */
+/** Throws if no site runs the function, or it has no workload, or is exclusive but has no object. */
 function checkCallable(collection: ServedCollection, fn: CollectionFunction, call: DataCall): void {
   const name = `function "${fn.name}" of class ${collection.name}`;
-  if (fn.disabled) throw refuse("FUNCTION_DISABLED", `${name} is disabled`);
+  const runsElsewhere = fn.disabled && collection.functions.isPartial(fn.name);
+  if (fn.disabled && !runsElsewhere) throw refuse("FUNCTION_DISABLED", `${name} is disabled`);
   if (needsObjectLock(fn) && call.method !== Method.INVOKE_OBJ) {
     const text = `${name}: concurrency ${fn.concurrency} applies only to calls on an object`;
     throw refuse("OBJECT_REQUIRED", text);
   }
-  if (!hasWorkload(fn)) throw refuse("NO_FUNCTION", `${name} has no workload`);
+  if (!runsElsewhere && !hasWorkload(fn)) throw refuse("NO_FUNCTION", `${name} has no workload`);
 }
 
 /** Throws INVALID_REQUEST if the request could do more than what the gateway has authorized. */

@@ -15,7 +15,7 @@ const ANSWER_MS = 500;
 
 /** Of what the first one is sought. */
 interface StandingBy {
-  readonly fn: Pick<CollectionFunction, "activeGroup">;
+  readonly fn: Pick<CollectionFunction, "activeGroup"> & { readonly name?: string };
   readonly partition: number;
 }
 
@@ -40,13 +40,12 @@ export function findActive(
     done(first);
   };
   for (const member of before) {
-    const link = peers.linkTo(member);
-    if (link.isAway) {
+    if (peers.isAway(member)) {
       gone.add(member);
       continue;
     }
     const ask = { method: Method.CAPABILITIES, request: EMPTY_RESPONSE, forwarded: true };
-    link.call({ ...ask, timeoutMs: ANSWER_MS }, (reply) => {
+    peers.linkTo(member).call({ ...ask, timeoutMs: ANSWER_MS }, (reply) => {
       (reply.code === 0 ? there : gone).add(member);
       tell();
     });
@@ -59,7 +58,8 @@ function comeBefore(
   collection: ServedCollection,
   { fn, partition }: StandingBy,
 ): readonly CollectionMember[] {
-  const replicas = replicasOf(collection.spec, partition);
+  const holders = replicasOf(collection.spec, partition);
+  const replicas = collection.functions.runners(fn.name ?? "", holders);
   const isNamed = ({ id }: CollectionMember): boolean => fn.activeGroup.includes(id);
   const order = [...replicas.filter(isNamed), ...replicas.filter((replica) => !isNamed(replica))];
   const self = order.findIndex((replica) => collection.isSelf(replica));

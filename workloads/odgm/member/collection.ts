@@ -11,6 +11,7 @@ import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import { historyAt } from "#api/workload/grid.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
+import { siteNumberOf } from "#api/workload/odgm-sites.ts";
 import { isRaftPartition, PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
 import { slotSet } from "#workloads/core/grid/moves/index.ts";
@@ -41,13 +42,14 @@ import type { Committer } from "../storage/committer.ts";
 import type { Peers } from "./peers.ts";
 import type { ToOwnShard } from "./replica-group.ts";
 import { groupSlots, replicaGroup } from "./replica-group.ts";
+import { SiteFunctions } from "./site-functions.ts";
 
 /** The member that serves a partition. */
 export type Owner =
   | { readonly kind: "local"; readonly shard: Shard }
   | {
       readonly kind: "remote";
-      /** The member to try first. */
+      /** The member to try first: one of this site if there is one, or else the primary. */
       readonly member: CollectionMember;
       /** Replicas that answer if the first cannot be reached. */
       readonly others: readonly CollectionMember[];
@@ -94,7 +96,7 @@ export class ServedCollection {
   /** Slots on their way: where they come to, by slot. */
   #moving: ReadonlyMap<number, number> = new Map();
   #unslotted: ReadonlySet<number> = new Set();
-  #functions: ReadonlyMap<string, CollectionFunction> = new Map();
+  #functions = new SiteFunctions({ sites: [], functions: [] }, 0);
   #wantedIds: { readonly rule: ObjectIds; readonly untilMs: number } | undefined;
 
   constructor(host: CollectionHost, position: number, spec: CollectionSpec) {
@@ -196,8 +198,8 @@ export class ServedCollection {
     this.#unslotted = new Set(
       spec.partitions.filter((entry) => entry.unslotted).map(({ partition }) => partition),
     );
-    this.#functions = new Map(spec.functions.map((fn) => [fn.name, fn]));
-    this.#host.peers.learn(spec.members);
+    this.#functions = new SiteFunctions(spec, this.#host.ordinal ?? 0);
+    this.#host.peers.learn(spec);
     const owners: Owner[] = [];
     for (const { partition } of spec.partitions) {
       owners[partition] = this.#ownerFor(partition);
@@ -208,10 +210,14 @@ export class ServedCollection {
     for (const shard of this.#shards.values()) shard.events?.setRules(rules);
   }
 
+  /** The functions of the generation, as the site of this member has them. */
+  get functions(): SiteFunctions {
+    return this.#functions;
+  }
+
   /** The binding of that name; without one the default. Throws NO_FUNCTION. */
   functionOf(name: string): CollectionFunction {
-    const found =
-      name === "" ? this.#spec.functions.find((fn) => fn.defaultRoute) : this.#functions.get(name);
+    const found = this.#functions.find(name);
     if (found !== undefined) return found;
     const which = name === "" ? "default function: name one" : `function "${name}"`;
     throw refuse("NO_FUNCTION", `class ${this.name} has no ${which}`);
@@ -228,6 +234,12 @@ export class ServedCollection {
   /** Whether this is the member that serves here. */
   isSelf({ ordinal }: CollectionMember): boolean {
     return this.#host.ordinal === undefined || this.#host.ordinal === ordinal;
+  }
+
+  /** Whether the member belongs to the site of this one. True of all if there are no sites. */
+  isInOwnSite({ ordinal }: CollectionMember): boolean {
+    const isOwn = siteNumberOf(ordinal) === siteNumberOf(this.#host.ordinal ?? 0);
+    return isOwn || this.#spec.sites.length === 0;
   }
 
   /** Whether this member is the first that holds the partition. */
@@ -332,7 +344,9 @@ export class ServedCollection {
   }
 
   #ownerFor(partition: number): Owner {
-    const [member, ...others] = replicasOf(this.#spec, partition);
+    const [member, ...others] = replicasOf(this.#spec, partition).toSorted(
+      (a, b) => Number(this.isInOwnSite(b)) - Number(this.isInOwnSite(a)),
+    );
     assert(member !== undefined, "a served generation has been checked");
     const { ordinal } = this.#host;
     const holders = [member, ...others, ...retiringOf(this.#spec, partition)];

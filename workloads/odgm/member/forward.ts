@@ -122,7 +122,7 @@ class ForwardedCall {
   }
 
   start(candidates: readonly CollectionMember[]): Cancel {
-    this.#send(candidates);
+    this.#send(this.#member.peers.contacts.silentLast(candidates));
     return () => this.#cancel?.();
   }
 

@@ -9,6 +9,7 @@ import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import { EVERY_GROUP } from "./group-links.ts";
 import type { Member } from "./member.ts";
+import { CONTACT, encodeContact } from "./site-contacts.ts";
 
 /** Hands a message of another replica to its shard. Throws the refusal. */
 export function answerGroup(member: Member, call: DataCall, respond: Responder): void {
@@ -17,6 +18,10 @@ export function answerGroup(member: Member, call: DataCall, respond: Responder):
   const { collection, partition, from, to, payload } = decodeGroupMessage(call.request);
   if (to !== member.incarnation) {
     throw refuse("INCARNATION_MISMATCH", `this store is not ${to} but another one`);
+  }
+  if (partition === CONTACT) {
+    respond.ok([encodeContact(member.served?.generation ?? 0n)]);
+    return;
   }
   if (partition === EVERY_GROUP) {
     member.receiveForGroups(from, payload, (answer) => respond.ok([answer]));

@@ -1,7 +1,7 @@
 import { assert, errorReasons } from "#api/base/index.ts";
 import type { CollectionSpec, Grid, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import { packageOf } from "#workloads/core/grid/demand/index.ts";
-import { checkSpec } from "#workloads/core/grid/meta/index.ts";
+import { checkSpec, founderOf, historyProblem } from "#workloads/core/grid/meta/index.ts";
 import type {
   KvEngine,
   Store,
@@ -194,6 +194,12 @@ export class Member {
     return this.#open?.format.incarnation ?? "";
   }
 
+  /** Names the history that the store serves; empty while it serves no generation. */
+  get founder(): string {
+    const { served } = this;
+    return served === undefined ? "" : founderOf(served, this.#open?.format.identity ?? "");
+  }
+
   /** Objects per shard of this member. Shard ids count from 1, as upstream's do. */
   stats() {
     return this.collections.flatMap((collection, position) =>
@@ -291,6 +297,7 @@ export class Member {
       await prepare(spec);
       if (spec.objectIds === "Exact") await this.#options.dataDir.allowExactIds();
       if (spec.grid !== undefined) await host.allowExtendedFormat();
+      if (spec.sites.length > 0) await this.#options.dataDir.allowSites();
       const key = systemKey(`applied/${spec.collection}`);
       await host.store.commit([
         { key, value: encodeSpec(spec), index: 0 },
@@ -483,7 +490,8 @@ export class Member {
       await prepare(spec);
       this.#serve(host, spec);
     }
-    const meta = standalone || fixedOrdinal !== undefined ? undefined : await this.#openMeta(host);
+    const hasOperator = !standalone && fixedOrdinal === undefined;
+    const meta = hasOperator ? await this.#openMeta(host, format.identity) : undefined;
     if (groups.damage !== undefined) {
       // Every group has durably forgotten what it had: nothing relies on what was lost.
       await committer.drain();
@@ -493,10 +501,10 @@ export class Member {
     return { format, host, engine: raw, guard, meta };
   }
 
-  async #openMeta({ groups, store }: CollectionHost): Promise<MetaGroup> {
+  async #openMeta({ groups, store }: CollectionHost, identity: string): Promise<MetaGroup> {
     const { collection, ordinal } = this.owner;
     const onChange = (): void => this.#changed();
-    const meta = new MetaGroup({ host: groups, store, collection, ordinal, onChange });
+    const meta = new MetaGroup({ host: groups, store, collection, ordinal, identity, onChange });
     await meta.start();
     const { served } = this;
     if (served !== undefined) await meta.serve(served);
@@ -513,6 +521,7 @@ export class Member {
     }
     const members = this.collections.flatMap((collection) => collection.members);
     this.peers.retain([...members, ...(this.#grid?.spec.members ?? [])]);
+    this.peers.contacts.follow(spec, this.owner.ordinal);
     this.#options.log.info("generation in force", {
       collection: spec.collection,
       generation: String(spec.generation),
@@ -524,7 +533,7 @@ export class Member {
   #serveGrid(host: CollectionHost, spec: CollectionSpec, grid: Grid): void {
     const classes = this.#grid?.classes ?? new GridClasses(host);
     this.#grid = { spec, classes };
-    this.peers.learn(spec.members);
+    this.peers.learn(spec);
     classes.apply(grid);
     this.#collections.clear();
     for (const { collection } of classes.held) this.#collections.set(collection.name, collection);
@@ -553,15 +562,21 @@ export class Member {
     throw refuse("NOT_META_VOTER", `ordinal ${this.owner.ordinal} has no vote`);
   }
 
-  #requireOwn({ collection: name, grid, package: packageName }: CollectionSpec): void {
+  /** Throws WRONG_MEMBER or OTHER_HISTORY unless the generation is one for this store. */
+  #requireOwn(spec: CollectionSpec): void {
+    const { collection: name, grid, package: packageName } = spec;
     const { collection } = this.owner;
     const { gridOf } = this.#options;
     if (gridOf !== (grid && packageName)) {
       const what = gridOf === undefined ? "no member of a grid" : `a member of a grid of ${gridOf}`;
       throw refuse("WRONG_MEMBER", `this is ${what}`);
     }
-    if (collection === name || collection === STANDALONE_OWNER.collection) return;
-    throw refuse("WRONG_MEMBER", `this is a member of ${collection}, not of ${name}`);
+    if (collection !== name && collection !== STANDALONE_OWNER.collection) {
+      throw refuse("WRONG_MEMBER", `this is a member of ${collection}, not of ${name}`);
+    }
+    const { identity } = this.#requireStore().format;
+    const problem = historyProblem({ identity, held: this.served ?? this.committed }, spec);
+    if (problem !== undefined) throw refuse("OTHER_HISTORY", problem);
   }
 
   #changed(): void {

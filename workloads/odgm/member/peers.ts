@@ -1,17 +1,34 @@
 // Links to the other members of the collection, one per member, opened when first needed.
-import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
+import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { Logger } from "#api/base/index.ts";
+import { siteIdentityOf, siteOf } from "#api/workload/odgm-sites.ts";
+import type { Peer } from "#api/workload/peers.ts";
 import type { DialTarget } from "#workloads/platform/http2/index.ts";
 import type { GrpcFailure, ServerCall, TlsFolder } from "#workloads/platform/index.ts";
 import { StreamClient } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
+import { nodeTime } from "../base/timers.ts";
+import { askOverLink, SiteContacts } from "./site-contacts.ts";
 
 /** Metadata of a link: the incarnation of the store that the caller expects at the other end. */
 const STORE_HEADER = "oaas-store";
 
-/** The refusal for a link that expects another store than this one. */
-export function refusalOfLink(stream: ServerCall, incarnation: string): GrpcFailure | undefined {
+/** Metadata of a link: the founder of the generation that the caller serves. */
+const FOUNDER_HEADER = "oaas-founder";
+
+/**
+ * The refusal for a link that expects another store than this one, or that comes from another
+ * history. Groups of two histories have the same numbers, so their messages must never meet.
+ */
+export function refusalOfLink(
+  stream: Pick<ServerCall, "header">,
+  { incarnation, founder }: { readonly incarnation: string; readonly founder: string },
+): GrpcFailure | undefined {
+  const theirs = stream.header(FOUNDER_HEADER);
+  if (theirs !== undefined && founder !== "" && theirs !== founder) {
+    return refuse("STORE_FOREIGN", `a member serves the history of ${founder}, not of ${theirs}`);
+  }
   const expected = stream.header(STORE_HEADER);
   if (expected === undefined || expected === incarnation) return undefined;
   return refuse("STORE_FOREIGN", `a member runs without its store ${expected}`);
@@ -31,16 +48,37 @@ export class Peers {
   readonly #options: PeerOptions;
   readonly #links = new Map<string, StreamClient>();
   readonly #known = new Map<string, CollectionMember>();
+  /** URI SANs of the members of generations with sites, by link address. Filled by `learn`. */
+  readonly #identities = new Map<string, string>();
+  /** Set by `learn`; empty until a generation names its founder. */
+  #founder = "";
+  /** Which of the other sites answer. */
+  readonly contacts = new SiteContacts(nodeTime, (member, answered) =>
+    askOverLink(this.linkTo(member), member, answered),
+  );
 
   constructor(options: PeerOptions) {
     this.#options = options;
   }
 
   /** The members of a generation; those of earlier ones are not forgotten. */
-  learn(members: readonly CollectionMember[]): void {
-    for (const member of members) {
+  learn(spec: Pick<CollectionSpec, "members" | "sites" | "founder">): void {
+    this.#founder = spec.founder;
+    for (const member of spec.members) {
       if (member.incarnation !== "") this.#known.set(member.incarnation, member);
+      const site = siteOf(spec, member.ordinal);
+      if (site !== undefined) this.#identities.set(member.linkAddress, siteIdentityOf(site));
     }
+  }
+
+  /** The other clusters, as the folder of certificates lists them now. */
+  get clusters(): readonly Peer[] {
+    return this.#options.tls?.folder.current().peers ?? [];
+  }
+
+  /** Whether callers should prefer another member: its link is down, or its site is silent. */
+  isAway(member: CollectionMember): boolean {
+    return this.linkTo(member).isAway || this.contacts.isSilent(member);
   }
 
   /** The member whose store has this incarnation, as of the last generation that named it. */
@@ -58,7 +96,10 @@ export class Peers {
     const link = new StreamClient({
       service: "Link",
       target: this.targetOf(address),
-      metadata: namesStores === true ? [STORE_HEADER, member.incarnation] : [],
+      metadata: [
+        ...(namesStores === true ? [STORE_HEADER, member.incarnation] : []),
+        ...(this.#founder === "" ? [] : [FOUNDER_HEADER, this.#founder]),
+      ],
       log: calm(log.child({ peer: address })),
     });
     this.#links.set(key, link);
@@ -69,7 +110,8 @@ export class Peers {
   targetOf(address: string): DialTarget {
     const { tls } = this.#options;
     if (tls === undefined) return { address };
-    return { address, tls: { folder: tls.folder, serverIdentity: tls.identity } };
+    const serverIdentity = this.#identities.get(address) ?? tls.identity;
+    return { address, tls: { folder: tls.folder, serverIdentity } };
   }
 
   /** Closes links to members that are not in the generation any more. */
@@ -83,6 +125,7 @@ export class Peers {
   }
 
   close(): void {
+    this.contacts.close();
     this.retain([]);
   }
 

@@ -13,12 +13,13 @@ import { systemKey } from "#workloads/core/grid/store/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { refuse } from "../base/errors.ts";
-import type { CommandOutcome, Group, WantedGroup } from "../raft/group.ts";
+import type { CommandOutcome, Group } from "../raft/group.ts";
 import { META_GROUP } from "../raft/group.ts";
 import type { GroupHost } from "../raft/host.ts";
 import { raftStatusOf } from "../raft/raft-status.ts";
 import type { MetaLog, ProposeOutcome } from "./meta-log.ts";
 import { MetaMachine } from "./meta-machine.ts";
+import { wantedGroupOf } from "./replicas.ts";
 import { contentDigest, decodeSpec, encodeSpec, withGeneration } from "./spec.ts";
 
 /** What a meta group runs on. */
@@ -27,11 +28,13 @@ export interface MetaGroupOptions {
   readonly store: Pick<Store, "get" | "commit">;
   readonly collection: string;
   readonly ordinal: number;
+  /** The identity that the store was formatted with. */
+  readonly identity: string;
   /** Generation, leader or members changed. */
   readonly onChange: () => void;
 }
 
-/** Ordinal of the member that founds the group. */
+/** Ordinal of the member that founds the group of a collection without sites. */
 const FOUNDER = 0;
 /** A founder leads within two elections. */
 const LEADING_MS = 5_000;
@@ -41,6 +44,8 @@ const LEADING_MS = 5_000;
  * ordinal 0 founds it alone, with the first generation; a member that a generation names as voter
  * joins when it is told of that generation, and leaves when the group has removed it. What the
  * first releases kept as a record of ordinal 0 is taken over when the group is founded.
+ *
+ * With sites, ordinal 0 may be gone for good, so the member that the proposer asks is the founder.
  */
 export class MetaGroup implements MetaLog {
   readonly #options: MetaGroupOptions;
@@ -90,7 +95,7 @@ export class MetaGroup implements MetaLog {
   propose(expected: bigint, wanted: CollectionSpec): Promise<ProposeOutcome> {
     return this.#proposals.run(async () => {
       if (this.#group === undefined) {
-        this.#requireFounder();
+        this.#requireFounder(wanted, wanted.founder === this.#options.identity);
         // Only a proposer that expects no earlier generation may found the group.
         if (expected !== 0n) return { kind: "conflict", current: 0n };
         await this.#found();
@@ -113,7 +118,10 @@ export class MetaGroup implements MetaLog {
 
   adopt(spec: CollectionSpec): Promise<ProposeOutcome> {
     return this.#proposals.run(async () => {
-      if (this.#group === undefined) await this.#found();
+      if (this.#group === undefined) {
+        this.#requireFounder(spec, true);
+        await this.#found();
+      }
       const group = await this.#leading();
       if (group === undefined) return this.#notLeader();
       const current = this.#machine.committed;
@@ -148,14 +156,14 @@ export class MetaGroup implements MetaLog {
     await this.#options.store.commit([{ key: this.#markKey, value, index: 0 }]);
   }
 
-  #requireFounder(): void {
+  /** Throws NOT_META_VOTER unless this member may found a group for `spec`. */
+  #requireFounder(spec: CollectionSpec, mayFoundWithSites: boolean): void {
     const { ordinal } = this.#options;
-    if (ordinal === FOUNDER) return;
+    if (spec.sites.length === 0 ? ordinal === FOUNDER : mayFoundWithSites) return;
     throw refuse("NOT_META_VOTER", `ordinal ${ordinal} has no vote in the meta group`);
   }
 
   async #found(): Promise<void> {
-    this.#requireFounder();
     const { store } = this.#options;
     await this.#mark(true);
     this.#open(true);
@@ -191,7 +199,7 @@ export class MetaGroup implements MetaLog {
     const members = newest === undefined ? [] : votersOf(newest);
     // Before it knows any better, the group is the one that it is.
     if (newest !== undefined && members.length > 0) {
-      this.#group?.setWanted({ generation: newest.generation, members } satisfies WantedGroup);
+      this.#group?.setWanted(wantedGroupOf(newest, members));
     }
     this.#wake();
     this.#options.onChange();

@@ -4,6 +4,21 @@ import type {
   CollectionSpec,
   PartitionAssignment,
 } from "#api/gen/oaas-admin_pb.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+
+import type { WantedGroup } from "../raft/group.ts";
+
+/** Links between sites flap, and every change of leader pauses writes. */
+const SITE_PROBATION_MS = 30_000;
+
+/** What a generation wants of a Raft group with these voters, the preferred leader first. */
+export function wantedGroupOf(
+  { generation, sites }: Pick<CollectionSpec, "generation" | "sites">,
+  members: readonly MemberId[],
+): WantedGroup {
+  const wanted = { generation, members };
+  return sites.length > 1 ? { ...wanted, probationMs: SITE_PROBATION_MS } : wanted;
+}
 
 /** The members that hold a partition and shall, the primary first. */
 export function replicasOf(spec: CollectionSpec, partition: number): readonly CollectionMember[] {

@@ -39,6 +39,7 @@ import type { ShardLag } from "./metrics.ts";
 import { OdgmMetrics } from "./metrics.ts";
 import type { Servers } from "./servers.ts";
 import { closeServers, startHealth, startServers } from "./servers.ts";
+import { observeSites } from "./site-metrics.ts";
 import { parseCollections, warnOfOptions } from "./standalone.ts";
 
 /** What the program needs from the process it runs in. */
@@ -285,6 +286,7 @@ function lagOf(shard: Shard): ShardLag {
 }
 
 function observeMember(metrics: OdgmMetrics, member: Member): void {
+  observeSites(metrics.registry, member);
   metrics.observe(() => ({
     shards: member.collections.flatMap((collection) =>
       collection.ownShards.map((shard) => {

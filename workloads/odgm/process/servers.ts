@@ -25,6 +25,7 @@ import { refusalOfLink } from "../member/peers.ts";
 import { addAdmin } from "../serve/admin.ts";
 import type { ServiceContext } from "../serve/services.ts";
 import { addDataServices, addLink } from "../serve/services.ts";
+import { adminAdmission, linkAdmission } from "./admission.ts";
 import type { MemberTls } from "./certificates.ts";
 import type { OdgmMetrics } from "./metrics.ts";
 
@@ -59,26 +60,22 @@ export async function startServers(
   const { config, version } = options;
   const { member, context, tls, fixed } = parts;
   const { role } = config;
-  const admit = (identities: readonly string[]) =>
-    tls === undefined ? {} : { tls: { folder: tls.folder, admit: identities } };
+  const admit = (admission: typeof linkAdmission) =>
+    tls === undefined ? {} : { tls: { folder: tls.folder, admit: admission(tls, member) } };
   const admin =
     role.kind === "member"
-      ? await startGrpcServer(
-          { listen: role.adminListen, ...admit([tls?.adminIdentity ?? ""]) },
-          (server) => addAdmin(server, member, version),
+      ? await startGrpcServer({ listen: role.adminListen, ...admit(adminAdmission) }, (server) =>
+          addAdmin(server, member, version),
         )
       : undefined;
   const loopback = options.hasLoopbackLink === true ? { host: "127.0.0.1", port: 0 } : undefined;
   const linkListen = role.kind === "member" ? role.linkListen : (fixed?.linkListen ?? loopback);
   const link =
     linkListen &&
-    (await startGrpcServer(
-      { listen: linkListen, ...admit(tls?.linkIdentities ?? []) },
-      (server) => {
-        addLinkPort(server, member, context);
-        fixed?.member.addService(server);
-      },
-    ));
+    (await startGrpcServer({ listen: linkListen, ...admit(linkAdmission) }, (server) => {
+      addLinkPort(server, member, context);
+      fixed?.member.addService(server);
+    }));
   const unread = {
     bytesMax: UNREAD_BYTES_MAX,
     log: options.log,
@@ -92,7 +89,7 @@ export async function startServers(
 
 /** Registers every service of port 8081. */
 export function addLinkPort(server: GrpcServices, member: Member, context: ServiceContext): void {
-  addLink(server, context, (stream) => refusalOfLink(stream, member.incarnation));
+  addLink(server, context, (stream) => refusalOfLink(stream, member));
   addBackup(server, member);
 }
 

@@ -33,6 +33,8 @@ interface Peer {
   hasLostTwice: boolean;
   /** Set by `check`, which reports each such change once; reset by `recordReceived`. */
   isDown: boolean;
+  /** When the peer last came back from being down. Set by `recordReceived`. */
+  backAtMs: number;
   /** The status (resignation and disk space) that the peer reported in its last message. */
   note: PeerNote;
   unansweredBytes: number;
@@ -66,6 +68,7 @@ export class FailureDetector {
         lostAtMs: undefined,
         hasLostTwice: false,
         isDown: false,
+        backAtMs: Number.NEGATIVE_INFINITY,
         note: { isResigned: false, disk: "room" },
         unansweredBytes: 0,
       });
@@ -86,6 +89,7 @@ export class FailureDetector {
     const wasDown = peer.isDown;
     const hasStatusChanged =
       peer.note.isResigned !== note.isResigned || peer.note.disk !== note.disk;
+    if (wasDown) peer.backAtMs = nowMs;
     peer.heardAtMs = nowMs;
     peer.lostAtMs = undefined;
     peer.hasLostTwice = false;
@@ -125,6 +129,12 @@ export class FailureDetector {
 
   isDown(member: MemberId): boolean {
     return this.peers.get(member)?.isDown ?? true;
+  }
+
+  /** True if the peer is down, or has been down at some time since `sinceMs`. */
+  wasDownSince(member: MemberId, sinceMs: number): boolean {
+    const peer = this.peers.get(member);
+    return peer === undefined || peer.isDown || peer.backAtMs > sinceMs;
   }
 
   isResigned(member: MemberId): boolean {

@@ -124,6 +124,11 @@ export interface WantedGroup {
   readonly generation: bigint;
   /** The desired voters. The first one is the preferred leader. */
   readonly members: readonly MemberId[];
+  /**
+   * After the preferred leader was unreachable, it must answer for this long before leadership
+   * returns to it. Absent: it only has to catch up.
+   */
+  readonly probationMs?: number;
 }
 
 /** The leader's view of another member's replication progress. */

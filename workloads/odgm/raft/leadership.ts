@@ -43,7 +43,10 @@ export interface LeadershipHost {
   readonly self: MemberId;
   readonly isResigned: boolean;
   readonly disk: DiskRoom;
-  readonly detector: Pick<FailureDetector, "diskOf" | "isAnyFull" | "isDown" | "isResigned">;
+  readonly detector: Pick<
+    FailureDetector,
+    "diskOf" | "isAnyFull" | "isDown" | "isResigned" | "wasDownSince"
+  >;
   nowMs(): number;
 }
 
@@ -195,12 +198,16 @@ export class Leadership {
       isResigned: (member) =>
         member === host.self ? host.isResigned : host.detector.isResigned(member),
       isFull: (member) => this.isFull(member),
+      isOnProbation: (member) => this.isOnProbation(member),
     });
     switch (next.kind) {
       case "settled":
         // A leader with a full disk keeps checking, because a member with space may catch up.
         if (this.isConfigKnown) return host.disk !== "room";
         this.confirmConfig();
+        return true;
+      case "probation":
+        if (!this.isConfigKnown) this.confirmConfig();
         return true;
       case "wait":
         return true;
@@ -214,6 +221,12 @@ export class Leadership {
       default:
         return assertNever(next);
     }
+  }
+
+  private isOnProbation(member: MemberId): boolean {
+    const { probationMs } = this.wanted;
+    if (probationMs === undefined) return false;
+    return this.host.detector.wasDownSince(member, this.host.nowMs() - probationMs);
   }
 
   private transfer(target: MemberId): void {

@@ -9,6 +9,8 @@ export interface OtherMembers {
   isResigned(member: MemberId): boolean;
   /** Members whose disk is full: they lead only if no other member can. */
   isFull(member: MemberId): boolean;
+  /** Members that were unreachable too recently for leadership to return to them. */
+  isOnProbation(member: MemberId): boolean;
 }
 
 /** What to do next. */
@@ -17,6 +19,8 @@ export type Step =
   | { readonly kind: "transfer"; readonly target: MemberId }
   /** Something is on its way; look again later. */
   | { readonly kind: "wait"; readonly why: string }
+  /** The group is as wanted, except that its preferred leader is on probation. */
+  | { readonly kind: "probation" }
   /** The group is as wanted. */
   | { readonly kind: "settled" };
 
@@ -87,6 +91,7 @@ function nextLeader(view: GroupView, wanted: readonly MemberId[], around: OtherM
   const [first] = wanted;
   const isOut = (member: MemberId): boolean => around.isResigned(member) || around.isFull(member);
   if (first === undefined || first === view.self || isOut(first)) return { kind: "settled" };
+  if (around.isOnProbation(first)) return { kind: "probation" };
   if (canLead(first)) return { kind: "transfer", target: first };
   return { kind: "wait", why: `the preferred leader ${first} is not ready` };
 }

@@ -126,9 +126,22 @@ export function statusOf(member: Member, version: string): MemberStatus {
     convertsBasic: true,
     servesReferences: true,
     checksVariables: true,
+    ...sitesOf(member),
     ...(member.committed === undefined ? {} : { committed: member.committed }),
     ...(member.metaStatus === undefined ? {} : { meta: member.metaStatus }),
   });
+}
+
+function sitesOf({ founder, peers }: Member) {
+  const clusters = (isRevoked: boolean): string[] =>
+    peers.clusters.filter((one) => one.isRevoked === isRevoked).map(({ cluster }) => cluster);
+  return {
+    servesSites: true,
+    founder,
+    sites: peers.contacts.sites.map((site) => ({ ...site, silentMs: BigInt(site.silentMs) })),
+    trustedClusters: clusters(false),
+    revokedClusters: clusters(true),
+  };
 }
 
 function shardsOf(member: Member): ShardStatus[] {
@@ -222,6 +235,8 @@ function fingerprint(status: MemberStatus): string {
     [status.storeState, status.storeMessage, `${generation}/${metaGeneration}`, resigned],
     [status, ...status.classes].map(({ wantedObjectIds }) => wantedObjectIds),
     groupPrint(meta),
+    status.sites.map(({ site, reachable, generation: theirs }) => `${site}:${reachable}:${theirs}`),
+    [status.trustedClusters, status.revokedClusters],
     shards.map(({ partition, state, leader, unheard, retired, inherited, raft, moves }) => [
       [partition, state, leader, unheard, retired, inherited],
       moves.map(({ id, progress }) => `${id}:${progress}`),

@@ -44,6 +44,8 @@ const FORMAT_VERSION_EXACT_IDS = 3;
  * converted to Raft, durable calls on Basic, or several classes.
  */
 const FORMAT_VERSION_EXTENDED = 4;
+/** The same layout with a generation that has sites, which a program of format 4 would ignore. */
+const FORMAT_VERSION_SITES = 5;
 /** The layout without a log; such a store is upgraded to version 2 when it is opened. */
 const FORMAT_VERSION_LMDB = 1;
 
@@ -188,6 +190,11 @@ export class DataDir {
     return this.#raiseTo(FORMAT_VERSION_EXTENDED);
   }
 
+  /** Durably marks a formatted store as one that may hold a generation with sites. */
+  allowSites(): Promise<void> {
+    return this.#raiseTo(FORMAT_VERSION_SITES);
+  }
+
   /** Why the folder cannot be worked on while no member runs; undefined: it can. */
   async problem(): Promise<string | undefined> {
     if (!existsSync(this.#file(FORMAT_FILE))) return "the store has never been formatted";
@@ -223,9 +230,9 @@ export class DataDir {
     if (!existsSync(this.#file(FORMAT_FILE))) return this.#openWithoutFormat();
     const text = await readFile(this.#file(FORMAT_FILE), "utf8");
     const version = readVersion(text);
-    const isInRange = version >= FORMAT_VERSION_LMDB && version <= FORMAT_VERSION_EXTENDED;
+    const isInRange = version >= FORMAT_VERSION_LMDB && version <= FORMAT_VERSION_SITES;
     if (!Number.isInteger(version) || !isInRange) {
-      const known = `this program knows up to ${FORMAT_VERSION_EXTENDED}`;
+      const known = `this program knows up to ${FORMAT_VERSION_SITES}`;
       return refused(`format version ${version}; ${known}`);
     }
     const format = JSON.parse(text) as FormatRecord;

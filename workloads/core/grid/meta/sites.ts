@@ -36,6 +36,30 @@ function checkSite(site: CollectionSite, nextSite: number): SpecProblem | undefi
   return invalid(`site ${number}: two functions have one name`);
 }
 
+/**
+ * The history that a generation belongs to, on a store with this identity. Only the stores that
+ * founded a collection serve generations that name no founder.
+ */
+export function founderOf(spec: Pick<CollectionSpec, "founder">, identity: string): string {
+  return spec.founder === "" ? identity : spec.founder;
+}
+
+/**
+ * Why a store with this identity must refuse `offered`; undefined if that continues the history of
+ * the generation that the store holds, or if it holds none.
+ */
+export function historyProblem(
+  store: { readonly identity: string; readonly held: Pick<CollectionSpec, "founder"> | undefined },
+  offered: Pick<CollectionSpec, "founder">,
+): string | undefined {
+  if (store.held === undefined) return undefined;
+  const own = founderOf(store.held, store.identity);
+  const other = founderOf(offered, store.identity);
+  if (own === other) return undefined;
+  const fix = "a store joins another history only after it has been emptied";
+  return `founder is ${other}, but this store serves the history of ${own}: ${fix}`;
+}
+
 /** Undefined if the history stays, every site stays where it is, and new sites have new numbers. */
 export function checkSiteSteps(
   current: CollectionSpec,

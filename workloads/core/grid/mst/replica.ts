@@ -190,12 +190,12 @@ export class MstReplica {
 
   /**
    * How long ago the oldest of the last completed pulls began, one of each other member; a member
-   * that was not pulled from yet counts from `sinceMs`. 0 without others.
+   * that was not pulled from yet counts from `sinceMs`. 0 without others. If `among` is given,
+   * only those members count.
    */
-  ageMs(monotonicMs: number, sinceMs: number): number {
-    const ages = this.#others.map(
-      (member) => monotonicMs - (this.#known.sinceMs(member) ?? sinceMs),
-    );
+  ageMs(monotonicMs: number, sinceMs: number, among?: ReadonlySet<string>): number {
+    const counted = this.#others.filter((member) => among?.has(member) ?? true);
+    const ages = counted.map((member) => monotonicMs - (this.#known.sinceMs(member) ?? sinceMs));
     return Math.max(0, ...ages);
   }
 

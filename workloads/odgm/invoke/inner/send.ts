@@ -8,7 +8,7 @@ import { reasonRow } from "#api/workload/reasons.ts";
 import { ALARM_OPTION } from "#api/workload/write-limits.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 
-import { statusName } from "../../events/deliver.ts";
+import { mayBeInOtherSite, statusName } from "../../events/deliver.ts";
 import type { CallEnded } from "../function-call.ts";
 import type { InnerHost, InnerJob } from "./inner-job.ts";
 import { callerHeaders } from "./inner-job.ts";
@@ -38,7 +38,10 @@ export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => voi
   invoker.invoke({ ...what, isWanted: job.call.isWanted, isAsyncIfDurable: true }, (outcome) => {
     if (outcome.kind === "failed") {
       const { failure } = outcome;
-      const isTransient = outcome.isTransient || mayBeTakenLater(failure.code);
+      const isTransient =
+        outcome.isTransient ||
+        mayBeTakenLater(failure.code) ||
+        mayBeInOtherSite(host.specOf(job.spec.collection), failure);
       if (!isTransient) {
         log.error("a sent call was refused", { ...target, reason: failure.message });
       }

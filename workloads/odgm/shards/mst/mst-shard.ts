@@ -191,6 +191,11 @@ export class MstShard implements Shard {
     return Math.round(this.#replica.ageMs(this.#time.clock.monotonicMs(), this.#startedMs));
   }
 
+  /** As {@link lagMs}, but only behind the replicas with these incarnations. */
+  lagMsBehind(members: ReadonlySet<string>): number {
+    return this.#replica.ageMs(this.#time.clock.monotonicMs(), this.#startedMs, members);
+  }
+
   /** There is no order of writes in which slots could be given up; see {@link places}. */
   readonly slots = undefined;
   /** What has ended goes with the tombstones. */

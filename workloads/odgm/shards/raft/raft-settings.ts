@@ -5,7 +5,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { historyAt } from "#api/workload/grid.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
-import { replicasOf } from "../../meta/replicas.ts";
+import { replicasOf, wantedGroupOf } from "../../meta/replicas.ts";
 import { DEFAULT_GROUP_SETTINGS } from "../../raft/group.ts";
 import type { GroupHost } from "../../raft/host.ts";
 import type { RaftShardSettings } from "./raft-shard.ts";
@@ -39,7 +39,7 @@ export function raftSettings(
   const entries = Number(spec.options[RAFT_OPTIONS.logEntriesMax] ?? "");
   return {
     // Incarnations name members.
-    wanted: { generation: spec.generation, members: members as MemberId[] },
+    wanted: wantedGroupOf(spec, members as MemberId[]),
     founders: founders as MemberId[],
     leaseReads: spec.options[RAFT_OPTIONS.leaseReads] === "true",
     logEntriesMax: entries > 0 ? entries : DEFAULT_GROUP_SETTINGS.logEntriesMax,

@@ -1,0 +1,32 @@
+// Which clients the mTLS ports of a member admit. Beside the identities of its pod's environment,
+// these are the programs of the generation's other sites, so adding a site restarts nothing.
+import { siteIdentityOf } from "#api/workload/odgm-sites.ts";
+import { clusterOfIdentity, mayAdminister, mayLink } from "#api/workload/peers.ts";
+
+import type { Member } from "../member/member.ts";
+import type { MemberTls } from "./certificates.ts";
+
+/** Whether a client with this verified URI SAN may call the gRPC method with this path. */
+type Admission = (identity: string, path: string) => boolean;
+
+/** Port 8082: the cluster's own operator may do everything, see `mayAdminister` for the others. */
+export function adminAdmission({ folder, adminIdentity }: MemberTls): Admission {
+  return (identity, path) => {
+    const method = path.slice(path.lastIndexOf("/") + 1);
+    return identity === adminIdentity || mayAdminister(folder.current().peers, identity, method);
+  };
+}
+
+/** Port 8081: the members of all sites, and the gateways of their clusters. */
+export function linkAdmission(
+  { folder, linkIdentities, peers }: MemberTls,
+  member: Pick<Member, "served">,
+): Admission {
+  const ownCluster = clusterOfIdentity(peers.identity);
+  return (identity) => {
+    if (linkIdentities.includes(identity)) return true;
+    const members = (member.served?.sites ?? []).map(siteIdentityOf);
+    if (clusterOfIdentity(identity) === ownCluster) return members.includes(identity);
+    return mayLink(folder.current().peers, identity, members);
+  };
+}
