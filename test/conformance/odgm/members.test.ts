@@ -417,7 +417,7 @@ describe("a member that comes back", () => {
     const newer = await grid.start(1);
     const refused = await newer.admin.getStatus({}, options);
     expect(refused.storeState).toBe(StoreState.REFUSED);
-    expect(refused.storeMessage).toMatch(/format version 5; this program knows up to 4/);
+    expect(refused.storeMessage).toMatch(/format version 6; this program knows up to 5/);
     const client = new DataClient(newer.odgm.at("grpc"), COLLECTION);
     expect(await failureOf(client.get("a"))).toMatchObject({ code: "STORE_REFUSED" });
     client.close();

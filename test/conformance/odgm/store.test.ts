@@ -190,11 +190,11 @@ describe("a program and stores of other formats", () => {
     const before = filesOf(dataDir);
     expect(await refusalOf(dataDir)).toMatchObject({
       code: "STORE_REFUSED",
-      message: expect.stringMatching(/format version 5; this program knows up to 4/),
+      message: expect.stringMatching(/format version 6; this program knows up to 5/),
     });
     expect(await compact(dataDir)).toMatchObject({
       code: 3,
-      log: expect.stringMatching(/version 5/),
+      log: expect.stringMatching(/version 6/),
     });
     expect(filesOf(dataDir)).toEqual(before);
   });
