@@ -73,7 +73,7 @@ export class Peers {
 
   /** The other clusters, as the folder of certificates lists them now. */
   get clusters(): readonly Peer[] {
-    return this.#options.tls?.folder.current().peers ?? [];
+    return this.#options.tls?.folder.peers() ?? [];
   }
 
   /** Whether callers should prefer another member: its link is down, or its site is silent. */

@@ -6,6 +6,7 @@ import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, RaftRole } from "#api/gen/oaas-admin_pb.ts";
+import { siteNumberOf } from "#api/workload/odgm-sites.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import { systemKey } from "#workloads/core/grid/store/index.ts";
 
@@ -58,6 +59,7 @@ class Village {
       },
       collection: COLLECTION,
       ordinal,
+      identity: `record of site ${siteNumberOf(ordinal)}`,
       onChange: () => undefined,
     });
     this.groups.set(id, group);
@@ -243,5 +245,35 @@ describe("a group of three voters", () => {
     village.kill(C);
     await village.bring(A, 3n, spec([A, B, C], [A], "alone"));
     expect(village.of(A).status).toMatchObject({ role: RaftRole.LEADER, voters: [A] });
+  });
+});
+
+describe("a collection whose site 0 is gone", () => {
+  const ofSite = (founder: string): CollectionSpec => {
+    const alone = spec([B], [B]);
+    return create(CollectionSpecSchema, {
+      ...alone,
+      members: alone.members.map((member) => ({ ...member, ordinal: 256 })),
+      sites: [{ number: 1, environment: "edge", cluster: "e", namespace: "shop", name: "cart" }],
+      nextSite: 2,
+      founder,
+    });
+  };
+
+  it("is adopted by a member of another site, and goes on from there", async () => {
+    const village = new Village();
+    const group = await village.start(B, 256);
+    const served = { ...ofSite("record of site 0"), generation: 7n };
+    expect(await village.ends(group.adopt(served))).toEqual({ kind: "committed", generation: 7n });
+    await village.bring(B, 7n, { ...served, options: { note: "next" } });
+  });
+
+  it("is founded only by a store that the first generation names as its founder", async () => {
+    const village = new Village();
+    await village.start(B, 256);
+    await expect(village.propose(B, 0n, ofSite("record of site 2"))).rejects.toMatchObject({
+      code: "NOT_META_VOTER",
+    });
+    await village.bring(B, 0n, ofSite("record of site 1"));
   });
 });

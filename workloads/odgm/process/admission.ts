@@ -2,6 +2,7 @@
 // these are the programs of the generation's other sites, so adding a site restarts nothing.
 import { siteIdentityOf } from "#api/workload/odgm-sites.ts";
 import { clusterOfIdentity, mayAdminister, mayLink } from "#api/workload/peers.ts";
+import type { GrpcServer } from "#workloads/platform/index.ts";
 
 import type { Member } from "../member/member.ts";
 import type { MemberTls } from "./certificates.ts";
@@ -13,7 +14,7 @@ type Admission = (identity: string, path: string) => boolean;
 export function adminAdmission({ folder, adminIdentity }: MemberTls): Admission {
   return (identity, path) => {
     const method = path.slice(path.lastIndexOf("/") + 1);
-    return identity === adminIdentity || mayAdminister(folder.current().peers, identity, method);
+    return identity === adminIdentity || mayAdminister(folder.peers(), identity, method);
   };
 }
 
@@ -27,6 +28,19 @@ export function linkAdmission(
     if (linkIdentities.includes(identity)) return true;
     const members = (member.served?.sites ?? []).map(siteIdentityOf);
     if (clusterOfIdentity(identity) === ownCluster) return members.includes(identity);
-    return mayLink(folder.current().peers, identity, members);
+    return mayLink(folder.peers(), identity, members);
   };
+}
+
+/** Closes the open connections of a site as soon as the generation no longer lists it. */
+export function readmitOnNewGenerations(
+  link: Pick<GrpcServer, "readmit">,
+  member: Pick<Member, "served" | "watch">,
+): void {
+  let { served } = member;
+  member.watch(() => {
+    if (member.served === served) return;
+    served = member.served;
+    link.readmit();
+  });
 }

@@ -25,7 +25,7 @@ import { refusalOfLink } from "../member/peers.ts";
 import { addAdmin } from "../serve/admin.ts";
 import type { ServiceContext } from "../serve/services.ts";
 import { addDataServices, addLink } from "../serve/services.ts";
-import { adminAdmission, linkAdmission } from "./admission.ts";
+import { adminAdmission, linkAdmission, readmitOnNewGenerations } from "./admission.ts";
 import type { MemberTls } from "./certificates.ts";
 import type { OdgmMetrics } from "./metrics.ts";
 
@@ -76,6 +76,7 @@ export async function startServers(
       addLinkPort(server, member, context);
       fixed?.member.addService(server);
     }));
+  if (link !== undefined) readmitOnNewGenerations(link, member);
   const unread = {
     bytesMax: UNREAD_BYTES_MAX,
     log: options.log,

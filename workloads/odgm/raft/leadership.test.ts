@@ -73,6 +73,7 @@ function leading(wanted: readonly MemberId[] = ALL) {
       isAnyFull: false,
       isDown: () => false,
       isResigned: () => false,
+      wasDownSince: () => false,
     },
   };
   return { replica, leading: new Leadership(replica, host, { generation: 1n, members: wanted }) };

@@ -23,10 +23,18 @@ interface Seen {
   readonly behind?: readonly MemberId[];
   readonly resigned?: readonly MemberId[];
   readonly full?: readonly MemberId[];
+  readonly onProbation?: readonly MemberId[];
 }
 
 /** The next step of A, which leads. */
-function next({ config, wanted, behind = [], resigned = [], full = [] }: Seen): Step {
+function next({
+  config,
+  wanted,
+  behind = [],
+  resigned = [],
+  full = [],
+  onProbation = [],
+}: Seen): Step {
   const others = [...config.voters, ...config.learners].filter((member) => member !== A);
   const view: GroupView = {
     self: A,
@@ -55,6 +63,7 @@ function next({ config, wanted, behind = [], resigned = [], full = [] }: Seen): 
   return nextStep(view, wanted, {
     isResigned: (member) => resigned.includes(member),
     isFull: (member) => full.includes(member),
+    isOnProbation: (member) => onProbation.includes(member),
   });
 }
 
@@ -105,6 +114,13 @@ describe("leadership", () => {
     expect(next({ config, wanted: [B, A, C] })).toEqual({ kind: "transfer", target: B });
     expect(next({ config, wanted: [B, A, C], behind: [B] }).kind).toBe("wait");
     expect(next({ config, wanted: [A, B, C] }).kind).toBe("settled");
+  });
+
+  it("does not return to a member on probation, unless the leader resigns", () => {
+    const seen = { config, wanted: [B, A, C], onProbation: [B] };
+    expect(next(seen).kind).toBe("probation");
+    expect(next({ ...seen, resigned: [A] })).toEqual({ kind: "transfer", target: C });
+    expect(next({ ...seen, resigned: [A], behind: [C] })).toEqual({ kind: "transfer", target: B });
   });
 
   it("stays where it is while the first member has resigned", () => {

@@ -79,7 +79,8 @@ function nextChange(view: GroupView, wanted: readonly MemberId[]): Step | undefi
 function nextLeader(view: GroupView, wanted: readonly MemberId[], around: OtherMembers): Step {
   const canLead = (member: MemberId): boolean =>
     member !== view.self && isReady(view, member) && !around.isResigned(member);
-  const roomy = wanted.find((member) => canLead(member) && !around.isFull(member));
+  const withRoom = wanted.filter((member) => canLead(member) && !around.isFull(member));
+  const roomy = withRoom.find((member) => !around.isOnProbation(member)) ?? withRoom[0];
   if (around.isResigned(view.self)) {
     const heir = roomy ?? wanted.find(canLead);
     if (heir !== undefined) return { kind: "transfer", target: heir };

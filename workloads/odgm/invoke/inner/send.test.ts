@@ -42,6 +42,18 @@ it.each([
 });
 
 it.each([
+  [1, "decided"],
+  [2, "undone"],
+])("a sent call to an unknown class from a class with %d sites is %s", (count, want) => {
+  const host = hostOf((_call, respond) => void respond.fail(refuse("NO_CLASS", "no")));
+  const sites = Array.from({ length: count }, (_, number) => ({ number }));
+  const specOf = () => create(CollectionSpecSchema, { collection: "shop.Cart", sites });
+  const fates: string[] = [];
+  send({ ...host, specOf }, job, (_result, fate) => fates.push(fate));
+  expect(fates).toEqual([want]);
+});
+
+it.each([
   [{}, "send"],
   [{ [ALARM_OPTION]: "id" }, undefined],
 ])("a sent call with the options %j says that it is retried by %s", (options, want) => {
