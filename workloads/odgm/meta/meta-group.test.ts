@@ -5,7 +5,7 @@ import { describe, expect, it } from "@jest/globals";
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema, RaftRole } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSiteSchema, CollectionSpecSchema, RaftRole } from "#api/gen/oaas-admin_pb.ts";
 import { siteNumberOf } from "#api/workload/odgm-sites.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import { systemKey } from "#workloads/core/grid/store/index.ts";
@@ -251,10 +251,11 @@ describe("a group of three voters", () => {
 describe("a collection whose site 0 is gone", () => {
   const ofSite = (founder: string): CollectionSpec => {
     const alone = spec([B], [B]);
+    const site = { number: 1, environment: "edge", cluster: "e", namespace: "shop", name: "cart" };
     return create(CollectionSpecSchema, {
       ...alone,
       members: alone.members.map((member) => ({ ...member, ordinal: 256 })),
-      sites: [{ number: 1, environment: "edge", cluster: "e", namespace: "shop", name: "cart" }],
+      sites: [create(CollectionSiteSchema, site)],
       nextSite: 2,
       founder,
     });
