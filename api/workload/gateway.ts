@@ -34,6 +34,7 @@ export const GATEWAY_ENV = {
   routesFile: "ROUTES",
   environment: "ENVIRONMENT",
   odgm: "ODGM",
+  relayTargets: "RELAY_TARGETS",
   insecure: "INSECURE",
   corsOrigins: "CORS_ORIGINS",
   corsCredentials: "CORS_CREDENTIALS",
@@ -151,7 +152,8 @@ export function formatHostPort(at: HostPort): string {
   return at.host.includes(":") ? `[${at.host}]:${at.port}` : `${at.host}:${at.port}`;
 }
 
-class Reader {
+/** Reads the values of {@link GATEWAY_ENV}, and collects their problems. */
+export class GatewayEnvReader {
   readonly problems: string[] = [];
   readonly #env: Env;
 
@@ -212,7 +214,7 @@ function isOrigin(text: string): boolean {
   return !isUsualPort && /^https?:\/\/([a-z0-9._-]+|\[[0-9a-f:.]+\])(:\d{1,5})?$/.test(text);
 }
 
-function readCors(read: Reader): Pick<GatewayConfig, "corsOrigins" | "corsCredentials"> {
+function readCors(read: GatewayEnvReader): Pick<GatewayConfig, "corsOrigins" | "corsCredentials"> {
   const name = GATEWAY_ENV_PREFIX + GATEWAY_ENV.corsOrigins;
   const corsOrigins = (read.text(GATEWAY_ENV.corsOrigins) ?? "")
     .split(",")
@@ -232,7 +234,7 @@ function readCors(read: Reader): Pick<GatewayConfig, "corsOrigins" | "corsCreden
   return { corsOrigins, corsCredentials };
 }
 
-function readTargets(read: Reader): GatewayTargets {
+function readTargets(read: GatewayEnvReader): GatewayTargets {
   const odgm = read.address(GATEWAY_ENV.odgm);
   const routing = read.address(GATEWAY_ENV.routing);
   const routesFile = read.text(GATEWAY_ENV.routesFile);
@@ -262,7 +264,7 @@ function readTargets(read: Reader): GatewayTargets {
 }
 
 function readHealthListen(
-  read: Reader,
+  read: GatewayEnvReader,
   listen: HostPort,
   targets: GatewayTargets,
 ): HostPort | undefined {
@@ -275,7 +277,7 @@ function readHealthListen(
   return { host: isLoopbackHost(listen.host) ? listen.host : ANY_HOST, port };
 }
 
-function readTlsPort(read: Reader, plain: HostPort): Pick<GatewayConfig, "tlsPort"> {
+function readTlsPort(read: GatewayEnvReader, plain: HostPort): Pick<GatewayConfig, "tlsPort"> {
   const listen = read.address(GATEWAY_ENV.tlsListen);
   const certDir = read.text(GATEWAY_ENV.serverCertDir);
   if (certDir !== undefined) {
@@ -288,7 +290,7 @@ function readTlsPort(read: Reader, plain: HostPort): Pick<GatewayConfig, "tlsPor
 }
 
 function readEnvironment(
-  read: Reader,
+  read: GatewayEnvReader,
   targets: GatewayTargets,
 ): Pick<GatewayConfig, "environment"> {
   const environment = read.text(GATEWAY_ENV.environment);
@@ -305,7 +307,7 @@ function readEnvironment(
   return { environment };
 }
 
-function checkSecurity(read: Reader, config: GatewayConfig): void {
+function checkSecurity(read: GatewayEnvReader, config: GatewayConfig): void {
   if (config.insecure) {
     for (const at of [config.listen, config.tlsPort?.listen, config.healthListen]) {
       if (at !== undefined && !isLoopbackHost(at.host)) {
@@ -339,9 +341,21 @@ function levelOfFilter(filter: string | undefined): GatewayConfig["logLevel"] {
   return "info";
 }
 
+/** Level and format of the log. */
+export function readLogging(
+  read: GatewayEnvReader,
+  env: Env,
+): Pick<GatewayConfig, "logLevel" | "logFormat"> {
+  const levels = ["debug", "info", "warn", "error"] as const;
+  return {
+    logLevel: read.oneOf(GATEWAY_ENV.logLevel, levels, levelOfFilter(env[RUST_LOG_ENV])),
+    logFormat: read.oneOf(GATEWAY_ENV.logFormat, ["json", "plain"], "json"),
+  };
+}
+
 /** Reads the whole configuration; defaults as documented on {@link GatewayConfig}. Pure. */
 export function parseGatewayEnv(env: Env): GatewayEnvResult {
-  const read = new Reader(env);
+  const read = new GatewayEnvReader(env);
   const port = read.integer(GATEWAY_ENV.httpPort, {
     min: 0,
     max: 65535,
@@ -381,12 +395,7 @@ export function parseGatewayEnv(env: Env): GatewayEnvResult {
       otherwise: 25,
     }),
     ...readCors(read),
-    logLevel: read.oneOf(
-      GATEWAY_ENV.logLevel,
-      ["debug", "info", "warn", "error"],
-      levelOfFilter(env[RUST_LOG_ENV]),
-    ),
-    logFormat: read.oneOf(GATEWAY_ENV.logFormat, ["json", "plain"], "json"),
+    ...readLogging(read, env),
   };
   checkSecurity(read, config);
   if (read.problems.length > 0) return { kind: "invalid", problems: read.problems };

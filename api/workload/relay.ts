@@ -1,7 +1,16 @@
 // The contract of the relay, the one address that a cluster exposes to its peers. The relay reads
 // the server name of a TLS connection and passes the bytes to the member that the name stands for,
 // if the operator has listed that member. It holds no key and sees no plaintext.
-import { parseHostPort } from "./gateway.ts";
+import { ANY_HOST } from "#api/base/index.ts";
+
+import type { GatewayConfig, HostPort } from "./gateway.ts";
+import {
+  GATEWAY_ENV,
+  GATEWAY_ENV_PREFIX,
+  GatewayEnvReader,
+  parseHostPort,
+  readLogging,
+} from "./gateway.ts";
 
 /** Ports of the relay's container. */
 export const RELAY_PORTS = {
@@ -55,4 +64,49 @@ export function parseRelayTargets(text: string): RelayTargets {
     else problems.push(`line ${index + 1}: "${address}" must be HOST:PORT, in lower case`);
   }
   return { addresses, problems };
+}
+
+/** Everything that the gateway program needs to run as a relay. */
+export interface RelayConfig extends Pick<GatewayConfig, "logLevel" | "logFormat"> {
+  readonly listen: HostPort;
+  readonly healthListen: HostPort;
+  /** The list, read again whenever it changes. */
+  readonly targetsFile: string;
+  /** Client connections at a time. */
+  readonly maxConnections: number;
+}
+
+/** Result of {@link parseRelayEnv}; every problem is reported at once. */
+export type RelayEnvResult =
+  | { readonly kind: "ok"; readonly config: RelayConfig }
+  | { readonly kind: "invalid"; readonly problems: readonly string[] };
+
+/** Settings that make the program a gateway, which a relay is not. */
+const GATEWAY_ONLY = [
+  ...[GATEWAY_ENV.routing, GATEWAY_ENV.routesFile, GATEWAY_ENV.odgm],
+  ...[GATEWAY_ENV.tlsDir, GATEWAY_ENV.serverCertDir, GATEWAY_ENV.insecure],
+];
+
+/** Reads the settings of a relay; undefined if they name no list, so that a gateway is meant. */
+export function parseRelayEnv(
+  env: Readonly<Record<string, string | undefined>>,
+): RelayEnvResult | undefined {
+  const read = new GatewayEnvReader(env);
+  const targetsFile = read.text(GATEWAY_ENV.relayTargets);
+  if (targetsFile === undefined) return undefined;
+  for (const name of GATEWAY_ONLY.filter((one) => read.text(one) !== undefined)) {
+    read.problems.push(`${GATEWAY_ENV_PREFIX}${name}: must not be given with relay-targets`);
+  }
+  const listen = read.address(GATEWAY_ENV.listen) ?? { host: ANY_HOST, port: RELAY_PORTS.peer };
+  const health = { host: listen.host, port: RELAY_PORTS.health };
+  const connections = { min: 1, max: 1_000_000, otherwise: 10_000 };
+  const config: RelayConfig = {
+    listen,
+    healthListen: read.address(GATEWAY_ENV.healthListen) ?? health,
+    targetsFile,
+    maxConnections: read.integer(GATEWAY_ENV.maxConnections, connections),
+    ...readLogging(read, env),
+  };
+  if (read.problems.length > 0) return { kind: "invalid", problems: read.problems };
+  return { kind: "ok", config };
 }

@@ -1,14 +1,20 @@
 // Entry of the gateway image, and of `npm run workload -- gateway`. Flags are turned into the names
-// of api/workload/gateway.ts and win over the environment; everything else is in program.ts.
+// of api/workload/gateway.ts and win over the environment; everything else is in program.ts, or
+// in relay/program.ts for a relay.
 import { Command } from "commander";
 
+import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
+import type { GatewayConfig } from "#api/workload/gateway.ts";
 import { GATEWAY_ENV, GATEWAY_ENV_PREFIX, parseGatewayEnv } from "#api/workload/gateway.ts";
+import type { RelayConfig } from "#api/workload/relay.ts";
+import { parseRelayEnv } from "#api/workload/relay.ts";
 import { batchedWrite, createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 
 import { startGateway } from "./program.ts";
+import { startRelay } from "./relay/program.ts";
 
 /**
  * Calls that are under way at SIGTERM may take so long; less than the pod's grace period
@@ -16,6 +22,7 @@ import { startGateway } from "./program.ts";
  */
 const GRACE_MS = 300_000;
 const SHUTDOWN_MS = 305_000;
+const RELAY_SHUTDOWN_MS = 5_000;
 
 const command = new Command("gateway")
   .description("REST and gRPC entry to OaaS objects and functions, on one port")
@@ -39,6 +46,7 @@ const command = new Command("gateway")
   .option("--retry-backoff-ms <ms>", "delay before the first retry (25)")
   .option("--cors-origins <list>", "web origins that may call: https://HOST, ..., or * (none)")
   .option("--cors-credentials", "accept cookies from these origins; not with *")
+  .option("--relay-targets <file>", "run as the relay to the members in this file (port 8444)")
   .option("--log-level <level>", "debug, info, warn or error")
   .option("--log-format <format>", "json or plain")
   .addHelpText(
@@ -58,20 +66,8 @@ function fromFlags(): Record<string, string> {
   return env;
 }
 
-const parsed = parseGatewayEnv({ ...process.env, ...fromFlags() });
-if (parsed.kind === "invalid") {
-  for (const problem of parsed.problems) process.stderr.write(`gateway: ${problem}\n`);
-  process.exit(2);
-}
-const { config } = parsed;
-const log = createLogger({
-  service: "gateway",
-  level: config.logLevel,
-  format: config.logFormat,
-  write: batchedWrite(),
-});
-const flush = await startTracing(process.env, "gateway", log);
-try {
+async function runGateway(config: GatewayConfig, log: Logger): Promise<void> {
+  const flush = await startTracing(process.env, "gateway", log);
   const starting = startGateway(config, log);
   exitOnSignal({
     steps: starting.then((gateway) => [
@@ -84,7 +80,36 @@ try {
   const gateway = await starting;
   const { port, tlsPort, healthPort } = gateway;
   log.info("gateway serves", { port, tlsPort, healthPort });
+}
+
+async function runRelay(config: RelayConfig, log: Logger): Promise<void> {
+  const starting = startRelay(config, log);
+  exitOnSignal({
+    steps: starting.then((relay) => [{ name: "relay", run: () => relay.close() }]),
+    boundMs: RELAY_SHUTDOWN_MS,
+    log,
+  });
+  const { port, healthPort } = await starting;
+  log.info("relay serves", { port, healthPort });
+}
+
+const env = { ...process.env, ...fromFlags() };
+const parsed = parseRelayEnv(env) ?? parseGatewayEnv(env);
+if (parsed.kind === "invalid") {
+  for (const problem of parsed.problems) process.stderr.write(`gateway: ${problem}\n`);
+  process.exit(2);
+}
+const { config } = parsed;
+const service = "targetsFile" in config ? "relay" : "gateway";
+const log = createLogger({
+  service,
+  level: config.logLevel,
+  format: config.logFormat,
+  write: batchedWrite(),
+});
+try {
+  await ("targetsFile" in config ? runRelay(config, log) : runGateway(config, log));
 } catch (cause: unknown) {
-  log.error("the gateway did not start", { error: errorReasons(cause) });
+  log.error(`the ${service} did not start`, { error: errorReasons(cause) });
   process.exit(1);
 }

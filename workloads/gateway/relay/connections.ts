@@ -1,0 +1,160 @@
+// The connections of the relay. Anybody may open one, so each costs bounded memory and time until
+// it has named a listed member. From then on the member decides: it closes a connection that does
+// not complete mutual TLS in time.
+import type { Socket } from "node:net";
+
+import type { Logger } from "#api/base/index.ts";
+import { dial } from "#workloads/platform/http2/index.ts";
+
+import { HELLO_BYTES_MAX, parseClientHello } from "./client-hello.ts";
+
+/** Why a connection was not passed on, or was closed by the relay. */
+export const REFUSALS = [
+  ...["malformed", "oversized", "nameless", "unlisted"],
+  ...["slow", "full", "unreachable"],
+] as const;
+
+/** One of {@link REFUSALS}. */
+export type Refusal = (typeof REFUSALS)[number];
+
+/** Bounds of a relay. */
+export interface RelayLimits {
+  /** Clients at a time. */
+  readonly connectionsMax: number;
+  /** Clients at a time that have not named a member yet. */
+  readonly greetingsMax: number;
+  /** Time for the ClientHello, and again for the connection to the member. */
+  readonly helloMs: number;
+}
+
+/** Hears what the relay does. */
+export interface RelayWatch {
+  passed(): void;
+  refused(reason: Refusal): void;
+  carried(direction: "in" | "out", bytes: number): void;
+}
+
+/** The kernel begins to ask a silent host after this time, and gives it up ten seconds later. */
+const KEEP_ALIVE_MS = 15_000;
+/** Time for one side to take the last bytes after the other side has closed. */
+const LINGER_MS = 5_000;
+
+/** Passes connections on by their server name. */
+export class RelayConnections {
+  readonly #limits: RelayLimits;
+  readonly #watch: RelayWatch;
+  readonly #log: Logger;
+  /** Clients whose ClientHello is incomplete, oldest first. */
+  readonly #greeting = new Set<Socket>();
+  /** The other clients, and the server name of each. */
+  readonly #named = new Map<Socket, string>();
+  #addresses: ReadonlyMap<string, string> = new Map();
+
+  constructor(limits: RelayLimits, watch: RelayWatch, log: Logger) {
+    this.#limits = limits;
+    this.#watch = watch;
+    this.#log = log;
+  }
+
+  /** Clients that are connected. */
+  get size(): number {
+    return this.#greeting.size + this.#named.size;
+  }
+
+  /** Members' ports that may be reached. */
+  get targetCount(): number {
+    return this.#addresses.size;
+  }
+
+  /** Replaces the list, and closes the connections to members that are no longer in it. */
+  allow(addresses: ReadonlyMap<string, string>): void {
+    this.#addresses = addresses;
+    for (const [client, name] of this.#named) {
+      if (!addresses.has(name)) this.#refuse(client, "unlisted", name);
+    }
+  }
+
+  /** Takes a new client. At a limit the oldest silent one goes, so those cannot lock peers out. */
+  accept(client: Socket): void {
+    client.on("error", () => client.destroy());
+    const { connectionsMax, greetingsMax, helloMs } = this.#limits;
+    if (this.size >= connectionsMax || this.#greeting.size >= greetingsMax) {
+      const [oldest = client] = this.#greeting;
+      this.#refuse(oldest, "full");
+      if (oldest === client) return;
+    }
+    this.#greeting.add(client);
+    const slow = setTimeout(() => this.#refuse(client, "slow"), helloMs);
+    client.once("close", () => {
+      clearTimeout(slow);
+      this.#forget(client);
+    });
+    const head = Buffer.alloc(HELLO_BYTES_MAX);
+    let length = 0;
+    const onData = (bytes: Buffer): void => {
+      const copied = bytes.copy(head, length);
+      length += copied;
+      const hello = parseClientHello(head.subarray(0, length));
+      if (hello.kind === "incomplete") return;
+      clearTimeout(slow);
+      client.off("data", onData).pause();
+      if (hello.kind !== "named") return this.#refuse(client, hello.kind);
+      client.unshift(Buffer.concat([head.subarray(0, length), bytes.subarray(copied)]));
+      this.#pass(client, hello.serverName);
+    };
+    client.on("data", onData);
+  }
+
+  /** Closes every connection. */
+  close(): void {
+    for (const client of [...this.#greeting, ...this.#named.keys()]) client.destroy();
+  }
+
+  #pass(client: Socket, name: string): void {
+    const address = this.#addresses.get(name);
+    if (address === undefined) return this.#refuse(client, "unlisted", name);
+    this.#greeting.delete(client);
+    this.#named.set(client, name);
+    const member = dial({ address });
+    const giveUp = (): void => {
+      if (!client.destroyed) this.#refuse(client, "unreachable", name);
+    };
+    const late = setTimeout(giveUp, this.#limits.helloMs);
+    const abandon = (): void => void member.destroy();
+    client.once("close", abandon);
+    member.on("error", abandon).once("close", giveUp);
+    member.once("close", () => clearTimeout(late));
+    member.once("connect", () => {
+      clearTimeout(late);
+      member.off("close", giveUp);
+      client.off("close", abandon);
+      this.#watch.passed();
+      this.#carry(client, member, "in");
+      this.#carry(member, client, "out");
+    });
+  }
+
+  #carry(source: Socket, sink: Socket, direction: "in" | "out"): void {
+    source.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_MS);
+    source.on("data", (bytes: Buffer) => this.#watch.carried(direction, bytes.length));
+    source.pipe(sink);
+    source.once("close", () => {
+      if (sink.destroyed) return;
+      const linger = setTimeout(() => sink.destroy(), LINGER_MS).unref();
+      sink.once("close", () => clearTimeout(linger)).destroySoon();
+    });
+  }
+
+  #refuse(client: Socket, reason: Refusal, serverName?: string): void {
+    // Not a warning: strangers could fill the log. The metric counts every refusal.
+    this.#log.debug("connection refused", { reason, serverName, client: client.remoteAddress });
+    this.#watch.refused(reason);
+    this.#forget(client);
+    client.destroy();
+  }
+
+  #forget(client: Socket): void {
+    this.#greeting.delete(client);
+    this.#named.delete(client);
+  }
+}

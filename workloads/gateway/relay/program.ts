@@ -1,0 +1,61 @@
+// The gateway program as a relay: the one address at which other clusters reach the members of this
+// one (api/workload/relay.ts). It runs in pods of its own, so that neither client load nor a rollout
+// of the gateways disturbs Raft.
+import { once } from "node:events";
+import { createServer } from "node:net";
+
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage, hostToBind } from "#api/base/index.ts";
+import type { RelayConfig } from "#api/workload/relay.ts";
+import { startHealthServer } from "#workloads/platform/http/index.ts";
+
+import { RelayConnections } from "./connections.ts";
+import { RelayMetrics } from "./metrics.ts";
+import { TargetsFile } from "./targets.ts";
+
+const POLL_MS = 1_000;
+/** Each holds a buffer for its ClientHello: 16 MiB together. */
+const GREETINGS_MAX = 1_024;
+const HELLO_MS = 5_000;
+
+/** A relay that listens. */
+export interface Relay {
+  readonly port: number;
+  readonly healthPort: number;
+  /** Closes all connections at once: links never end by themselves, and their peers dial again. */
+  close(): Promise<void>;
+}
+
+/** Reads the list and listens. Rejects if a port cannot be had. */
+export async function startRelay(config: RelayConfig, log: Logger): Promise<Relay> {
+  const metrics = new RelayMetrics();
+  const connections = new RelayConnections(
+    { connectionsMax: config.maxConnections, greetingsMax: GREETINGS_MAX, helloMs: HELLO_MS },
+    metrics,
+    log,
+  );
+  metrics.observe(connections);
+  const file = new TargetsFile(config.targetsFile, log);
+  const follow = async (): Promise<void> => {
+    const addresses = await file.readChange();
+    if (addresses !== undefined) connections.allow(addresses);
+  };
+  await follow();
+  const server = createServer((client) => connections.accept(client));
+  await once(server.listen(config.listen.port, hostToBind(config.listen.host)), "listening");
+  server.on("error", (cause) => log.warn("accept failed", { error: errorMessage(cause) }));
+  const { registry } = metrics;
+  const health = await startHealthServer({ listen: config.healthListen, registry, log });
+  const poll = setInterval(() => void follow(), POLL_MS);
+  const address = server.address();
+  return {
+    port: typeof address === "object" && address !== null ? address.port : 0,
+    healthPort: health.port,
+    close: async () => {
+      clearInterval(poll);
+      const closed = once(server.close(), "close");
+      connections.close();
+      await Promise.all([closed, health.close()]);
+    },
+  };
+}

@@ -1,0 +1,47 @@
+// The relay's list, read again when its text changes. The operator writes it into a ConfigMap that
+// is mounted as optional, so a missing file is an empty list.
+import { readFile } from "node:fs/promises";
+
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+import { parseRelayTargets } from "#api/workload/relay.ts";
+
+/** Follows the file. */
+export class TargetsFile {
+  readonly #path: string;
+  readonly #log: Logger;
+  #text: string | undefined;
+  #complaint: string | undefined;
+
+  constructor(path: string, log: Logger) {
+    this.#path = path;
+    this.#log = log;
+  }
+
+  /** The addresses by server name, if they have changed. Trouble is logged once, never thrown. */
+  async readChange(): Promise<ReadonlyMap<string, string> | undefined> {
+    const text = await this.#read();
+    if (text === undefined || text === this.#text) return undefined;
+    this.#text = text;
+    const { addresses, problems } = parseRelayTargets(text);
+    for (const problem of problems) this.#log.warn("target ignored", { path: this.#path, problem });
+    this.#log.info("targets were read", { path: this.#path, targets: addresses.size });
+    return addresses;
+  }
+
+  async #read(): Promise<string | undefined> {
+    try {
+      const text = await readFile(this.#path, "utf8");
+      this.#complaint = undefined;
+      return text;
+    } catch (cause: unknown) {
+      if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return "";
+      const error = errorMessage(cause);
+      if (error !== this.#complaint) {
+        this.#log.warn("targets were not read", { path: this.#path, error });
+      }
+      this.#complaint = error;
+      return undefined;
+    }
+  }
+}
