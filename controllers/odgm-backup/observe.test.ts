@@ -2,11 +2,14 @@ import { expect, it } from "@jest/globals";
 import { Registry } from "prom-client";
 
 import type { OdgmBackup, OdgmBackupSpec } from "#api/oaas/v1alpha1/index.ts";
+import { parseJob } from "#api/workload/backup.ts";
+import { memberAddresses } from "#api/workload/odgm-names.ts";
 import type { Reader } from "#controllers/runtime/index.ts";
 
 import { exposeBackupAges } from "./metrics.ts";
 import { observeBackup } from "./observe.ts";
 import { plan } from "./plan.ts";
+import { renderJob } from "./render.ts";
 import { computeStatus } from "./status.ts";
 
 const NOW = new Date("2026-03-01T12:00:00Z");
@@ -55,6 +58,19 @@ it("finds the collections of classes, each once, and waits for a missing class",
   const { next } = await pass([backup({ classes: ["shop.Cart", "shop.Crat"] }), ...collections]);
   expect(next.start).toBeUndefined();
   expect(next.held?.message).toContain("spec.classes: no class shop.Crat");
+});
+
+it("takes a class with several sites once, and starts at the members of its lowest", async () => {
+  const site = (number: number) => {
+    const { spec, ...rest } = collection(`cart-${number}`, "shop.Cart");
+    return { ...rest, spec: { ...spec, nodes: 2, group: { site: number, members: [] } } };
+  };
+  const { observed } = await pass([backup({}), site(2), site(1)]);
+  const job = renderJob(observed, NOW.getTime(), { image: "odgm", clusterUid: "c" });
+  const members = [256, 257].map((ordinal) => memberAddresses("shop", "cart-1", ordinal).link);
+  expect(parseJob(job.spec?.template.spec?.containers[0]?.env?.[0]?.value)).toMatchObject({
+    job: { collections: [{ name: "cart-1", members }] },
+  });
 });
 
 it("a schedule is Ready only while its Secret exists", async () => {

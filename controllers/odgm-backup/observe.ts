@@ -138,7 +138,7 @@ function observed(
     owner,
     task,
     runs,
-    collections: [...names].map((name) => collectionOf(name, namespace, reader)),
+    collections: oneSitePerClass([...names].map((name) => collectionOf(name, namespace, reader))),
     missingClasses: classes.filter((one) => !ofClasses.some(({ spec }) => spec.collection === one)),
   };
 }
@@ -159,6 +159,16 @@ function hasSucceeded(
   return startedMs >= run.dueMs && startedMs <= Date.parse(run.endedAt ?? "");
 }
 
+/**
+ * The sites of a class hold the same data, and the members of one name all others. The site with
+ * the lowest number is taken, because the history of a backup goes by the collection's name.
+ */
+function oneSitePerClass(all: readonly ObservedCollection[]): readonly ObservedCollection[] {
+  return all.filter(({ collection, site = -1 }) =>
+    all.every((other) => other.collection !== collection || (other.site ?? Infinity) >= site),
+  );
+}
+
 function collectionOf(name: string, namespace: string, reader: Reader): ObservedCollection {
   const found = reader.get(COLLECTIONS, { namespace, name });
   // A grid has no objects of its own.
@@ -170,6 +180,7 @@ function collectionOf(name: string, namespace: string, reader: Reader): Observed
     collection: found.spec.collection,
     grid: found.spec.grid,
     nodes: found.status?.nodeCount ?? effectiveOdgmCollection(found.spec).nodes,
+    site: found.spec.group && (found.status?.site?.number ?? found.spec.group.site ?? 0),
     environment: found.metadata.labels?.[LABELS.environment],
   };
 }

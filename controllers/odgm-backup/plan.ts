@@ -61,6 +61,8 @@ export interface ObservedCollection {
   readonly grid?: string | undefined;
   /** Data pods. */
   readonly nodes: number;
+  /** Its number, if it is one site of a group. */
+  readonly site?: number | undefined;
   readonly environment?: string | undefined;
 }
 

@@ -22,6 +22,7 @@ import {
   S3_SESSION_TOKEN_ENV,
 } from "#api/workload/backup.ts";
 import { collectionIdentity, collectionNames, memberAddresses } from "#api/workload/odgm-names.ts";
+import { firstOrdinalOf } from "#api/workload/odgm-sites.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 import { container, metadataOf, podTemplate } from "#controllers/objects/index.ts";
 
@@ -145,7 +146,7 @@ function jobOf(
 }
 
 function jobCollection(
-  { name, collection, nodes, environment, grid = name }: ObservedCollection,
+  { name, collection, nodes, environment, site = 0, grid = name }: ObservedCollection,
   namespace: string,
   { clusterUid }: BackupDefaults,
 ): JobCollection {
@@ -155,8 +156,8 @@ function jobCollection(
     name,
     collection,
     ...(environment === undefined ? {} : { environment }),
-    members: Array.from({ length: seeds }, (_, ordinal) => {
-      return memberAddresses(namespace, grid, ordinal).link;
+    members: Array.from({ length: seeds }, (_, at) => {
+      return memberAddresses(namespace, grid, firstOrdinalOf(site) + at).link;
     }),
     tls: {
       folder: `${BACKUP_PATHS.tls}/${name}`,

@@ -1,11 +1,13 @@
 // The members of a collection, as a backup or restore program reaches them: the leader of a
 // partition is found by asking, and asked again while members start, elect a leader or move slots.
+// Leaders in other clusters are reached through their relays.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Backup } from "#api/gen/oaas-backup_pb.ts";
 import type { Logger } from "#api/base/index.ts";
 import type { JobCollection } from "#api/workload/backup.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
+import { siteIdentityOf, siteOf } from "#api/workload/odgm-sites.ts";
 import type { GrpcClient, TlsFolder } from "#workloads/platform/index.ts";
 import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/index.ts";
 
@@ -29,6 +31,10 @@ export class Members {
   readonly #clients = new Map<string, BackupClient>();
   /** Address of the member that answered last for a partition. */
   readonly #leaders = new Map<number, string>();
+  /** URI SAN by address, for the members of other sites. Filled by `lead`. */
+  readonly #otherSites = new Map<string, string>();
+  /** Those of them whose last call got no answer. */
+  readonly #silent = new Set<string>();
 
   constructor(job: JobCollection, tls: TlsFolder | undefined, log: Logger) {
     this.name = job.name;
@@ -71,10 +77,18 @@ export class Members {
     run: (client: BackupClient) => Promise<T>,
   ): Promise<T> {
     const ids = spec.partitions.find((one) => one.partition === partition)?.members ?? [];
-    const replicas = ids.flatMap((id) => {
-      return spec.members.filter((one) => one.id === id).map((one) => one.linkAddress);
-    });
+    const holders = ids.flatMap((id) => spec.members.filter((one) => one.id === id));
+    for (const { ordinal, linkAddress } of holders) {
+      const site = siteOf(spec, ordinal);
+      const identity = site && siteIdentityOf(site);
+      const isOther = identity !== undefined && identity !== this.#job.tls?.identity;
+      if (isOther) this.#otherSites.set(linkAddress, identity);
+    }
+    // Our own site first, and last a site that is cut off: each attempt there waits for a timeout.
+    const rank = (address: string): number =>
+      Number(this.#otherSites.has(address)) + Number(this.#silent.has(address));
     const order = (): readonly string[] => {
+      const replicas = holders.map((one) => one.linkAddress).sort((a, b) => rank(a) - rank(b));
       const known = this.#leaders.get(partition);
       if (known === undefined) return replicas;
       return [known, ...replicas.filter((address) => address !== known)];
@@ -115,10 +129,12 @@ export class Members {
     address: string,
     run: (client: BackupClient, address: string) => Promise<T>,
   ): Promise<T | GrpcFailure> {
+    this.#silent.delete(address);
     try {
       return await run(this.#client(address), address);
     } catch (cause: unknown) {
       if (!(cause instanceof GrpcFailure) || !mayPass(cause)) throw cause;
+      if (this.#otherSites.has(address) && !isNotDone(cause.code)) this.#silent.add(address);
       this.#log.debug("asking again", { address, reason: cause.message });
       return cause;
     }
@@ -127,7 +143,7 @@ export class Members {
   #client(address: string): BackupClient {
     const known = this.#clients.get(address);
     if (known !== undefined) return known;
-    const identity = this.#job.tls?.identity ?? "";
+    const identity = this.#otherSites.get(address) ?? this.#job.tls?.identity ?? "";
     const tls = this.#tls && { folder: this.#tls, serverIdentity: identity };
     const client = createGrpcClient(Backup, tls === undefined ? { address } : { address, tls });
     this.#clients.set(address, client);

@@ -29,7 +29,15 @@ export function findActive(
   of: StandingBy,
   done: (active: CollectionMember | undefined) => void,
 ): void {
-  const before = comeBefore(collection, of);
+  findFirst(peers, comeBefore(collection, of), done);
+}
+
+/** Calls back once, in this turn or later, with the first of these members that answers. */
+export function findFirst(
+  peers: Peers,
+  before: readonly CollectionMember[],
+  done: (first: CollectionMember | undefined) => void,
+): void {
   const there = new Set<CollectionMember>();
   const gone = new Set<CollectionMember>();
   let isTold = false;

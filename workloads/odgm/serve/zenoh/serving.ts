@@ -1,14 +1,20 @@
 import type { CancelTimer, Logger } from "#api/base/index.ts";
+import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import type { HostPort } from "#api/workload/gateway.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GRPC_MESSAGE_BYTES_MAX } from "#workloads/platform/index.ts";
-import type { ZenohPublication, ZenohQuery } from "#workloads/platform/zenoh/index.ts";
+import type {
+  ZenohDeclaration,
+  ZenohPublication,
+  ZenohQuery,
+} from "#workloads/platform/zenoh/index.ts";
 import { ZenohClient } from "#workloads/platform/zenoh/index.ts";
 
 import type { DataCall } from "../../base/call.ts";
 import { refuse, toFailure } from "../../base/errors.ts";
 import { nodeTimers } from "../../base/timers.ts";
-import { findActive } from "../../invoke/standby.ts";
+import { findActive, findFirst } from "../../invoke/standby.ts";
+import type { ServedCollection } from "../../member/collection.ts";
 import type { Member } from "../../member/member.ts";
 import { isProtected } from "../../meta/protection.ts";
 import type { Shard } from "../../shards/shard.ts";
@@ -17,6 +23,7 @@ import { CountedCall } from "../services.ts";
 import type { Target } from "./keys.ts";
 import { declarationsOf, parseKey } from "./keys.ts";
 import { deletionOf, failedInvocation, repliesOf, requestOf } from "./messages.ts";
+import { takersOf } from "./takers.ts";
 
 /** What it stands on. */
 export interface ZenohHost {
@@ -39,6 +46,7 @@ type Asked = Pick<DataCall, "method" | "request" | "timeoutMs"> & Partial<DataCa
  * Objects and functions over Zenoh: what comes under upstream's keys is handed to the services that
  * gRPC callers use, as a call from outside. Every replica of a partition replies to queries, and
  * the network picks one. Publications reach all of them, so one of them carries them out.
+ * With several sites that holds for each network; see takers.ts.
  */
 export class ZenohServing {
   readonly #host: ZenohHost;
@@ -74,11 +82,7 @@ export class ZenohServing {
     const served = collections
       .filter(({ spec }) => !spec.disabled && !isProtected(spec))
       .filter((collection) => !elsewhere.includes(collection));
-    this.#client.declare(
-      served.flatMap(({ name, ownShards }) =>
-        ownShards.filter(isUpToDate).flatMap(({ partition }) => declarationsOf(name, partition)),
-      ),
-    );
+    this.#client.declare(served.flatMap(declaredBy));
   }
 
   #answer(query: ZenohQuery): void {
@@ -160,7 +164,13 @@ export class ZenohServing {
     const { member } = this.#host;
     const collection = member.collections.find(({ name }) => name === cls);
     const owner = collection?.owners[partition];
-    if (collection === undefined || owner?.kind !== "local") {
+    const self = collection && selfInSites(collection);
+    if (collection !== undefined && self !== undefined) {
+      const takers = takersOf(collection.spec, self.ordinal, partition);
+      const at = takers.indexOf(self);
+      if (at < 0) done(false);
+      else findFirst(member.peers, takers.slice(0, at), (first) => done(first === undefined));
+    } else if (collection === undefined || owner?.kind !== "local") {
       done(false);
     } else if (collection.spec.shardType === "Raft") {
       done(owner.shard.lead.kind === "here");
@@ -169,6 +179,28 @@ export class ZenohServing {
       findActive(member.peers, collection, of, (active) => done(active === undefined));
     }
   }
+}
+
+/** This member as the generation names it; undefined unless the class has several sites. */
+function selfInSites(collection: ServedCollection): CollectionMember | undefined {
+  const { sites, members } = collection.spec;
+  return sites.length > 1 ? members.find((one) => collection.isSelf(one)) : undefined;
+}
+
+function declaredBy(collection: ServedCollection): readonly ZenohDeclaration[] {
+  const { name, spec, owners, ownShards } = collection;
+  const self = selfInSites(collection);
+  if (self === undefined) {
+    return ownShards.filter(isUpToDate).flatMap(({ partition }) => declarationsOf(name, partition));
+  }
+  return owners.flatMap((owner, partition) => {
+    const takers = takersOf(spec, self.ordinal, partition);
+    if (!takers.includes(self)) return [];
+    // A replica that is behind still takes publications, because the others leave them to it.
+    const leavesQueries = owner.kind === "local" && !isUpToDate(owner.shard) && takers.length > 1;
+    const all = declarationsOf(name, partition);
+    return leavesQueries ? all.filter(({ what }) => what === "subscriber") : all;
+  });
 }
 
 /**
