@@ -40,6 +40,8 @@ export function deployment(input: DeploymentInput): Rendered<Deployment> {
 /** Input of {@link statefulSet}. */
 export interface StatefulSetInput extends MetadataInput {
   readonly replicas: number;
+  /** Ordinal of the first pod. Default 0. */
+  readonly firstOrdinal?: number | undefined;
   /** Name of the headless Service. */
   readonly serviceName: string;
   /** Immutable once created. */
@@ -55,11 +57,13 @@ export interface StatefulSetInput extends MetadataInput {
 
 /** A StatefulSet. */
 export function statefulSet(input: StatefulSetInput): Rendered<StatefulSet> {
+  const { firstOrdinal: start = 0 } = input;
   return {
     apiVersion: "apps/v1",
     kind: "StatefulSet",
     metadata: metadataOf(input),
     spec: present({
+      ordinals: start === 0 ? undefined : { start },
       persistentVolumeClaimRetentionPolicy: {
         whenDeleted: input.whenDeleted,
         whenScaled: "Retain",

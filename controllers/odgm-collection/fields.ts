@@ -8,6 +8,12 @@ export const served: readonly string[] = [
   "deletionPolicy",
   "grid",
   "gridOf",
+  "group.members[].cluster",
+  "group.members[].collection",
+  "group.members[].environment",
+  "group.members[].id",
+  "group.revision",
+  "group.site",
   "image",
   "nodes",
   "options",
@@ -46,4 +52,4 @@ export const served: readonly string[] = [
 ].toSorted();
 
 /** Fields that the kind has and that are not served yet, as in the table above. */
-export const unserved: readonly string[] = ["assignments", "group"];
+export const unserved: readonly string[] = ["assignments", "group.members[].address"];

@@ -4,14 +4,15 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 
 import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveOdgmCollection, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import { classAddressName, parseClassAddress } from "#api/workload/class-address.ts";
 import { collectionNames, podOwnerName } from "#api/workload/odgm-names.ts";
-import { ODGM_PORTS } from "#api/workload/odgm.ts";
-import { compareText, lastingCrash, podTrouble } from "#controllers/objects/index.ts";
+import { compareText } from "#controllers/objects/index.ts";
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
+import { memberTarget, observePod, ordinalOf } from "./observe-pods.ts";
+import { isCordoned, observeGroup } from "./observe-site.ts";
 import type { ObservedClass, ObservedShared } from "./plan/grid/observed.ts";
 import { parseClassOwner, parseIdentity } from "./plan/identity.ts";
 import type {
@@ -22,13 +23,14 @@ import type {
   ObservedPod,
   ObservedSet,
   ObservedVolume,
-  SeenTarget,
 } from "./plan/observed.ts";
+import { wantedOrdinals } from "./plan/ordinals.ts";
 import { collectionIdentity } from "./plan/san.ts";
 import type { CollectionPort } from "./port.ts";
 import { CERTIFICATE_ANNOTATIONS, ORIGINAL_RECLAIM_POLICY } from "./port.ts";
 import type { CollectionDefaults } from "./render.ts";
 import { podSelector } from "./render.ts";
+import { SiteMemory } from "./site-memory.ts";
 
 /** The controller's own kind. */
 export const COLLECTION: Kind<OdgmCollection> = defineKind<OdgmCollection>(ODGM_COLLECTION);
@@ -39,15 +41,19 @@ export async function observe(
   reader: Reader,
   port: CollectionPort,
   { systemNamespace }: Pick<CollectionDefaults, "systemNamespace">,
+  memory = new SiteMemory(),
 ): Promise<ObservedShared | undefined> {
   const found = reader.get(COLLECTION, key);
+  if (found?.spec.group !== undefined) {
+    memory.prune((other) => reader.get(COLLECTION, other)?.spec.group === undefined);
+  }
   if (found === undefined) {
     port.forget(key);
     return undefined;
   }
   const { grid: name, gridOf } = found.spec;
   const observed = {
-    ...(await observeOwn(found, reader, port)),
+    ...(await observeOwn(found, reader, { port, memory })),
     // In a grid, each class has an address of its own.
     isAddressElsewhere: gridOf === undefined && isAddressElsewhere(found, reader, systemNamespace),
   };
@@ -55,7 +61,7 @@ export async function observe(
     observeClass(one, reader, systemNamespace);
   if (name !== undefined) {
     const host = reader.get(COLLECTION, { ...key, name });
-    const grid = host && (await observeOwn(host, reader, port, key));
+    const grid = host && (await observeOwn(host, reader, { port, memory }, key));
     // The record of a class names its owner and no stores.
     const { identity: _record, ...own } = observed;
     return { ...own, inGrid: { self: classOf(found), grid } };
@@ -131,7 +137,7 @@ export function collectionsOfGrid(
 async function observeOwn(
   found: Live<OdgmCollection>,
   reader: Reader,
-  port: CollectionPort,
+  { port, memory }: { readonly port: CollectionPort; readonly memory: SiteMemory },
   forClass?: ObjectKey,
 ): Promise<Observed> {
   const key = keyOf(found);
@@ -140,13 +146,9 @@ async function observeOwn(
   const filter = { namespace: key.namespace, labels: podSelector(key.name) };
   const pods = reader.list(KINDS.Pod, filter);
   const trust = port.trust();
-  const targets = new Map<number, SeenTarget>();
-  if (trust !== undefined) {
-    const identity = collectionIdentity(trust.clusterUid, key);
-    for (const target of pods.flatMap((pod) => memberTarget(pod, identity))) {
-      targets.set(target.ordinal, target);
-    }
-  }
+  const identity = trust && collectionIdentity(trust.clusterUid, key);
+  const own = identity === undefined ? [] : pods.flatMap((pod) => memberTarget(pod, identity));
+  const isSite = found.spec.group !== undefined;
   const identityMap = reader.get(KINDS.ConfigMap, { ...key, name: names.identity });
   const secret = reader.get(KINDS.Secret, { ...key, name: names.tlsSecret });
   const set = reader.get(KINDS.StatefulSet, { ...key, name: names.statefulSet });
@@ -156,10 +158,17 @@ async function observeOwn(
   const refusal = isShort
     ? await port.podRefusal({ ...key, uid: set.metadata.uid }, reader.signal)
     : undefined;
+  const heard =
+    isSite && trust !== undefined
+      ? await observeGroup(found, own, { reader, port, memory, clusterUid: trust.clusterUid })
+      : {
+          members: await port.members(key, own, forClass),
+          targets: new Map(own.map((target) => [target.ordinal, target])),
+        };
   return {
     collection,
     ...(set === undefined ? {} : { set: observeSet(set, collection) }),
-    pods: pods.map(observePod).sort((a, b) => a.ordinal - b.ordinal),
+    pods: pods.map((pod) => (isSite ? withCordon(pod, reader) : observePod(pod))).sort((a, b) => a.ordinal - b.ordinal),
     ...(refusal === undefined ? {} : { refusal }),
     claims: reader
       .list(KINDS.PersistentVolumeClaim, filter)
@@ -169,12 +178,15 @@ async function observeOwn(
       : { identity: parseIdentity(identityMap.data) }),
     ...(certificate === undefined ? {} : { certificate }),
     ...(trust === undefined ? {} : { trust }),
-    members: withAbsent(
-      await port.members(key, [...targets.values()], forClass),
-      effectiveOdgmCollection(found.spec).nodes,
-    ),
-    targets,
+    ...heard,
+    members: withAbsent(heard.members, wantedOrdinals({ collection })),
   };
+}
+
+function withCordon(pod: Live<Pod>, reader: Reader): ObservedPod {
+  const name = pod.spec?.nodeName;
+  const node = name === undefined ? undefined : reader.get(KINDS.Node, { namespace: "", name });
+  return isCordoned(node) ? { ...observePod(pod), isCordoned: true } : observePod(pod);
 }
 
 /** As the record says; until there is one, the oldest collection of the class has the address. */
@@ -207,10 +219,10 @@ export function collectionsOfRecord(record: Live<ConfigMap>, reader: Reader): re
 
 function withAbsent(
   views: ReadonlyMap<number, MemberSeen>,
-  nodes: number,
+  ordinals: readonly number[],
 ): ReadonlyMap<number, MemberSeen> {
   const members = new Map<number, MemberSeen>(views);
-  for (let ordinal = 0; ordinal < nodes; ordinal += 1) {
+  for (const ordinal of ordinals) {
     if (!members.has(ordinal)) members.set(ordinal, { kind: "absent" });
   }
   return members;
@@ -222,55 +234,16 @@ function goesWithAnother(child: Live, collection: Live<OdgmCollection>): boolean
   return owners.length > 0 && owners.every((owner) => owner.uid !== collection.metadata.uid);
 }
 
-function memberTarget(pod: Live<Pod>, identity: string): readonly SeenTarget[] {
-  const ip = pod.status?.podIP;
-  const ended = pod.metadata.deletionTimestamp !== undefined;
-  if (ip === undefined || ip === "" || ended || pod.status?.phase !== "Running") return [];
-  const host = ip.includes(":") ? `[${ip}]` : ip;
-  return [
-    { ordinal: ordinalOf(pod.metadata.name), address: `${host}:${ODGM_PORTS.admin}`, identity },
-  ];
-}
-
-function ordinalOf(name: string): number {
-  return Number(/-(\d+)$/.exec(name)?.[1] ?? "0");
-}
-
-/** Why a container waits that will run; undefined: it does not wait. */
-const STARTING: ReadonlySet<string | undefined> = new Set([
-  undefined,
-  "ContainerCreating",
-  "PodInitializing",
-]);
-
-function observePod(pod: Live<Pod>): ObservedPod {
-  const ready = pod.status?.conditions?.some(
-    (entry) => entry.type === "Ready" && entry.status === "True",
-  );
-  // A member that has died once is back in a moment: what it holds is told by its partitions.
-  const trouble =
-    lastingCrash(pod) ?? podTrouble(pod, ({ state }) => !STARTING.has(state?.waiting?.reason));
-  return {
-    name: pod.metadata.name,
-    uid: pod.metadata.uid,
-    ordinal: ordinalOf(pod.metadata.name),
-    ready: ready ?? false,
-    revision: pod.metadata.labels?.["controller-revision-hash"] ?? "",
-    deleting: pod.metadata.deletionTimestamp !== undefined,
-    ...(trouble === undefined
-      ? {}
-      : { trouble: { ...trouble, message: `pod ${pod.metadata.name}: ${trouble.message}` } }),
-  };
-}
-
 function observeSet(set: Live<StatefulSet>, collection: Live<OdgmCollection>): ObservedSet {
   const seen = set.status?.observedGeneration === set.metadata.generation;
   const revision = seen ? set.status?.updateRevision : undefined;
   const [template] = set.spec?.volumeClaimTemplates ?? [];
   const claimSize = template?.spec?.resources?.requests?.["storage"];
   const claimClass = template?.spec?.storageClassName;
+  const firstOrdinal = set.spec?.ordinals?.start;
   return {
     replicas: set.spec?.replicas ?? 1,
+    ...(firstOrdinal === undefined ? {} : { firstOrdinal }),
     ...(claimSize === undefined ? {} : { claimSize }),
     ...(claimClass === undefined ? {} : { claimClass }),
     ...(revision === undefined ? {} : { updateRevision: revision }),

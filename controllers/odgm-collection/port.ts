@@ -83,6 +83,8 @@ export interface CollectionPort {
   /** Wakes collections when a member or the CA changes. */
   start(wake: (key: CollectionKey) => void): () => void;
 
+  /** Asks a member now, whatever it has last said. */
+  status(target: MemberTarget): Promise<MemberStatus>;
   format(target: MemberTarget, collection: string, identity: string): Promise<void>;
   propose(target: MemberTarget, expected: bigint, wanted: CollectionSpec): Promise<void>;
   apply(target: MemberTarget, spec: CollectionSpec): Promise<void>;

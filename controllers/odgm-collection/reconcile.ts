@@ -1,6 +1,7 @@
 // Declaration of the OdgmCollection controller for the framework.
 import type {
   ConfigMap,
+  Node,
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
@@ -14,7 +15,7 @@ import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_ADDRESS_SELECTOR } from "#api/workload/class-address.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 import { withTelemetry } from "#controllers/objects/telemetry.ts";
-import type { AnyController, Finalizer, Live, Reader } from "#controllers/runtime/index.ts";
+import type { AnyController, Finalizer, Live, Reader, WatchedKind } from "#controllers/runtime/index.ts";
 import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
 import { served, unserved } from "./fields.ts";
@@ -25,6 +26,7 @@ import {
   collectionsOfRecord,
   observe,
 } from "./observe.ts";
+import { isCordoned, sitesBeside } from "./observe-site.ts";
 import { permissions } from "./permissions.ts";
 import type { CollectionCall } from "./plan/calls.ts";
 import { awaitsErasure } from "./plan/grid/class.ts";
@@ -36,6 +38,7 @@ import type { ObservedCollection } from "./plan/observed.ts";
 import type { CollectionPort } from "./port.ts";
 import type { CollectionDefaults } from "./render.ts";
 import { COMPONENT, renderShared } from "./render.ts";
+import { SiteMemory } from "./site-memory.ts";
 import type { CollectionFields } from "./status.ts";
 import { computeSharedStatus } from "./status/grid.ts";
 
@@ -47,7 +50,7 @@ export interface CollectionCallFor {
 
 type PlanFor = SharedPlan & { readonly collection: ObservedCollection };
 
-async function make(entry: CollectionCallFor, port: CollectionPort): Promise<void> {
+async function make(entry: CollectionCallFor, port: CollectionPort, memory: SiteMemory): Promise<void> {
   const { call, collection } = entry;
   const { namespace, name, uid } = collection.metadata;
   switch (call.kind) {
@@ -70,6 +73,10 @@ async function make(entry: CollectionCallFor, port: CollectionPort): Promise<voi
       return await port.adoptGeneration(call.from, call.to);
     case "resign":
       return await port.resign(call.target, call.seconds);
+    case "ask-turn":
+      return await memory.askTurn({ namespace, name }, call, port);
+    case "end-turn":
+      return memory.endTurn({ namespace, name }, call.untilMs);
     case "delete-claim":
       return await port.deleteClaim({ namespace, name: call.name, uid: call.uid });
     case "grow-claim": {
@@ -81,6 +88,23 @@ async function make(entry: CollectionCallFor, port: CollectionPort): Promise<voi
     default:
       return assertNever(call);
   }
+}
+
+/** The collections of this pod, and the other sites of its group in this cluster. */
+function ofPod(pod: Live<Pod>, reader: Reader): ReturnType<typeof collectionsOf> {
+  const { namespace = "" } = pod.metadata;
+  const beside = sitesBeside(pod, reader.list(COLLECTION, { namespace }));
+  const keys = beside.map(({ metadata: { name } }) => ({ namespace, name }));
+  return [...collectionsOf(pod, reader), ...keys];
+}
+
+/** Sites with a pod on this node: a cordon asks for a turn. */
+function ofNode({ metadata }: Live<Node>, reader: Reader): ReturnType<typeof collectionsOf> {
+  return reader
+    .list(KINDS.Pod)
+    .filter(({ spec }) => spec?.nodeName === metadata.name)
+    .flatMap((pod) => collectionsOf(pod, reader))
+    .filter((key) => reader.get(COLLECTION, key)?.spec.group !== undefined);
 }
 
 /** Collections whose claim is bound to this volume. */
@@ -132,12 +156,40 @@ const ERASURE: Finalizer<ObservedShared, CollectionCallFor, CollectionDefaults> 
   escapeAnnotation: ANNOTATIONS.abandonOaas,
 };
 
+function watchesOf(defaults: CollectionDefaults): readonly WatchedKind[] {
+  const pods = `${LABELS.component}=${COMPONENT}`;
+  return [
+      watch({ kind: COLLECTION, wakes: collectionsOfGrid }),
+      watch<Pod>({ kind: KINDS.Pod, labelSelector: pods, wakes: ofPod }),
+      watch<Node>({ kind: KINDS.Node, wakes: ofNode, matters: (node, before) => isCordoned(node) !== isCordoned(before) }),
+      watch<PersistentVolumeClaim>({
+        kind: KINDS.PersistentVolumeClaim,
+        labelSelector: pods,
+        wakes: collectionsOf,
+      }),
+      watch<PersistentVolume>({ kind: KINDS.PersistentVolume, wakes: ofVolume }),
+      watch<StorageClass>({ kind: KINDS.StorageClass, wakes: ofStorageClass }),
+      watch<Secret>({
+        kind: KINDS.Secret,
+        labelSelector: `${LABELS.certificate}=true`,
+        metadataOnly: true,
+        wakes: ofSecret,
+      }),
+      watch<ConfigMap>({
+        kind: KINDS.ConfigMap,
+        namespaces: [defaults.systemNamespace],
+        labelSelector: CLASS_ADDRESS_SELECTOR,
+        wakes: collectionsOfRecord,
+      }),
+    ];
+}
+
 /** The controller. `port` reaches members and the CA. */
 export function odgmCollectionController(
   defaults: CollectionDefaults,
   port: CollectionPort,
 ): AnyController {
-  const pods = `${LABELS.component}=${COMPONENT}`;
+  const memory = new SiteMemory();
   return defineController<
     OdgmCollection,
     ObservedShared,
@@ -158,41 +210,19 @@ export function odgmCollectionController(
       { kind: KINDS.ServiceAccount },
       { kind: KINDS.StatefulSet },
     ],
-    watches: [
-      watch({ kind: COLLECTION, wakes: collectionsOfGrid }),
-      watch<Pod>({ kind: KINDS.Pod, labelSelector: pods, wakes: collectionsOf }),
-      watch<PersistentVolumeClaim>({
-        kind: KINDS.PersistentVolumeClaim,
-        labelSelector: pods,
-        wakes: collectionsOf,
-      }),
-      watch<PersistentVolume>({ kind: KINDS.PersistentVolume, wakes: ofVolume }),
-      watch<StorageClass>({ kind: KINDS.StorageClass, wakes: ofStorageClass }),
-      watch<Secret>({
-        kind: KINDS.Secret,
-        labelSelector: `${LABELS.certificate}=true`,
-        metadataOnly: true,
-        wakes: ofSecret,
-      }),
-      watch<ConfigMap>({
-        kind: KINDS.ConfigMap,
-        namespaces: [defaults.systemNamespace],
-        labelSelector: CLASS_ADDRESS_SELECTOR,
-        wakes: collectionsOfRecord,
-      }),
-    ],
+    watches: watchesOf(defaults),
     sources: [{ start: (wake) => port.start(wake) }],
     permissions,
     served,
     unserved,
     port,
     defaults,
-    observe: (key, reader, at) => observe(key, reader, at, defaults),
+    observe: (key, reader, at) => observe(key, reader, at, defaults, memory),
     plan: (observed, now) => ({ ...planShared(observed, now), collection: observed.collection }),
     render: renderShared,
     calls: ({ calls, collection }) => calls.map((call) => ({ collection, call })),
     act: async (calls, at) => {
-      for (const call of calls) await make(call, at);
+      for (const call of calls) await make(call, at, memory);
     },
     computeStatus: statusWith(defaults),
     finalizer: ERASURE,

@@ -43,8 +43,10 @@ import { ownerOf } from "./plan/grid/observed.ts";
 import type { SharedPlan } from "./plan/grid/choose-plan.ts";
 import { encodeClassIdentity, encodeIdentity } from "./plan/identity.ts";
 import type { Observed } from "./plan/observed.ts";
+import { firstOrdinal } from "./plan/ordinals.ts";
 import type { CollectionPlan } from "./plan/plan.ts";
 import { collectionIdentity, gatewayIdentity, operatorIdentity } from "./plan/san.ts";
+import { awaitsOrdinals } from "./plan/site/refusal.ts";
 
 /** Settings of the operator. */
 export interface CollectionDefaults {
@@ -246,7 +248,8 @@ function renderBudget(context: Context): CollectionChild {
 /**
  * Opens what members need where a namespace refuses everything else: data to the programs beside
  * them, links to each other and the gateway, orders from the operator alone. A grid opens its data
- * port only to the pods of its package.
+ * port only to the pods of its package. A site also admits the relay, and the data pods of its
+ * namespace, among which are the other sites in this cluster.
  */
 function renderNetworkPolicy(context: Context): CollectionChild {
   const { names, labels, selector, defaults } = context;
@@ -257,8 +260,10 @@ function renderNetworkPolicy(context: Context): CollectionChild {
   });
   const gateway = system("gateway");
   const backups = { podLabels: { [LABELS.component]: BACKUP_COMPONENT } };
-  const { gridOf } = context.observed.collection.spec;
+  const { gridOf, group } = context.observed.collection.spec;
   const callers = gridOf === undefined ? {} : { [LABELS.package]: labelValue(gridOf) };
+  const relay = group === undefined ? [] : [system("relay")];
+  const members = { podLabels: group === undefined ? selector : { [LABELS.component]: COMPONENT } };
   return {
     object: networkPolicy({
       name: names.networkPolicy,
@@ -267,8 +272,8 @@ function renderNetworkPolicy(context: Context): CollectionChild {
       podSelector: selector,
       ingress: [
         { from: [{ podLabels: callers }, gateway], ports: [ODGM_PORTS.grpc] },
-        { from: [{ podLabels: selector }, backups, gateway], ports: [ODGM_PORTS.link] },
-        { from: [system("oaas-operator")], ports: [ODGM_PORTS.admin] },
+        { from: [members, backups, gateway, ...relay], ports: [ODGM_PORTS.link] },
+        { from: [system("oaas-operator"), ...relay], ports: [ODGM_PORTS.admin] },
         { from: [], ports: [ODGM_PORTS.health] },
       ],
     }),
@@ -349,7 +354,8 @@ function renderStatefulSet(context: Context): Rendered {
     name: names.statefulSet,
     namespace: metadata.namespace,
     labels,
-    replicas: plan.nodes,
+    replicas: awaitsOrdinals(observed) ? 0 : plan.nodes,
+    firstOrdinal: firstOrdinal(observed),
     serviceName: names.peers,
     selector,
     podManagementPolicy: "Parallel",

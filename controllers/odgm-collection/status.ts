@@ -6,6 +6,7 @@ import type { ConditionDraft } from "#api/meta/index.ts";
 import type { OdgmCollectionStatus } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
+import { SITE_ORDINALS } from "#api/workload/odgm-sites.ts";
 import type { FieldRefusal } from "#controllers/objects/index.ts";
 import {
   present,
@@ -18,6 +19,7 @@ import {
 import type { GroupSeen } from "./plan/groups.ts";
 import { groupsTold } from "./plan/groups.ts";
 import type { Observed } from "./plan/observed.ts";
+import { firstOrdinal } from "./plan/ordinals.ts";
 import type { CollectionPlan } from "./plan/plan.ts";
 import { slotsLeft, slotsToMove } from "./plan/slots.ts";
 import { podSelector } from "./render.ts";
@@ -27,6 +29,7 @@ import type { Summary } from "./status/partitions.ts";
 import { summarize } from "./status/partitions.ts";
 import { retainedEvents } from "./status/retained.ts";
 import { protectionConditions } from "./status/protection.ts";
+import { ordinalsProblem, siteFields, withSiteView } from "./status/site.ts";
 import { collectionWarning } from "./status/warning.ts";
 
 /** Everything in status but what the framework adds. */
@@ -49,6 +52,8 @@ function dataReady(observed: Observed, plan: CollectionPlan, summary: Summary): 
     message,
   });
   if (plan.nodes === 0) return not(REASONS.Disabled, restMessage(observed));
+  const dropped = ordinalsProblem(observed);
+  if (dropped !== undefined) return not(REASONS.Unsupported, dropped);
   const counts = `${summary.serving} of ${summary.total} partitions serve`;
   const [trouble] = plan.troubles;
   if (trouble !== undefined) {
@@ -68,7 +73,7 @@ function dataReady(observed: Observed, plan: CollectionPlan, summary: Summary): 
   const missing = podsMissing(observed, plan);
   if (missing !== undefined) return not(missing.reason, `${counts}; ${missing.message}`);
   const silent = [...observed.members].find(
-    ([ordinal, seen]) => ordinal < plan.nodes && seen.kind === "unreachable",
+    ([ordinal, seen]) => ordinal < firstOrdinal(observed) + plan.nodes && seen.kind === "unreachable",
   );
   const reason = silent === undefined ? REASONS.WaitingForData : REASONS.Unreachable;
   const why = plan.progress?.message ?? first;
@@ -251,12 +256,10 @@ function lag({ lagEntries, lagMs }: Summary): Pick<CollectionFields, "lagEntries
 }
 
 /** What the identity record says; it also holds while there are no pods. */
-function recorded({
-  identity,
-}: CollectionPlan): Pick<CollectionFields, "objectIds" | "storeCount"> {
+function recorded({ identity }: CollectionPlan): Pick<CollectionFields, "objectIds" | "storeCount"> {
   if (identity === undefined) return {};
   const kept = [...identity.members].filter(([, { kind }]) => kind !== "evacuated");
-  const storeCount = Math.max(0, ...kept.map(([ordinal]) => ordinal + 1));
+  const storeCount = Math.max(0, ...kept.map(([ordinal]) => (ordinal % SITE_ORDINALS) + 1));
   return { objectIds: identity.objectIds ?? "Folded", storeCount };
 }
 
@@ -275,7 +278,7 @@ function newestGeneration({ collection }: Observed, plan: CollectionPlan): numbe
 
 /** The image cannot be had, or pods have been refused for as long as a rollout may take. */
 function isWaitingInVain({ refusal }: Observed, reason: string, now: Date | undefined): boolean {
-  if (reason === REASONS.ImagePullFailed) return true;
+  if (reason === REASONS.ImagePullFailed || reason === REASONS.Unsupported) return true;
   if (refusal === undefined || now === undefined) return false;
   return now.getTime() - refusal.sinceMs > PROGRESS_DEADLINE_MS;
 }
@@ -295,8 +298,9 @@ export function computeStatus(
   const summary = summarize(groupsToTell(observed, plan));
   const { leaders, moving, troubled } = summary;
   const { replicas } = effectiveOdgmCollection(observed.collection.spec);
+  const isSite = observed.collection.spec.group !== undefined;
   const rests = plan.nodes === 0;
-  const data = dataReady(observed, plan, summary);
+  const data = withSiteView(observed, plan, dataReady(observed, plan, summary));
   const isStuck = data.status !== "True" && isWaitingInVain(observed, data.reason, now);
   const generation = newestGeneration(observed, plan);
   const selector = Object.entries(podSelector(name)).map(([key, value]) => `${key}=${value}`);
@@ -305,6 +309,7 @@ export function computeStatus(
       ...present({ problems: statusProblems(refusedFields(outcome?.refusal)) }),
       nodeCount: observed.pods.length,
       ...recorded(plan),
+      ...siteFields(observed),
       ...conversionFields(observed, plan),
       ...(rests ? {} : { copies: `${summary.copies}/${replicas}` }),
       selector: selector.join(","),
@@ -315,7 +320,8 @@ export function computeStatus(
         ...(rests ? {} : { degraded: summary.serving - summary.whole, moving }),
       },
       ...(rests || troubled.length === 0 ? {} : { troubledPartitions: troubled }),
-      leadersBalanced: balanced(leaders, plan.nodes),
+      // Leaders of a group prefer one site.
+      ...(isSite ? {} : { leadersBalanced: balanced(leaders, plan.nodes) }),
       ...(generation === undefined ? {} : { assignmentGeneration: generation }),
       // Without running members there are no counts.
       ...(rests ? {} : { objects: summary.objects, ...bytes(summary), ...lag(summary) }),

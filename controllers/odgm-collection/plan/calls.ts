@@ -1,7 +1,7 @@
 // What a plan has done besides server-side apply.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 
-import type { SeenTarget } from "./observed.ts";
+import type { AskedTurn, SeenTarget } from "./observed.ts";
 
 /** One call outside of server-side apply. All are idempotent. */
 export type CollectionCall =
@@ -36,6 +36,15 @@ export type CollectionCall =
     }
   | { readonly kind: "apply"; readonly target: SeenTarget; readonly spec: CollectionSpec }
   | { readonly kind: "resign"; readonly target: SeenTarget; readonly seconds: number }
+  | {
+      /** Makes `target` resign, then reads `everyone` afresh; the next pass sees the answers. */
+      readonly kind: "ask-turn";
+      readonly target: SeenTarget;
+      readonly seconds: number;
+      readonly everyone: readonly SeenTarget[];
+      readonly turn: AskedTurn;
+    }
+  | { readonly kind: "end-turn"; readonly untilMs: number }
   | {
       readonly kind: "grow-claim";
       readonly name: string;

@@ -4,6 +4,7 @@ import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 
 import type { GroupSeen } from "./groups.ts";
 import type { IdentityRecord, Observed } from "./observed.ts";
+import { isOwnOrdinal } from "./ordinals.ts";
 
 /**
  * False if one of them serves the last good copy of a partition, or may have it in its memory. What
@@ -20,6 +21,10 @@ export function maySpareUnready(
   // No member reports which replicas it holds.
   if (committed === undefined) return !inMemory || !hasData;
   const ready = new Set(observed.pods.filter((pod) => pod.ready).map((pod) => pod.ordinal));
+  // The pods of other sites are not at stake; whether they have caught up is judged below.
+  for (const { ordinal } of committed.members) {
+    if (!isOwnOrdinal(observed, ordinal)) ready.add(ordinal);
+  }
   return groups.every(({ replicas }) => {
     const held = replicas.some(
       ({ ordinal, serves }) => !ready.has(ordinal) && (serves || inMemory),

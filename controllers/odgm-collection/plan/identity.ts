@@ -6,7 +6,9 @@ import type { IdentityRecord, MemberRecord } from "./observed.ts";
 const INTENT = "intent";
 const EVACUATED = "evacuated";
 
-/** The record as data of a ConfigMap. Keys: identity, collection, objectIds, member-<ordinal>. */
+const FIELDS: readonly string[] = ["identity", "collection", "objectIds", "site"];
+
+/** The record as data of a ConfigMap: its fields, and the keys member-<ordinal>. */
 export function encodeIdentity(record: IdentityRecord): Readonly<Record<string, string>> {
   const members = [...record.members].map(([ordinal, member]): [string, string] => [
     `member-${ordinal}`,
@@ -15,8 +17,9 @@ export function encodeIdentity(record: IdentityRecord): Readonly<Record<string, 
   return {
     identity: record.identity,
     collection: record.collection,
-    // Older operators refuse a record with this key, and so leave the collection alone.
+    // Older operators refuse a record with one of these keys, and so leave the collection alone.
     ...(record.objectIds === undefined ? {} : { objectIds: record.objectIds }),
+    ...(record.site === undefined ? {} : { site: String(record.site) }),
     ...Object.fromEntries(members),
   };
 }
@@ -55,14 +58,24 @@ export function parseIdentity(
   if (objectIds !== undefined && objectIds !== "Exact") {
     return { malformed: `key objectIds is "${objectIds}"; it must be Exact or absent` };
   }
+  const site = data?.["site"];
+  if (site !== undefined && !/^\d{1,4}$/.test(site)) {
+    return { malformed: `key site is "${site}"; it must be a number or absent` };
+  }
   const members = new Map<number, MemberRecord>();
   for (const [key, value] of Object.entries(data ?? {})) {
-    if (key === "identity" || key === "collection" || key === "objectIds") continue;
-    const ordinal = /^member-(\d{1,4})$/.exec(key)?.[1];
+    if (FIELDS.includes(key)) continue;
+    const ordinal = /^member-(\d{1,6})$/.exec(key)?.[1];
     if (ordinal === undefined || value === "") return { malformed: `key ${key} is unknown` };
     members.set(Number(ordinal), parseMember(value));
   }
-  return { identity, collection, ...(objectIds === undefined ? {} : { objectIds }), members };
+  return { identity, collection, ...(objectIds === undefined ? {} : { objectIds }), ...(site === undefined ? {} : { site: Number(site) }), members };
+}
+
+/** The record of this site, or of a collection without a group. */
+export function withSite(record: IdentityRecord, site: number | undefined): IdentityRecord {
+  const { site: _before, ...rest } = record;
+  return site === undefined ? rest : { ...rest, site };
 }
 
 function parseMember(value: string): MemberRecord {

@@ -8,6 +8,7 @@ import { collectionNames } from "#api/workload/odgm-names.ts";
 
 import { withObjectIds } from "./object-ids.ts";
 import type { IdentityRecord, MemberRecord, Observed, ObservedClaim } from "./observed.ts";
+import { firstOrdinal, isOwnOrdinal } from "./ordinals.ts";
 
 /**
  * Annotation with which a user has a lost identity record rebuilt: `true` from the formatted
@@ -74,7 +75,8 @@ export function presentRecord(observed: Observed): IdentityRecord | undefined {
 /** How many pods it takes to ask the store behind every claim. */
 export function nodesToAsk(observed: Observed): number {
   const { nodes } = effectiveOdgmCollection(observed.collection.spec);
-  return Math.max(nodes, ...keptClaims(observed).map(({ ordinal }) => ordinal + 1));
+  const first = firstOrdinal(observed);
+  return Math.max(nodes, ...keptClaims(observed).map(({ ordinal }) => ordinal - first + 1));
 }
 
 /** What a record that is to be rebuilt waits for. */
@@ -116,8 +118,9 @@ interface FormattedStore {
   readonly objectIds: string;
 }
 
-function formattedStores({ members }: Observed): readonly FormattedStore[] {
-  return [...members].flatMap(([ordinal, seen]) => {
+function formattedStores(observed: Observed): readonly FormattedStore[] {
+  return [...observed.members].flatMap(([ordinal, seen]) => {
+    if (!isOwnOrdinal(observed, ordinal)) return [];
     if (seen.kind !== "known" || seen.status.storeState !== StoreState.READY) return [];
     const { identity, incarnation, objectIds } = seen.status;
     return [{ ordinal, identity, incarnation, objectIds }];
@@ -128,8 +131,9 @@ function formattedStores({ members }: Observed): readonly FormattedStore[] {
 function awaitedClaims(observed: Observed): readonly ObservedClaim[] {
   const { nodes } = effectiveOdgmCollection(observed.collection.spec);
   const isKnown = formattedStores(observed).length > 0;
+  const end = firstOrdinal(observed) + nodes;
   return keptClaims(observed).filter(
     ({ ordinal }) =>
-      observed.members.get(ordinal)?.kind !== "known" && (!isKnown || ordinal >= nodes),
+      observed.members.get(ordinal)?.kind !== "known" && (!isKnown || ordinal >= end),
   );
 }

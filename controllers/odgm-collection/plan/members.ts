@@ -12,6 +12,8 @@ import type { GroupSeen } from "./groups.ts";
 import { podInMemory, wentWithItsPod } from "./in-memory.ts";
 import type { MetaSeen } from "./meta.ts";
 import type { IdentityRecord, MemberRecord, Observed, SeenTarget } from "./observed.ts";
+import { wantedOrdinals } from "./ordinals.ts";
+import { awaitsOrdinals } from "./site/refusal.ts";
 
 /** A problem of one member that only an administrator can resolve. */
 export interface MemberTrouble {
@@ -36,17 +38,18 @@ export interface StoreContext {
   readonly groups: readonly GroupSeen[];
 }
 
-/** The record with what the stores of ordinals below `nodes` add to it, and what to do next. */
+/** The record with what the stores of the wanted ordinals add to it, and what to do next. */
 export function planMembers(
   observed: Observed,
   record: IdentityRecord,
-  nodes: number,
   context: StoreContext,
 ): MembersPlan {
   const members = new Map(record.members);
   const calls: CollectionCall[] = [];
   const troubles: MemberTrouble[] = [];
-  for (let ordinal = 0; ordinal < nodes; ordinal += 1) {
+  const ordinals = wantedOrdinals(observed);
+  const nodes = ordinals.length;
+  for (const ordinal of awaitsOrdinals(observed) ? [] : ordinals) {
     const step = planMember(observed, record, ordinal, context);
     if (step.record !== undefined) members.set(ordinal, step.record);
     if (step.call !== undefined) calls.push(step.call);
@@ -55,10 +58,7 @@ export function planMembers(
     if (pod !== undefined) calls.push({ kind: "restart-pod", name: pod.name, uid: pod.uid });
     else if (step.trouble !== undefined) troubles.push({ ordinal, ...step.trouble });
   }
-  const waiting: number[] = [];
-  for (let ordinal = 0; ordinal < nodes; ordinal += 1) {
-    if (members.get(ordinal)?.kind !== "formatted") waiting.push(ordinal);
-  }
+  const waiting = ordinals.filter((ordinal) => members.get(ordinal)?.kind !== "formatted");
   return {
     record: { ...record, members },
     calls,

@@ -7,6 +7,7 @@ import { ACCEPT_DATA_LOSS } from "./generation.ts";
 import type { GroupSeen } from "./groups.ts";
 import type { MetaSeen } from "./meta.ts";
 import type { IdentityRecord, MemberRecord, Observed, ObservedClaim } from "./observed.ts";
+import { firstOrdinal } from "./ordinals.ts";
 
 /** What {@link planNodes} decides. */
 export interface NodesPlan {
@@ -37,8 +38,10 @@ export function planNodes(
   const { nodes, shardType, inMemory } = effectiveOdgmCollection(observed.collection.spec);
   const stay = { nodes, record, leaving: new Set<number>(), calls: [] };
   if (nodes === 0) return stay;
+  const first = firstOrdinal(observed);
   const present = observed.set?.replicas ?? 0;
-  const beyond = [...record.members].filter(([ordinal]) => ordinal >= nodes);
+  const hasPod = (ordinal: number): boolean => ordinal < first + present;
+  const beyond = [...record.members].filter(([ordinal]) => ordinal >= first + nodes);
   const ordinals = beyond
     .flatMap(([ordinal, { kind }]) => (kind === "evacuated" ? [] : [ordinal]))
     .sort((a, b) => a - b);
@@ -47,20 +50,20 @@ export function planNodes(
   if (isAtRest && last !== undefined && shardType === "Basic" && !inMemory) {
     const message =
       `member ${last} may hold partitions, which is unknown while there are no pods; set it to ` +
-      `at least ${last + 1}`;
+      `at least ${last - first + 1}`;
     return { ...stay, refusal: { reason: REASONS.Unsupported, path: "spec.nodes", message } };
   }
   const isDone = (ordinal: number): boolean => holdsNothing(observed, meta, groups, ordinal);
   const leaving = ordinals.filter((ordinal) => !isDone(ordinal));
-  const held = ordinals.filter((ordinal) => ordinal < present || leaving.includes(ordinal));
-  const kept = shardType === "Basic" ? held.filter((ordinal) => ordinal < present) : held;
+  const held = ordinals.filter((ordinal) => hasPod(ordinal) || leaving.includes(ordinal));
+  const kept = shardType === "Basic" ? held.filter(hasPod) : held;
   const gone = beyond.filter(([ordinal, member]) => mayForget(observed, ordinal, member));
   const progress = leavingProgress(observed, meta, leaving);
   return {
-    nodes: Math.max(nodes, ...kept.map((ordinal) => ordinal + 1)),
+    nodes: Math.max(nodes, ...kept.map((ordinal) => ordinal - first + 1)),
     record: markRecord(record, { beyond: beyond.map(([ordinal]) => ordinal), leaving, gone }),
     leaving: new Set(leaving),
-    calls: planClaims(observed, record, nodes),
+    calls: planClaims(observed, record, meta),
     ...(progress === undefined ? {} : { progress }),
   };
 }
@@ -124,7 +127,7 @@ function mayForget(observed: Observed, ordinal: number, member: MemberRecord): b
 
 /** The StatefulSet does not want its pod, and there is none. */
 function isDown(observed: Observed, ordinal: number): boolean {
-  if ((observed.set?.replicas ?? 0) > ordinal) return false;
+  if ((observed.set?.replicas ?? 0) > ordinal - firstOrdinal(observed)) return false;
   return observed.pods.every((pod) => pod.ordinal !== ordinal);
 }
 
@@ -133,8 +136,9 @@ function hasClaim(observed: Observed, ordinal: number): boolean {
 }
 
 /** True for the claim of a member that is to go: its volume needs no keeping. */
-export function isEvacuated(record: IdentityRecord, claim: ObservedClaim, nodes: number): boolean {
-  if (nodes === 0 || claim.ordinal < nodes) return false;
+export function isEvacuated(observed: Observed, record: IdentityRecord, claim: ObservedClaim): boolean {
+  const { nodes } = effectiveOdgmCollection(observed.collection.spec);
+  if (nodes === 0 || claim.ordinal < firstOrdinal(observed) + nodes) return false;
   return record.members.get(claim.ordinal)?.kind === "evacuated";
 }
 
@@ -142,11 +146,16 @@ export function isEvacuated(record: IdentityRecord, claim: ObservedClaim, nodes:
 function planClaims(
   observed: Observed,
   record: IdentityRecord,
-  nodes: number,
+  { committed, isWhole }: MetaSeen,
 ): readonly CollectionCall[] {
+  // The hub may have placed a replica there before it saw the record, so it must let go first.
+  const isAwaited = (ordinal: number): boolean =>
+    observed.collection.spec.group !== undefined &&
+    (committed === undefined || !isWhole || idsOf(committed, ordinal).length > 0);
   return observed.claims.flatMap((claim): CollectionCall[] => {
     const { name, uid, ordinal, deleting, volume } = claim;
-    if (deleting || !isEvacuated(record, claim, nodes) || !isDown(observed, ordinal)) return [];
+    if (deleting || !isEvacuated(observed, record, claim) || !isDown(observed, ordinal)) return [];
+    if (isAwaited(ordinal)) return [];
     const original = volume?.originalReclaimPolicy;
     if (original !== undefined && original !== volume?.reclaimPolicy) return [];
     return [{ kind: "delete-claim", name, uid }];

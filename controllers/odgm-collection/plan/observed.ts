@@ -21,6 +21,8 @@ export interface ObservedPod {
   /** Hash of the StatefulSet's revision that it was made from. */
   readonly revision: string;
   readonly deleting: boolean;
+  /** Its node takes no new pods. Observed only for a site of a group. */
+  readonly isCordoned?: true;
   /** Why it does not run, in the kubelet's or scheduler's words. */
   readonly trouble?: {
     readonly reason: string;
@@ -33,6 +35,8 @@ export interface ObservedPod {
 /** The StatefulSet. */
 export interface ObservedSet {
   readonly replicas: number;
+  /** `ordinals.start` as the API server has stored it; absent: 0. */
+  readonly firstOrdinal?: number;
   /** Size that the StatefulSet gives to new claims; cannot be changed there. */
   readonly claimSize?: string;
   /** StorageClass of new claims; undefined for the cluster's default. */
@@ -76,6 +80,8 @@ export interface IdentityRecord {
   readonly collection: string;
   /** Absent: Folded. */
   readonly objectIds?: "Exact";
+  /** Its number, once the collection is a site of a group. */
+  readonly site?: number;
   /** Per ordinal: an incarnation, that formatting was intended, or that it may go. */
   readonly members: ReadonlyMap<number, MemberRecord>;
 }
@@ -110,6 +116,23 @@ export interface SeenTarget {
   readonly identity: string;
 }
 
+/** A turn to stop one pod that a Raft site has asked for (`site/turn.ts`). */
+export interface AskedTurn {
+  readonly kind: "asked";
+  readonly ordinal: number;
+  /** The site's pods at that time. The turn ends when one of them is replaced. */
+  readonly podUids: string;
+  /** When the site first asked. */
+  readonly beganAtMs: number;
+  /** A moment before the member last resigned. */
+  readonly askedAtMs: number;
+  /** What all members said after that; absent if the resignation was not confirmed. */
+  readonly answers?: ReadonlyMap<number, MemberSeen>;
+}
+
+/** A turn, or the pause after one. */
+export type Turn = AskedTurn | { readonly kind: "paused"; readonly untilMs: number };
+
 /** Everything that was seen in one pass. */
 export interface Observed {
   readonly collection: ObservedCollection;
@@ -127,8 +150,10 @@ export interface Observed {
     readonly bundle: string;
     readonly issuer: string;
   };
+  /** Of a site, also the members of the other sites. */
   readonly members: ReadonlyMap<number, MemberSeen>;
   readonly targets: ReadonlyMap<number, SeenTarget>;
+  readonly turn?: Turn;
   /** Another namespace owns the short address of the class, and with it the Zenoh keys. */
   readonly isAddressElsewhere?: boolean;
 }

@@ -23,10 +23,13 @@ import { durableProblems } from "./functions.ts";
 import { classModelProblems } from "./class-model.ts";
 import type { ConversionPlan } from "./conversion.ts";
 import { planConversion, unaskedConversionRefusal } from "./conversion.ts";
+import type { DisruptionPlan } from "./disruptions.ts";
+import { planDisruptions } from "./disruptions.ts";
 import { planGeneration } from "./generation.ts";
 import { maySpareUnready } from "./eviction.ts";
 import type { GroupSeen } from "./groups.ts";
-import { groupsSeen, isWhole } from "./groups.ts";
+import { groupsSeen } from "./groups.ts";
+import { withSite } from "./identity.ts";
 import { keptClaimsRefusal } from "./in-memory.ts";
 import { identityRefusal, nodesToAsk, presentRecord, storesProgress } from "./lost-identity.ts";
 import type { MemberTrouble } from "./members.ts";
@@ -35,8 +38,10 @@ import { metaSeen } from "./meta.ts";
 import { planNodes } from "./nodes.ts";
 import { withObjectIds } from "./object-ids.ts";
 import type { IdentityRecord, Observed } from "./observed.ts";
-import { LOOK_AGAIN_MS, planRestart } from "./restart.ts";
+import { ownSite } from "./ordinals.ts";
+import { LOOK_AGAIN_MS } from "./restart.ts";
 import { collectionIdentity } from "./san.ts";
+import { siteRefusal } from "./site/refusal.ts";
 import { growthProgress, planGrowth, planVolumes, sizeRefusal } from "./storage.ts";
 
 const RESOLVED = "spec.resolvedClass";
@@ -70,31 +75,29 @@ export interface CollectionPlan {
 
 type Refusal = NonNullable<CollectionPlan["refusal"]>;
 
-/** The steps of a plan that a grid and its classes replace (`../grid`). */
+/** The steps of a plan that a grid, its classes and a site replace (`grid/`, `site/`). */
 export interface PlanSteps {
   readonly metaSeen: typeof metaSeen;
   readonly groupsSeen: typeof groupsSeen;
   readonly planGeneration: typeof planGeneration;
+  readonly planDisruptions: typeof planDisruptions;
 }
 
 /** The steps for a collection with data pods of its own. */
-export const OWN_STEPS: PlanSteps = { metaSeen, groupsSeen, planGeneration };
+export const OWN_STEPS: PlanSteps = { metaSeen, groupsSeen, planGeneration, planDisruptions };
 
 /** Decides what happens next. */
 export function plan(observed: Observed, now: Date, steps = OWN_STEPS): CollectionPlan {
   const { metaSeen, groupsSeen, planGeneration } = steps;
-  const { collection } = observed;
-  const effective = effectiveOdgmCollection(collection.spec);
-  const lost =
-    unsupportedValue(observed) ?? keptClaimsRefusal(observed) ?? identityRefusal(observed);
+  const effective = effectiveOdgmCollection(observed.collection.spec);
   const stored = presentRecord(observed);
   const meta = metaSeen(observed, stored);
   const { committed } = meta;
-  const record = stored && withObjectIds(stored, (committed ?? stored).objectIds);
+  const record = stored && wantedRecord(observed, stored, committed);
   const groups = groupsSeen(observed, committed, partitionsToSee(effective.partitions, committed));
   const nodes = record === undefined ? undefined : planNodes(observed, record, meta, groups);
   const unasked = unaskedConversionRefusal(observed, record, committed);
-  const refusal = lost ?? nodes?.refusal ?? unasked;
+  const refusal = firstRefusal(observed, committed) ?? nodes?.refusal ?? unasked;
   const conversion = unasked ? undefined : planConversion(observed, committed, effective);
   const stay = {
     conversion,
@@ -115,43 +118,56 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
     const wake = lacksPods(observed) ? { wakeAtMs: now.getTime() + LOOK_AGAIN_MS } : {};
     return { ...stay, nodes: nodesToAsk(observed), calls, troubles: [], progress, ...wake };
   }
-  const members = planMembers(observed, nodes.record, effective.nodes, { meta, groups });
+  const members = planMembers(observed, nodes.record, { meta, groups });
   const inTrouble = new Set(members.troubles.map((trouble) => trouble.ordinal));
   const seen = { inTrouble, leaving: nodes.leaving, meta, groups, conversion };
   const generation = planGeneration(observed, { ...members, ...seen });
   if (generation.refusal !== undefined) {
     return { ...stay, refusal: generation.refusal, calls: [], troubles: members.troubles };
   }
-  const progress = members.progress ?? ifBusy(conversion) ?? generation.progress ?? nodes.progress;
-  const areWhole = groups.every(isWhole);
-  const isQuiet = progress === undefined && meta.isWhole && areWhole;
-  const restarts = nodes.nodes === 0 ? { calls: [] } : planRestart(observed, inTrouble, isQuiet);
+  const busy = members.progress ?? ifBusy(conversion) ?? generation.progress;
+  const work = { isBusy: busy !== undefined, isShrinking: nodes.progress !== undefined };
+  const stops = steps.planDisruptions(observed, { ...seen, ...work, nowMs: now.getTime() });
+  const restarts: Partial<DisruptionPlan> = nodes.nodes === 0 ? {} : stops;
   const calls: readonly CollectionCall[] = [
     ...certificate.calls,
     ...planVolumes(observed, record),
     ...members.calls,
     ...generation.calls,
     ...nodes.calls,
-    ...restarts.calls,
+    ...(restarts.calls ?? []),
     ...planGrowth(observed, record),
   ];
   const wakeAfterMs = isPolled(observed, calls) ? LOOK_AGAIN_MS : restarts.wakeAfterMs;
   const wakeAtMs = earliest(certificate.wakeAtMs, now, wakeAfterMs);
   // Disks that grow hold up nothing else.
-  const told = progress ?? generation.waiting ?? growthProgress(observed, record);
+  const waiting = generation.waiting ?? restarts.waiting ?? growthProgress(observed, record);
+  const told = busy ?? nodes.progress ?? waiting;
   return {
     ...stay,
     identity: members.record,
-    // Groups without any report do not block an eviction.
-    mayLoseOne:
-      progress === undefined &&
-      members.troubles.length === 0 &&
-      (committed === undefined || areWhole),
+    mayLoseOne: stops.mayLoseOne,
     calls,
     troubles: members.troubles,
     ...(told === undefined ? {} : { progress: told }),
     ...(wakeAtMs === undefined ? {} : { wakeAtMs }),
   };
+}
+
+/** What is wrong with the spec, or with the stores that exist under its name. */
+function firstRefusal(observed: Observed, committed: CollectionSpec | undefined): Refusal | undefined {
+  return (
+    unsupportedValue(observed) ??
+    keptClaimsRefusal(observed) ??
+    identityRefusal(observed) ??
+    siteRefusal(observed, committed)
+  );
+}
+
+/** The stored record with the rule for ids that the data has, and the number of the site. */
+function wantedRecord(observed: Observed, stored: IdentityRecord, committed: CollectionSpec | undefined): IdentityRecord {
+  const site = observed.collection.spec.group === undefined ? undefined : ownSite(observed);
+  return withSite(withObjectIds(stored, (committed ?? stored).objectIds), site);
 }
 
 /** A spec with too few partitions is refused, and all that exist go on serving. */

@@ -5,7 +5,7 @@ import type { CollectionCall } from "./calls.ts";
 import type { Observed, ObservedPod } from "./observed.ts";
 
 /** How long a member leads nothing once it was asked: its pod is gone by then. */
-const RESIGN_SECONDS = 60;
+export const RESIGN_SECONDS = 60;
 /** How soon it is looked at again whether a member still leads, or a pod is still there. */
 export const LOOK_AGAIN_MS = 5_000;
 
@@ -50,17 +50,19 @@ export function planRestart(
   return { calls: [{ kind: "resign", target, seconds: RESIGN_SECONDS }], wakeAfterMs };
 }
 
-function restart({ name, uid }: ObservedPod): CollectionCall {
+/** The call that deletes this pod. */
+export function restart({ name, uid }: ObservedPod): CollectionCall {
   return { kind: "restart-pod", name, uid };
 }
 
-function hasResigned(observed: Observed, pod: ObservedPod): boolean {
+/** Its member says that it takes no leadership now. */
+export function hasResigned(observed: Observed, pod: ObservedPod): boolean {
   const seen = observed.members.get(pod.ordinal);
   return seen?.kind === "known" && seen.status.resigned;
 }
 
 /** It leads a group that another member could lead. */
-function leads(observed: Observed, pod: ObservedPod): boolean {
+export function leads(observed: Observed, pod: ObservedPod): boolean {
   const seen = observed.members.get(pod.ordinal);
   if (seen?.kind !== "known") return false;
   const { meta, shards } = seen.status;

@@ -69,14 +69,15 @@ export function growthProgress(
  * goes back to what it was.
  */
 export function planVolumes(
-  { claims, collection }: Observed,
+  observed: Observed,
   record: IdentityRecord | undefined,
 ): readonly CollectionCall[] {
-  const { deletionPolicy, nodes } = effectiveOdgmCollection(collection.spec);
+  const { claims, collection } = observed;
+  const { deletionPolicy } = effectiveOdgmCollection(collection.spec);
   return claims.flatMap((claim): CollectionCall[] => {
     const { volume } = claim;
     if (volume === undefined) return [];
-    const isLeft = record !== undefined && isEvacuated(record, claim, nodes);
+    const isLeft = record !== undefined && isEvacuated(observed, record, claim);
     if (deletionPolicy === "Retain" && !isLeft) {
       if (volume.reclaimPolicy === "Retain") return [];
       const original = volume.originalReclaimPolicy ?? volume.reclaimPolicy;
@@ -90,12 +91,11 @@ export function planVolumes(
 
 /** Claims of members that stay. */
 function staying(
-  { claims, collection }: Observed,
+  observed: Observed,
   record: IdentityRecord | undefined,
 ): readonly ObservedClaim[] {
-  const { nodes } = effectiveOdgmCollection(collection.spec);
-  return claims.filter(
-    (claim) => !claim.deleting && !(record !== undefined && isEvacuated(record, claim, nodes)),
+  return observed.claims.filter(
+    (claim) => !claim.deleting && !(record !== undefined && isEvacuated(observed, record, claim)),
   );
 }
 

@@ -6,6 +6,7 @@ import { protectedCondition } from "#controllers/objects/index.ts";
 
 import { hasRules } from "../plan/generation.ts";
 import type { Observed } from "../plan/observed.ts";
+import { isOwnOrdinal } from "../plan/ordinals.ts";
 import type { CollectionPlan } from "../plan/plan.ts";
 
 /**
@@ -52,6 +53,7 @@ function unconfirmed(observed: Observed, { committed }: CollectionPlan): string 
     return `${waiting}: ${summarized(states)}`;
   }
   const behind = committed.members.filter(({ ordinal }) => {
+    if (!isOwnOrdinal(observed, ordinal)) return false;
     const seen = observed.members.get(ordinal);
     return seen?.kind !== "known" || seen.status.generation < committed.generation;
   });

@@ -1,7 +1,9 @@
-// Chooses the plan for a collection with pods of its own, a grid, or a class of a grid.
+// Chooses the plan for a collection with pods of its own, a site, a grid, or a class of a grid.
 import type { Observed } from "../observed.ts";
 import type { CollectionPlan } from "../plan.ts";
 import { plan } from "../plan.ts";
+import { withOwnHistory } from "../site/history.ts";
+import { SITE_STEPS } from "../site/steps.ts";
 import { ownClaimsRefusal, planClass, planWithoutGrid } from "./class.ts";
 import { planGrid } from "./grid.ts";
 import type { ObservedShared } from "./observed.ts";
@@ -21,6 +23,10 @@ function pointingTo<Told extends { readonly message: string }>(grid: string, tol
 /** Decides what happens next to any OdgmCollection. */
 export function planShared(observed: ObservedShared, now: Date): SharedPlan {
   const { classes, inGrid } = observed;
+  if (observed.collection.spec.group !== undefined) {
+    const view = withOwnHistory(observed);
+    return { ...plan(view, now, SITE_STEPS), view };
+  }
   if (classes !== undefined) {
     const planned = planGrid(gridSeen(observed), classes, now);
     return { ...planned.plan, view: planned.view };

@@ -1,0 +1,30 @@
+// What is wrong with `group` in the shape of a collection, for ClassRuntime and OdgmCollection.
+import type { CollectionShape } from "#api/oaas/v1alpha1/index.ts";
+
+import type { Problem } from "./problems.ts";
+import { invalid, unsupported } from "./problems.ts";
+
+/** The problems of a shape at `path`; none if it has no group. */
+export function groupProblems(
+  { group, grid, storage }: Pick<CollectionShape, "group" | "grid" | "storage">,
+  path: string,
+): readonly Problem[] {
+  if (group === undefined) return [];
+  const found: Problem[] = [];
+  if (grid !== undefined) {
+    const message = "shared data pods stay in one environment; remove grid, or use one environment";
+    found.push(unsupported(`${path}.grid`, message));
+  }
+  if (storage?.provider === "Memory") {
+    const message =
+      "a store in memory is replaced with every pod, and a site cannot admit one without the " +
+      "hub; set Volume, or use one environment";
+    found.push(unsupported(`${path}.storage.provider`, message));
+  }
+  const site = group.site ?? 0;
+  if (!group.members.some(({ id }) => id === site + 1)) {
+    const message = `site ${site} is not among the members; add one with id ${site + 1}`;
+    found.push(invalid(`${path}.group.site`, message));
+  }
+  return found;
+}

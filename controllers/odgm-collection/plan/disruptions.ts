@@ -1,0 +1,39 @@
+// Which pod may stop, by a restart or by an eviction.
+import type { GroupSeen } from "./groups.ts";
+import { isWhole } from "./groups.ts";
+import type { MetaSeen } from "./meta.ts";
+import type { Observed } from "./observed.ts";
+import type { RestartPlan } from "./restart.ts";
+import { planRestart } from "./restart.ts";
+
+/** What the rest of the plan has found. */
+export interface DisruptionInput {
+  readonly meta: MetaSeen;
+  readonly groups: readonly GroupSeen[];
+  /** Ordinals whose store is not the one on record. */
+  readonly inTrouble: ReadonlySet<number>;
+  /** Stores are being formatted or converted, or a generation is being handed out. */
+  readonly isBusy: boolean;
+  /** A member is being removed. */
+  readonly isShrinking: boolean;
+  readonly nowMs: number;
+}
+
+/** Restarts, and the disruption budget. */
+export interface DisruptionPlan extends RestartPlan {
+  readonly mayLoseOne: boolean;
+  /** Why a restart or a drain waits, if no other part of status says it. */
+  readonly waiting?: { readonly reason: string; readonly message: string };
+}
+
+/** For a collection that has all its members to itself. */
+export function planDisruptions(observed: Observed, input: DisruptionInput): DisruptionPlan {
+  const { meta, groups, inTrouble } = input;
+  const isIdle = !input.isBusy && !input.isShrinking;
+  const areWhole = groups.every(isWhole);
+  return {
+    ...planRestart(observed, inTrouble, isIdle && meta.isWhole && areWhole),
+    // Groups without any report do not block an eviction.
+    mayLoseOne: isIdle && inTrouble.size === 0 && (meta.committed === undefined || areWhole),
+  };
+}

@@ -1,0 +1,99 @@
+// What a site of a group cannot be, and data that belongs to another site than the spec says.
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { REASONS } from "#api/meta/index.ts";
+import type { ReplicationGroup } from "#api/oaas/v1alpha1/index.ts";
+import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import type { Problem } from "#controllers/objects/index.ts";
+import { groupProblems, invalid } from "#controllers/objects/index.ts";
+
+import type { IdentityRecord, Observed } from "../observed.ts";
+import { firstOrdinal, isOwnOrdinal, ownSite } from "../ordinals.ts";
+
+/** The stored record, if it can be read. */
+export function storedRecord({ identity }: Observed): IdentityRecord | undefined {
+  return identity === undefined || "malformed" in identity ? undefined : identity;
+}
+
+/** The site that the existing stores belong to; undefined if there are none. */
+export function siteOfStores(observed: Observed): number | undefined {
+  const record = storedRecord(observed);
+  const claims = observed.claims.filter(({ deleting }) => !deleting).map(({ ordinal }) => ordinal);
+  const ordinals = record === undefined ? claims : [...record.members.keys()];
+  const ordinal = ordinals.find((one) => !isOwnOrdinal(observed, one)) ?? ordinals[0];
+  return ordinal === undefined ? undefined : siteNumberOf(ordinal);
+}
+
+/**
+ * True until the StatefulSet shows the site's `ordinals.start`, which an API server may drop. It
+ * has no replicas meanwhile, so that no pod or claim gets an ordinal of site 0.
+ */
+export function awaitsOrdinals(observed: Observed): boolean {
+  return (observed.set?.firstOrdinal ?? 0) !== firstOrdinal(observed);
+}
+
+/** Why nothing may be touched, as far as sites are concerned. */
+export function siteRefusal(
+  observed: Observed,
+  committed: CollectionSpec | undefined,
+): Problem | undefined {
+  const { spec } = observed.collection;
+  const { group } = spec;
+  if (group === undefined) return ungroupedRefusal(observed, committed);
+  if (spec.gridOf !== undefined) {
+    return invalid("spec.group", "a grid stays in one environment; remove group");
+  }
+  return groupProblems(spec, "spec")[0] ?? namesRefusal(observed, group) ?? movedRefusal(observed);
+}
+
+/** Two sites of one cluster would otherwise take each other's pods for their own. */
+function namesRefusal(
+  { collection, trust }: Observed,
+  { members }: ReplicationGroup,
+): Problem | undefined {
+  if (trust === undefined) return undefined;
+  const own = `${trust.clusterUid}/${collection.metadata.name}`;
+  const names = members.map(
+    (one) => `${one.cluster ?? trust.clusterUid}/${one.collection ?? collection.metadata.name}`,
+  );
+  const self = members.findIndex(({ id }) => id === ownSite({ collection }) + 1);
+  if (names[self] !== own) {
+    const message = `this member is the site itself, so its cluster and collection must be ${own}`;
+    return invalid(`spec.group.members[${self}]`, message);
+  }
+  const at = names.findIndex((name, index) => index !== self && name === own);
+  if (at < 0) return undefined;
+  const message = "it names this OdgmCollection; set the cluster or collection of the other site";
+  return invalid(`spec.group.members[${at}]`, message);
+}
+
+function movedRefusal(observed: Observed): Problem | undefined {
+  const site = siteOfStores(observed);
+  if (site === undefined || site === ownSite(observed)) return undefined;
+  const message =
+    `the existing stores belong to site ${site}: set it to ${site}, or delete their claims and ` +
+    "the identity record if the data is not needed any more";
+  return { reason: REASONS.NameConflict, path: "spec.group.site", message };
+}
+
+/**
+ * Alone, a collection would propose a generation without the other sites. The record says so while
+ * no member answers; only a committed generation without sites overrules it.
+ */
+function ungroupedRefusal(
+  observed: Observed,
+  committed: CollectionSpec | undefined,
+): Problem | undefined {
+  const site = siteOfStores(observed) ?? 0;
+  const isNamed =
+    committed === undefined
+      ? storedRecord(observed)?.site !== undefined
+      : committed.sites.length > 0;
+  const hasPeers = [...observed.members.values()].some(
+    (seen) => seen.kind === "known" && seen.status.sites.length > 0,
+  );
+  if (site === 0 && !isNamed && !hasPeers) return undefined;
+  const message =
+    `the existing stores are site ${site} of a group, which decides where their data is: ` +
+    "set group again, or list all environments of the group in the package";
+  return invalid("spec.group", message);
+}

@@ -1,0 +1,36 @@
+// The steps of a plan for one site of a group (docs/design/sites.md). A site formats its own stores
+// and hands the committed generation to them, but only the OdgmGroup proposes one.
+import { REASONS } from "#api/meta/index.ts";
+
+import type { GenerationInput, GenerationPlan } from "../generation.ts";
+import { behind } from "../generation.ts";
+import { groupsSeen } from "../groups.ts";
+import type { Observed } from "../observed.ts";
+import { wantedOrdinals } from "../ordinals.ts";
+import type { PlanSteps } from "../plan.ts";
+import { planSiteDisruptions } from "./disruptions.ts";
+import { siteMetaSeen } from "./history.ts";
+
+/** The steps, for a picture from `withOwnHistory`. */
+export const SITE_STEPS: PlanSteps = {
+  metaSeen: siteMetaSeen,
+  groupsSeen,
+  planGeneration: followGeneration,
+  planDisruptions: planSiteDisruptions,
+};
+
+function followGeneration(observed: Observed, input: GenerationInput): GenerationPlan {
+  const { committed } = input.meta;
+  const calls = committed === undefined ? [] : behind(observed, input, committed);
+  if (committed !== undefined && calls.length > 0) {
+    const message = `bringing generation ${committed.generation} to ${calls.length} members`;
+    return { calls, progress: { reason: REASONS.Progressing, message } };
+  }
+  const unadmitted = wantedOrdinals(observed).find((ordinal) => {
+    const seen = observed.members.get(ordinal);
+    return seen?.kind === "known" && seen.status.generation === 0n;
+  });
+  if (unadmitted === undefined) return { calls };
+  const message = `member ${unadmitted} waits for the OdgmGroup at the hub to admit its store`;
+  return { calls, waiting: { reason: REASONS.WaitingForDependency, message } };
+}

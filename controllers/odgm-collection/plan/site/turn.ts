@@ -1,0 +1,199 @@
+// Turns: how the sites of a Raft collection stop one pod at a time without a coordinator.
+//
+// A site first makes the member resign, and then reads every member afresh. Of two sites that do so
+// at once, at least one sees the other's resignation. A site that has seen none, and whole groups,
+// may stop the pod for TURN_MS; the resignation lasts three times as long, and after that the
+// missing pod keeps the others back. Of two rivals, the one with the higher ordinal withdraws.
+//
+// The answers are only in the operator's memory. An operator that starts has no turn, so its first
+// pass closes the budget, and a resignation of its predecessor ends by itself.
+import { REASONS } from "#api/meta/index.ts";
+
+import type { CollectionCall } from "../calls.ts";
+import type { DisruptionInput, DisruptionPlan } from "../disruptions.ts";
+import { groupsSeen, isWhole } from "../groups.ts";
+import type { AskedTurn, MemberSeen, Observed, ObservedPod } from "../observed.ts";
+import { hasResigned, leads, LOOK_AGAIN_MS, RESIGN_SECONDS, restart } from "../restart.ts";
+import { siteMetaSeen, withOwnHistory } from "./history.ts";
+import { storedRecord } from "./refusal.ts";
+
+/** How long the answers allow a pod to stop. */
+export const TURN_MS = 20_000;
+/** Time from closing the budget to withdrawing, in which a last eviction becomes visible. */
+const CLOSING_MS = 5_000;
+/** How long a site keeps asking while leaders move or a rival withdraws. */
+const ASKING_MS = 30_000;
+const ASK_AGAIN_MS = 1_000;
+/** Pause after a turn that was not used, as on a node that is cordoned but not drained. */
+const UNUSED_PAUSE_MS = 30_000;
+
+const WAIT: DisruptionPlan = { calls: [], mayLoseOne: false, wakeAfterMs: LOOK_AGAIN_MS };
+
+/** Why no pod may stop now. `isPassing`: it may end while the member stays resigned. */
+interface Obstacle {
+  readonly message: string;
+  readonly isPassing: boolean;
+}
+
+/** Restarts and the budget of a Raft site. The budget is open only during a turn. */
+export function planTurn(observed: Observed, input: DisruptionInput): DisruptionPlan {
+  const { pods, turn } = observed;
+  if (pods.some(({ deleting }) => deleting)) return WAIT;
+  if (turn?.kind === "asked") return continueTurn(observed, input, turn);
+  const broken = pods.find((pod) => isOld(observed, pod) && !takesPart(observed, input, pod));
+  if (broken !== undefined) return { calls: [restart(broken)], mayLoseOne: false };
+  const pod = pods.findLast((one) => isOld(observed, one)) ?? pods.findLast(isCordoned);
+  if (pod === undefined) return { calls: [], mayLoseOne: false };
+  const obstacle = ownObstacle(observed, input) ?? groupObstacle(observed, pod.ordinal);
+  if (obstacle !== undefined) return waitingFor(observed, pod, obstacle.message);
+  const pauseMs = (turn?.untilMs ?? 0) - input.nowMs;
+  if (pauseMs > 0 && pauseMs <= UNUSED_PAUSE_MS) return { ...WAIT, wakeAfterMs: pauseMs };
+  return ask(observed, pod, { beganAtMs: input.nowMs, askedAtMs: input.nowMs });
+}
+
+function continueTurn(observed: Observed, input: DisruptionInput, turn: AskedTurn): DisruptionPlan {
+  const { nowMs } = input;
+  const pod = observed.pods.find(({ ordinal }) => ordinal === turn.ordinal);
+  if (pod === undefined || podUids(observed) !== turn.podUids) {
+    return withdraw(observed, turn, nowMs);
+  }
+  const isWanted = isOld(observed, pod) || isCordoned(pod);
+  const obstacle = answeredObstacle(observed, turn, pod);
+  if (obstacle === undefined) return useTurn(observed, input, { turn, pod });
+  const hasTime = isWithin(nowMs - turn.beganAtMs, ASKING_MS);
+  if (!isWanted || !obstacle.isPassing || !hasTime) {
+    return withdraw(observed, turn, nowMs + LOOK_AGAIN_MS);
+  }
+  if (isWithin(nowMs - turn.askedAtMs, ASK_AGAIN_MS)) return { ...WAIT, wakeAfterMs: ASK_AGAIN_MS };
+  return ask(observed, pod, { beganAtMs: turn.beganAtMs, askedAtMs: nowMs });
+}
+
+/** The answers allowed it, but what was heard since then counts, too. */
+function useTurn(
+  observed: Observed,
+  input: DisruptionInput,
+  { turn, pod }: { readonly turn: AskedTurn; readonly pod: ObservedPod },
+): DisruptionPlan {
+  const ageMs = input.nowMs - turn.askedAtMs;
+  if (!isWithin(ageMs, TURN_MS + CLOSING_MS)) {
+    return withdraw(observed, turn, input.nowMs + UNUSED_PAUSE_MS);
+  }
+  const isClear =
+    hasResigned(observed, pod) &&
+    ownObstacle(observed, input) === undefined &&
+    wholenessObstacle(observed) === undefined;
+  if (!isClear || ageMs >= TURN_MS) return { ...WAIT, wakeAfterMs: ASK_AGAIN_MS };
+  if (isOld(observed, pod)) return { ...WAIT, calls: [restart(pod)] };
+  return { calls: [], mayLoseOne: isCordoned(pod), wakeAfterMs: TURN_MS - ageMs };
+}
+
+function ask(
+  observed: Observed,
+  pod: ObservedPod,
+  times: Pick<AskedTurn, "beganAtMs" | "askedAtMs">,
+): DisruptionPlan {
+  const { ordinal } = pod;
+  const target = observed.targets.get(ordinal);
+  if (target === undefined) return WAIT;
+  const call: CollectionCall = {
+    kind: "ask-turn",
+    target,
+    seconds: RESIGN_SECONDS,
+    everyone: [...observed.targets.values()],
+    turn: { kind: "asked", ordinal, podUids: podUids(observed), ...times },
+  };
+  return { calls: [call], mayLoseOne: false, wakeAfterMs: ASK_AGAIN_MS };
+}
+
+/** Calls are made after the closed budget is applied. */
+function withdraw(observed: Observed, { ordinal }: AskedTurn, untilMs: number): DisruptionPlan {
+  const isKnown = observed.members.get(ordinal)?.kind === "known";
+  const target = isKnown ? observed.targets.get(ordinal) : undefined;
+  const calls: CollectionCall[] = [
+    { kind: "end-turn", untilMs },
+    ...(target === undefined ? [] : [{ kind: "resign" as const, target, seconds: 0 }]),
+  ];
+  return { calls, mayLoseOne: false, wakeAfterMs: ASK_AGAIN_MS };
+}
+
+/** Judges the answers that were read after the resignation. */
+function answeredObstacle(
+  observed: Observed,
+  { answers = new Map<number, MemberSeen>() }: AskedTurn,
+  pod: ObservedPod,
+): Obstacle | undefined {
+  const fresh = withOwnHistory({ ...observed, members: answers });
+  if (!hasResigned(fresh, pod)) return { message: "it has not resigned", isPassing: false };
+  const handingOver = leads(fresh, pod) ? { message: "it still leads", isPassing: true } : undefined;
+  return groupObstacle(fresh, pod.ordinal) ?? handingOver;
+}
+
+function groupObstacle(observed: Observed, ordinal: number): Obstacle | undefined {
+  const rivals = [...observed.members].flatMap(([other, seen]) =>
+    other !== ordinal && seen.kind === "known" && seen.status.resigned ? [other] : [],
+  );
+  const lack = wholenessObstacle(observed);
+  if (rivals.length === 0 || lack?.isPassing === false) return lack;
+  const first = Math.min(...rivals);
+  return { message: `it is the turn of member ${first}`, isPassing: ordinal < first };
+}
+
+/** Every member of the generation answers, and every group has all its replicas. */
+function wholenessObstacle(observed: Observed): Obstacle | undefined {
+  const meta = siteMetaSeen(observed, storedRecord(observed));
+  const { committed } = meta;
+  if (committed === undefined) {
+    return { message: "no voter of the meta group answers", isPassing: false };
+  }
+  const silent = committed.members.find(
+    ({ ordinal }) => observed.members.get(ordinal)?.kind !== "known",
+  );
+  if (silent !== undefined) {
+    const message = `member ${silent.ordinal} of environment ${silent.environment} does not answer`;
+    return { message, isPassing: false };
+  }
+  if (!meta.isWhole) return { message: "the meta group lacks a voter", isPassing: true };
+  const groups = groupsSeen(observed, committed, committed.partitions.length);
+  const lame = groups.find((group) => !isWhole(group));
+  return lame && { message: `partition ${lame.partition} lacks a replica`, isPassing: true };
+}
+
+function ownObstacle(observed: Observed, input: DisruptionInput): Obstacle | undefined {
+  const { pods, set, members } = observed;
+  const serves = ({ ready, ordinal }: ObservedPod): boolean =>
+    ready && !input.inTrouble.has(ordinal) && members.get(ordinal)?.kind === "known";
+  if (pods.length < (set?.replicas ?? 0) || !pods.every(serves)) {
+    return { message: "a pod of this site does not serve", isPassing: false };
+  }
+  const isChanging = input.isBusy || input.isShrinking;
+  return isChanging ? { message: "the members are changing", isPassing: false } : undefined;
+}
+
+function waitingFor(observed: Observed, pod: ObservedPod, why: string): DisruptionPlan {
+  const what = isOld(observed, pod) ? "restart" : "leave its cordoned node";
+  const message = `pod ${pod.name} waits for its turn to ${what}: ${why}`;
+  return { ...WAIT, waiting: { reason: REASONS.Progressing, message } };
+}
+
+/** A member that answers may vote before its pod counts as ready. */
+function takesPart(observed: Observed, { inTrouble }: DisruptionInput, pod: ObservedPod): boolean {
+  const doesAnswer = observed.members.get(pod.ordinal)?.kind === "known";
+  return (pod.ready || doesAnswer) && !inTrouble.has(pod.ordinal);
+}
+
+function isOld({ set }: Observed, { revision }: ObservedPod): boolean {
+  return set?.updateRevision !== undefined && revision !== set.updateRevision;
+}
+
+function isCordoned(pod: ObservedPod): boolean {
+  return pod.isCordoned === true;
+}
+
+function podUids({ pods }: Observed): string {
+  return pods.map(({ uid }) => uid).join();
+}
+
+/** A negative age means that the clock was set back. */
+function isWithin(ageMs: number, limitMs: number): boolean {
+  return ageMs >= 0 && ageMs < limitMs;
+}

@@ -1,0 +1,78 @@
+// What the operator remembers of a site between passes. Losing it costs a turn and a second look.
+import { errorMessage } from "#api/base/index.ts";
+
+import type { CollectionCall } from "./plan/calls.ts";
+import type { MemberSeen, Turn } from "./plan/observed.ts";
+import type { CollectionKey, CollectionPort, MemberTarget } from "./port.ts";
+
+interface Remembered {
+  /** Set by `askTurn` and `endTurn`. */
+  turn?: Turn;
+  /** Set by `observe` whenever a voter reports a generation, and kept while none does. */
+  ordinals: readonly number[];
+}
+
+/** One entry for each OdgmCollection with a group. */
+export class SiteMemory {
+  readonly #sites = new Map<string, Remembered>();
+
+  /** The turn that this site has asked for, or the pause after it. */
+  turn(key: CollectionKey): Turn | undefined {
+    return this.#entry(key).turn;
+  }
+
+  /** The members of the last reported generation. */
+  ordinals(key: CollectionKey): readonly number[] {
+    return this.#entry(key).ordinals;
+  }
+
+  setOrdinals(key: CollectionKey, ordinals: readonly number[]): void {
+    this.#entry(key).ordinals = ordinals;
+  }
+
+  /**
+   * Makes the member resign, and only then reads all members. The turn is noted first, so that a
+   * resignation whose answer is lost is withdrawn.
+   */
+  async askTurn(
+    key: CollectionKey,
+    { target, seconds, everyone, turn }: Extract<CollectionCall, { kind: "ask-turn" }>,
+    port: CollectionPort,
+  ): Promise<void> {
+    const entry = this.#entry(key);
+    entry.turn = turn;
+    await port.resign(target, seconds);
+    const answers = await Promise.all(
+      everyone.map(async (one) => [one.ordinal, await answerOf(one, port)] as const),
+    );
+    entry.turn = { ...turn, answers: new Map(answers) };
+  }
+
+  /** No turn is asked for before `untilMs`. */
+  endTurn(key: CollectionKey, untilMs: number): void {
+    this.#entry(key).turn = { kind: "paused", untilMs };
+  }
+
+  /** Forgets every site for which `isGone` holds. */
+  prune(isGone: (key: CollectionKey) => boolean): void {
+    for (const text of this.#sites.keys()) {
+      const [namespace = "", name = ""] = text.split("/");
+      if (isGone({ namespace, name })) this.#sites.delete(text);
+    }
+  }
+
+  #entry({ namespace, name }: CollectionKey): Remembered {
+    const text = `${namespace}/${name}`;
+    const entry = this.#sites.get(text) ?? { ordinals: [] };
+    this.#sites.set(text, entry);
+    return entry;
+  }
+}
+
+async function answerOf(target: MemberTarget, port: CollectionPort): Promise<MemberSeen> {
+  try {
+    return { kind: "known", status: await port.status(target) };
+  } catch (cause: unknown) {
+    return { kind: "unreachable", message: errorMessage(cause) };
+  }
+}
