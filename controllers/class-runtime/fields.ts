@@ -17,12 +17,19 @@ import {
 } from "#controllers/objects/index.ts";
 
 import { classModelProblems } from "./plan/class-model.ts";
+import { siteProblems } from "./plan/site.ts";
 
 /** Served fields, relative to spec; an entry serves everything below it. */
 export const CLASS_RUNTIME_SERVED: readonly string[] = [
   "addons",
   "class",
   "collection.grid",
+  "collection.group.members[].cluster",
+  "collection.group.members[].collection",
+  "collection.group.members[].environment",
+  "collection.group.members[].id",
+  "collection.group.revision",
+  "collection.group.site",
   "collection.nodes",
   "collection.options",
   "collection.partitioning",
@@ -59,7 +66,7 @@ export const CLASS_RUNTIME_SERVED: readonly string[] = [
 /** Fields that the kind has and that are not served yet, as in the table above. */
 export const CLASS_RUNTIME_UNSERVED: readonly string[] = [
   "collection.assignments",
-  "collection.group",
+  "collection.group.members[].address",
   "requirements.locality",
   "resolvedClass.hasTables",
 ];
@@ -87,7 +94,7 @@ export function unsupportedValues(spec: ClassRuntimeSpec): readonly Problem[] {
   if (spec.resolvedClass?.persistent === false && shardType === "Raft") {
     found.push(unsupported("spec.resolvedClass.persistent", RAFT_PERSISTENT));
   }
-  found.push(...classModelProblems(spec));
+  found.push(...classModelProblems(spec), ...siteProblems(spec));
   (spec.functions ?? []).forEach((fn, index) => {
     const path = `spec.functions[${index}]`;
     found.push(...unsupportedFunctionValues(fn, path));

@@ -195,8 +195,10 @@ function observeSiblings(runtime: Live<ClassRuntime>, reader: Reader): readonly 
   }));
 }
 
+/** The package of a runtime that a hub has written is in another cluster. */
 function ownerOf({ metadata }: Live<object>): string | undefined {
-  return metadata.ownerReferences?.find(({ controller }) => controller)?.uid;
+  const owner = metadata.ownerReferences?.find(({ controller }) => controller);
+  return owner?.uid ?? metadata.labels?.[LABELS.remotePackage];
 }
 
 /** The runtimes of the same package and namespace. */
@@ -255,8 +257,17 @@ function isForeign({ metadata }: Live<HorizontalPodAutoscaler>): boolean {
   return metadata.labels?.[LABELS.managedBy] !== MANAGED_BY.oaas;
 }
 
+/** A hub uses its own name for this cluster, which need not name a local Environment. */
+function environmentNameOf({ metadata, spec }: ClassRuntime, reader: Reader): string {
+  const name = spec.environment ?? DEFAULT_ENVIRONMENT;
+  if (metadata.labels?.[LABELS.remotePackage] === undefined) return name;
+  const found = reader.get(ENVIRONMENTS, { namespace: "", name });
+  const isLocal = found !== undefined && found.spec.kubeconfigSecretRef === undefined;
+  return isLocal ? name : DEFAULT_ENVIRONMENT;
+}
+
 function observeEnvironment(runtime: ClassRuntime, reader: Reader): ObservedEnvironment {
-  const name = runtime.spec.environment ?? DEFAULT_ENVIRONMENT;
+  const name = environmentNameOf(runtime, reader);
   const environment = reader.get(ENVIRONMENTS, { namespace: "", name });
   if (environment !== undefined) return { kind: "found", environment };
   return name === DEFAULT_ENVIRONMENT ? { kind: "implied" } : { kind: "missing" };
@@ -291,11 +302,10 @@ export function runtimesInEnvironment(
   environment: Live<Environment>,
   reader: Reader,
 ): readonly ObjectKey[] {
-  return keysOf(
-    reader
-      .list(RUNTIMES)
-      .filter((r) => (r.spec.environment ?? DEFAULT_ENVIRONMENT) === environment.metadata.name),
-  );
+  const { name } = environment.metadata;
+  const isThere = (runtime: ClassRuntime): boolean =>
+    runtime.spec.environment === name || environmentNameOf(runtime, reader) === name;
+  return keysOf(reader.list(RUNTIMES).filter(isThere));
 }
 
 /** The runtimes of the class whose address this record is about. */

@@ -242,7 +242,8 @@ describe("a runtime is refused", () => {
       name: "in another cluster",
       observed: observe({}, inEnvironment({ kubeconfigSecretRef: { name: "k" } })),
       reason: "Unsupported",
-      message: "spec.environment: environment e is another cluster, which is not served yet",
+      message:
+        "spec.environment: environment e is another cluster; an OPackage deploys classes there",
     },
     {
       name: "for Raft without a disk",

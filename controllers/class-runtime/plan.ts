@@ -132,7 +132,8 @@ export function plan(observed: ObservedRuntime, now = new Date(0)): RuntimePlan 
   const methods = methodsOf(observed.runtime, observed.pods);
   const names = namesOfFunctions(observed.runtime, methods);
   const raised = raisedOf(observed);
-  const collection = planCollection(observed, template, raised);
+  // The OdgmGroup decides the shape of a site.
+  const collection = planCollection(observed, template, spec.collection?.group ? [] : raised);
   const unraised = placed
     .map((fn) => (wait && fn.spec.provision?.code ? { ...fn, awaitsCode: true } : fn))
     .map((fn) => withGoals(observed, fn))
@@ -297,7 +298,7 @@ function environmentProblems(
   const { spec } = observed.runtime;
   const name = environment.metadata.name ?? "";
   if (environment.spec.kubeconfigSecretRef !== undefined) {
-    const message = `environment ${name} is another cluster, which is not served yet`;
+    const message = `environment ${name} is another cluster; an OPackage deploys classes there`;
     return [unsupported("spec.environment", message)];
   }
   const allowed = spec.constraints?.jurisdiction ?? [];

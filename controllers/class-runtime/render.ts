@@ -299,6 +299,7 @@ function shapeOf(runtime: ClassRuntime, plan: RuntimePlan, data: CollectionPlan)
     replicas: data.replicas,
     nodes: data.nodes,
     grid: spec.collection?.grid,
+    group: spec.collection?.group,
     shardType: effective?.shardType,
     partitioning: effective?.partitioning,
     options: nonEmpty(spec.collection?.options),

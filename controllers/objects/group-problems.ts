@@ -15,16 +15,19 @@ export function groupProblems(
     const message = "shared data pods stay in one environment; remove grid, or use one environment";
     found.push(unsupported(`${path}.grid`, message));
   }
-  if (storage?.provider === "Memory") {
-    const message =
-      "a store in memory is replaced with every pod, and a site cannot admit one without the " +
-      "hub; set Volume, or use one environment";
-    found.push(unsupported(`${path}.storage.provider`, message));
-  }
+  if (storage?.provider === "Memory") found.push(memoryProblem(path));
   const site = group.site ?? 0;
   if (!group.members.some(({ id }) => id === site + 1)) {
     const message = `site ${site} is not among the members; add one with id ${site + 1}`;
     found.push(invalid(`${path}.group.site`, message));
   }
   return found;
+}
+
+/** Why the `storage` below `path` cannot be in memory. */
+export function memoryProblem(path: string): Problem {
+  const message =
+    "a store in memory is replaced with every pod, and a site cannot admit one without the hub; " +
+    "set Volume, or use one environment";
+  return unsupported(`${path}.storage.provider`, message);
 }

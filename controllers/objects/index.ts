@@ -4,6 +4,7 @@ export type { NetworkPolicyInput, PeerInput, PortInput, ServiceInput } from "./n
 export { atOrigins, refusalAtOrigins, refusedFields, statusProblems } from "./field-origins.ts";
 export type { FieldOrigin, FieldRefusal } from "./field-origins.ts";
 export { classIdIn, NEEDS_COLLECTION, outputProblems, referenceProblems } from "./class-model.ts";
+export { groupProblems, memoryProblem } from "./group-problems.ts";
 export { lastWords, oneLine } from "./one-line.ts";
 export { optionWarnings, specWarning } from "./options.ts";
 export { lastingCrash, podTrouble, refusedPods } from "./pod-trouble.ts";

@@ -86,6 +86,10 @@ class FakePort implements CollectionPort {
     return () => this.#wakes.delete(wake);
   }
 
+  status({ ordinal }: MemberTarget): Promise<MemberStatus> {
+    return Promise.resolve(this.#status(ordinal));
+  }
+
   format(target: MemberTarget, collection: string, identity: string): Promise<void> {
     return this.#change(`format ${target.ordinal} ${collection}`, () => {
       const store = this.store(target.ordinal);

@@ -92,6 +92,7 @@ function collectionPort(clusterUid: string): CollectionPort {
     trust: () => ({ clusterUid, bundle: "", issuer: "" }),
     podRefusal: () => Promise.resolve(undefined),
     start: () => () => undefined,
+    status: refuse,
     format: refuse,
     propose: refuse,
     apply: refuse,

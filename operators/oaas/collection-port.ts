@@ -1,4 +1,4 @@
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import { PlatformError } from "#api/base/index.ts";
 import { FIELD_MANAGERS } from "#api/meta/index.ts";
 import type {
@@ -35,7 +35,7 @@ class NotReadyError extends PlatformError {
 
 /** A connection to one member, as the port uses it. */
 export type PortMember = PooledMember &
-  Pick<MemberClient, "format" | "propose" | "apply" | "served" | "adopt" | "resign">;
+  Pick<MemberClient, "status" | "format" | "propose" | "apply" | "served" | "adopt" | "resign">;
 
 /** The part of the certificate keeper that the port uses. */
 export type PortKeeper = Pick<CertificateKeeper, "trust" | "issue" | "lead">;
@@ -124,6 +124,10 @@ export class OperatorCollectionPort implements CollectionPort {
   /** To be called when what must be trusted has changed: every collection looks again. */
   trustChanged(): void {
     for (const wake of this.#wakes) for (const key of this.#keys.values()) wake(key);
+  }
+
+  async status(target: MemberTarget): Promise<MemberStatus> {
+    return await this.#pool.call(target, (member) => member.status());
   }
 
   async format(target: MemberTarget, collection: string, identity: string): Promise<void> {

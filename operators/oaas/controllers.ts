@@ -51,6 +51,7 @@ import { RoutingServer } from "./grpc/routing-server.ts";
 import { ClusterIssuer } from "./issuers/cluster-issuer.ts";
 import { fetchDocument } from "./issuers/documents.ts";
 import type { OperatorOptions } from "./options.ts";
+import { RelayTargets } from "./relay-targets.ts";
 import { Routing } from "./routing.ts";
 import { zeroScaler } from "./zero/scaler.ts";
 
@@ -160,6 +161,12 @@ function routes(parts: Parts, { own, keeper }: Certificates, clusterIssuer: Clus
     name: "routes-config-map",
     leaderOnly: true,
     run: (signal) => routing.write(signal, manager.client),
+  });
+  const relayTargets = new RelayTargets(manager, namespace, log);
+  manager.addRunnable({
+    name: "relay-targets",
+    leaderOnly: true,
+    run: (signal) => relayTargets.write(signal, manager.client),
   });
   manager.addRunnable({
     name: "class-addresses",

@@ -65,8 +65,8 @@ export interface CollectionShape {
    */
   readonly assignments?: readonly ShardAssignment[];
   /**
-   * Members in several environments. Default: this one alone. Not served yet: data pods replicate
-   * only within one environment.
+   * Makes this collection one site of an OdgmGroup, which then places its replicas. The OPackage
+   * sets it. Needs the operator's flag --sites (a preview). Default: this environment alone.
    */
   readonly group?: ReplicationGroup;
 }
@@ -160,7 +160,7 @@ export interface GroupMember {
   /** Name of its OdgmCollection. Default: the name of this one. */
   readonly collection?: DnsLabel;
   /**
-   * How the others reach it. Default: the environment's peerAddress.
+   * How the others reach it. Not served yet: other clusters use the peerAddress of its Environment.
    *
    * @pattern ^[^\s/]+:[0-9]{1,5}$
    * @maxLength 260

@@ -115,6 +115,10 @@ class Members implements CollectionPort {
     return () => this.#wakes.delete(wake);
   }
 
+  status(target: MemberTarget): Promise<MemberStatus> {
+    return Promise.resolve(this.#status(target));
+  }
+
   format({ address }: MemberTarget, _collection: string, identity: string): Promise<void> {
     return this.#change(address, () => {
       this.stores.set(address, { identity, incarnation: `store-${address}` });

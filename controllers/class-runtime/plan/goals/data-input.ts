@@ -29,6 +29,7 @@ export function proposeData(
   room: Amounts,
 ): readonly Proposal[] {
   const { runtime, collection, environment, grid } = observed;
+  if (runtime.spec.collection?.group !== undefined) return [];
   const isShared = runtime.spec.collection?.grid !== undefined;
   const nodes = isShared ? (grid?.spec.nodes ?? 0) : planned.nodes;
   if (collection === undefined || planned.nodes === 0 || nodes === 0) return [];

@@ -1,9 +1,9 @@
 // What a site of a group cannot be, and data that belongs to another site than the spec says.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import type { FieldProblem } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import type { ReplicationGroup } from "#api/oaas/v1alpha1/index.ts";
 import { siteNumberOf } from "#api/workload/odgm-sites.ts";
-import type { Problem } from "#controllers/objects/index.ts";
 import { groupProblems, invalid } from "#controllers/objects/index.ts";
 
 import type { IdentityRecord, Observed } from "../observed.ts";
@@ -35,7 +35,7 @@ export function awaitsOrdinals(observed: Observed): boolean {
 export function siteRefusal(
   observed: Observed,
   committed: CollectionSpec | undefined,
-): Problem | undefined {
+): FieldProblem | undefined {
   const { spec } = observed.collection;
   const { group } = spec;
   if (group === undefined) return ungroupedRefusal(observed, committed);
@@ -49,7 +49,7 @@ export function siteRefusal(
 function namesRefusal(
   { collection, trust }: Observed,
   { members }: ReplicationGroup,
-): Problem | undefined {
+): FieldProblem | undefined {
   if (trust === undefined) return undefined;
   const own = `${trust.clusterUid}/${collection.metadata.name}`;
   const names = members.map(
@@ -66,7 +66,7 @@ function namesRefusal(
   return invalid(`spec.group.members[${at}]`, message);
 }
 
-function movedRefusal(observed: Observed): Problem | undefined {
+function movedRefusal(observed: Observed): FieldProblem | undefined {
   const site = siteOfStores(observed);
   if (site === undefined || site === ownSite(observed)) return undefined;
   const message =
@@ -82,7 +82,7 @@ function movedRefusal(observed: Observed): Problem | undefined {
 function ungroupedRefusal(
   observed: Observed,
   committed: CollectionSpec | undefined,
-): Problem | undefined {
+): FieldProblem | undefined {
   const site = siteOfStores(observed) ?? 0;
   const isNamed =
     committed === undefined

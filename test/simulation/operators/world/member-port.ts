@@ -4,7 +4,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { create } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import {
   AdoptRequestSchema,
   ApplyRequestSchema,
@@ -115,6 +115,10 @@ class SimMember implements PortMember {
       if (address !== target.address) return;
       this.#later(this.#dice.int(0, STATUS_LAG_MS_MAX), () => this.#look());
     });
+  }
+
+  async status(): Promise<MemberStatus> {
+    return await this.#call((address) => this.#fleet.status(address));
   }
 
   async format(request: MessageInitShape<typeof FormatRequestSchema>): Promise<string> {

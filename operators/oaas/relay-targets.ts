@@ -1,0 +1,91 @@
+// The list of what the relay may reach: the link and admin ports of the data pods of sites, and
+// nothing else. Pods are listed once they are planned, because the kubelet takes up to a minute to
+// bring the ConfigMap to the relay.
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+import { FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
+import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { memberAddresses } from "#api/workload/odgm-names.ts";
+import { firstOrdinalOf } from "#api/workload/odgm-sites.ts";
+import { encodeRelayTargets, RELAY_TARGETS } from "#api/workload/relay.ts";
+import { COLLECTION } from "#controllers/odgm-collection/observe.ts";
+import type { CacheView, Client, Manager, Timers } from "#controllers/runtime/index.ts";
+import { KINDS, sleep, systemTimers, whenAborted } from "#controllers/runtime/index.ts";
+
+const RETRY_MS = 2_000;
+/** Collections change often, and the list hardly ever. */
+const PAUSE_MS = 100;
+
+/** The addresses of all sites' pods: those that the spec asks for, and those that are leaving. */
+export function relayTargetsOf(collections: readonly OdgmCollection[]): readonly string[] {
+  return collections.flatMap(({ metadata: { namespace = "", name = "" }, spec, status }) => {
+    const site = status?.site;
+    // The controller reports a site only for a group that it has accepted.
+    if (site === undefined) return [];
+    const first = firstOrdinalOf(site.number);
+    const wanted = Array.from({ length: effectiveOdgmCollection(spec).nodes }, (_, i) => first + i);
+    const recorded = (site.stores ?? []).map(({ ordinal }) => ordinal);
+    return [...new Set([...wanted, ...recorded])].flatMap((ordinal) => {
+      const { link, admin } = memberAddresses(namespace, name, ordinal);
+      return [link, admin];
+    });
+  });
+}
+
+/** Keeps ConfigMap oaas-relay-targets. A cluster that never had a site has none. */
+export class RelayTargets {
+  readonly #view: CacheView;
+  readonly #namespace: string;
+  readonly #log: Logger;
+  readonly #timers: Timers;
+
+  constructor(manager: Manager, namespace: string, log: Logger, timers: Timers = systemTimers) {
+    this.#namespace = namespace;
+    this.#log = log;
+    this.#timers = timers;
+    const fieldSelector = `metadata.name=${RELAY_TARGETS.configMap}`;
+    this.#view = manager.view([
+      { kind: COLLECTION },
+      { kind: KINDS.ConfigMap, namespaces: [namespace], fieldSelector },
+    ]);
+  }
+
+  /** Writes the list whenever it changes, until `signal` aborts. Runs on the leader. */
+  async write(signal: AbortSignal, client: Client): Promise<void> {
+    let wake: () => void = () => undefined;
+    const stop = this.#view.onChange(() => wake());
+    signal.addEventListener("abort", () => wake(), { once: true });
+    await Promise.race([this.#view.whenSynced(), whenAborted(signal)]);
+    while (!signal.aborted) {
+      const changed = new Promise<void>((resolve) => (wake = resolve));
+      const isDone = await this.#writeOnce(client);
+      if (isDone) await changed;
+      await sleep(this.#timers, isDone ? PAUSE_MS : RETRY_MS, signal);
+    }
+    stop();
+  }
+
+  /** True if the ConfigMap is as it shall be; false to try again. */
+  async #writeOnce(client: Client): Promise<boolean> {
+    const { reader } = this.#view;
+    const key = { namespace: this.#namespace, name: RELAY_TARGETS.configMap };
+    const text = encodeRelayTargets(relayTargetsOf(reader.list(COLLECTION)));
+    if ((reader.get(KINDS.ConfigMap, key)?.data?.[RELAY_TARGETS.key] ?? "") === text) return true;
+    const object = {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { ...key, labels: { [LABELS.managedBy]: MANAGED_BY.oaas } },
+      data: { [RELAY_TARGETS.key]: text },
+    };
+    try {
+      const options = { fieldManager: FIELD_MANAGERS.routes, force: true };
+      await client.apply(KINDS.ConfigMap, object, options);
+      return true;
+    } catch (cause: unknown) {
+      const error = errorMessage(cause);
+      this.#log.warn("the relay's list could not be written, trying again", { error });
+      return false;
+    }
+  }
+}
