@@ -59,14 +59,12 @@ spec:
                     - Cloud
                     - Knative
                 gatewayAddress:
-                  description: "host:port of its gateway, for callers elsewhere. Not served yet: calls are not
-                    forwarded between environments."
+                  description: host:port of its gateway, shown to callers in the status of packages.
                   type: string
                   pattern: ^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?):[0-9]{1,5}$
                   maxLength: 260
                 kubeconfigSecretRef:
-                  description: "Another cluster: its credentials. Not served yet: the operator deploys only to its own
-                    cluster."
+                  description: "Another cluster: its credentials. `oaas join` prints what that cluster needs."
                   type: object
                   properties:
                     key:
@@ -92,8 +90,9 @@ spec:
                     maxLength: 63
                   maxProperties: 16
                 peerAddress:
-                  description: "host:port at which data pods and routers elsewhere reach its data pods. Not served
-                    yet: data pods replicate only within one environment."
+                  description: host:port at which other clusters reach the relay of its cluster. Needed for classes
+                    that span clusters. Environments of one cluster must not name different
+                    addresses.
                   type: string
                   pattern: ^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?):[0-9]{1,5}$
                   maxLength: 260
@@ -141,8 +140,9 @@ spec:
                   pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                   maxLength: 63
                 remoteNamespace:
-                  description: "Namespace there for every package. Default: the package's own. Not served yet: it is
-                    for environments in other clusters."
+                  description: "Namespace there for every package. Default: the package's own. Not served yet: the
+                    namespace is part of a class's identity, so it has the same name in every
+                    cluster."
                   type: string
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
@@ -187,7 +187,8 @@ spec:
                     clusters; make a new Environment"
                   fieldPath: .kubeconfigSecretRef
             status:
-              description: "Observed state of an environment. Conditions: Ready, Reachable, OperatorReady."
+              description: "Observed state of an environment. Conditions: Ready, Reachable, OperatorReady,
+                Revoked."
               type: object
               properties:
                 acceptedGeneration:
@@ -318,6 +319,17 @@ spec:
                   format: int32
                   minimum: 0
                   maximum: 2147483647
+                site:
+                  description: Another cluster, as it last described itself. Absent for this cluster.
+                  type: object
+                  properties:
+                    uid:
+                      description: UID of its namespace kube-system. An Environment stays with the first cluster that it
+                        joined.
+                      type: string
+                      maxLength: 64
+                  required:
+                    - uid
                 uptime:
                   description: Sums from which the availability is observed. Absent if one is declared.
                   type: object

@@ -118,8 +118,9 @@ spec:
                   minLength: 1
                   maxLength: 63
                 group:
-                  description: "Members in several environments. Default: this one alone. Not served yet: data pods
-                    replicate only within one environment."
+                  description: "Makes this collection one site of an OdgmGroup, which then places its replicas. The
+                    OPackage sets it. Needs the operator's flag --sites (a preview). Default: this
+                    environment alone."
                   type: object
                   properties:
                     members:
@@ -130,7 +131,8 @@ spec:
                         type: object
                         properties:
                           address:
-                            description: "How the others reach it. Default: the environment's peerAddress."
+                            description: "How the others reach it. Not served yet: other clusters use the peerAddress of its
+                              Environment."
                             type: string
                             pattern: ^[^\s/]+:[0-9]{1,5}$
                             maxLength: 260

@@ -53,6 +53,8 @@ export const LABELS = {
   closedAt: "oaas.io/closed-at",
   /** On the Deployment and the Service of a function that scales by calls: calls per pod. */
   concurrency: "oaas.io/concurrency",
+  /** On what a hub has written into another cluster: the name of its OPackage. */
+  remotePackage: "oaas.io/remote-package",
 } as const;
 
 /** Inventory label of a group: `<group>/owner-uid`. */

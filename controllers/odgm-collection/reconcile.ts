@@ -15,7 +15,13 @@ import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_ADDRESS_SELECTOR } from "#api/workload/class-address.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 import { withTelemetry } from "#controllers/objects/telemetry.ts";
-import type { AnyController, Finalizer, Live, Reader, WatchedKind } from "#controllers/runtime/index.ts";
+import type {
+  AnyController,
+  Finalizer,
+  Live,
+  Reader,
+  WatchedKind,
+} from "#controllers/runtime/index.ts";
 import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
 
 import { served, unserved } from "./fields.ts";
@@ -50,7 +56,11 @@ export interface CollectionCallFor {
 
 type PlanFor = SharedPlan & { readonly collection: ObservedCollection };
 
-async function make(entry: CollectionCallFor, port: CollectionPort, memory: SiteMemory): Promise<void> {
+async function make(
+  entry: CollectionCallFor,
+  port: CollectionPort,
+  memory: SiteMemory,
+): Promise<void> {
   const { call, collection } = entry;
   const { namespace, name, uid } = collection.metadata;
   switch (call.kind) {
@@ -156,32 +166,36 @@ const ERASURE: Finalizer<ObservedShared, CollectionCallFor, CollectionDefaults> 
   escapeAnnotation: ANNOTATIONS.abandonOaas,
 };
 
-function watchesOf(defaults: CollectionDefaults): readonly WatchedKind[] {
+function watchesOf(defaults: CollectionDefaults): readonly WatchedKind<never>[] {
   const pods = `${LABELS.component}=${COMPONENT}`;
   return [
-      watch({ kind: COLLECTION, wakes: collectionsOfGrid }),
-      watch<Pod>({ kind: KINDS.Pod, labelSelector: pods, wakes: ofPod }),
-      watch<Node>({ kind: KINDS.Node, wakes: ofNode, matters: (node, before) => isCordoned(node) !== isCordoned(before) }),
-      watch<PersistentVolumeClaim>({
-        kind: KINDS.PersistentVolumeClaim,
-        labelSelector: pods,
-        wakes: collectionsOf,
-      }),
-      watch<PersistentVolume>({ kind: KINDS.PersistentVolume, wakes: ofVolume }),
-      watch<StorageClass>({ kind: KINDS.StorageClass, wakes: ofStorageClass }),
-      watch<Secret>({
-        kind: KINDS.Secret,
-        labelSelector: `${LABELS.certificate}=true`,
-        metadataOnly: true,
-        wakes: ofSecret,
-      }),
-      watch<ConfigMap>({
-        kind: KINDS.ConfigMap,
-        namespaces: [defaults.systemNamespace],
-        labelSelector: CLASS_ADDRESS_SELECTOR,
-        wakes: collectionsOfRecord,
-      }),
-    ];
+    watch({ kind: COLLECTION, wakes: collectionsOfGrid }),
+    watch<Pod>({ kind: KINDS.Pod, labelSelector: pods, wakes: ofPod }),
+    watch<Node>({
+      kind: KINDS.Node,
+      wakes: ofNode,
+      matters: (node, before) => isCordoned(node) !== isCordoned(before),
+    }),
+    watch<PersistentVolumeClaim>({
+      kind: KINDS.PersistentVolumeClaim,
+      labelSelector: pods,
+      wakes: collectionsOf,
+    }),
+    watch<PersistentVolume>({ kind: KINDS.PersistentVolume, wakes: ofVolume }),
+    watch<StorageClass>({ kind: KINDS.StorageClass, wakes: ofStorageClass }),
+    watch<Secret>({
+      kind: KINDS.Secret,
+      labelSelector: `${LABELS.certificate}=true`,
+      metadataOnly: true,
+      wakes: ofSecret,
+    }),
+    watch<ConfigMap>({
+      kind: KINDS.ConfigMap,
+      namespaces: [defaults.systemNamespace],
+      labelSelector: CLASS_ADDRESS_SELECTOR,
+      wakes: collectionsOfRecord,
+    }),
+  ];
 }
 
 /** The controller. `port` reaches members and the CA. */

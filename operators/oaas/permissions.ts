@@ -22,8 +22,8 @@ export const ownPermissions: readonly OperatorRule[] = [
     resources: ["configmaps"],
     verbs: ["create", "list", "patch", "watch"],
     reason:
-      "ConfigMap oaas-routes, which gateways read where the operator cannot be reached, and the " +
-      "records of the owners of short addresses",
+      "ConfigMap oaas-routes, which gateways read where the operator cannot be reached, the " +
+      "relay's list, and the records of the owners of short addresses",
   },
   {
     apiGroups: [""],

@@ -16,7 +16,7 @@ import type { GroupSeen } from "../groups.ts";
 import { groupsSeen } from "../groups.ts";
 import type { Observed } from "../observed.ts";
 import type { CollectionPlan } from "../plan.ts";
-import { plan } from "../plan.ts";
+import { OWN_STEPS, plan } from "../plan.ts";
 import { planEntries } from "./entries.ts";
 import type { ObservedClass } from "./observed.ts";
 import { retainedClasses } from "./observed.ts";
@@ -48,6 +48,7 @@ export function planGrid(
     deletionPolicy: deletionPolicyOf(grid, classes),
   });
   const planned = plan(view, now, {
+    ...OWN_STEPS,
     metaSeen: () => ({ ...meta, committed: committed && withAllPartitions(committed) }),
     groupsSeen: () => allGroups(grid),
     planGeneration: (_view, input) => ({
