@@ -140,6 +140,30 @@ spec:
             summary: "a replica of partition {{ $labels.partition }} of {{ $labels.collection }} in {{ $labels.namespace }} is behind"
             description: "It lacks {{ $value | humanize }} entries (Raft), or has not heard from the others for that many seconds (Mst)."
             runbook_url: docs/runbooks/replica-lag.md
+        - alert: OaasSiteCutOff
+          expr: |
+            max by (namespace, collection, environment, peer_environment) (odgm_site_reachable) == 0
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "site {{ $labels.peer_environment }} of {{ $labels.collection }} in {{ $labels.namespace }} is cut off"
+            description: "No data pod in {{ $labels.environment }} has had an answer from it for five minutes."
+            runbook_url: docs/runbooks/site-cut-off.md
+        - alert: OaasSiteBehind
+          expr: |
+            (
+              min by (namespace, collection, environment, peer_environment) (odgm_site_generations_behind) > 0
+              or max by (namespace, collection, environment, peer_environment) (odgm_site_lag_seconds) > 60
+            )
+            and max by (namespace, collection, environment, peer_environment) (odgm_site_reachable) == 1
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: "site {{ $labels.peer_environment }} of {{ $labels.collection }} in {{ $labels.namespace }} is behind"
+            description: "It answers {{ $labels.environment }}, but serves an older generation, or its Mst writes take more than a minute to arrive."
+            runbook_url: docs/runbooks/site-cut-off.md
         - alert: OaasBackupOverdue
           expr: |
             time() - max by (namespace, name) (oaas_backup_due_timestamp_seconds) > 3600

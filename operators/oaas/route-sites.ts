@@ -85,9 +85,10 @@ function forwarded(
   return functions.map((fn) => {
     const other = fn.disabled ? running.find(({ name }) => name === fn.name) : undefined;
     if (other === undefined) return fn;
-    const { timeoutMs, wakeTimeoutMs } = other;
-    const changes = { disabled: false, stateless: false, url: "", timeoutMs, wakeTimeoutMs };
-    return create(FunctionRouteSchema, { ...fn, ...changes });
+    const { timeoutMs, wakeTimeoutMs, durable, requiredVariables } = other;
+    const terms = { timeoutMs, wakeTimeoutMs, durable, requiredVariables };
+    const way = { disabled: false, stateless: false, url: "" };
+    return create(FunctionRouteSchema, { ...fn, ...terms, ...way });
   });
 }
 

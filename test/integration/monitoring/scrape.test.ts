@@ -34,7 +34,7 @@ let operators: readonly Running[] = [];
 /** Where /metrics is, by program. */
 const pages = new Map<string, string>();
 
-/** Members with one partition that all of them hold. */
+/** Members with one partition that all of them hold. The Mst class has a second, empty site. */
 async function startGrid(shardType: "Raft" | "Mst", count: number): Promise<Grid> {
   const grid = await Grid.make();
   for (let ordinal = 0; ordinal < count; ordinal += 1) await grid.start(ordinal);
@@ -43,7 +43,11 @@ async function startGrid(shardType: "Raft" | "Mst", count: number): Promise<Grid
   const named = members.map((one) => ({ ...one, incarnation: incarnations[one.ordinal] ?? "" }));
   const ids = members.map(({ id }) => id);
   const partitions = [{ partition: 0, members: ids, founded: 1n, founders: [...incarnations] }];
-  await grid.rollOut(0n, grid.spec(1, { members: named, shardType, partitions }));
+  const sites = ["cart", "cart-edge"].map((name, number) => {
+    return { number, environment: name, cluster: "c", namespace: "shop", name };
+  });
+  const spanned = shardType === "Mst" ? { sites, nextSite: 2, founder: "identity-1" } : {};
+  await grid.rollOut(0n, grid.spec(1, { members: named, shardType, partitions, ...spanned }));
   return grid;
 }
 

@@ -10,6 +10,7 @@ import { ByteBudget } from "#workloads/platform/bytes/index.ts";
 import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts";
 
 import type { MemberDestination } from "../routing/resolve.ts";
+import type { SiteMember } from "../routing/sites.ts";
 import type { ReplyAbout } from "./call.ts";
 import type { DispatcherOptions } from "./options.ts";
 import { Leaders } from "./leaders.ts";
@@ -25,6 +26,9 @@ interface Sent {
 }
 
 const MEMBERS = ["a:1", "b:1", "c:1"];
+const SITE_MEMBERS = new Map<string, SiteMember>(
+  MEMBERS.map((address) => [address, { identity: address, distance: address === "b:1" ? 0 : 2 }]),
+);
 
 /** What members say, one after the other; the last is said again and again. */
 function play(options: {
@@ -45,6 +49,8 @@ function play(options: {
   readonly isMute?: boolean;
   /** Room for calls that wait. */
   readonly waitingBytesMax?: number;
+  /** "b:1" is in the gateway's site, the others are in other clusters. */
+  readonly hasSites?: boolean;
   /** Who calls. Without it the gateway has no certificates. */
   readonly from?: "a class" | "a stranger" | "a client";
 }) {
@@ -64,6 +70,7 @@ function play(options: {
     identity: "",
     generation: 1n,
     anyAddress: options.any ?? "",
+    siteMembers: options.hasSites === true ? SITE_MEMBERS : new Map(),
     replicas: (options.replicas ?? MEMBERS).map((address, at) => {
       return { member: BigInt(at + 1), address };
     }),
@@ -92,8 +99,12 @@ function play(options: {
       moved === undefined
         ? destination
         : { ...destination, partition: moved, address: options.newOwner ?? "", replicas: [] },
-    isAway: (address) => away.includes(address),
+    isAway: (address, identity) => {
+      expect(identity).toBe(options.hasSites === true ? address : "");
+      return away.includes(address);
+    },
     send: (member, call: StreamCall, onReply) => {
+      expect(member.identity).toBe(options.hasSites === true ? member.address : "");
       sent.push({ address: member.address, identity: call.identity });
       canFailOver.push(call.canFailOver);
       retriedBy.push(call.headers?.[RETRIED_BY_HEADER]);
@@ -181,6 +192,31 @@ describe("a hint", () => {
     const { sent, ends } = play({ says, timeoutMs: 500 });
     expect(reasonOf(ends[0])).toBe("NO_LEADER");
     expect(sent.length).toBeLessThan(80);
+  });
+});
+
+describe("with several sites", () => {
+  const sites = { hasSites: true, replicas: ["b:1", "a:1", "c:1"] };
+  const askedIn = (options: Omit<Parameters<typeof play>[0], keyof typeof sites>) =>
+    play({ ...sites, ...options }).sent.map(({ address }) => address);
+
+  it.each([
+    ["a write goes to the leader", Method.SET, { session: [] }, "a:1"],
+    ["a read goes to the leader", Method.GET, {}, "a:1"],
+    ["a read with a session stays in the site", Method.GET, { session: [] }, "b:1"],
+    ["a watch polls the leader", Method.AWAIT_VERSION, { session: [] }, "a:1"],
+  ])("%s", (_name, method, headers, want) => {
+    expect(askedIn({ says: ["ok"], method, headers })).toEqual([want]);
+  });
+
+  it("the own site is asked first when the leader's is cut off", () => {
+    const says: readonly Said[] = [{ leads: "a:1" }, "NO_LEADER", { leads: "c:1" }, "ok"];
+    expect(askedIn({ says, away: ["a:1"] })).toEqual(["b:1", "c:1", "b:1", "c:1"]);
+  });
+
+  it("an Mst write that another site may have done is not sent to the own one", () => {
+    const { sent, ends } = play({ ...sites, says: ["LINK_LOST", "ok"], hasLeader: false });
+    expect([sent.length, reasonOf(ends[0])]).toEqual([1, "OUTCOME_UNKNOWN"]);
   });
 });
 

@@ -165,3 +165,35 @@ tests:
         exp_samples:
           - labels: '{alertname="OaasBackupOverdue",name="stuck"}'
             value: 1
+
+  - name: one site is cut off, two are behind, and one is silent for a moment
+    interval: 1m
+    input_series:
+      - series: odgm_site_reachable{namespace="shop",collection="shop.Cart",environment="hub",peer_environment="cut",pod="a"}
+        values: 0x20 1x20
+      - series: odgm_site_lag_seconds{namespace="shop",collection="shop.Cart",environment="hub",peer_environment="cut",pod="a"}
+        values: 0+60x20 0x20
+      - series: odgm_site_reachable{namespace="shop",collection="shop.Cart",environment="hub",peer_environment="old",pod="a"}
+        values: 1x40
+      - series: odgm_site_generations_behind{namespace="shop",collection="shop.Cart",environment="hub",peer_environment="old",pod="a"}
+        values: 2x20 0x20
+      - series: odgm_site_reachable{namespace="shop",collection="shop.Cart",environment="hub",peer_environment="slow",pod="a"}
+        values: 1x40
+      - series: odgm_site_lag_seconds{namespace="shop",collection="shop.Cart",environment="hub",peer_environment="slow",pod="a"}
+        values: 90x20 1x20
+      - series: odgm_site_reachable{namespace="shop",collection="shop.Cart",environment="hub",peer_environment="fine",pod="a"}
+        values: 1x15 0x3 1x20
+      - series: odgm_site_reachable{namespace="shop",collection="shop.Cart",environment="hub",peer_environment="fine",pod="b"}
+        values: 1x15 0x3 1x20
+    promql_expr_test:
+      - expr: count by (alertname, peer_environment) (ALERTS{alertstate="firing"})
+        eval_time: 19m
+        exp_samples:
+          - labels: '{alertname="OaasSiteCutOff",peer_environment="cut"}'
+            value: 1
+          - labels: '{alertname="OaasSiteBehind",peer_environment="old"}'
+            value: 1
+          - labels: '{alertname="OaasSiteBehind",peer_environment="slow"}'
+            value: 1
+      - expr: ALERTS
+        eval_time: 30m

@@ -1,5 +1,5 @@
 import type { CancelTimer, Logger } from "#api/base/index.ts";
-import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
+import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { HostPort } from "#api/workload/gateway.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GRPC_MESSAGE_BYTES_MAX } from "#workloads/platform/index.ts";
@@ -164,10 +164,10 @@ export class ZenohServing {
     const { member } = this.#host;
     const collection = member.collections.find(({ name }) => name === cls);
     const owner = collection?.owners[partition];
-    const self = collection && selfInSites(collection);
-    if (collection !== undefined && self !== undefined) {
-      const takers = takersOf(collection.spec, self.ordinal, partition);
-      const at = takers.indexOf(self);
+    const network = collection && networkOf(collection);
+    if (network !== undefined) {
+      const takers = network.takers.get(partition) ?? [];
+      const at = takers.indexOf(network.self);
       if (at < 0) done(false);
       else findFirst(member.peers, takers.slice(0, at), (first) => done(first === undefined));
     } else if (collection === undefined || owner?.kind !== "local") {
@@ -181,21 +181,36 @@ export class ZenohServing {
   }
 }
 
-/** This member as the generation names it; undefined unless the class has several sites. */
-function selfInSites(collection: ServedCollection): CollectionMember | undefined {
-  const { sites, members } = collection.spec;
-  return sites.length > 1 ? members.find((one) => collection.isSelf(one)) : undefined;
+/** Who serves a class with several sites in this member's network. */
+interface Network {
+  /** This member, as the generation names it. */
+  readonly self: CollectionMember;
+  readonly takers: ReturnType<typeof takersOf>;
+}
+
+/** By generation, because every publication needs it. */
+const networks = new WeakMap<CollectionSpec, Network>();
+
+/** Undefined unless the class has several sites. */
+function networkOf(collection: ServedCollection): Network | undefined {
+  const { spec } = collection;
+  if (spec.sites.length < 2) return undefined;
+  const self = spec.members.find((one) => collection.isSelf(one));
+  if (self === undefined) return undefined;
+  const network = networks.get(spec) ?? { self, takers: takersOf(spec, self.ordinal) };
+  networks.set(spec, network);
+  return network;
 }
 
 function declaredBy(collection: ServedCollection): readonly ZenohDeclaration[] {
-  const { name, spec, owners, ownShards } = collection;
-  const self = selfInSites(collection);
-  if (self === undefined) {
+  const { name, owners, ownShards } = collection;
+  const network = networkOf(collection);
+  if (network === undefined) {
     return ownShards.filter(isUpToDate).flatMap(({ partition }) => declarationsOf(name, partition));
   }
   return owners.flatMap((owner, partition) => {
-    const takers = takersOf(spec, self.ordinal, partition);
-    if (!takers.includes(self)) return [];
+    const takers = network.takers.get(partition) ?? [];
+    if (!takers.includes(network.self)) return [];
     // A replica that is behind still takes publications, because the others leave them to it.
     const leavesQueries = owner.kind === "local" && !isUpToDate(owner.shard) && takers.length > 1;
     const all = declarationsOf(name, partition);

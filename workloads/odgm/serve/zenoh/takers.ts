@@ -7,18 +7,21 @@ import { siteNumberOf, siteOf } from "#api/workload/odgm-sites.ts";
 import { replicasOf } from "../../meta/replicas.ts";
 
 /**
- * The members that serve the partition in the network of the member with this ordinal: its replicas
- * there, or every member there if it has none. All members of the network get the same order.
+ * The members that serve each partition in the network of the member with this ordinal: its
+ * replicas there, or else every member there. All members of the network get the same order.
  */
 export function takersOf(
   spec: CollectionSpec,
   ordinal: number,
-  partition: number,
-): readonly CollectionMember[] {
+): ReadonlyMap<number, readonly CollectionMember[]> {
   const network = networkOf(spec, ordinal);
   const isThere = (member: CollectionMember): boolean => network.has(siteNumberOf(member.ordinal));
-  const replicas = replicasOf(spec, partition).filter(isThere);
-  return replicas.length > 0 ? replicas : spec.members.filter(isThere);
+  const everyone = spec.members.filter(isThere);
+  const takers = spec.partitions.map(({ partition }) => {
+    const replicas = replicasOf(spec, partition).filter(isThere);
+    return [partition, replicas.length > 0 ? replicas : everyone] as const;
+  });
+  return new Map(takers);
 }
 
 /**
