@@ -42,6 +42,9 @@ export const FULLY_REPLICATED = "FullyReplicated";
 /** OdgmCollection: partitions or slots are moving. */
 export const REBALANCING = "Rebalancing";
 
+/** OdgmGroup: no single site holds the only copy or the Raft majority of a partition. */
+export const SURVIVES_SITE_LOSS = "SurvivesSiteLoss";
+
 /** OdgmCollection: Basic data is being converted to Raft. Present only while it is true. */
 export const CONVERTING = "Converting";
 

@@ -53,3 +53,18 @@ export const served: readonly string[] = [
 
 /** Fields that the kind has and that are not served yet, as in the table above. */
 export const unserved: readonly string[] = ["assignments", "group.members[].address"];
+
+/** The fields of an OdgmGroup that are served. */
+export const GROUP_SERVED: readonly string[] = [
+  "assignments[].owners",
+  "assignments[].primary",
+  "collection",
+  "partitions",
+  "replicas",
+  "revision",
+  "shardType",
+  "sites",
+];
+
+/** The fields of an OdgmGroup that are refused. */
+export const GROUP_UNSERVED: readonly string[] = ["assignments[].shardIds"];

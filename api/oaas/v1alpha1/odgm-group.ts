@@ -168,6 +168,14 @@ export interface OdgmGroupStatus extends StatusBase {
   readonly partitions?: PartitionCounts;
   /** Generation of the assignment that the meta group has committed. */
   readonly assignmentGeneration?: Int64;
+  /**
+   * Identity of the stores that served the first generation. Stores of another history never join.
+   *
+   * @maxLength 64
+   */
+  readonly founder?: string;
+  /** The lowest site number that no generation has had. */
+  readonly nextSite?: Int32;
 }
 
 /** State of one site. */
@@ -180,6 +188,13 @@ export interface GroupSiteStatus {
   readonly cluster?: ClusterUid;
   /** Data pods that it needs. */
   readonly nodes?: Int32;
+  /**
+   * Ordinals of its members in the generation.
+   *
+   * @maxItems 256
+   * @x-kubernetes-list-type set
+   */
+  readonly members?: readonly Int32[];
   /**
    * Joining: it serves no generation yet. Behind: a replica lacks writes, or a pod serves an older
    * class with older rules. Unreachable: none of its data pods answers. Refused: its stores cannot

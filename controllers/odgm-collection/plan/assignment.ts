@@ -22,6 +22,7 @@ import { hasBegunConversion, withConversionMarks } from "./conversion.ts";
 import type { RoutedFunction } from "./functions.ts";
 import type { HandoversSeen } from "./handover.ts";
 import { placePartitions } from "./placement.ts";
+import type { SitePlacement } from "./site-placement.ts";
 import type { PlannedSlots, SlotsSeen } from "./slots.ts";
 import { initialSlots, planSlots } from "./slots.ts";
 
@@ -67,7 +68,21 @@ export interface WantedCollection {
   readonly handovers: HandoversSeen;
   /** Incarnations that are given up: the store that came after one takes its place. */
   readonly lost: ReadonlySet<string>;
+  /** Set for a collection with sites. */
+  readonly sites?: WantedSites;
 }
+
+/** What an OdgmGroup decides beyond {@link WantedCollection}. */
+export interface WantedSites extends SitePlacement {
+  /** The fields of the generation that depend on the sites, once its members have their ids. */
+  readonly fieldsFor: (members: readonly CollectionMember[]) => SiteFields;
+}
+
+/** See {@link WantedSites.fieldsFor}. */
+export type SiteFields = Pick<
+  CollectionSpec,
+  "sites" | "nextSite" | "founder" | "metaVoters" | "functions"
+>;
 
 /** The answer: as it is, a next generation, or why not. `path` is below `.spec`. */
 export type NextGeneration =
@@ -85,10 +100,7 @@ function placeMembers(
     .sort((a, b) => a.ordinal - b.ordinal)
     .map((member) => {
       const same = known.find(
-        (other) =>
-          other.environment === member.environment &&
-          other.ordinal === member.ordinal &&
-          other.incarnation === member.incarnation,
+        (other) => other.ordinal === member.ordinal && other.incarnation === member.incarnation,
       );
       const id = same?.id ?? nextId++;
       return create(CollectionMemberSchema, { ...member, id });
@@ -246,6 +258,7 @@ export function nextGeneration(
     persistent: wanted.persistent,
     disabled: wanted.disabled,
     resolvedClassJson: wanted.resolvedClassJson,
+    ...wanted.sites?.fieldsFor(members),
   });
   if (current !== undefined && equals(CollectionSpecSchema, spec, current)) {
     return { kind: "current", spec: current };
@@ -269,7 +282,8 @@ function nextSlots(
   return planSlots(current, wanted.moving, isQuiet);
 }
 
-function sortedFunctions(
+/** The functions as a generation lists them. */
+export function sortedFunctions(
   functions: readonly RoutedFunction[],
   members: readonly CollectionMember[],
 ): CollectionFunction[] {

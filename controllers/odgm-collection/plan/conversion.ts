@@ -50,7 +50,7 @@ export const CONVERT_TO_RAFT = "oaas.io/convert-to-raft";
  */
 export function unaskedConversionRefusal(
   { collection: { metadata, spec, status } }: Pick<Observed, "collection">,
-  record: IdentityRecord | undefined,
+  record: Pick<IdentityRecord, "identity"> | undefined,
   committed: CollectionSpec | undefined,
 ): { readonly reason: string; readonly path: string; readonly message: string } | undefined {
   if (committed?.shardType !== "Basic" || spec.shardType !== "Raft") return undefined;

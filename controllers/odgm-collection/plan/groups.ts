@@ -65,7 +65,7 @@ interface Report {
 
 /** Every partition from 0 to `total`. */
 export function groupsSeen(
-  observed: Observed,
+  observed: Pick<Observed, "members">,
   committed: CollectionSpec | undefined,
   total: number,
 ): readonly GroupSeen[] {
@@ -123,7 +123,7 @@ function isServing(seen: MemberSeen): boolean {
 }
 
 /** What formatted members of this collection say, by partition. */
-function reportsOf({ members }: Observed): ReadonlyMap<number, readonly Report[]> {
+function reportsOf({ members }: Pick<Observed, "members">): ReadonlyMap<number, readonly Report[]> {
   const reports = new Map<number, Report[]>();
   for (const [ordinal, seen] of members) {
     if (seen.kind !== "known") continue;
@@ -142,7 +142,7 @@ function notPlaced(partition: number): PlainSeen {
 }
 
 interface Context {
-  readonly observed: Observed;
+  readonly observed: Pick<Observed, "members">;
   readonly committed: CollectionSpec;
   readonly partition: number;
   readonly wanted: readonly CollectionMember[];
@@ -150,7 +150,7 @@ interface Context {
 }
 
 /** How one member is, in a few words. */
-function memberWord(seen: MemberSeen | undefined): string {
+export function memberWord(seen: MemberSeen | undefined): string {
   switch (seen?.kind) {
     case undefined:
     case "absent":

@@ -24,7 +24,8 @@ export interface MetaSeen {
   readonly isWhole: boolean;
 }
 
-interface Known {
+/** A member that answers from the right store. */
+export interface Known {
   readonly ordinal: number;
   readonly status: MemberStatus;
   readonly target: SeenTarget | undefined;
@@ -74,7 +75,8 @@ function knownMembers(observed: Observed, record: IdentityRecord): readonly Know
   });
 }
 
-function ofVoters(voters: readonly Known[]): MetaSeen {
+/** The meta group as these members report it, each of which has a generation in its log. */
+export function ofVoters(voters: readonly Known[]): MetaSeen {
   const telling = voters.filter(({ status }) => status.committed !== undefined);
   const committed = newest(telling, ({ status }) => status.metaGeneration)?.status.committed;
   // A program from before the group says nothing about it: its log has one voter, which leads.

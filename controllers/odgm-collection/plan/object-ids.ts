@@ -10,6 +10,10 @@ import type { GroupSeen } from "./groups.ts";
 import { isWhole } from "./groups.ts";
 import type { IdentityRecord, Observed } from "./observed.ts";
 
+interface Seen extends Pick<Observed, "members"> {
+  readonly collection: Pick<Observed["collection"], "spec">;
+}
+
 /** What the next generation says about object ids. */
 export interface ObjectIdsPlan {
   readonly objectIds: ObjectIds;
@@ -19,7 +23,7 @@ export interface ObjectIdsPlan {
 }
 
 /** The rule that the spec asks for, or else a restore that is waiting at a member. */
-function askedObjectIds({ collection, members }: Observed): ObjectIds | undefined {
+function askedObjectIds({ collection, members }: Seen): ObjectIds | undefined {
   const [restored] = [...members.values()].flatMap((seen) =>
     seen.kind === "known" && seen.status.wantedObjectIds !== ""
       ? [objectIdsOf(seen.status.wantedObjectIds)]
@@ -41,8 +45,8 @@ export function knowsExactIds(status: MemberStatus): boolean {
 
 /** Decides from the committed generation, or from the record before the first one. */
 export function planObjectIds(
-  observed: Observed,
-  record: IdentityRecord,
+  observed: Seen,
+  record: Pick<IdentityRecord, "objectIds">,
   committed: CollectionSpec | undefined,
   groups: readonly GroupSeen[],
 ): ObjectIdsPlan {

@@ -10,6 +10,8 @@ import type {
 } from "#api/gen/oaas-admin_pb.ts";
 
 import type { HandoversSeen } from "./handover.ts";
+import type { SitePlacement } from "./site-placement.ts";
+import { mayTakeOver, membersInSites } from "./site-placement.ts";
 
 /** Partitions of one collection that may be on their way at the same time. */
 export const MOVING_MAX = 8;
@@ -33,6 +35,8 @@ export interface PlacementInput {
   readonly handovers: HandoversSeen;
   /** Incarnations that are given up. */
   readonly lost: ReadonlySet<string>;
+  /** Set for a collection with sites. */
+  readonly sites?: SitePlacement;
 }
 
 /** One partition: ids of its members, the primary first. */
@@ -69,7 +73,8 @@ export function placePartitions(input: PlacementInput): readonly PlacedPartition
   const kept = new Map(
     current?.partitions.map((entry) => [
       entry.partition,
-      entry.members.map((id) => heirs.get(id) ?? id),
+      // Members of a site that was given up have no successor.
+      entry.members.flatMap((id) => heirs.get(id) ?? (input.sites === undefined ? id : [])),
     ]),
   );
   const load = new Map(members.map((member) => [member.id, 0]));
@@ -84,11 +89,11 @@ export function placePartitions(input: PlacementInput): readonly PlacedPartition
     owners.push([...(had ?? [])]);
   }
   for (const [partition, ids] of owners.entries()) {
-    if (!kept.has(partition)) fill(work, ids);
+    if (!kept.has(partition)) found(work, partition, ids);
     else if (settled.has(partition) && moving < MOVING_MAX && reshape(work, partition, ids))
       moving += 1;
   }
-  if (input.shardType === "Raft") {
+  if (input.shardType === "Raft" && input.sites === undefined) {
     if (moving === 0 && input.isWell && leaving.size === 0) spread(work, owners);
     balancePrimaries(work, owners, (partition) => !kept.has(partition) || settled.has(partition));
   }
@@ -102,9 +107,7 @@ function successors(
 ): ReadonlyMap<bigint, bigint> {
   return new Map(
     (current?.members ?? []).flatMap((old): readonly [bigint, bigint][] => {
-      const next = members.find(
-        (member) => member.environment === old.environment && member.ordinal === old.ordinal,
-      );
+      const next = members.find((member) => member.ordinal === old.ordinal);
       return next === undefined ? [] : [[old.id, next.id]];
     }),
   );
@@ -126,6 +129,10 @@ function stillRetiring(input: PlacementInput): Map<number, readonly bigint[]> {
 /** Brings one partition to the wanted count, on members that stay. True if that changed it. */
 function reshape(work: Work, partition: number, owners: bigint[]): boolean {
   const before = owners.join();
+  if (work.sites !== undefined) {
+    replace(work, owners, ownersInSites(work, work.sites, partition, owners));
+    return owners.join() !== before;
+  }
   if (work.shardType === "Mst") {
     letGo(work, partition, owners);
     return owners.join() !== before;
@@ -156,7 +163,7 @@ function reshape(work: Work, partition: number, owners: bigint[]): boolean {
  * replica.
  */
 function letGo(work: Work, partition: number, owners: bigint[]): void {
-  const { current, replicas, handovers } = work;
+  const { replicas } = work;
   const staying = new Set(work.stay.map(({ id }) => id));
   const rest = owners.filter((id) => staying.has(id));
   while (rest.length < replicas) {
@@ -172,13 +179,56 @@ function letGo(work: Work, partition: number, owners: bigint[]): void {
     rest.splice(rest.indexOf(most), 1);
   }
   const going = owners.filter((id) => !rest.includes(id));
-  const isMoving = current?.moves.some(({ from, to }) => from === partition || to === partition);
-  const serving = handovers.serving.get(partition);
-  const mayGo = rest.length > 0 && rest.every((id) => serving?.has(id));
-  if (going.length === 0 || isMoving === true || !mayGo) return;
+  if (going.length === 0 || !mayHandOver(work, partition, rest)) return;
   owners.splice(0, owners.length, ...rest);
   work.retiring.set(partition, going);
   for (const id of going) count(work, id, -1);
+}
+
+/** The replicas that stay serve, and no slot of the partition moves. */
+function mayHandOver(
+  { current, handovers }: Work,
+  partition: number,
+  rest: readonly bigint[],
+): boolean {
+  const isMoving = current?.moves.some(({ from, to }) => from === partition || to === partition);
+  const serving = handovers.serving.get(partition);
+  return isMoving !== true && rest.length > 0 && rest.every((id) => serving?.has(id));
+}
+
+/** Gives a new partition its members. */
+function found(work: Work, partition: number, owners: bigint[]): void {
+  if (work.sites === undefined) return fill(work, owners);
+  const { ids } = membersInSites(work, work.sites, partition, owners);
+  replace(work, owners, ids.slice(0, work.replicas));
+}
+
+/** The next step towards the wanted sites. No copy goes before every wanted one has a member. */
+function ownersInSites(
+  work: Work,
+  sites: SitePlacement,
+  partition: number,
+  owners: readonly bigint[],
+): readonly bigint[] {
+  if (work.shardType === "Basic") return owners;
+  const { ids, isComplete } = membersInSites(work, sites, partition, owners);
+  const going = owners.filter((id) => !ids.includes(id));
+  if (work.shardType === "Raft") {
+    const next = isComplete
+      ? ids
+      : [...ids, ...going].slice(0, Math.max(ids.length, owners.length));
+    return mayTakeOver(work.members, sites, owners, next) ? next : owners;
+  }
+  if (going.length === 0) return ids;
+  if (!isComplete || !mayHandOver(work, partition, ids)) return [...ids, ...going];
+  work.retiring.set(partition, going);
+  return ids;
+}
+
+function replace(work: Work, owners: bigint[], ids: readonly bigint[]): void {
+  for (const id of owners) count(work, id, -1);
+  for (const id of ids) count(work, id, 1);
+  owners.splice(0, owners.length, ...ids);
 }
 
 function fill(work: Work, owners: bigint[]): void {

@@ -1,0 +1,94 @@
+// Declaration of the OdgmGroup controller for the framework.
+import type { Pod } from "kubernetes-types/core/v1.js";
+
+import { assertNever } from "#api/base/index.ts";
+import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
+import type { OdgmCollection, OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
+import type { AnyController, RemoteClusters } from "#controllers/runtime/index.ts";
+import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
+
+import { GROUP_SERVED, GROUP_UNSERVED } from "./fields.ts";
+import type { GroupPorts } from "./group-observe.ts";
+import { GROUP, groupsOfCollection, groupsOfPod, observeOdgmGroup } from "./group-observe.ts";
+import type { GroupPort } from "./group-port.ts";
+import { COLLECTION } from "./observe.ts";
+import type { ObservedGroup } from "./plan/group/observed.ts";
+import type { GroupCall, GroupPlan } from "./plan/group/plan.ts";
+import { planGroup } from "./plan/group/plan.ts";
+import { COMPONENT } from "./render.ts";
+import type { GroupFields } from "./status/group.ts";
+import { computeGroupStatus } from "./status/group.ts";
+
+/** What the controller is made from. */
+export interface GroupSettings {
+  /** UID of this cluster. */
+  readonly clusterUid: string;
+  readonly members: GroupPort;
+  readonly remotes: RemoteClusters;
+}
+
+/** Makes one call. */
+export function makeGroupCall(call: GroupCall, port: GroupPort): Promise<void> {
+  switch (call.kind) {
+    case "propose":
+      return port.propose(call.target, call.expected, call.spec);
+    case "adopt":
+      return port.adopt(call.target, call.spec);
+    case "apply":
+      return port.apply(call.target, call.spec);
+    default:
+      return assertNever(call);
+  }
+}
+
+/** The calls do not depend on each other, so a silent site delays none of the others. */
+async function act(calls: readonly GroupCall[], { members }: GroupPorts): Promise<void> {
+  const made = calls.map((call) => makeGroupCall(call, members));
+  await Promise.allSettled(made);
+  await Promise.all(made);
+}
+
+/** The controller. It creates no objects: the OPackage controller tells each site its number. */
+export function odgmGroupController({
+  clusterUid,
+  members,
+  remotes,
+}: GroupSettings): AnyController {
+  const fieldManager = FIELD_MANAGERS.odgmGroup;
+  const remote = remotes.open({ fieldManager, watches: [{ kind: COLLECTION }] });
+  return defineController<
+    OdgmGroup,
+    ObservedGroup,
+    GroupPlan,
+    GroupFields,
+    GroupCall,
+    GroupPorts,
+    undefined
+  >({
+    name: "odgm-group",
+    kind: GROUP,
+    fieldManager,
+    children: [],
+    watches: [
+      watch<OdgmCollection>({ kind: COLLECTION, wakes: groupsOfCollection }),
+      watch<Pod>({
+        kind: KINDS.Pod,
+        labelSelector: `${LABELS.component}=${COMPONENT}`,
+        wakes: groupsOfPod,
+      }),
+    ],
+    sources: [remote, { start: (wake) => members.start(wake) }],
+    permissions: [],
+    served: GROUP_SERVED,
+    unserved: GROUP_UNSERVED,
+    port: { members, remote, clusterUid },
+    defaults: undefined,
+    observe: observeOdgmGroup,
+    plan: planGroup,
+    render: (_observed, { refusal }) => (refusal === undefined ? [] : { refused: refusal }),
+    calls: ({ calls }) => calls,
+    act,
+    computeStatus: (_observed, plan, outcome) =>
+      computeGroupStatus(plan, outcome.kind === "refused" ? outcome.refusal : undefined),
+  });
+}

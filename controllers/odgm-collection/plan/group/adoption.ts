@@ -1,0 +1,63 @@
+// Restores the meta group from the generation that members serve, after all its voters were lost.
+// A site that was given up may still run, so no remaining member may be able to hear it.
+import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+
+import { memberWord } from "../groups.ts";
+import type { Known } from "../meta.ts";
+import type { SeenTarget } from "../observed.ts";
+import type { History } from "./history.ts";
+import type { NumberedSite } from "./numbers.ts";
+import type { ObservedGroup } from "./observed.ts";
+import { publishedStores } from "./roster.ts";
+
+/** The member that founds the meta group again, or what that waits for. */
+export type Adoption = { readonly target: SeenTarget } | { readonly obstacle: string };
+
+/** `served` is the newest generation that a member serves while no voter reports one. */
+export function planAdoption(
+  observed: ObservedGroup,
+  { known }: History,
+  sites: readonly NumberedSite[],
+  served: CollectionSpec,
+): Adoption {
+  const siteOf = (ordinal: number): NumberedSite | undefined =>
+    sites.find(({ number }) => number === siteNumberOf(ordinal));
+  const remaining = served.members.filter(({ ordinal }) => siteOf(ordinal)?.spec.state !== "Lost");
+  const silent = remaining.find((member) => !isAccountedFor(member, known, siteOf(member.ordinal)));
+  if (silent !== undefined) {
+    const { ordinal, environment } = silent;
+    const state = memberWord(observed.members.get(ordinal));
+    return { obstacle: `no voter answers, and member ${ordinal} in ${environment} ${state}` };
+  }
+  const voter = known.find(({ status }) => status.meta !== undefined);
+  if (voter !== undefined) return { obstacle: `voter ${voter.ordinal} has no generation yet` };
+  for (const site of sites.filter(({ spec }) => spec.state === "Lost")) {
+    const cluster = served.sites.find(({ number }) => number === site.number)?.cluster;
+    if (cluster === undefined || site.view.kind === "absent") continue;
+    const exposed = known.find(
+      ({ ordinal, status }) =>
+        siteOf(ordinal)?.cluster === cluster || status.trustedClusters.includes(cluster),
+    );
+    if (exposed === undefined) continue;
+    const { environment } = site.spec;
+    const until = "until its cluster is revoked there, or its data pods are gone";
+    return { obstacle: `member ${exposed.ordinal} could still hear ${environment}, ${until}` };
+  }
+  // Always the same member, so that a repeated call cannot found a second group.
+  const first = Math.min(...remaining.map(({ ordinal }) => ordinal));
+  const target = known.find(({ ordinal }) => ordinal === first)?.target;
+  return target === undefined ? { obstacle: "no member remains" } : { target };
+}
+
+/** It answers, or its site has replaced its store with the one that answers. */
+function isAccountedFor(
+  { ordinal, incarnation }: CollectionMember,
+  known: readonly Known[],
+  site: NumberedSite | undefined,
+): boolean {
+  const running = known.find((one) => one.ordinal === ordinal)?.status.incarnation;
+  if (running === undefined || site === undefined) return false;
+  const recorded = publishedStores(site)?.find((store) => store.ordinal === ordinal)?.incarnation;
+  return running === incarnation || running === recorded;
+}

@@ -1,0 +1,85 @@
+// Which history the group serves, and what its meta group has committed. Every site formats its own
+// stores, so a history is recognized by its founder and not by the identity of a store.
+import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
+import { StoreState } from "#api/gen/oaas-admin_pb.ts";
+import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+
+import type { Known } from "../meta.ts";
+import { ofVoters } from "../meta.ts";
+import type { SeenTarget } from "../observed.ts";
+import type { ObservedGroup } from "./observed.ts";
+
+/** What the members of this group's history report. */
+export interface History {
+  /** Empty if no member serves a generation. */
+  readonly founder: string;
+  /** Members with a formatted store that serves this history or none. */
+  readonly known: readonly Known[];
+  /** The newest generation that a voter reports. */
+  readonly committed: CollectionSpec | undefined;
+  /** Where the next generation is proposed. Undefined: no leader is known to be up to date. */
+  readonly leader: SeenTarget | undefined;
+  /** The voters are those of the committed generation and have caught up. */
+  readonly isWhole: boolean;
+}
+
+type Heard = Omit<ObservedGroup, "served">;
+
+/** Reads the members' reports. */
+export function historyOf(observed: Heard): History {
+  const formatted = [...observed.members].flatMap(([ordinal, seen]): readonly Known[] =>
+    seen.kind === "known" && seen.status.storeState === StoreState.READY
+      ? [{ ordinal, status: seen.status, target: observed.targets.get(ordinal) }]
+      : [],
+  );
+  const founder = chooseFounder(observed, formatted);
+  const related = formatted.filter(({ status }) => ["", founder].includes(founderOf(status)));
+  const generations = related.flatMap(({ status }) => status.committed ?? []);
+  // A site that was given up may still run a meta group of its own.
+  const known = related.filter(({ ordinal }) => !generations.some((one) => hasLeft(one, ordinal)));
+  const voters = known.filter(({ status }) => status.metaGeneration > 0n);
+  const { committed, target, isWhole } = ofVoters(voters);
+  const isNewest = known.every(({ status }) => status.generation <= (committed?.generation ?? 0n));
+  return { founder, known, committed, leader: isNewest ? target : undefined, isWhole };
+}
+
+/** The member to ask for the generation that it serves, if no voter reports one. */
+export function newestServer({ committed, known }: History): SeenTarget | undefined {
+  if (committed !== undefined) return undefined;
+  const [newest] = known.toSorted((a, b) => Number(b.status.generation - a.status.generation));
+  return newest !== undefined && newest.status.generation > 0n ? newest.target : undefined;
+}
+
+/** The history that a store serves; empty if it serves none. */
+export function founderOf(status: MemberStatus): string {
+  const { founder, generation, committed, identity } = status;
+  if (founder !== "") return founder;
+  if (committed !== undefined && committed.founder !== "") return committed.founder;
+  return generation > 0n || committed !== undefined ? identity : "";
+}
+
+/**
+ * The founder in the status stays while any store may still serve its history. Otherwise the first
+ * site that serves a history decides.
+ */
+function chooseFounder({ group, sites, members }: Heard, formatted: readonly Known[]): string {
+  const { founder, sites: rows = [] } = group.status ?? {};
+  const mayServe =
+    [...members.values()].some(({ kind }) => kind !== "known") ||
+    formatted.some(({ status }) => founderOf(status) === founder);
+  if (founder !== undefined && mayServe) return founder;
+  const positionOf = ({ ordinal }: Known): number => {
+    const row = rows.find(({ number }) => number === siteNumberOf(ordinal));
+    const index = sites.findIndex(({ spec }) => spec.environment === row?.environment);
+    return index < 0 ? sites.length : index;
+  };
+  const founders = formatted
+    .toSorted((a, b) => positionOf(a) - positionOf(b))
+    .map(({ status }) => founderOf(status));
+  return founders.find((one) => one !== "") ?? "";
+}
+
+function hasLeft({ sites, nextSite }: CollectionSpec, ordinal: number): boolean {
+  const site = siteNumberOf(ordinal);
+  return site < nextSite && sites.every(({ number }) => number !== site);
+}

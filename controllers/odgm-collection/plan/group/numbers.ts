@@ -1,0 +1,123 @@
+// The number of each site. The generation is the authority; while it is unknown, the group's status
+// remembers it. A new site gets a number only when it is certain which numbers were ever used.
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { collectionNames } from "#api/workload/odgm-names.ts";
+
+import type { ObservedSite, ObservedSites } from "./observed.ts";
+import { collectionOf, isActive } from "./observed.ts";
+
+/** A site with its place in the group. */
+export interface NumberedSite extends ObservedSite {
+  /** Its position in the spec. */
+  readonly index: number;
+  /** Undefined while it waits for one, and if it cannot have one. */
+  readonly number: number | undefined;
+  /** Why the OdgmCollection that exists there cannot be a site of this group. */
+  readonly objection?: string;
+}
+
+/** All sites of the spec, in its order. */
+export interface Numbering {
+  readonly sites: readonly NumberedSite[];
+  /** Higher than every number that was ever used, as far as is known. */
+  readonly nextSite: number;
+}
+
+/** Numbers by environment, and the lowest number that no generation has had. */
+interface Taken {
+  readonly numbers: ReadonlyMap<string, number>;
+  readonly nextSite: number;
+}
+
+/** Numbers the sites. `generation` is the newest one that is known. */
+export function numberSites(
+  observed: ObservedSites,
+  generation: CollectionSpec | undefined,
+): Numbering {
+  const told = new Map(
+    observed.group.status?.sites?.flatMap(({ environment, number }) =>
+      number === undefined ? [] : [[environment, number] as const],
+    ),
+  );
+  const taken = takenBy(observed, generation, told);
+  const owners = new Map([...taken.numbers].map(([environment, number]) => [number, environment]));
+  const claimed = new Map<ObservedSite, Pick<NumberedSite, "number" | "objection">>();
+  // Existing stores come before a number that was only promised, and a history before empty stores.
+  for (const site of observed.sites.toSorted((a, b) => weightOf(b) - weightOf(a))) {
+    const { environment } = site.spec;
+    const claim = claimOf(site);
+    const number = taken.numbers.get(environment) ?? claim ?? told.get(environment);
+    if (number === undefined) continue;
+    const owner = owners.get(number);
+    const isFree = owner === environment || (owner === undefined && number >= taken.nextSite);
+    if (isFree) {
+      owners.set(number, environment);
+      claimed.set(site, { number });
+    } else if (claim !== undefined) {
+      claimed.set(site, { number: undefined, objection: objection(observed, site, claim, owner) });
+    }
+  }
+  let nextSite = Math.max(taken.nextSite, ...[...owners.keys()].map((number) => number + 1));
+  const mayAllocate = generation !== undefined || hasNoSitesYet(observed);
+  const sites = observed.sites.map((site, index): NumberedSite => {
+    const isDue = mayAllocate && isActive(site) && site.view.kind === "absent";
+    return { ...site, index, ...(claimed.get(site) ?? { number: isDue ? nextSite++ : undefined }) };
+  });
+  return { sites, nextSite };
+}
+
+function takenBy(
+  { group }: ObservedSites,
+  generation: CollectionSpec | undefined,
+  told: ReadonlyMap<string, number>,
+): Taken {
+  const remembered = group.status?.nextSite ?? 0;
+  if (generation === undefined || generation.nextSite < remembered) {
+    const numbers = new Map([...told].filter(([, number]) => number < remembered));
+    return { numbers, nextSite: remembered };
+  }
+  const numbers = new Map(generation.sites.map(({ environment, number }) => [environment, number]));
+  return { numbers, nextSite: generation.nextSite };
+}
+
+/** The number that the site's collection has; one that was never in a group is site 0. */
+export function claimOf(site: ObservedSite): number | undefined {
+  const collection = collectionOf(site);
+  if (collection === undefined) return undefined;
+  return collection.status?.site?.number ?? collection.spec.group?.site ?? 0;
+}
+
+function weightOf(site: ObservedSite): number {
+  const collection = collectionOf(site);
+  if (collection === undefined) return 0;
+  return collection.status?.assignmentGeneration === undefined ? 1 : 2;
+}
+
+/** Every site was seen, and none can have served a generation with sites. */
+function hasNoSitesYet({ group, sites }: ObservedSites): boolean {
+  if ((group.status?.nextSite ?? 0) > 0) return false;
+  return sites.every((site) => {
+    const collection = collectionOf(site);
+    if (collection === undefined) return site.view.kind === "absent" || site.spec.state === "Lost";
+    return collection.spec.group === undefined || weightOf(site) === 1;
+  });
+}
+
+function objection(
+  { namespace }: ObservedSites,
+  { spec }: ObservedSite,
+  claim: number,
+  owner: string | undefined,
+): string {
+  const why = owner === undefined ? "which has left the group" : `which is ${owner}`;
+  return `its stores belong to site ${claim}, ${why}: ${emptyItAdvice(namespace, spec.collection)}`;
+}
+
+/** How a site whose stores cannot join starts again. */
+export function emptyItAdvice(namespace: string, collection: string): string {
+  const record = collectionNames(namespace, collection).identity;
+  return (
+    `remove the site, delete the claims of OdgmCollection ${collection} and ConfigMap ${record} ` +
+    "there, and add it again"
+  );
+}

@@ -1,0 +1,46 @@
+// What the OdgmGroup controller has seen, as plain data.
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import type { GroupSite, OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
+
+import type { MemberSeen, ObservedCollection, SeenTarget } from "../observed.ts";
+
+/** A site's OdgmCollection. `absent` also means that it has no pods, where the hub can see them. */
+export type SiteView =
+  | { readonly kind: "unknown"; readonly message: string }
+  | { readonly kind: "absent" }
+  | { readonly kind: "found"; readonly collection: ObservedCollection };
+
+/** One site of the spec. */
+export interface ObservedSite {
+  readonly spec: GroupSite;
+  /** UID of its cluster. */
+  readonly cluster: string;
+  readonly view: SiteView;
+}
+
+/** The group and the objects of its sites. */
+export interface ObservedSites {
+  readonly group: OdgmGroup;
+  readonly namespace: string;
+  /** In the order of the spec. */
+  readonly sites: readonly ObservedSite[];
+}
+
+/** Everything that was seen in one pass. */
+export interface ObservedGroup extends ObservedSites {
+  /** By ordinal. Members of a site that was given up are never asked. */
+  readonly members: ReadonlyMap<number, MemberSeen>;
+  readonly targets: ReadonlyMap<number, SeenTarget>;
+  /** The newest generation that a member serves; read only while no voter reports one. */
+  readonly served?: CollectionSpec;
+}
+
+/** The OdgmCollection of a site, if it was seen. */
+export function collectionOf({ view }: ObservedSite): ObservedCollection | undefined {
+  return view.kind === "found" ? view.collection : undefined;
+}
+
+/** True unless the site is being drained or was given up. */
+export function isActive({ spec }: Pick<ObservedSite, "spec">): boolean {
+  return (spec.state ?? "Active") === "Active";
+}

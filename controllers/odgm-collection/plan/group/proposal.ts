@@ -1,0 +1,147 @@
+// The next generation of a collection with sites, computed by the planner of a single collection.
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { REASONS } from "#api/meta/index.ts";
+import { effectiveOdgmCollection, effectiveOdgmGroup } from "#api/oaas/v1alpha1/index.ts";
+
+import type { NextGeneration, WantedCollection, WantedSites } from "../assignment.ts";
+import { nextGeneration } from "../assignment.ts";
+import type { ConversionPlan } from "../conversion.ts";
+import { planConversion, unaskedConversionRefusal } from "../conversion.ts";
+import { isWhole } from "../groups.ts";
+import { handoversSeen } from "../handover.ts";
+import { slotsSeen } from "../slots.ts";
+import type { Definition } from "./definition.ts";
+import { describeSites } from "./definition.ts";
+import type { Layout } from "./layout.ts";
+import type { NumberedSite } from "./numbers.ts";
+import { collectionOf, isActive } from "./observed.ts";
+import type { RosterInput, SiteRoster } from "./roster.ts";
+import { membersOf } from "./roster.ts";
+import { votersInSites } from "./voters.ts";
+
+/** A site with everything that was decided about it. */
+export interface PlannedSite extends NumberedSite {
+  /** Data pods that it needs. */
+  readonly nodes: number;
+  readonly roster: SiteRoster;
+}
+
+/** What a proposal is made from. */
+export interface ProposalInput extends RosterInput {
+  readonly sites: readonly PlannedSite[];
+  readonly nextSite: number;
+  readonly layout: Layout;
+  readonly founder: string;
+  readonly definition: Definition;
+  readonly conversion: ConversionPlan | undefined;
+}
+
+/** The generation after `current`. */
+export function nextGroupGeneration(input: ProposalInput): NextGeneration {
+  const { observed, current, groups, sites, definition, conversion } = input;
+  const { collection } = observed.group.spec;
+  const { partitions, replicas, shardType } = effectiveOdgmGroup(observed.group.spec);
+  const rosters = sites.map(({ roster }) => roster);
+  const members = rosters.flatMap((roster) => roster.members);
+  // Basic data cannot leave its member until it is converted.
+  const pinned = current?.shardType === "Basic" ? holdersOf(current) : [];
+  const leaving = new Set(
+    rosters.flatMap((roster) => roster.leaving).filter((ordinal) => !pinned.includes(ordinal)),
+  );
+  const answering = answeringOf(input);
+  const inMemory = sites.some((site) => {
+    const spec = collectionOf(site)?.spec;
+    return spec !== undefined && effectiveOdgmCollection(spec).inMemory;
+  });
+  const isComplete = sites.filter(isActive).every(({ roster, nodes }) => {
+    const able = roster.members.filter(({ ordinal }) => answering.has(ordinal));
+    return able.filter(({ ordinal }) => !leaving.has(ordinal)).length >= nodes;
+  });
+  const placed = current?.partitions.length ?? partitions;
+  const dot = collection.lastIndexOf(".");
+  const wanted: WantedCollection = {
+    ...definition,
+    collection,
+    package: dot < 0 ? "" : collection.slice(0, dot),
+    // A new partition is founded with all its replicas.
+    partitions: isComplete ? partitions : Math.min(partitions, placed),
+    shardType,
+    conversion: conversion?.step,
+    replicas,
+    inMemory,
+    functions: [],
+    members,
+    leaving,
+    settled: new Set(groups.filter(({ settled }) => settled).map(({ partition }) => partition)),
+    isWell: groups.every(isWhole),
+    moving: slotsSeen(observed, current),
+    handovers: handoversSeen(observed, current, groups),
+    lost: new Set(rosters.flatMap((roster) => roster.lost)),
+    sites: wantedSites(input, { leaving, answering, inMemory }),
+  };
+  return nextGeneration(current, wanted);
+}
+
+/** Ordinals of the members that hold a replica. */
+export function holdersOf({ members, partitions }: CollectionSpec): readonly number[] {
+  const holding = new Set(partitions.flatMap((entry) => entry.members));
+  return members.filter(({ id }) => holding.has(id)).map(({ ordinal }) => ordinal);
+}
+
+function answeringOf({ sites, history }: ProposalInput): ReadonlySet<number> {
+  const running = new Map(history.known.map(({ ordinal, status }) => [ordinal, status]));
+  const members = sites.flatMap(({ roster }) => roster.members);
+  return new Set(
+    members
+      .filter(({ ordinal, incarnation }) => running.get(ordinal)?.incarnation === incarnation)
+      .map(({ ordinal }) => ordinal),
+  );
+}
+
+function wantedSites(
+  { observed, current, sites, nextSite, layout, founder }: ProposalInput,
+  state: Pick<WantedCollection, "leaving" | "inMemory"> & Pick<WantedSites, "answering">,
+): WantedSites {
+  // Every number enters a generation before it leaves, so that `nextSite` proves the removal.
+  const listed = sites.filter(
+    (site) =>
+      site.number !== undefined &&
+      (isActive(site) || site.roster.members.length > 0 || site.number >= (current?.nextSite ?? 0)),
+  );
+  const ordered = [...listed.filter(isActive), ...listed.filter((site) => !isActive(site))];
+  const order = ordered.flatMap(({ number }) => number ?? []);
+  return {
+    layout: layout.map((owners) => owners.map(({ number }) => number)),
+    answering: state.answering,
+    fieldsFor: (members) => {
+      const described = describeSites(observed, ordered, current, members);
+      const functions = described.find((site) => site.functions.length > 0)?.functions ?? [];
+      const metaVoters = votersInSites({ ...state, current, order }, members);
+      return { sites: described, nextSite, founder, metaVoters, functions };
+    },
+  };
+}
+
+/** The next step of a conversion from Basic, which waits until an edit is known to ask for it. */
+export function planGroupConversion(
+  { observed, current }: RosterInput,
+  sites: readonly NumberedSite[],
+): ConversionPlan | undefined {
+  const { partitions, shardType } = effectiveOdgmGroup(observed.group.spec);
+  const seen = { members: observed.members, pods: [] };
+  const planned = planConversion(seen, current, { shardType, partitions, nodes: 0 });
+  if (planned === undefined || current === undefined) return undefined;
+  const holders = holdersOf(current);
+  const homes = sites.filter(({ number }) =>
+    membersOf(current, number).some(({ ordinal }) => holders.includes(ordinal)),
+  );
+  const [obstacle] = homes.flatMap((site) => {
+    const collection = collectionOf(site);
+    const { environment } = site.spec;
+    if (collection?.spec.shardType !== "Raft") return `${environment} is not told to convert yet`;
+    const refusal = unaskedConversionRefusal({ collection }, collection.status?.site, current);
+    return refusal === undefined ? [] : `${environment}: ${refusal.message}`;
+  });
+  if (obstacle === undefined) return planned;
+  return { step: "wait", isBusy: false, reason: REASONS.Converting, message: obstacle };
+}

@@ -1,0 +1,190 @@
+// Which stores are members of the next generation. A store joins only if its site has published it
+// and it says the same itself. A member leaves only if it holds nothing and its site is drained or
+// has released it, or if its site was given up. Silence changes nothing.
+import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import type { SiteStore } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { memberAddresses } from "#api/workload/odgm-names.ts";
+import { firstOrdinalOf, siteNumberOf } from "#api/workload/odgm-sites.ts";
+
+import type { FormattedMember } from "../assignment.ts";
+import { ACCEPT_DATA_LOSS } from "../generation.ts";
+import type { GroupSeen } from "../groups.ts";
+import { memberWord } from "../groups.ts";
+import type { History } from "./history.ts";
+import { founderOf } from "./history.ts";
+import type { NumberedSite } from "./numbers.ts";
+import { claimOf, emptyItAdvice } from "./numbers.ts";
+import type { ObservedGroup } from "./observed.ts";
+import { collectionOf, isActive } from "./observed.ts";
+
+/** What a roster is planned from. */
+export interface RosterInput {
+  readonly observed: ObservedGroup;
+  readonly history: History;
+  /** The newest known generation. */
+  readonly current: CollectionSpec | undefined;
+  readonly groups: readonly GroupSeen[];
+}
+
+/** The stores of one site. */
+export interface SiteRoster {
+  readonly members: readonly FormattedMember[];
+  /** Ordinals of members that shall hold nothing. */
+  readonly leaving: readonly number[];
+  /** Incarnations whose loss was accepted. */
+  readonly lost: readonly string[];
+  /** Why a store cannot join until an administrator acts. */
+  readonly objection?: string | undefined;
+  /** What a missing member waits for. */
+  readonly awaited?: string | undefined;
+}
+
+type Verdict =
+  | { readonly kind: "admitted"; readonly incarnation: string }
+  | { readonly kind: "awaited" | "refused"; readonly message: string };
+
+/** The members of a numbered site that needs `nodes` data pods. */
+export function planRoster(input: RosterInput, site: NumberedSite, nodes: number): SiteRoster {
+  const { number } = site;
+  if (number === undefined) return { members: [], leaving: [], lost: [] };
+  const had = membersOf(input.current, number);
+  const stores = publishedStores(site);
+  const first = firstOrdinalOf(number);
+  // A site removes the pods beyond its own count, which may not have been raised yet.
+  const running = collectionOf(site)?.spec.nodes ?? 0;
+  const end = first + (isActive(site) ? Math.min(nodes, running === 0 ? nodes : running) : 0);
+  const wanted = Array.from({ length: isActive(site) ? nodes : 0 }, (_, at) => first + at);
+  const ordinals = [...new Set([...wanted, ...had.map(({ ordinal }) => ordinal)])];
+  const entries = ordinals.map((ordinal) => {
+    const before = had.find((member) => member.ordinal === ordinal);
+    const store = stores?.find((one) => one.ordinal === ordinal);
+    const verdict = judge(input, site, { ordinal, before, store });
+    const incarnation = verdict.kind === "admitted" ? verdict.incarnation : before?.incarnation;
+    const isReleased = stores !== undefined && (store?.state ?? "Evacuated") === "Evacuated";
+    const isLeaving = ordinal >= end || store?.state === "Evacuated";
+    const isGone = isLeaving && (isReleased || !isActive(site)) && holdsNothing(input, before);
+    return { ordinal, verdict, isLeaving, incarnation: isGone ? undefined : incarnation };
+  });
+  const messageOf = (kind: Verdict["kind"]): string | undefined =>
+    entries.flatMap(({ verdict, ordinal }) =>
+      verdict.kind !== "admitted" && verdict.kind === kind && wanted.includes(ordinal)
+        ? [verdict.message]
+        : [],
+    )[0];
+  return {
+    members: entries.flatMap(({ ordinal, incarnation }) =>
+      incarnation === undefined ? [] : [formatted(input, site, ordinal, incarnation)],
+    ),
+    leaving: entries.filter(({ isLeaving }) => isLeaving).map(({ ordinal }) => ordinal),
+    lost: had
+      .filter((member) => isLossAccepted(input, site, member))
+      .map(({ incarnation }) => incarnation),
+    objection: strayStores(input, site) ?? messageOf("refused"),
+    awaited: messageOf("awaited"),
+  };
+}
+
+/** The members of a generation that belong to this site. */
+export function membersOf(
+  generation: CollectionSpec | undefined,
+  site: number | undefined,
+): readonly CollectionMember[] {
+  return generation?.members.filter(({ ordinal }) => siteNumberOf(ordinal) === site) ?? [];
+}
+
+/** The stores that a site has recorded; undefined if it has not published them for this number. */
+export function publishedStores(site: NumberedSite): readonly SiteStore[] | undefined {
+  const published = collectionOf(site)?.status?.site;
+  if (published === undefined || published.number !== site.number) return undefined;
+  return published.stores ?? [];
+}
+
+function strayStores({ observed }: RosterInput, site: NumberedSite): string | undefined {
+  const collection = collectionOf(site);
+  const { collection: name } = observed.group.spec;
+  if (collection === undefined) return undefined;
+  if (collection.spec.collection !== name) {
+    return `OdgmCollection ${site.spec.collection} holds ${collection.spec.collection}, not ${name}`;
+  }
+  const claim = claimOf(site);
+  if (collection.status?.site === undefined || claim === site.number) return undefined;
+  const advice = emptyItAdvice(observed.namespace, site.spec.collection);
+  return `its stores belong to site ${claim ?? 0}, not to site ${site.number ?? 0}: ${advice}`;
+}
+
+interface Place {
+  readonly ordinal: number;
+  readonly before: CollectionMember | undefined;
+  readonly store: SiteStore | undefined;
+}
+
+function judge(input: RosterInput, site: NumberedSite, { ordinal, before, store }: Place): Verdict {
+  const { observed, history, current } = input;
+  const awaited = (message: string): Verdict => ({ kind: "awaited", message });
+  const refused = (message: string): Verdict => ({ kind: "refused", message });
+  const { incarnation, state } = store ?? {};
+  if (state !== "Formatted" || incarnation === undefined) {
+    if (before !== undefined) return { kind: "admitted", incarnation: before.incarnation };
+    return awaited(`the site has not formatted the store of member ${ordinal} yet`);
+  }
+  if (incarnation === before?.incarnation) return { kind: "admitted", incarnation };
+  const seen = observed.members.get(ordinal);
+  if (seen?.kind !== "known") return awaited(`member ${ordinal} ${memberWord(seen)}`);
+  const { status } = seen;
+  if (status.incarnation !== incarnation || status.collection !== observed.group.spec.collection) {
+    return awaited(`member ${ordinal} does not run on the store that its site has recorded`);
+  }
+  if (!["", history.founder].includes(founderOf(status))) {
+    const advice = emptyItAdvice(observed.namespace, site.spec.collection);
+    return refused(`member ${ordinal} serves another history of this class: ${advice}`);
+  }
+  if (!status.servesSites) return awaited(`member ${ordinal} runs an image without sites`);
+  const isNeeded = before !== undefined && current?.shardType !== "Raft" && holds(input, before);
+  if (isNeeded && !isLossAccepted(input, site, before)) {
+    return refused(
+      `member ${ordinal} held partitions as incarnation ${before.incarnation}: bring its volume ` +
+        `back, or set the annotation ${ACCEPT_DATA_LOSS}=${before.incarnation} on the OdgmGroup`,
+    );
+  }
+  return { kind: "admitted", incarnation };
+}
+
+/** An administrator has accepted it, or the store was in the memory of a pod that is gone. */
+function isLossAccepted(
+  { observed }: RosterInput,
+  site: NumberedSite,
+  { ordinal, incarnation }: CollectionMember,
+): boolean {
+  const collection = collectionOf(site);
+  const accepted = [observed.group, collection].map(
+    (object) => object?.metadata.annotations?.[ACCEPT_DATA_LOSS],
+  );
+  if (accepted.includes(incarnation)) return true;
+  if (collection === undefined || !effectiveOdgmCollection(collection.spec).inMemory) return false;
+  const seen = observed.members.get(ordinal);
+  return seen?.kind === "known" && seen.status.incarnation !== incarnation;
+}
+
+function holds({ current }: RosterInput, { id }: CollectionMember): boolean {
+  const partitions = current?.partitions ?? [];
+  return partitions.some(({ members, retiring }) => members.includes(id) || retiring.includes(id));
+}
+
+/** By the generation, and by what the leaders of all groups have reached. */
+function holdsNothing(input: RosterInput, member: CollectionMember | undefined): boolean {
+  if (member === undefined) return true;
+  const { history, groups, current } = input;
+  if (holds(input, member) || current?.metaVoters.includes(member.id) !== false) return false;
+  return history.isWhole && groups.every(({ settled, replicas }) => settled || !replicas.length);
+}
+
+function formatted(
+  { observed }: RosterInput,
+  { spec }: NumberedSite,
+  ordinal: number,
+  incarnation: string,
+): FormattedMember {
+  const { link, data } = memberAddresses(observed.namespace, spec.collection, ordinal);
+  return { environment: spec.environment, ordinal, incarnation, linkAddress: link, dataUrl: data };
+}

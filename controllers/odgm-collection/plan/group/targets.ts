@@ -1,0 +1,30 @@
+// Which members the group asks, before it knows the generation.
+import { firstOrdinalOf } from "#api/workload/odgm-sites.ts";
+
+import type { NumberedSite } from "./numbers.ts";
+import { numberSites } from "./numbers.ts";
+import type { ObservedSites } from "./observed.ts";
+import { publishedStores } from "./roster.ts";
+
+/** A member to ask. */
+export interface AskedMember {
+  readonly site: NumberedSite;
+  readonly ordinal: number;
+}
+
+/**
+ * The stores that each site has published, and the members that the status remembers. A site of
+ * which neither is known is asked at its first ordinal, unless it has no collection.
+ */
+export function membersToAsk(observed: ObservedSites): readonly AskedMember[] {
+  const rows = observed.group.status?.sites ?? [];
+  return numberSites(observed, undefined).sites.flatMap((site) => {
+    const { number, spec, view } = site;
+    if (number === undefined || spec.state === "Lost") return [];
+    const published = (publishedStores(site) ?? []).map(({ ordinal }) => ordinal);
+    const remembered = rows.find((row) => row.number === number)?.members ?? [];
+    const ordinals = [...new Set([...published, ...remembered])];
+    const isBlind = ordinals.length === 0 && view.kind !== "absent";
+    return (isBlind ? [firstOrdinalOf(number)] : ordinals).map((ordinal) => ({ site, ordinal }));
+  });
+}

@@ -1,0 +1,61 @@
+// Which members hold a partition whose sites are decided (group/layout.ts).
+import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
+import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+
+/** What placement needs to know about sites. */
+export interface SitePlacement {
+  /**
+   * By partition, the site number of each wanted replica, the leader's first. Undefined stands for
+   * a site that has no number yet.
+   */
+  readonly layout: readonly (readonly (number | undefined)[])[];
+  /** Ordinals of the members that answer. */
+  readonly answering: ReadonlySet<number>;
+}
+
+interface Candidates {
+  /** Members that may hold replicas, in the order of ordinals. */
+  readonly stay: readonly CollectionMember[];
+  /** Replicas by member id. */
+  readonly load: ReadonlyMap<bigint, number>;
+}
+
+/**
+ * The wanted members of a partition, the primary first. Within a site, `owners` keep their
+ * replicas, and further ones go to the answering members that hold the fewest. `isComplete` is
+ * false if a site has too few members.
+ */
+export function membersInSites(
+  { stay, load }: Candidates,
+  { layout, answering }: SitePlacement,
+  partition: number,
+  owners: readonly bigint[],
+): { readonly ids: readonly bigint[]; readonly isComplete: boolean } {
+  const wanted = layout[partition] ?? [];
+  const rank = ({ id }: CollectionMember): number =>
+    owners.includes(id) ? -1 : (load.get(id) ?? 0);
+  const ids = [...new Set(wanted)].flatMap((site) => {
+    const chosen = stay
+      .filter(({ ordinal }) => siteNumberOf(ordinal) === site)
+      .filter(({ id, ordinal }) => owners.includes(id) || answering.has(ordinal))
+      .sort((a, b) => rank(a) - rank(b))
+      .slice(0, wanted.filter((one) => one === site).length)
+      .sort((a, b) => a.ordinal - b.ordinal)
+      .map(({ id }) => id);
+    // The members of a site take turns at leading.
+    const first = partition % Math.max(1, chosen.length);
+    return [...chosen.slice(first), ...chosen.slice(0, first)];
+  });
+  return { ids, isComplete: wanted.length > 0 && ids.length === wanted.length };
+}
+
+/** Whether a Raft group can go from `owners` to `next` without waiting for a silent member. */
+export function mayTakeOver(
+  members: readonly CollectionMember[],
+  { answering }: Pick<SitePlacement, "answering">,
+  owners: readonly bigint[],
+  next: readonly bigint[],
+): boolean {
+  const silent = members.filter(({ id, ordinal }) => next.includes(id) && !answering.has(ordinal));
+  return 2 * silent.length < next.length && silent.every(({ id }) => owners.includes(id));
+}

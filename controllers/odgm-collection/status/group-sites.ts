@@ -1,0 +1,146 @@
+// The row of each site in the status of an OdgmGroup.
+import { cutText } from "#api/base/index.ts";
+import type { GroupSiteState, GroupSiteStatus } from "#api/oaas/v1alpha1/index.ts";
+import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { counted } from "#controllers/objects/index.ts";
+
+import { lossOf } from "../plan/group/losses.ts";
+import { isActive } from "../plan/group/observed.ts";
+import type { GroupPlan } from "../plan/group/plan.ts";
+import type { PlannedSite } from "../plan/group/proposal.ts";
+import { membersOf } from "../plan/group/roster.ts";
+import type { ReplicaSeen } from "../plan/groups.ts";
+import { memberWord } from "../plan/groups.ts";
+
+const MESSAGE_MAX = 512;
+
+interface State {
+  readonly state: GroupSiteState;
+  readonly message?: string;
+}
+
+/** One site as the plan has seen it. */
+export function siteRow(plan: GroupPlan, site: PlannedSite): GroupSiteStatus {
+  const { environment } = site.spec;
+  const { state, message } = isActive(site) ? activeState(plan, site) : leavingState(plan, site);
+  const row = {
+    environment,
+    state,
+    ...(message === undefined ? {} : { message: cutText(message, MESSAGE_MAX) }),
+  };
+  const { number, cluster, nodes } = site;
+  if (number === undefined) return row;
+  return { ...row, number, cluster, nodes, ...holdings(plan, site) };
+}
+
+function replicasOf({ groups }: GroupPlan, { number }: PlannedSite): readonly ReplicaSeen[] {
+  return groups
+    .flatMap(({ replicas }) => replicas)
+    .filter(({ ordinal }) => siteNumberOf(ordinal) === number);
+}
+
+type Holdings = Pick<
+  GroupSiteStatus,
+  "members" | "replicas" | "leaders" | "voters" | "lagEntries" | "ifLost"
+>;
+
+function holdings(plan: GroupPlan, site: PlannedSite): Holdings {
+  const { current, groups, history, observed, isNew } = plan;
+  if (current === undefined) {
+    // The members are remembered, so that they are asked while the site's API server is away.
+    const rows = isNew ? [] : (observed.group.status?.sites ?? []);
+    const members = rows.find(({ number }) => number === site.number)?.members;
+    return members === undefined ? {} : { members };
+  }
+  const members = membersOf(current, site.number);
+  const replicas = replicasOf(plan, site);
+  const led = groups.filter(
+    ({ leader }) => leader !== undefined && siteNumberOf(leader) === site.number,
+  );
+  const lagEntries = Math.max(0, ...replicas.map((replica) => replica.lagEntries));
+  return {
+    ...(members.length === 0 ? {} : { members: members.map(({ ordinal }) => ordinal) }),
+    replicas: replicas.length,
+    ...(current.shardType === "Raft" ? { leaders: led.length } : {}),
+    voters: members.filter(({ id }) => current.metaVoters.includes(id)).length,
+    ...(lagEntries === 0 ? {} : { lagEntries }),
+    ifLost: lossOf(current, history.known, new Set([site.number])),
+  };
+}
+
+function activeState(plan: GroupPlan, site: PlannedSite): State {
+  const { current, observed } = plan;
+  const { roster, view, number } = site;
+  const objection = site.objection ?? roster.objection;
+  if (objection !== undefined) return { state: "Refused", message: objection };
+  const unread = view.kind === "unknown" ? view.message : undefined;
+  if (number === undefined) {
+    return { state: "Joining", message: unread ?? "it gets a number once the generation is known" };
+  }
+  const members = membersOf(current, number);
+  const remembered = holdings(plan, site).members ?? [];
+  const [first] = remembered;
+  if (first === undefined) {
+    const message = unread ?? roster.awaited ?? "its stores wait for the next generation";
+    return { state: "Joining", message };
+  }
+  if (remembered.every((ordinal) => observed.members.get(ordinal)?.kind !== "known")) {
+    const silence = `member ${first} ${memberWord(observed.members.get(first))}`;
+    return { state: "Unreachable", message: `${silence}; ${absenceCost(plan)}` };
+  }
+  const lag = members.length === 0 ? "no member reports the generation" : lagOf(plan, site);
+  if (lag !== undefined) return { state: "Behind", message: lag };
+  return { state: "Ready", ...(unread === undefined ? {} : { message: unread }) };
+}
+
+function absenceCost({ current }: GroupPlan): string {
+  const rules = "the site keeps the rules and API keys that it has";
+  return current?.shardType === "Mst"
+    ? `${rules}, and new replicas and the removal of tombstones wait for it`
+    : rules;
+}
+
+/** What the site lacks; undefined if nothing. */
+function lagOf(plan: GroupPlan, site: PlannedSite): string | undefined {
+  const { current, observed, history } = plan;
+  for (const { ordinal, incarnation } of membersOf(current, site.number)) {
+    const status = history.known.find((one) => one.ordinal === ordinal)?.status;
+    if (status === undefined)
+      return `member ${ordinal} ${memberWord(observed.members.get(ordinal))}`;
+    if (status.incarnation !== incarnation)
+      return `the store of member ${ordinal} is being replaced`;
+    if (status.generation < (current?.generation ?? 0n)) {
+      return `member ${ordinal} still serves generation ${status.generation}, with its rules`;
+    }
+  }
+  // Mst replicas miss the writes of a site that is away, which is not their own lag.
+  const isMst = current?.shardType === "Mst";
+  const lame = replicasOf(plan, site).find(({ serves, caughtUp }) => !(isMst ? serves : caughtUp));
+  const isLeaderless = plan.groups.some(({ serving, replicas }) => !serving && replicas.length > 0);
+  if (lame === undefined) return site.roster.awaited;
+  return isLeaderless && lame.serves ? "a partition has no leader" : lame.message;
+}
+
+function leavingState(plan: GroupPlan, site: PlannedSite): State {
+  const { current, history, irreplaceable, isNew } = plan;
+  if (irreplaceable.some(({ index }) => index === site.index)) {
+    const message =
+      "it held the only copy or the Raft majority of a partition: bring it back, or restore a " +
+      "backup into a new class";
+    return { state: "Refused", message };
+  }
+  // A number that the newest generation has retired stays retired, even if that report is late.
+  const isRetired = site.number === undefined && history.leader !== undefined;
+  const wasRemoved = plan.observed.group.status?.sites?.some(
+    (row) => row.environment === site.spec.environment && row.state === "Removed",
+  );
+  if (isRetired || isNew || (wasRemoved === true && site.number === undefined)) {
+    return { state: "Removed" };
+  }
+  if (current === undefined) return { state: "Draining", message: "the generation is not known" };
+  const count = replicasOf(plan, site).length;
+  const moving = plan.groups.find(({ settled }) => !settled)?.message;
+  const what =
+    count === 0 ? "it is leaving the generation" : `it holds ${counted(count, "replica")}`;
+  return { state: "Draining", message: moving === undefined ? what : `${what}; ${moving}` };
+}
