@@ -251,6 +251,17 @@ spec:
                   description: Copies of the data, as "available/desired", of the partition that has the fewest.
                   type: string
                   maxLength: 16
+                founder:
+                  description: Identity of the stores that served the first generation. Stores of another history
+                    never join.
+                  type: string
+                  maxLength: 64
+                nextSite:
+                  description: The lowest site number that no generation has had.
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
                 observedGeneration:
                   description: The generation of spec that this status is about; -1 until a controller has seen the
                     object.
@@ -362,6 +373,16 @@ spec:
                         format: int32
                         minimum: 0
                         maximum: 2147483647
+                      members:
+                        description: Ordinals of its members in the generation.
+                        type: array
+                        items:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                        maxItems: 256
+                        x-kubernetes-list-type: set
                       message:
                         description: Cause of the state.
                         type: string

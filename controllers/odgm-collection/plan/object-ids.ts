@@ -46,7 +46,7 @@ export function knowsExactIds(status: MemberStatus): boolean {
 /** Decides from the committed generation, or from the record before the first one. */
 export function planObjectIds(
   observed: Seen,
-  record: Pick<IdentityRecord, "objectIds">,
+  record: Partial<IdentityRecord>,
   committed: CollectionSpec | undefined,
   groups: readonly GroupSeen[],
 ): ObjectIdsPlan {

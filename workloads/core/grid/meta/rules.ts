@@ -2,6 +2,7 @@
 // is logged. What is refused here was never served, so nothing that holds data can be lost by it.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { siteOf } from "#api/workload/odgm-sites.ts";
 import { makeSlotTable } from "#workloads/core/grid/slots/index.ts";
 
 import { checkGrid, checkGridTransition } from "./grid-rules.ts";
@@ -92,7 +93,9 @@ function lostReplica(current: CollectionSpec, wanted: CollectionSpec): SpecProbl
       const ordinal = ordinalOf(current, id);
       // Another store in its place: the loss of this one was accepted.
       const isReplaced = wanted.members.some((one) => one.ordinal === ordinal && one.id !== id);
-      if (kept.has(id) || isReplaced) continue;
+      // Its whole site has left the generation: an administrator has given the site up.
+      const isGivenUp = wanted.sites.length > 0 && siteOf(wanted, ordinal ?? 0) === undefined;
+      if (kept.has(id) || isReplaced || isGivenUp) continue;
       return unsupported(`taking partition ${partition} from member ${ordinal} at once`);
     }
   }
