@@ -25,6 +25,8 @@ export const OPACKAGE_SERVED: readonly string[] = [
   "classes[].parents",
   "classes[].state",
   "dependencies",
+  "deployments[].assignments[].owners",
+  "deployments[].assignments[].primary",
   "deployments[].availableEnvironments",
   "deployments[].class",
   "deployments[].constraints.budget",
@@ -62,7 +64,7 @@ export const OPACKAGE_SERVED: readonly string[] = [
 
 /** Fields that the kind has and that are not served yet, as in the table above. */
 export const OPACKAGE_UNSERVED: readonly string[] = [
-  "deployments[].assignments",
+  "deployments[].assignments[].shardIds",
   "functions[].provision.code",
 ];
 

@@ -15,9 +15,12 @@ import { gridProblems, planGrids, planSharedDeployments } from "./plan/grids.ts"
 import { lineageOf } from "./plan/lineage.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
 import { knownPackages, packageName } from "./plan/observed.ts";
+import type { RemoteCall } from "./plan/remote.ts";
+import { planRemote } from "./plan/remote.ts";
 import { resolveClass } from "./plan/resolve.ts";
 import type { Resolution } from "./plan/resolve.ts";
 import { packageRuleProblems } from "./plan/rules.ts";
+import { abandonedSiteProblems } from "./plan/site-problems.ts";
 import { validatePackage } from "./plan/validate.ts";
 
 /** What happens next. `halt` says why nothing may be touched. */
@@ -31,6 +34,8 @@ export interface PackagePlan {
   readonly classes: readonly Resolution[];
   readonly deployments: readonly DeploymentPlan[];
   readonly grids: readonly GridPlan[];
+  /** The writes to other clusters; none while there is a `halt`. */
+  readonly calls: readonly RemoteCall[];
 }
 
 /** Validates the package, resolves its classes and plans each deployment. */
@@ -51,16 +56,19 @@ export function plan(seen: ObservedPackage): PackagePlan {
     ...deployments.flatMap((deployment) => deployment.problems),
     ...gridProblems(observed, deployments),
     ...renameProblems(observed),
+    ...abandonedSiteProblems(observed),
     ...packageRuleProblems(observed, classes, deployments),
     ...unsupportedValues(spec),
   ].map((problem) => ({ ...problem, path: pathOf(problem.path) }));
+  const halt = haltOf(problems, missing, spec.suspend === true);
   return {
-    halt: haltOf(problems, missing, spec.suspend === true),
+    halt,
     problems,
     missing,
     classes,
     deployments,
     grids: planGrids(observed, deployments),
+    calls: halt === undefined ? planRemote(seen, deployments) : [],
   };
 }
 

@@ -1,6 +1,6 @@
 // Declaration of the OPackage controller for the framework.
 
-import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS, REASONS } from "#api/meta/index.ts";
+import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
 import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
 import { defineController, index, watch } from "#controllers/runtime/index.ts";
@@ -20,11 +20,15 @@ import {
   relatedPackages,
   RUNTIMES,
 } from "./observe.ts";
+import { GROUPS, SOURCE_WATCHES, withSites } from "./observe-sites.ts";
 import { plan } from "./plan.ts";
 import type { PackagePlan } from "./plan.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
-import { dependentsOf } from "./plan/observed.ts";
+import { needsFinalizer, planEnding } from "./plan/ending.ts";
 import { explainRefusal } from "./plan/field-origins.ts";
+import type { RemoteCall } from "./plan/remote.ts";
+import type { SitePort, SiteSettings } from "./port.ts";
+import { openSitePort, READS_SOURCES, writeRemote } from "./port.ts";
 import { renderChildren } from "./render.ts";
 import type { OPackageFields } from "./status.ts";
 import { computeStatus } from "./status.ts";
@@ -32,15 +36,16 @@ import { computeStatus } from "./status.ts";
 /** A package that others use may keep serving for this long after its deletion was asked for. */
 const IN_USE_MS_MAX = 24 * 60 * 60 * 1000;
 
-/** The controller of OPackage. */
-export function opackageController(): AnyController {
+/** The controller of OPackage. Without `sites`, it refuses several environments and other clusters. */
+export function opackageController(sites?: SiteSettings): AnyController {
+  const port = openSitePort(sites);
   return defineController<
     OPackage,
     ObservedPackage,
     PackagePlan,
     OPackageFields,
-    never,
-    undefined,
+    RemoteCall,
+    SitePort,
     undefined
   >({
     name: "opackage",
@@ -49,36 +54,39 @@ export function opackageController(): AnyController {
     children: [
       { kind: RUNTIMES, dryRun: true },
       { kind: COLLECTIONS, dryRun: true },
+      ...(sites === undefined ? [] : [{ kind: GROUPS, dryRun: true }]),
     ],
     watches: [
       watch({ kind: ENVIRONMENTS, wakes: allPackages }),
       watch({ kind: PACKAGES, wakes: relatedPackages }),
       watch({ kind: RUNTIMES, wakes: declaringPackages }),
+      ...(sites === undefined ? [] : SOURCE_WATCHES),
     ],
     indexes: [
       index({ kind: PACKAGES, name: DEPENDENCY_INDEX, values: dependencyKeys }),
       index({ kind: PACKAGES, name: NAMING_INDEX, values: namingKeys }),
     ],
-    permissions: [],
+    sources: [port.remote],
+    permissions: sites === undefined ? [] : [READS_SOURCES],
     served: OPACKAGE_SERVED,
     unserved: OPACKAGE_UNSERVED,
-    port: undefined,
+    port,
     defaults: undefined,
-    observe,
+    observe: (key, reader) => {
+      const observed = observe(key, reader);
+      return observed && withSites(observed, reader, port);
+    },
     plan,
     render: renderChildren,
     explain: (_observed, decided, refusal) =>
       explainRefusal(decided.deployments, refusal, decided.grids),
+    calls: ({ calls }) => calls,
+    act: writeRemote,
     computeStatus,
     finalizer: {
       name: FINALIZERS.opackage,
-      needed: (observed) => dependentsOf(observed).length > 0,
-      finalize: (observed) => {
-        const users = dependentsOf(observed);
-        if (users.length === 0) return { kind: "done" };
-        const message = `packages depend on it: ${users.join(", ")}`;
-        return { kind: "waiting", reason: REASONS.InUse, message };
-      },
+      needed: needsFinalizer,
+      finalize: planEnding,
       timeoutMs: IN_USE_MS_MAX,
       escapeAnnotation: ANNOTATIONS.abandonOaas,
     },

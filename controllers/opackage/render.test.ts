@@ -9,7 +9,7 @@ import type { Rendered } from "#controllers/objects/index.ts";
 import { expectGolden } from "#test/support/golden.ts";
 
 import { plan } from "./plan.ts";
-import { runtimeName } from "./plan/deployments.ts";
+import { runtimeName } from "./plan/names.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
 import { render } from "./render.ts";
 

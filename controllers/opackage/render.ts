@@ -1,40 +1,22 @@
-// One ClassRuntime per deployment and environment, and one OdgmCollection per grid.
+// What a package has in this cluster: one ClassRuntime per deployment and environment, one
+// OdgmGroup per deployment with several sites, and one OdgmCollection per grid.
 
 import { ANNOTATIONS, apiVersionOf, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
-import type {
-  ClassRuntimeSpec,
-  CollectionShape,
-  Constraints,
-  Enforcement,
-  OdgmCollectionSpec,
-  OPackage,
-  Requirements,
-} from "#api/oaas/v1alpha1/index.ts";
-import {
-  CLASS_RUNTIME,
-  effectiveDeploymentDeletionPolicy,
-  ODGM_COLLECTION,
-} from "#api/oaas/v1alpha1/index.ts";
+import type { OdgmCollectionSpec, OdgmGroupSpec, OPackage } from "#api/oaas/v1alpha1/index.ts";
+import { ODGM_COLLECTION, ODGM_GROUP } from "#api/oaas/v1alpha1/index.ts";
 import type { Rendered, RenderedHalt, RenderResult } from "#controllers/objects/index.ts";
-import {
-  metadataOf,
-  nonEmpty,
-  present,
-  renderHalt,
-  sortObjects,
-} from "#controllers/objects/index.ts";
+import { metadataOf, present, renderHalt, sortObjects } from "#controllers/objects/index.ts";
 
 import type { PackagePlan } from "./plan.ts";
-import type { DeploymentPlan, RuntimeTarget } from "./plan/deployments.ts";
+import type { DeploymentPlan } from "./plan/deployments.ts";
 import type { GridPlan } from "./plan/grids.ts";
-import { gridName } from "./plan/grids.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
-import { deployedClass } from "./plan/rules.ts";
+import { renderRuntime } from "./render/runtime.ts";
 
-/** A ClassRuntime as it is applied: with spec, without status. */
-interface RenderedRuntime extends Rendered {
-  readonly spec: ClassRuntimeSpec;
-}
+type Child =
+  | Rendered
+  | { readonly object: Rendered; readonly basedOn: string }
+  | { readonly object: Rendered; readonly adopt: true };
 
 /** Renders the plan. */
 export function render(observed: ObservedPackage, plan: PackagePlan): RenderResult {
@@ -42,20 +24,24 @@ export function render(observed: ObservedPackage, plan: PackagePlan): RenderResu
   if (halt !== undefined) return renderHalt(halt);
   return sortObjects([
     ...plan.deployments.flatMap((deployment) =>
-      deployment.runtimes.map((target) => renderRuntime(observed.package, deployment, target)),
+      deployment.runtimes
+        .filter(({ place }) => !place.remote)
+        .flatMap((target) => renderRuntime(observed.package, deployment, target) ?? []),
     ),
+    ...plan.deployments.flatMap((deployment) => renderGroup(observed.package, deployment) ?? []),
     ...plan.grids.map((grid) => renderGrid(observed.package, grid)),
   ]);
 }
 
 /**
  * The children as they are applied. Grids come first, so that new partitions are placed with their
- * new pods. What was read back from a grid is never written over a newer version of it.
+ * new pods. What was read back from a grid is never written over a newer version of it. A runtime
+ * that a former hub has written to this cluster is adopted.
  */
 export function renderChildren(
   observed: ObservedPackage,
   plan: PackagePlan,
-): RenderedHalt | readonly (Rendered | { readonly object: Rendered; readonly basedOn: string })[] {
+): RenderedHalt | readonly Child[] {
   const rendered = render(observed, plan);
   if ("refused" in rendered || "held" in rendered) return rendered;
   const grids = plan.grids.map((grid) => {
@@ -63,7 +49,43 @@ export function renderChildren(
     const basedOn = grid.existing?.metadata.resourceVersion;
     return basedOn === undefined ? object : { object, basedOn };
   });
-  return [...grids, ...rendered.filter(({ kind }) => kind !== ODGM_COLLECTION.kind)];
+  const isInherited = (object: Rendered): boolean =>
+    observed.runtimes.some(
+      ({ kind, metadata }) =>
+        kind === object.kind &&
+        metadata.name === object.metadata.name &&
+        metadata.labels?.[LABELS.remotePackage] !== undefined,
+    );
+  const others = rendered
+    .filter(({ kind }) => kind !== ODGM_COLLECTION.kind)
+    .map((object): Child => (isInherited(object) ? { object, adopt: true } : object));
+  return [...grids, ...others];
+}
+
+function renderGroup(
+  { metadata }: OPackage,
+  { group, deployment, class: cls }: DeploymentPlan,
+): (Rendered & { readonly spec: OdgmGroupSpec }) | undefined {
+  if (group === undefined) return undefined;
+  return {
+    apiVersion: apiVersionOf(ODGM_GROUP),
+    kind: ODGM_GROUP.kind,
+    metadata: metadataOf({
+      name: group.name,
+      namespace: metadata.namespace,
+      labels: {
+        [LABELS.instance]: labelValue(deployment.name),
+        [LABELS.managedBy]: MANAGED_BY.oaas,
+        [LABELS.partOf]: labelValue(metadata.name ?? ""),
+        [LABELS.package]: labelValue(metadata.name ?? ""),
+        [LABELS.class]: labelValue(cls),
+      },
+      annotations: present({
+        [ANNOTATIONS.correlationId]: metadata.annotations?.[ANNOTATIONS.correlationId],
+      }),
+    }),
+    spec: group.spec,
+  };
 }
 
 function renderGrid(
@@ -91,78 +113,3 @@ function renderGrid(
   };
 }
 
-function renderRuntime(
-  owner: OPackage,
-  plan: DeploymentPlan,
-  target: RuntimeTarget,
-): RenderedRuntime {
-  const { deployment } = plan;
-  const correlationId = owner.metadata.annotations?.[ANNOTATIONS.correlationId];
-  const planned = (plan.data?.partitions ?? 1) > 1 ? "true" : undefined;
-  return {
-    apiVersion: apiVersionOf(CLASS_RUNTIME),
-    kind: CLASS_RUNTIME.kind,
-    metadata: metadataOf({
-      name: target.name,
-      namespace: owner.metadata.namespace,
-      labels: {
-        [LABELS.instance]: labelValue(deployment.name),
-        [LABELS.managedBy]: MANAGED_BY.oaas,
-        [LABELS.partOf]: labelValue(owner.metadata.name ?? ""),
-        [LABELS.package]: labelValue(owner.metadata.name ?? ""),
-        [LABELS.class]: labelValue(plan.class),
-        [LABELS.environment]: labelValue(target.place.name),
-      },
-      annotations: present({
-        [ANNOTATIONS.correlationId]: correlationId,
-        [ANNOTATIONS.plannedPartitions]: deployment.partitions === undefined ? planned : "false",
-      }),
-    }),
-    spec: present({
-      class: plan.class,
-      collection: collectionOf(plan, gridName(owner, deployment.grid, target.place.name)),
-      constraints: constraintsOf(deployment.constraints),
-      deletionPolicy: effectiveDeploymentDeletionPolicy(deployment),
-      disabledFunctions: nonEmpty(target.member?.disabledFunctions),
-      enforcement: enforcementOf(deployment.enforcement),
-      environment: target.place.name,
-      functions: nonEmpty(plan.functions.map((fn) => fn.spec)),
-      requirements: requirementsOf(deployment.requirements),
-      resolvedClass:
-        plan.resolution &&
-        present({
-          ...deployedClass(owner.spec, plan.resolution),
-          relatedClasses: nonEmpty(plan.related),
-        }),
-      standbyFunctions: nonEmpty(target.member?.standbyFunctions),
-      state: plan.disabled ? ("Disabled" as const) : undefined,
-      telemetry: deployment.telemetry,
-      templateHint: target.member?.template,
-    }),
-  };
-}
-
-function collectionOf(plan: DeploymentPlan, grid: string | undefined): CollectionShape {
-  return present({
-    grid,
-    options: nonEmpty(plan.deployment.options),
-    partitions: plan.data?.partitions,
-    replicas: plan.data?.replicas,
-    shardType: plan.data?.shardType,
-  });
-}
-
-/** What a runtime can do something about: the place is chosen already. */
-function requirementsOf(given: Requirements | undefined): Requirements | undefined {
-  if (given === undefined) return undefined;
-  const { locality: _chosen, ...rest } = given;
-  return Object.keys(rest).length === 0 ? undefined : rest;
-}
-
-function constraintsOf(given: Constraints | undefined): Constraints | undefined {
-  return given === undefined || Object.keys(given).length === 0 ? undefined : given;
-}
-
-function enforcementOf(given: Enforcement | undefined): Enforcement | undefined {
-  return given === undefined || Object.keys(given).length === 0 ? undefined : given;
-}

@@ -3,7 +3,7 @@
 // document.
 
 import { conditions as types, LABELS, REASONS } from "#api/meta/index.ts";
-import type { Condition, ConditionDraft, FieldProblem } from "#api/meta/index.ts";
+import type { ConditionDraft } from "#api/meta/index.ts";
 import type {
   ClassRuntime,
   ClassStatus,
@@ -13,24 +13,22 @@ import type {
   ResourceRef,
 } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, DEFAULT_ENVIRONMENT } from "#api/oaas/v1alpha1/index.ts";
-import {
-  atOrigins,
-  counted,
-  describeProblems,
-  nonEmpty,
-  present,
-} from "#controllers/objects/index.ts";
+import { counted, nonEmpty, present } from "#controllers/objects/index.ts";
 
 import type { PackagePlan } from "./plan.ts";
 import { availabilityText } from "./plan/data.ts";
-import type { DeploymentPlan, RuntimeTarget } from "./plan/deployments.ts";
+import type { DeploymentPlan } from "./plan/deployments.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
-import { dependentsOf } from "./plan/observed.ts";
-import { runtimeOrigins } from "./plan/field-origins.ts";
+import { planEnding } from "./plan/ending.ts";
+import type { RemoteCall } from "./plan/remote.ts";
+import { remoteRuntimesOf } from "./plan/remote.ts";
 import { servedMigrationsOf } from "./status/migrations.ts";
 import { telemetryConditions } from "./status/telemetry.ts";
 import { protectionOf } from "./status/protection.ts";
-import { asRunning, stalledCondition } from "./status/running.ts";
+import { asRunning } from "./status/running.ts";
+import type { JudgedRuntime, Trouble } from "./status/runtime.ts";
+import { isPassing, runningCondition } from "./status/runtime.ts";
+import { judgeSites } from "./status/sites.ts";
 import { packageWarning } from "./status/warning.ts";
 
 /** Status fields besides conditions and observedGeneration. */
@@ -65,7 +63,8 @@ export function computeStatus(
   plan: PackagePlan,
   outcome: PassOutcome,
 ): OPackageStatusDraft {
-  const judged = plan.deployments.map((deployment) => judgeDeployment(observed, deployment));
+  const judged = plan.deployments.map((deployment) => judgeDeployment(observed, deployment, plan.calls));
+  const isEnding = observed.package.metadata.deletionTimestamp !== undefined;
   const leaving = leavingDeployments(observed, plan);
   const valid = validCondition(plan);
   const planned = plannedCondition(plan, outcome);
@@ -86,7 +85,8 @@ export function computeStatus(
       deployments: nonEmpty(deployments),
       classNames: columnText((observed.package.spec.classes ?? []).map(({ name }) => name)),
       deploymentConditions: columnText(deployments.flatMap(({ condition }) => condition ?? [])),
-      resourceRefs: nonEmpty(observed.runtimes.slice(0, REFS_MAX).map(refOf)),
+      resourceRefs: nonEmpty(observed.runtimes.slice(0, REFS_MAX).map((one) => refOf(one, observed))),
+      remoteRuntimes: nonEmpty(remoteRuntimesOf(observed, isEnding ? [] : plan.calls)),
     }),
     conditions: [
       ...summary(observed, plan, { valid, planned, deployed, rules, judged }),
@@ -117,8 +117,13 @@ function classStatus(
   });
 }
 
-function refOf(runtime: ClassRuntime): ResourceRef {
-  return { kind: CLASS_RUNTIME.kind, name: runtime.metadata.name ?? "" };
+function refOf(runtime: ClassRuntime, { remotes }: ObservedPackage): ResourceRef {
+  const { environment = DEFAULT_ENVIRONMENT } = runtime.spec;
+  return present({
+    kind: CLASS_RUNTIME.kind,
+    name: runtime.metadata.name ?? "",
+    environment: remotes?.get(environment)?.runtimes.includes(runtime) ? environment : undefined,
+  });
 }
 
 /** A deployment with what its runtimes say. */
@@ -128,29 +133,9 @@ interface JudgedDeployment {
   readonly trouble: Trouble | undefined;
 }
 
-interface Trouble {
-  readonly reason: string;
-  readonly message: string;
-  /** Why the runtime waits for an edit, if it does. */
-  readonly stalled?: Told;
-  /** Objects that were served cannot be had. */
-  readonly isOutage?: true;
-}
-
-interface Told {
-  readonly reason: string;
-  readonly message: string;
-}
-
-interface JudgedRuntime {
-  /** Names the functions that are scaled to zero. */
-  readonly asleep?: string;
-  readonly condition: DeploymentCondition;
-  readonly trouble: Trouble | undefined;
-}
-
-function judgeDeployment(observed: ObservedPackage, plan: DeploymentPlan): JudgedDeployment {
-  const runtimes = plan.runtimes.map((target) => judgeRuntime(observed, plan, target));
+function judgeDeployment(observed: ObservedPackage, plan: DeploymentPlan, calls: readonly RemoteCall[]): JudgedDeployment {
+  const { judged: runtimes, rows } = judgeSites(observed, plan, calls);
+  const fatal = rows.filter(({ ifLost }) => ifLost === "Data");
   const pending: JudgedRuntime[] =
     plan.pending === undefined && plan.runtimes.length > 0
       ? []
@@ -179,6 +164,8 @@ function judgeDeployment(observed: ObservedPackage, plan: DeploymentPlan): Judge
       shardType: plan.data?.shardType,
       achievedAvailability: plan.data && availabilityText(plan.data.achieved),
       why: nonEmpty(plan.why.slice(0, WHY_MAX)),
+      sites: nonEmpty(rows),
+      fatalLosses: nonEmpty(fatal.map(({ environment }) => environment)),
     }),
   };
 }
@@ -205,113 +192,6 @@ function rank(runtime: JudgedRuntime): number {
     "Deleted",
   ];
   return order.indexOf(runtime.condition) + weight(runtime.trouble);
-}
-
-function judgeRuntime(
-  observed: ObservedPackage,
-  plan: DeploymentPlan,
-  target: RuntimeTarget,
-): JudgedRuntime {
-  const runtime = observed.runtimes.find((one) => one.metadata.name === target.name);
-  const tell = ({ reason, message }: Told): Told => {
-    const where = `${plan.deployment.name} in ${target.place.name}`;
-    return { reason, message: `${where}: ${message}` };
-  };
-  if (runtime === undefined) {
-    return {
-      condition: "Pending",
-      trouble: tell({ reason: REASONS.Pending, message: "not created yet" }),
-    };
-  }
-  const problems = atOrigins(runtime.status?.problems ?? [], runtimeOrigins(plan, target));
-  const ready = conditionOf(runtime, types.READY);
-  const found = conditionOf(runtime, types.STALLED);
-  if (found?.status === "True" && !ofPods.has(found.reason)) {
-    const told = tell({ reason: REASONS.ChildStalled, message: whyStalled(found, problems) });
-    return { condition: stalledCondition(runtime), trouble: { ...told, stalled: told } };
-  }
-  if (ready === undefined) {
-    const message = "its runtime has not reported yet";
-    const trouble = tell({ reason: REASONS.WaitingForChildren, message });
-    return { condition: "Deploying", trouble };
-  }
-  if (ready.reason === REASONS.Asleep && !plan.disabled) {
-    return { condition: "Running", trouble: undefined, asleep: ready.message };
-  }
-  if (ready.status === "True") {
-    return { condition: plan.disabled ? "Down" : "Running", trouble: undefined };
-  }
-  const outage = isOutage(runtime);
-  return {
-    condition: runningCondition(runtime),
-    trouble: {
-      ...tell({ reason: ready.reason, message: whyNotReady(runtime, ready, problems) }),
-      ...(outage ? { isOutage: true } : {}),
-      ...(found?.status === "True" ? { stalled: tell(found) } : {}),
-    },
-  };
-}
-
-/** What is true of the runtime, whatever the spec of the package wants. */
-function runningCondition(runtime: ClassRuntime): DeploymentCondition {
-  const stalled = conditionOf(runtime, types.STALLED);
-  if (stalled?.status === "True" && !ofPods.has(stalled.reason)) return stalledCondition(runtime);
-  if (conditionOf(runtime, types.READY)?.status === "True") {
-    return runtime.spec.state === "Disabled" ? "Down" : "Running";
-  }
-  const hasFailed = (runtime.status?.functions ?? []).some(
-    (fn) => fn.condition === "Down" && fn.reason !== REASONS.Disabled,
-  );
-  return hasFailed || isOutage(runtime) ? "Down" : "Deploying";
-}
-
-/** The root cause as "Reason: message". */
-function whyStalled({ reason, message }: Condition, problems: readonly FieldProblem[]): string {
-  const [first] = problems;
-  if (first !== undefined) return `${first.reason}: ${describeProblems(problems)}`;
-  return reason === REASONS.ChildStalled ? message : `${reason}: ${message}`;
-}
-
-/** The fields that the runtime waits for, if any, followed by its parts that are not ready. */
-function whyNotReady(
-  runtime: ClassRuntime,
-  ready: Condition,
-  problems: readonly FieldProblem[],
-): string {
-  if (problems[0]?.reason !== ready.reason) return ready.message;
-  const unready = [types.DATA_READY, types.FUNCTIONS_READY]
-    .flatMap((type) => conditionOf(runtime, type) ?? [])
-    .filter(({ status }) => status !== "True");
-  return [describeProblems(problems), ...unready.map(({ message }) => message)].join("; ");
-}
-
-/** Troubles of pods that a runtime tells as its own: told on by the same word. */
-const ofPods: ReadonlySet<string> = new Set([
-  REASONS.ConfigError,
-  REASONS.CrashLooping,
-  REASONS.ImagePullFailed,
-  REASONS.MigrationsRemoved,
-  REASONS.PodSecurityViolation,
-  REASONS.PodsRejected,
-  REASONS.ProgressDeadlineExceeded,
-  REASONS.QuotaExceeded,
-  REASONS.RollbackBlocked,
-  REASONS.RolledBack,
-  REASONS.Unschedulable,
-]);
-
-/** Part of the data answers, or none for a reason that does not pass by itself. */
-function isOutage(runtime: ClassRuntime): boolean {
-  const data = conditionOf(runtime, types.DATA_READY);
-  if (data?.status !== "False") return false;
-  return (runtime.status?.collection?.readyPartitions ?? 0) > 0 || !isPassing(data.reason);
-}
-
-/** The runtime's condition, if it is about its present spec. */
-function conditionOf(runtime: ClassRuntime, type: string): Condition | undefined {
-  const seen = runtime.status?.observedGeneration ?? -1;
-  if (seen < (runtime.metadata.generation ?? 0)) return undefined;
-  return runtime.status?.conditions?.find((condition) => condition.type === type);
 }
 
 /** Deployments that are no longer wanted and whose runtimes are still there. */
@@ -431,10 +311,9 @@ function summary(
     message,
   });
   if (observed.package.metadata.deletionTimestamp !== undefined) {
-    const users = dependentsOf(observed);
-    if (users.length === 0) return [ready("False", REASONS.Deleting, "it is being deleted")];
-    const message = `served until these packages no longer depend on it: ${users.join(", ")}`;
-    return [ready("False", REASONS.InUse, message)];
+    const ending = planEnding(observed);
+    if (ending.kind === "done") return [ready("False", REASONS.Deleting, "it is being deleted")];
+    return [ready("False", ending.reason, ending.told)];
   }
   const { valid, planned, deployed, rules } = parts;
   const unready = [valid, planned, deployed, rules].find((part) => part && part.status !== "True");
@@ -463,19 +342,3 @@ function reconciling(cause: ConditionDraft): ConditionDraft {
   return { type: types.RECONCILING, status: "True", reason: cause.reason, message: cause.message };
 }
 
-const passing: ReadonlySet<string> = new Set([
-  REASONS.Deleting,
-  REASONS.Formatting,
-  REASONS.Moving,
-  REASONS.Progressing,
-  REASONS.Resyncing,
-  REASONS.WaitingForChildren,
-  REASONS.WaitingForData,
-  REASONS.WaitingForPods,
-  REASONS.Pending,
-]);
-
-/** Work is under way, as opposed to something being wrong. */
-function isPassing(reason: string): boolean {
-  return passing.has(reason);
-}

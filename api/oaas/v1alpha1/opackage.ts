@@ -12,8 +12,10 @@ import type {
 
 import type { CallerSettings } from "./callers.ts";
 import type { ClassBody, KeyName } from "./class-spec.ts";
-import type { ShardAssignment, ShardType } from "./collection-spec.ts";
+import type { ShardAssignment, ShardType, SiteNumber } from "./collection-spec.ts";
+import type { HostPort } from "./environment.ts";
 import type { ClassRef, FunctionName, FunctionSpec } from "./function-spec.ts";
+import type { GroupSiteState, SiteLoss } from "./odgm-group.ts";
 import type { ClassCode } from "./pod-parts.ts";
 import type {
   Constraints,
@@ -235,8 +237,8 @@ export interface OPackageDeployment {
   /** The class that is deployed: of this package, or "package.Class". */
   readonly class: ClassRef;
   /**
-   * Environments in which it runs. Default: chosen by the operator. More than one is not served
-   * yet: data pods replicate only within one environment.
+   * Environments in which it runs, called its sites. New Basic data lives in the first. A site that
+   * is removed from the list is drained. Default: chosen by the operator.
    *
    * @minItems 1
    * @maxItems 32
@@ -244,8 +246,7 @@ export interface OPackageDeployment {
    */
   readonly environments?: readonly DnsLabel[];
   /**
-   * Alternative to environments, with settings for each environment. More than one is not served
-   * yet: data pods replicate only within one environment.
+   * Alternative to environments, with settings for each environment.
    *
    * @minItems 1
    * @maxItems 32
@@ -254,7 +255,8 @@ export interface OPackageDeployment {
    */
   readonly members?: readonly DeploymentMember[];
   /**
-   * Environments that planning may choose from. Default: all.
+   * Environments that planning may choose from, once: the fewest that reach
+   * requirements.availability. Default: one of the environments of this cluster.
    *
    * @minItems 1
    * @maxItems 64
@@ -274,7 +276,8 @@ export interface OPackageDeployment {
    */
   readonly partitions?: Int32;
   /**
-   * Replicas of each partition. Default 1, unless requirements or consistency need more.
+   * Replicas of each partition, over all sites. Default 1, unless requirements or consistency need
+   * more. With several sites, Mst has one per site and Raft has 3 or 5.
    *
    * @minimum 1
    * @maximum 9
@@ -286,8 +289,8 @@ export interface OPackageDeployment {
    */
   readonly shardType?: ShardType;
   /**
-   * Members of each partition by id: one entry per partition, in their order. Not served yet: it
-   * chooses among several environments, and the only member of a deployment holds every partition.
+   * Members of each partition by id: one entry per partition, in their order. It needs several
+   * sites. The entries of `environments` have the ids 1, 2 and so on. `shardIds` is not served.
    *
    * @maxItems 4096
    * @x-kubernetes-list-type atomic
@@ -317,8 +320,7 @@ export interface OPackageDeployment {
 /** One environment of a deployment. */
 export interface DeploymentMember {
   /**
-   * Number of the member, unique in the deployment. It has no effect yet, because a deployment has
-   * one member.
+   * The number by which `assignments` name it, unique in the deployment.
    *
    * @minimum 1
    */
@@ -327,7 +329,7 @@ export interface DeploymentMember {
   readonly environment: DnsLabel;
   /**
    * Maximum number of partition replicas that it holds; -1: no limit. A deployment is refused if
-   * its only member cannot hold partitions times replicas. Default -1.
+   * its members cannot hold partitions times replicas. Default -1.
    *
    * @asType integer
    * @format int32
@@ -336,12 +338,12 @@ export interface DeploymentMember {
    */
   readonly maxShards?: number;
   /**
-   * Whether it must hold a replica of every partition, which the only member of a deployment always
-   * does. Default false.
+   * Whether it must hold a replica of every partition. Default false.
    */
   readonly allPartitions?: boolean;
   /**
-   * Functions that are not served there.
+   * Functions that are not served there. Among several sites, one that holds Raft replicas cannot
+   * disable any, because it may lead.
    *
    * @maxItems 64
    * @x-kubernetes-list-type set
@@ -396,6 +398,21 @@ export interface OPackageStatus extends StatusBase {
    * @x-kubernetes-list-type atomic
    */
   readonly resourceRefs?: readonly ResourceRef[];
+  /**
+   * ClassRuntimes that the package may have in other clusters. Its deletion waits for them.
+   *
+   * @maxItems 2048
+   * @x-kubernetes-list-type atomic
+   */
+  readonly remoteRuntimes?: readonly RemoteRuntimeRef[];
+}
+
+/** A ClassRuntime in another cluster. */
+export interface RemoteRuntimeRef {
+  /** Name of its deployment. */
+  readonly deployment: DnsLabel;
+  /** Its environment. */
+  readonly environment: DnsLabel;
 }
 
 /** A class as resolved. */
@@ -473,6 +490,50 @@ export interface DeploymentStatus {
    * @x-kubernetes-list-type atomic
    */
   readonly why?: readonly Explanation[];
+  /**
+   * One row per site. Unset for a deployment in one environment of this cluster.
+   *
+   * @maxItems 32
+   * @x-kubernetes-list-type map
+   * @x-kubernetes-list-map-keys ["environment"]
+   */
+  readonly sites?: readonly DeploymentSiteStatus[];
+  /**
+   * The sites whose permanent loss the class would not survive without a backup.
+   *
+   * @maxItems 32
+   * @x-kubernetes-list-type atomic
+   */
+  readonly fatalLosses?: readonly DnsLabel[];
+}
+
+/** Observed state of a deployment in one environment. */
+export interface DeploymentSiteStatus {
+  /** The environment. */
+  readonly environment: DnsLabel;
+  /** Its number in the OdgmGroup, never reused. */
+  readonly number?: SiteNumber;
+  /** State of its functions and data pods. */
+  readonly condition?: DeploymentCondition;
+  /**
+   * As in the OdgmGroup, with two additions. Unreachable also means that its API server cannot be
+   * used. Lost: its data was given up.
+   */
+  readonly state: GroupSiteState | "Lost";
+  /**
+   * Cause of the state.
+   *
+   * @maxLength 1024
+   */
+  readonly message?: string;
+  /** Replicas that it holds, over all partitions. */
+  readonly replicas?: Int32;
+  /** Raft partitions that it leads. */
+  readonly leaders?: Int32;
+  /** What its permanent loss would cost, as the data is placed now. */
+  readonly ifLost?: SiteLoss;
+  /** The gatewayAddress of its Environment. */
+  readonly gatewayAddress?: HostPort;
 }
 
 /**

@@ -5,6 +5,7 @@
 // rule is the next odd number, at least three.
 
 import { assert } from "#api/base/index.ts";
+import type { ShardType } from "#api/oaas/v1alpha1/index.ts";
 
 /** Most replicas that a plan asks for on its own. */
 export const REPLICAS_MAX = 50;
@@ -18,19 +19,41 @@ export const STRONG_REPLICAS_MIN = 3;
  * of each; 0 for none. Exact up to rounding: O(n^2) convolution, no sampling.
  */
 export function quorumAvailability(availabilities: readonly number[]): number {
+  return weightedQuorum(availabilities, () => 1);
+}
+
+/**
+ * Availability of data whose replicas are dealt out in turn to these sites, each of which fails as
+ * a whole. Mst serves while one replica is up; the other types need a majority.
+ */
+export function siteAvailability(
+  sites: readonly number[],
+  replicas: number,
+  shardType: ShardType,
+): number {
+  const used = sites.slice(0, replicas);
+  if (shardType === "Mst") return 1 - used.reduce((allDown, p) => allDown * (1 - p), 1);
+  return weightedQuorum(used, (index) => Math.ceil((replicas - index) / used.length));
+}
+
+/** `replicasAt` gives the number of replicas that fail together with a place. */
+function weightedQuorum(
+  availabilities: readonly number[],
+  replicasAt: (index: number) => number,
+): number {
   // up[k] = probability that exactly k of the replicas seen so far are up.
   let up: readonly number[] = [1];
-  for (const p of availabilities) {
+  for (const [index, p] of availabilities.entries()) {
     assert(p >= 0 && p <= 1, "an availability lies between 0 and 1");
     const before = up;
-    up = Array.from({ length: before.length + 1 }, (_, k) => {
+    const weight = replicasAt(index);
+    up = Array.from({ length: before.length + weight }, (_, k) => {
       const stays = (before[k] ?? 0) * (1 - p);
-      const joins = k === 0 ? 0 : (before[k - 1] ?? 0) * p;
+      const joins = (before[k - weight] ?? 0) * p;
       return stays + joins;
     });
   }
-  if (availabilities.length === 0) return 0;
-  const quorum = Math.floor(availabilities.length / 2) + 1;
+  const quorum = Math.floor((up.length - 1) / 2) + 1;
   return up.slice(quorum).reduce((sum, p) => sum + p, 0);
 }
 

@@ -18,11 +18,15 @@ import {
   nextPowerOfTwo,
   quorumAvailability,
   replicasForTarget,
+  siteAvailability,
   strongReplicas,
 } from "./availability.ts";
 
 /** Most partitions that a throughput plans by itself, because they can never be lowered. */
 const PLANNED_PARTITIONS_MAX = 64;
+
+/** Most sites that Raft spreads a partition over by itself; each further one slows writes. */
+export const RAFT_SITES_PLANNED = 5;
 
 /** Input of {@link planData}. */
 export interface DataInput {
@@ -44,6 +48,18 @@ export interface DataInput {
   readonly observedAvailability?: number | undefined;
   /** True if callers choose the partition of each object. */
   readonly isExplicit?: boolean;
+  /** Set if the data is spread over several sites, or has been. */
+  readonly sites?: SitesInput | undefined;
+}
+
+/** The sites that hold data, for {@link planData}. */
+export interface SitesInput {
+  /** Availability of each, in their order. */
+  readonly availabilities: readonly number[];
+  /** How many must hold every partition. */
+  readonly complete: number;
+  /** How many there were when `memory` was planned. */
+  readonly planned: number;
 }
 
 /** The planned shape, what it reaches, and why. */
@@ -76,12 +92,7 @@ export function planData(input: DataInput): DataPlan {
     partitions: withRaised(input, "Partitions", partitions),
     replicas: withRaised(input, "DataReplicas", replicas),
   };
-  const achieved = quorumAvailability(
-    Array.from(
-      { length: running.replicas.value },
-      () => input.observedAvailability ?? input.availability,
-    ),
-  );
+  const achieved = achievedBy(input, running.replicas.value, shard.value);
   const target = targetOf(input.deployment);
   const missed =
     target === undefined || achieved >= target
@@ -99,6 +110,13 @@ export function planData(input: DataInput): DataPlan {
     why: [running.partitions.why, running.replicas.why, shard.why, ...missed],
     problems: problemsOf(input, replicas.value, shard),
   };
+}
+
+function achievedBy(input: DataInput, replicas: number, shardType: ShardType): number {
+  const sites = input.sites?.availabilities ?? [];
+  if (sites.length > 1) return siteAvailability(sites, replicas, shardType);
+  const availability = input.observedAvailability ?? input.availability;
+  return quorumAvailability(Array.from({ length: replicas }, () => availability));
 }
 
 function withRaised(
@@ -131,7 +149,12 @@ function wantedReplicas(input: DataInput): Decision<number> {
     const value = deployment.replicas;
     return { value, why: `replicas ${value}: set in the deployment`, path: `${path}.replicas` };
   }
-  const planned = plannedReplicas(input);
+  const owners = deployment.assignments?.[0]?.owners.length;
+  if (owners !== undefined && input.sites !== undefined) {
+    const why = `replicas ${owners}: the owners of each assignment`;
+    return { value: owners, why, path: `${path}.assignments` };
+  }
+  const planned = replicasOverSites(input) ?? plannedReplicas(input);
   const limit = deployment.constraints?.maxReplicas ?? DATA_REPLICAS_MAX;
   const limited: Decision<number> =
     planned.value <= limit
@@ -142,9 +165,26 @@ function wantedReplicas(input: DataInput): Decision<number> {
           path: planned.path,
         };
   const there = memory?.replicas ?? 1;
-  if (there <= limited.value) return limited;
+  const wasOnePerSite = memory?.shardType === "Mst" && there === input.sites?.planned;
+  if (there <= limited.value || wasOnePerSite) return limited;
   const why = `replicas ${there}: the current count; set replicas explicitly to lower it`;
   return { value: there, why, path: limited.path };
+}
+
+/** Undefined for a single site, within which the requirements decide. */
+function replicasOverSites(input: DataInput): Decision<number> | undefined {
+  const { deployment, memory, consistency, sites } = input;
+  const count = sites?.availabilities.length ?? 0;
+  if (sites === undefined || count < 2) return undefined;
+  const path = `${input.path}.${deployment.members === undefined ? "environments" : "members"}`;
+  if ((deployment.shardType ?? memory?.shardType ?? shardTypeFor(consistency, count)) !== "Raft") {
+    const value = Math.min(count, DATA_REPLICAS_MAX);
+    const rule = value === count ? "one in each of" : "the most that are planned, for";
+    return { value, why: `replicas ${value}: ${rule} ${count} sites`, path };
+  }
+  const spread = count >= RAFT_SITES_PLANNED ? RAFT_SITES_PLANNED : 1;
+  const value = Math.min(strongReplicas(Math.max(spread, sites.complete)), DATA_REPLICAS_MAX);
+  return { value, why: `replicas ${value}: a Raft majority over ${count} sites`, path };
 }
 
 function plannedReplicas(input: DataInput): Decision<number> {

@@ -7,30 +7,36 @@ import type {
   OPackageDeployment,
   OPackageSpec,
   RelatedClass,
+  SiteOrders,
 } from "#api/oaas/v1alpha1/index.ts";
 import {
   effectiveClass,
+  effectiveOdgmGroup,
   functionScale,
   parseClassRef,
   wireClassId,
 } from "#api/oaas/v1alpha1/index.ts";
-import { childName, LABELS, labelValue } from "#api/meta/index.ts";
+import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
-import { defaultRoutes, invalid, present, unsupported } from "#controllers/objects/index.ts";
+import { defaultRoutes, invalid, present } from "#controllers/objects/index.ts";
 
 import { codeFunctionName } from "./code.ts";
-import { planData } from "./data.ts";
+import { planData, shardTypeFor } from "./data.ts";
 import type { DataPlan } from "./data.ts";
+import type { GroupPlan } from "./group.ts";
+import { planGroup, runtimeTargetsOf } from "./group.ts";
 import { declaredClass, lineageOf } from "./lineage.ts";
 import type { DeclaredClass } from "./lineage.ts";
 import type { ObservedPackage } from "./observed.ts";
-import { knownPackages, packageName, placesOf } from "./observed.ts";
-import type { Placement, PlacementPlan } from "./placement.ts";
-import { placeDeployment, withinJurisdiction } from "./placement.ts";
+import { knownPackages, packageName } from "./observed.ts";
+import type { Placement } from "./placement.ts";
 import { RELATED_CLASSES_MAX, relatedClassesOf } from "./related.ts";
 import { resolveClass } from "./resolve.ts";
 import type { Resolution } from "./resolve.ts";
 import { withShardLimit } from "./shards.ts";
+import { siteProblems } from "./site-problems.ts";
+import type { Site, SitesPlan } from "./sites.ts";
+import { planSites, sitesInputOf } from "./sites.ts";
 import { classReference, findFunction, scopeOf } from "./validate.ts";
 
 /** A function of a deployment under the name that its runtimes know it by. */
@@ -43,6 +49,8 @@ export interface DeployedFunction {
 /** The plan of one runtime: one deployment in one environment. */
 export interface RuntimeTarget extends Placement {
   readonly name: string;
+  /** What its OdgmGroup has decided. Without this, the runtime of a group stays as it is. */
+  readonly orders?: SiteOrders | undefined;
 }
 
 /** The plan of one deployment. Partial where `problems` say so. */
@@ -56,6 +64,10 @@ export interface DeploymentPlan {
   /** The classes that it refers to or creates. */
   readonly related: readonly RelatedClass[];
   readonly runtimes: readonly RuntimeTarget[];
+  /** All its sites, including those that were given up or have left. */
+  readonly sites: readonly Site[];
+  /** Set if it has several sites, or has had. */
+  readonly group: GroupPlan | undefined;
   readonly data: DataPlan | undefined;
   /** The class or the whole package is switched off. */
   readonly disabled: boolean;
@@ -73,21 +85,6 @@ export function planDeployments(observed: ObservedPackage): readonly DeploymentP
     ...plan,
     problems: [...plan.problems, ...claimProblems(plan, plans.slice(0, i))],
   }));
-}
-
-/** Name of the runtime of a deployment in an environment. */
-export function runtimeName(
-  key: { readonly namespace: string; readonly package: string },
-  deployment: string,
-  environment: string,
-): string {
-  return childName({
-    childKind: "ClassRuntime",
-    namespace: key.namespace,
-    parentKind: "OPackage",
-    parentName: key.package,
-    childKey: `${deployment}/${environment}`,
-  });
 }
 
 /** Runtimes of a deployment that are there and stay, by the label that rendering puts on them. */
@@ -114,18 +111,20 @@ function planDeployment(
   const member = parseClassRef(deployment.class, own);
   const declared = declaredClass(packages, member);
   const existing = runtimesOf(observed, deployment.name);
-  const places = placesOf(observed);
-  const placed = placeDeployment(deployment, places, existing);
   const resolution = declared && resolve(packages, declared, { ownPackage: own, path });
+  const { consistency } = effectiveClass(resolution?.resolved ?? {});
+  const spreadType = deployment.shardType ?? shardTypeFor(consistency, 2);
+  const placed = planSites(observed, deployment, existing, spreadType);
   const bound = resolution === undefined ? [] : deployedFunctions(packages, resolution, own);
   const code = declared && codeOf(packages, declared, own);
   const isBound = bound.some(({ spec }) => spec.name === code?.spec.name);
   const functions = code === undefined || isBound ? bound : [...bound, code];
   const specs = functions.map(({ spec }) => spec);
   const related = relatedClassesOf(packages, member.package, resolution?.resolved ?? {}, specs);
-  const namespace = observed.package.metadata.namespace ?? "";
   const planned = resolution && dataOf(deployment, path, resolution, placed, existing);
   const data = planned && withShardLimit(planned, deployment, path);
+  const content = { class: wireClassId(member), resolution, functions: specs, related, data };
+  const group = planGroup(observed, deployment, placed, content);
   return {
     deployment,
     path,
@@ -133,10 +132,9 @@ function planDeployment(
     resolution,
     functions,
     related,
-    runtimes: placed.placements.map((placement) => ({
-      ...placement,
-      name: runtimeName({ namespace, package: own }, deployment.name, placement.place.name),
-    })),
+    runtimes: runtimeTargetsOf(placed, group),
+    sites: placed.sites,
+    group,
     data,
     disabled: observed.package.spec.state === "Disabled" || declared?.body.state === "Disabled",
     pending: placed.pending,
@@ -147,7 +145,7 @@ function planDeployment(
       ...(resolution === undefined ? [] : resolvedProblems(resolution, path, declared)),
       ...functionProblems(packages, deployment, functions, resolution, path),
       ...relatedProblems(related, path),
-      ...environmentProblems(observed, deployment, placed, path),
+      ...siteProblems(observed, { deployment, path, data }, placed),
       ...(data?.problems ?? []),
     ],
   };
@@ -293,65 +291,30 @@ function functionProblems(
   return found;
 }
 
-function environmentProblems(
-  observed: ObservedPackage,
-  deployment: OPackageDeployment,
-  placed: PlacementPlan,
-  path: string,
-): readonly Problem[] {
-  const places = new Map(placesOf(observed).map((place) => [place.name, place]));
-  const found: Problem[] = [];
-  const seen = new Set<string>();
-  const judge = (name: string, field: string): void => {
-    const place = places.get(name);
-    if (seen.has(name)) found.push(invalid(field, `environment ${name} is listed twice`));
-    seen.add(name);
-    if (place === undefined) found.push(invalid(field, `there is no Environment ${name}`));
-    else if (place.remote) {
-      found.push(unsupported(field, `environment ${name} is another cluster, not served yet`));
-    } else if (!withinJurisdiction(deployment, place)) {
-      found.push(invalid(field, `environment ${name} is outside of constraints.jurisdiction`));
-    }
-  };
-  (deployment.environments ?? []).forEach((name, i) => {
-    judge(name, `${path}.environments[${i}]`);
-  });
-  (deployment.members ?? []).forEach((member, i) => {
-    judge(member.environment, `${path}.members[${i}].environment`);
-  });
-  (deployment.availableEnvironments ?? []).forEach((name, i) => {
-    if (places.has(name)) return;
-    found.push(invalid(`${path}.availableEnvironments[${i}]`, `there is no Environment ${name}`));
-  });
-  if (placed.placements.length > 1) {
-    const field = deployment.members === undefined ? "environments" : "members";
-    const message = "several environments for one deployment are not served yet; list one";
-    found.push(unsupported(`${path}.${field}`, message));
-  }
-  return found;
-}
-
 function dataOf(
   deployment: OPackageDeployment,
   path: string,
   resolution: Resolution,
-  placed: PlacementPlan,
+  sites: SitesPlan,
   existing: readonly ClassRuntime[],
 ): DataPlan {
   const { consistency, partitioning } = effectiveClass(resolution.resolved);
-  const home = placed.placements[0];
+  const active = sites.sites.filter(({ state }) => state === "Active");
+  const home = active[0];
   const runtime = home?.existing ?? existing[0];
+  const group = sites.group?.spec;
   return planData({
     deployment,
     path,
     consistency,
     consistencyPath: new Map(resolution.paths).get("consistency") ?? `${path}.class`,
-    availability: Math.min(1, ...placed.placements.map((p) => p.place.availability)),
+    availability: Math.min(1, ...active.map(({ place }) => place.availability)),
     observedAvailability: home?.place.observedAvailability,
     isExplicit: partitioning === "Explicit",
-    memory: runtime?.spec.collection,
+    memory: group === undefined ? runtime?.spec.collection : effectiveOdgmGroup(group),
     plannedRps: runtime?.spec.requirements?.throughputRps,
     applied: runtime?.status?.nfr?.applied,
+    sites: sites.isGrouped ? sitesInputOf(sites) : undefined,
   });
 }
 

@@ -20,10 +20,26 @@ export function explainRefusal(
     ]);
   }
   for (const plan of deployments) {
+    if (plan.group !== undefined && plan.group.name === refusal.child?.name) {
+      return refusalAtOrigins(refusal, groupOrigins(plan));
+    }
     const target = plan.runtimes.find((one) => one.name === refusal.child?.name);
     if (target !== undefined) return refusalAtOrigins(refusal, runtimeOrigins(plan, target));
   }
   return refusal;
+}
+
+/** The origin of each field of the deployment's OdgmGroup. */
+export function groupOrigins({ deployment, path, sites }: DeploymentPlan): readonly FieldOrigin[] {
+  const list = `${path}.${deployment.members === undefined ? "environments" : "members"}`;
+  return [
+    { from: "spec", to: path },
+    { from: "spec.collection", to: `${path}.class` },
+    { from: "spec.sites", to: list, isWhole: true },
+    ...sites.flatMap(({ memberIndex }, i) =>
+      memberIndex === undefined ? [] : { from: `spec.sites[${i}]`, to: `${list}[${memberIndex}]` },
+    ),
+  ];
 }
 
 /** The origin of each field of the runtime `target`. */

@@ -1,9 +1,12 @@
 // What one pass over a package sees, as plain data.
 
+import type { RemoteProblem } from "#api/meta/index.ts";
+import { REASONS } from "#api/meta/index.ts";
 import type {
   ClassRuntime,
   Environment,
   OdgmCollection,
+  OdgmGroup,
   OPackage,
   OPackageSpec,
 } from "#api/oaas/v1alpha1/index.ts";
@@ -11,6 +14,7 @@ import {
   ASSUMED_AVAILABILITY,
   DEFAULT_ENVIRONMENT,
   effectiveEnvironment,
+  isGivenUp,
 } from "#api/oaas/v1alpha1/index.ts";
 
 /** All reads of one pass. */
@@ -20,12 +24,43 @@ export interface ObservedPackage {
   readonly packages: ReadonlyMap<string, OPackage>;
   /** All Environments, by name; `default` may be missing and is then implied. */
   readonly environments: ReadonlyMap<string, Environment>;
-  /** The ClassRuntimes of this package, whatever state they are in, sorted by name. */
+  /** The ClassRuntimes of this package in all clusters that can be read, in any state. */
   readonly runtimes: readonly ClassRuntime[];
   /** The OdgmCollections of its grids. */
   readonly grids?: readonly OdgmCollection[];
   /** The ClassRuntimes in which other packages deploy classes of this one. */
   readonly foreignRuntimes?: readonly ForeignRuntime[];
+  /** The OdgmGroups of its deployments. */
+  readonly groups?: readonly OdgmGroup[];
+  /** UID of this cluster. Undefined unless the operator serves sites. */
+  readonly clusterUid?: string | undefined;
+  /** The other clusters that the package names or has used, by environment. */
+  readonly remotes?: ReadonlyMap<string, ObservedRemote>;
+  /** ConfigMaps with sources and bundle parts, by name. Read only if there are `remotes`. */
+  readonly sources?: ReadonlyMap<string, SourceVersion>;
+}
+
+/** The package's namespace in another cluster. With a problem, both lists are empty. */
+export interface ObservedRemote {
+  readonly problem: RemoteProblem | undefined;
+  /** Why the last write there failed. */
+  readonly writeFailure: RemoteProblem | undefined;
+  readonly runtimes: readonly ClassRuntime[];
+  readonly copies: readonly SourceCopy[];
+}
+
+/** Identifies the content of a ConfigMap with code. */
+export interface SourceVersion {
+  readonly uid: string;
+  readonly resourceVersion: string;
+}
+
+/** The copy of such a ConfigMap in another cluster. */
+export interface SourceCopy {
+  readonly name: string;
+  readonly uid: string;
+  /** Digest of the {@link SourceVersion} that was copied. */
+  readonly digest: string | undefined;
 }
 
 /** A runtime of another package. */
@@ -73,39 +108,63 @@ export interface Place {
   readonly remote: boolean;
   /** It is there without an object. */
   readonly implied: boolean;
+  /** UID of its cluster, if that is known. */
+  readonly cluster?: string | undefined;
+  /** Why its cluster can be neither read nor written now. */
+  readonly problem?: RemoteProblem | undefined;
+  /** Its data was given up with the annotation accept-data-loss. */
+  readonly isGivenUp?: boolean;
+}
+
+/** A site whose Environment no longer describes it. Nothing is written or deleted there. */
+export function absentPlace(name: string, cluster: string | undefined, message: string): Place {
+  const problem = { reason: REASONS.Unreachable, message };
+  return { ...plainPlace(name, cluster), remote: true, problem };
+}
+
+function plainPlace(name: string, cluster: string | undefined): Place {
+  return {
+    name,
+    region: undefined,
+    zone: undefined,
+    cordoned: false,
+    availability: Number(ASSUMED_AVAILABILITY),
+    remote: false,
+    implied: false,
+    cluster,
+  };
 }
 
 /** All places, sorted by name. */
 export function placesOf(observed: ObservedPackage): readonly Place[] {
   const found = [...observed.environments.values()]
     .filter((environment) => environment.metadata.deletionTimestamp === undefined)
-    .map(placeOf);
-  const implied: Place = {
-    name: DEFAULT_ENVIRONMENT,
-    region: undefined,
-    zone: undefined,
-    cordoned: false,
-    availability: Number(ASSUMED_AVAILABILITY),
-    remote: false,
-    implied: true,
-  };
+    .map((environment) => placeOf(environment, observed));
+  const implied: Place = { ...plainPlace(DEFAULT_ENVIRONMENT, observed.clusterUid), implied: true };
   const all = observed.environments.has(DEFAULT_ENVIRONMENT) ? found : [...found, implied];
   return all.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-function placeOf(environment: Environment): Place {
+function placeOf(environment: Environment, { clusterUid, remotes }: ObservedPackage): Place {
   const { spec, status } = environment;
+  const { name = "" } = environment.metadata;
+  const remote = spec.kubeconfigSecretRef !== undefined;
+  const unread = { reason: REASONS.Pending, message: "its cluster has not been read yet" };
+  const seen = remotes?.get(name) ?? { problem: unread };
   const declared = spec.availability;
   const observed = status?.availabilitySource === "Observed" ? status.availability : undefined;
   return {
-    name: environment.metadata.name ?? "",
+    name,
     region: spec.region,
     zone: spec.zone,
     cordoned: effectiveEnvironment(spec).cordoned,
     availability: Number(declared ?? ASSUMED_AVAILABILITY),
     observedAvailability:
       declared === undefined && observed !== undefined ? Number(observed) : undefined,
-    remote: spec.kubeconfigSecretRef !== undefined,
+    remote,
     implied: false,
+    cluster: remote ? status?.site?.uid : clusterUid,
+    problem: remote ? seen.problem : undefined,
+    isGivenUp: clusterUid !== undefined && isGivenUp(environment),
   };
 }

@@ -1,14 +1,19 @@
 // Environments of a deployment. What the user names counts; what is already there stays; else the
 // best of the places that may be used: nearest by locality, then most available, then `default`.
+// An availability goal takes as many of `availableEnvironments` as it needs.
 
 import type {
   ClassRuntime,
   EffectiveMember,
   OPackageDeployment,
+  ShardType,
 } from "#api/oaas/v1alpha1/index.ts";
 import { DEFAULT_ENVIRONMENT, effectiveMembers } from "#api/oaas/v1alpha1/index.ts";
+import { DATA_REPLICAS_MAX } from "#api/workload/odgm-sizing.ts";
 import { compareText } from "#controllers/objects/index.ts";
 
+import { siteAvailability, TARGET_MAX } from "./availability.ts";
+import { RAFT_SITES_PLANNED } from "./data.ts";
 import type { Place } from "./observed.ts";
 
 /** A deployment in one environment. */
@@ -30,16 +35,30 @@ export interface PlacementPlan {
   readonly why: readonly string[];
 }
 
-/** Places one deployment. `existing` are its runtimes that are not being deleted. */
+/** What placement needs to know about data in several sites. */
+export interface SiteHints {
+  /** Environments that the deployment runs in, even where its runtime cannot be seen. */
+  readonly current: readonly string[];
+  /** The type that new data would have in several sites. */
+  readonly shardType: ShardType;
+}
+
+/**
+ * Places one deployment. `existing` are its runtimes that are not being deleted. Without `hints`,
+ * planning chooses one environment of this cluster.
+ */
 export function placeDeployment(
   deployment: OPackageDeployment,
   places: readonly Place[],
   existing: readonly ClassRuntime[],
+  hints?: SiteHints,
 ): PlacementPlan {
   const members = effectiveMembers(deployment);
+  const known = hints ?? { current: [], shardType: "Basic" };
+  const usable = hints === undefined ? places.filter(({ remote }) => !remote) : places;
   return members.length > 0
-    ? placeMembers(deployment, members, places, existing)
-    : placeByPlan(deployment, places, existing);
+    ? placeMembers(deployment, members, places, existing, known)
+    : placeByPlan(deployment, usable, existing, known);
 }
 
 function placeMembers(
@@ -47,13 +66,14 @@ function placeMembers(
   members: readonly EffectiveMember[],
   places: readonly Place[],
   existing: readonly ClassRuntime[],
+  { current }: SiteHints,
 ): PlacementPlan {
   const waiting: string[] = [];
   const placements = members.flatMap((member, i): readonly Placement[] => {
     const place = places.find((candidate) => candidate.name === member.environment);
     if (place === undefined) return []; // told by validation
     const there = runtimeIn(existing, place.name);
-    if (place.cordoned && there === undefined) {
+    if (place.cordoned && there === undefined && !current.includes(place.name)) {
       waiting.push(`environment ${place.name} is cordoned`);
       return [];
     }
@@ -72,39 +92,71 @@ function placeByPlan(
   deployment: OPackageDeployment,
   places: readonly Place[],
   existing: readonly ClassRuntime[],
+  { current, shardType }: SiteHints,
 ): PlacementPlan {
-  const there = places.flatMap((place): readonly Placement[] => {
-    const runtime = runtimeIn(existing, place.name);
-    return runtime === undefined
-      ? []
-      : [{ place, member: undefined, memberIndex: undefined, existing: runtime }];
+  const there =
+    current.length > 0
+      ? current.flatMap((name) => places.find((place) => place.name === name) ?? [])
+      : places.filter(({ name }) => runtimeIn(existing, name) !== undefined);
+  const placed = (chosen: readonly Place[], why: string): PlacementPlan => ({
+    placements: chosen.map((place) => plainPlacement(place, existing)),
+    pending: undefined,
+    why: [`environments ${chosen.map(({ name }) => name).join(", ")}: ${why}`],
   });
-  if (there.length > 0) {
-    const names = there.map((placement) => placement.place.name).join(", ");
-    const why = `environments ${names}: it already runs there; list environments to move it`;
-    return { placements: there, pending: undefined, why: [why] };
-  }
-  const candidates = candidatesOf(deployment, places);
-  const best = candidates.toSorted((a, b) => comparePlaces(deployment, a, b))[0];
-  if (best === undefined) {
+  if (there.length > 0) return placed(there, "it already runs there; list environments to move it");
+  const candidates = candidatesOf(deployment, places).toSorted((a, b) =>
+    comparePlaces(deployment, a, b),
+  );
+  if (candidates.length === 0) {
     const pending = "no environment may be used: all are cordoned, elsewhere or excluded";
     return { placements: [], pending, why: [pending] };
   }
-  const why = `environments ${best.name}: the best of ${candidates.length} that may be used`;
-  return {
-    placements: [{ place: best, member: undefined, memberIndex: undefined, existing: undefined }],
-    pending: undefined,
-    why: [why],
-  };
+  const count = sitesNeeded(deployment, candidates, shardType);
+  const goal = count === 1 ? "" : `, for requirements.availability`;
+  const why = `the best of ${candidates.length} that may be used${goal}`;
+  return placed(candidates.slice(0, count), why);
 }
 
-function candidatesOf(deployment: OPackageDeployment, places: readonly Place[]): readonly Place[] {
+/** The deployment in an environment that it says nothing about. */
+export function plainPlacement(place: Place, existing: readonly ClassRuntime[]): Placement {
+  const there = runtimeIn(existing, place.name);
+  return { place, member: undefined, memberIndex: undefined, existing: there };
+}
+
+/** The fewest of the best candidates that reach the goal, or else those that come closest. */
+function sitesNeeded(
+  deployment: OPackageDeployment,
+  candidates: readonly Place[],
+  shardType: ShardType,
+): number {
+  const { availableEnvironments, requirements, grid, replicas, constraints } = deployment;
+  const goal = requirements?.availability;
+  const isSpread = availableEnvironments !== undefined && grid === undefined;
+  if (goal === undefined || !isSpread || shardType === "Basic") return 1;
+  const isRaft = shardType === "Raft";
+  const limit = replicas ?? constraints?.maxReplicas ?? DATA_REPLICAS_MAX;
+  const most = Math.min(candidates.length, limit, isRaft ? RAFT_SITES_PLANNED : DATA_REPLICAS_MAX);
+  const availabilities = candidates.map(({ availability }) => availability);
+  let best = { count: 1, achieved: 0 };
+  for (let count = 1; count <= most; count += isRaft ? 2 : 1) {
+    const achieved = siteAvailability(availabilities, count, shardType);
+    if (achieved >= Math.min(Number(goal), TARGET_MAX)) return count;
+    if (achieved > best.achieved) best = { count, achieved };
+  }
+  return best.count;
+}
+
+/** The places that planning may choose from. Another cluster is used only if it is named. */
+export function candidatesOf(
+  deployment: OPackageDeployment,
+  places: readonly Place[],
+): readonly Place[] {
   const allowed = deployment.availableEnvironments;
   return places.filter(
     (place) =>
       !place.cordoned &&
-      !place.remote &&
-      (allowed === undefined || allowed.includes(place.name)) &&
+      place.isGivenUp !== true &&
+      (allowed?.includes(place.name) ?? !place.remote) &&
       withinJurisdiction(deployment, place),
   );
 }
@@ -115,15 +167,21 @@ export function withinJurisdiction(deployment: OPackageDeployment, place: Place)
   return regions.length === 0 || (place.region !== undefined && regions.includes(place.region));
 }
 
-function comparePlaces(deployment: OPackageDeployment, a: Place, b: Place): number {
+/** Negative if `a` suits requirements.locality better than `b`. */
+export function compareLocality(deployment: OPackageDeployment, a: Place, b: Place): number {
   const { regions = [], zones = [] } = deployment.requirements?.locality ?? {};
   const rank = (list: readonly string[], value: string | undefined): number => {
     const index = value === undefined ? -1 : list.indexOf(value);
     return index === -1 ? list.length : index;
   };
   return (
-    rank(regions, a.region) - rank(regions, b.region) ||
-    rank(zones, a.zone) - rank(zones, b.zone) ||
+    rank(regions, a.region) - rank(regions, b.region) || rank(zones, a.zone) - rank(zones, b.zone)
+  );
+}
+
+function comparePlaces(deployment: OPackageDeployment, a: Place, b: Place): number {
+  return (
+    compareLocality(deployment, a, b) ||
     b.availability - a.availability ||
     Number(b.name === DEFAULT_ENVIRONMENT) - Number(a.name === DEFAULT_ENVIRONMENT) ||
     compareText(a.name, b.name)

@@ -3,8 +3,6 @@
 // What refers to other things by short names is rewritten to full ones, because the result is read
 // outside of the package that declared it.
 
-import { utf8Encode } from "#api/base/index.ts";
-import { sha256Hex } from "#api/meta/index.ts";
 import type {
   ClassBody,
   FunctionBinding,
@@ -15,6 +13,7 @@ import type {
 import { parseClassRef, parseFunctionRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
 import { nonEmpty, present } from "#controllers/objects/index.ts";
 
+import { hashOf } from "./digest.ts";
 import type { DeclaredClass } from "./lineage.ts";
 
 /** A resolved class, where each part of it is from, and the functions that it binds. */
@@ -242,19 +241,3 @@ function qualifyTarget<T extends { readonly class?: string }>(target: T, cls: De
   return { ...target, class: wireClassId(parseClassRef(target.class, cls.package)) };
 }
 
-const HASH_DIGITS = 16;
-
-function hashOf(value: unknown): string {
-  return sha256Hex(utf8Encode(stableJson(value))).slice(0, HASH_DIGITS);
-}
-
-/** JSON with sorted keys: equal values give equal text. */
-function stableJson(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(stableJson).join(",")}]`;
-  if (typeof value !== "object" || value === null) return JSON.stringify(value);
-  const fields = Object.entries(value)
-    .filter(([, field]) => field !== undefined)
-    .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(([key, field]) => `${JSON.stringify(key)}:${stableJson(field)}`);
-  return `{${fields.join(",")}}`;
-}

@@ -1,5 +1,5 @@
-// The limit `members[].maxShards`. A deployment has one member, which holds every replica of every
-// partition, so the limit bounds their product.
+// The limit `members[].maxShards` of a single member, which holds every replica of every
+// partition. Among several members, the OdgmGroup applies the limits.
 
 import type { OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveEnforcement, effectiveMembers } from "#api/oaas/v1alpha1/index.ts";

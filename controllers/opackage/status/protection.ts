@@ -9,8 +9,10 @@ import { accessOf, rulesDigest } from "#api/workload/class-access.ts";
 import { ADD_RULES, OPEN_TO_ALL, present, protectedCondition } from "#controllers/objects/index.ts";
 
 import type { PackagePlan } from "../plan.ts";
+import type { DeploymentPlan } from "../plan/deployments.ts";
 import type { ForeignRuntime, ObservedPackage } from "../plan/observed.ts";
 import { deployedClass } from "../plan/rules.ts";
+import { KEEPS_RULES } from "./sites.ts";
 
 const NOT_APPLIED = "this version of the package is not applied (see Ready)";
 
@@ -69,6 +71,7 @@ function rulesCondition(
       runtimeCondition(runtime, wanted.get(runtime.metadata.name ?? ""), isHalted),
     ),
     ...foreignRuntimes.map((foreign) => foreignCondition(foreign, plan)),
+    ...plan.deployments.flatMap(unreachableConditions),
   ];
   const worst =
     states.find(({ reason }) => reason === REASONS.Open) ??
@@ -83,6 +86,13 @@ function rulesCondition(
       ? "the classes have rules, and none is deployed"
       : "gateways, data pods and function pods have the present rules of every class";
   return protectedCondition("Protected", message);
+}
+
+function unreachableConditions({ class: cls, runtimes }: DeploymentPlan): readonly ConditionDraft[] {
+  return runtimes
+    .filter(({ place }) => place.problem !== undefined)
+    .map(({ place }) => `${cls} in ${place.name} cannot be reached and ${KEEPS_RULES}`)
+    .map((message) => protectedCondition("Pending", message));
 }
 
 /** The rules of such a runtime come from this package, and its caller settings from its owner. */

@@ -252,9 +252,9 @@ export const KIND_MUTANTS: readonly Mutant[] = [
   {
     id: "package-in-use-goes",
     breaks: "a package on which others depend goes at once and takes their base away",
-    file: "controllers/opackage/reconcile.ts",
-    find: '        if (users.length === 0) return { kind: "done" };\n',
-    replace: '        if (users.length >= 0) return { kind: "done" };\n',
+    file: "controllers/opackage/plan/ending.ts",
+    find: "  if (users.length > 0) {\n",
+    replace: "  if (users.length < 0) {\n",
     killers: [
       inPackage(
         "packages that depend on each other one that is used keeps serving until it is let go",
@@ -265,8 +265,8 @@ export const KIND_MUTANTS: readonly Mutant[] = [
     id: "suspended-package-touched",
     breaks: "a suspended package is reconciled all the same",
     file: "controllers/opackage/plan.ts",
-    find: "    halt: haltOf(problems, missing, spec.suspend === true),\n",
-    replace: "    halt: haltOf(problems, missing, false),\n",
+    find: "  const halt = haltOf(problems, missing, spec.suspend === true);\n",
+    replace: "  const halt = haltOf(problems, missing, false);\n",
     killers: [inPackageRender("render touches nothing while suspended or refused")],
   },
   {

@@ -1,0 +1,139 @@
+// What a pass reads about sites: OdgmGroups, the package's objects in other clusters, and the
+// versions of the ConfigMaps that are copied there.
+
+import type { ConfigMap } from "kubernetes-types/core/v1.js";
+
+import { ANNOTATIONS, LABELS, labelValue } from "#api/meta/index.ts";
+import type { ClassRuntime, OdgmGroup, OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveMembers, ODGM_GROUP } from "#api/oaas/v1alpha1/index.ts";
+import type { Live, ObjectKey, Reader, RemoteNamespace } from "#controllers/runtime/index.ts";
+import { defineKind, KINDS, watch } from "#controllers/runtime/index.ts";
+
+import { PACKAGES, RUNTIMES } from "./observe.ts";
+import { withCode } from "./plan/code.ts";
+import type { PackageKey } from "./plan/names.ts";
+import { packageKeyOf, runtimeName } from "./plan/names.ts";
+import type { ObservedPackage, ObservedRemote, SourceVersion } from "./plan/observed.ts";
+import { sourcesOf } from "./plan/remote.ts";
+import type { SitePort } from "./port.ts";
+
+/** OdgmGroups. */
+export const GROUPS = defineKind<OdgmGroup>(ODGM_GROUP);
+
+/** The watches on ConfigMaps with code. Only their versions are cached. */
+export const SOURCE_WATCHES = [LABELS.classSource, LABELS.bundleOf].map((labelSelector) =>
+  watch({
+    kind: KINDS.ConfigMap,
+    labelSelector,
+    metadataOnly: true,
+    transform: withoutAnnotations,
+    wakes: copyingPackages,
+  }),
+);
+
+/** `kubectl apply` repeats the whole content in an annotation. */
+function withoutAnnotations(source: Live): Live {
+  return { ...source, metadata: { ...source.metadata, annotations: {} } };
+}
+
+/** The packages of the namespace that have runtimes in other clusters. */
+function copyingPackages({ metadata }: Live<ConfigMap>, reader: Reader): readonly ObjectKey[] {
+  const { namespace = "" } = metadata;
+  return reader
+    .list(PACKAGES, { namespace })
+    .filter(({ status }) => status?.remoteRuntimes !== undefined)
+    .map((found) => ({ namespace, name: found.metadata.name }));
+}
+
+/** `observed` with its sites. If they are not served, the recorded ones count as unreachable. */
+export function withSites(
+  observed: ObservedPackage,
+  reader: Reader,
+  { settings, remote }: SitePort,
+): ObservedPackage {
+  const key = packageKeyOf(observed);
+  const { metadata, status } = observed.package;
+  const groups = settings === undefined ? [] : reader.owned(GROUPS, metadata.uid ?? "");
+  const names = new Set([
+    ...(status?.remoteRuntimes ?? []).map(({ environment }) => environment),
+    ...(settings === undefined ? [] : remoteEnvironments(observed, groups)),
+  ]);
+  const seen = remote.observe({ namespace: key.namespace, name: key.package }, [...names].sort());
+  const remotes = new Map([...seen].map(([name, found]) => [name, remoteOf(key, name, found)]));
+  if (settings === undefined) return { ...observed, remotes };
+  const runtimes = [
+    ...observed.runtimes,
+    ...inheritedRuntimes(observed, reader),
+    ...[...remotes.values()].flatMap((one) => one.runtimes),
+  ];
+  const sources = remotes.size === 0 ? new Map() : sourceVersions(observed, reader);
+  return { ...observed, runtimes, groups, clusterUid: settings.clusterUid, remotes, sources };
+}
+
+/** The environments in other clusters that the package names or that its groups have. */
+function remoteEnvironments(
+  { package: { spec }, environments }: ObservedPackage,
+  groups: readonly OdgmGroup[],
+): readonly string[] {
+  const named = (spec.deployments ?? [])
+    .flatMap(namedEnvironments)
+    .filter((name) => environments.get(name)?.spec.kubeconfigSecretRef !== undefined);
+  const joined = groups
+    .flatMap((group) => group.spec.sites)
+    .filter(({ cluster }) => cluster !== undefined);
+  return [...named, ...joined.map(({ environment }) => environment)];
+}
+
+function namedEnvironments(deployment: OPackageDeployment): readonly string[] {
+  const members = effectiveMembers(deployment).map(({ environment }) => environment);
+  return [...members, ...(deployment.availableEnvironments ?? [])];
+}
+
+/** Two Environments may name one cluster, so each sees only the objects with its own label. */
+function remoteOf(key: PackageKey, environment: string, found: RemoteNamespace): ObservedRemote {
+  if (found.problem !== undefined) {
+    return { problem: found.problem, writeFailure: undefined, runtimes: [], copies: [] };
+  }
+  const { reader, writeFailure } = found;
+  const labels = {
+    [LABELS.remotePackage]: labelValue(key.package),
+    [LABELS.environment]: labelValue(environment),
+  };
+  const filter = { namespace: key.namespace, labels };
+  const copies = reader.list(KINDS.ConfigMap, filter).map(({ metadata }) => {
+    const { name, uid, annotations } = metadata;
+    return { name, uid, digest: annotations?.[ANNOTATIONS.remoteDigest] };
+  });
+  return { problem: undefined, writeFailure, runtimes: reader.list(RUNTIMES, filter), copies };
+}
+
+/** The runtimes that a former hub has written to this cluster, for environments that are named. */
+function inheritedRuntimes(observed: ObservedPackage, reader: Reader): readonly ClassRuntime[] {
+  const key = packageKeyOf(observed);
+  return (observed.package.spec.deployments ?? []).flatMap((deployment) =>
+    namedEnvironments(deployment).flatMap((environment) => {
+      const name = runtimeName(key, deployment.name, environment);
+      const found = reader.get(RUNTIMES, { namespace: key.namespace, name });
+      const isLocal = observed.environments.get(environment)?.spec.kubeconfigSecretRef === undefined;
+      const isInherited = found?.metadata.labels?.[LABELS.remotePackage] !== undefined;
+      return isLocal && isInherited && !observed.runtimes.includes(found) ? [found] : [];
+    }),
+  );
+}
+
+/** The ConfigMaps that hold code of the package or of those that it depends on. */
+function sourceVersions(
+  observed: ObservedPackage,
+  reader: Reader,
+): ReadonlyMap<string, SourceVersion> {
+  const { namespace } = packageKeyOf(observed);
+  const names = [observed.package, ...observed.packages.values()].flatMap(({ spec }) =>
+    sourcesOf(withCode(spec).functions),
+  );
+  return new Map(
+    names.flatMap((name) => {
+      const found = reader.get(KINDS.ConfigMap, { namespace, name })?.metadata;
+      return found ? [[name, { uid: found.uid, resourceVersion: found.resourceVersion }]] : [];
+    }),
+  );
+}

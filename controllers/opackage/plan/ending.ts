@@ -1,0 +1,52 @@
+// The deletion of a package. The garbage collector removes what is in this cluster. The finalizer
+// waits for the packages that depend on it, and deletes what is in other clusters.
+
+import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
+import { GIVE_UP_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
+
+import type { ObservedPackage } from "./observed.ts";
+import { dependentsOf } from "./observed.ts";
+import type { RemoteCall } from "./remote.ts";
+import { planRemote, remoteRuntimesOf } from "./remote.ts";
+
+/** Whether the package may go. */
+export type Ending =
+  | { readonly kind: "done" }
+  | {
+      readonly kind: "waiting";
+      readonly reason: string;
+      readonly message: string;
+      /** The message of the condition Ready. */
+      readonly told: string;
+      readonly calls: readonly RemoteCall[];
+    };
+
+/** True if others depend on the package, or if it may have objects in other clusters. */
+export function needsFinalizer(observed: ObservedPackage): boolean {
+  return dependentsOf(observed).length > 0 || (observed.remotes?.size ?? 0) > 0;
+}
+
+/** The next step for a package that is being deleted. */
+export function planEnding(observed: ObservedPackage): Ending {
+  const users = dependentsOf(observed);
+  if (users.length > 0) {
+    const message = `packages depend on it: ${users.join(", ")}`;
+    const told = `served until these packages no longer depend on it: ${users.join(", ")}`;
+    return { kind: "waiting", reason: REASONS.InUse, message, told, calls: [] };
+  }
+  const calls = planRemote(observed, []);
+  const held = remoteRuntimesOf(observed, []).map(({ environment }) => environment);
+  const left = [...new Set([...held, ...calls.map(({ cluster }) => cluster)])];
+  if (left.length === 0) return { kind: "done" };
+  const away = left.flatMap((name) => {
+    const problem = observed.remotes?.get(name)?.problem;
+    return problem === undefined ? [] : [`${name} (${problem.message})`];
+  });
+  const message =
+    away.length === 0
+      ? `deleting its objects in ${left.join(", ")}`
+      : `waiting to delete its objects in ${away.join(", ")}; annotate an Environment that is lost ` +
+        `with ${GIVE_UP_ANNOTATION}, or leave the objects behind with ${ANNOTATIONS.abandonOaas}=true`;
+  const reason = away.length === 0 ? REASONS.Deleting : REASONS.Unreachable;
+  return { kind: "waiting", reason, message, told: message, calls };
+}

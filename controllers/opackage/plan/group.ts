@@ -1,0 +1,101 @@
+// The OdgmGroup of a deployment with several sites. The package says which sites there are; the
+// group numbers them and sizes them, and the package passes that on to their ClassRuntimes.
+
+import type {
+  FunctionSpec,
+  GroupSite,
+  OdgmGroup,
+  OdgmGroupSpec,
+  OPackageDeployment,
+  RelatedClass,
+  SiteOrders,
+} from "#api/oaas/v1alpha1/index.ts";
+import { collectionNameOf, effectiveMembers, siteOrdersOf } from "#api/oaas/v1alpha1/index.ts";
+import { present } from "#controllers/objects/index.ts";
+
+import type { DataPlan } from "./data.ts";
+import { hashOf } from "./digest.ts";
+import { groupName, packageKeyOf } from "./names.ts";
+import type { ObservedPackage } from "./observed.ts";
+import { compareLocality } from "./placement.ts";
+import type { Resolution } from "./resolve.ts";
+import { deployedClass } from "./rules.ts";
+import type { Site, SitesPlan } from "./sites.ts";
+
+/** The OdgmGroup of one deployment. */
+export interface GroupPlan {
+  readonly name: string;
+  /** Its sites are those of the deployment, in the same order. */
+  readonly spec: OdgmGroupSpec;
+  readonly existing: OdgmGroup | undefined;
+}
+
+/** What all sites of a deployment have in common. */
+export interface GroupContent {
+  readonly class: string;
+  readonly resolution: Resolution | undefined;
+  readonly functions: readonly FunctionSpec[];
+  readonly related: readonly RelatedClass[];
+  readonly data: DataPlan | undefined;
+}
+
+/** Undefined if the deployment needs no group. */
+export function planGroup(
+  observed: ObservedPackage,
+  deployment: OPackageDeployment,
+  { sites, isGrouped, group }: SitesPlan,
+  { class: collection, resolution, functions, related, data }: GroupContent,
+): GroupPlan | undefined {
+  if (!isGrouped) return undefined;
+  const key = packageKeyOf(observed);
+  const members = effectiveMembers(deployment);
+  const preferred = preferredSites(deployment, sites);
+  const groupSite = (site: Site): GroupSite => {
+    const { place, state } = site;
+    const member = members.find(({ environment }) => environment === place.name);
+    return present({
+      environment: place.name,
+      collection: collectionNameOf(key.namespace, site.name),
+      cluster: place.remote ? place.cluster : undefined,
+      id: deployment.assignments && member?.id,
+      maxShards: member?.maxShards,
+      allPartitions: member?.allPartitions === true || undefined,
+      preferred: preferred.includes(site) || undefined,
+      state: state === "Active" ? undefined : state,
+    });
+  };
+  const resolved = resolution && deployedClass(observed.package.spec, resolution);
+  const spec: OdgmGroupSpec = present({
+    collection,
+    sites: sites.map(groupSite),
+    // A site that joins or leaves cannot take back what goals have raised.
+    partitions: data?.running.partitions,
+    replicas: data?.running.replicas,
+    shardType: data?.shardType,
+    assignments: deployment.assignments,
+    revision: hashOf({ resolved, functions, related, options: deployment.options }),
+  });
+  return { name: groupName(key, deployment.name), spec, existing: group };
+}
+
+/** The sites that need a ClassRuntime, each with what its group has decided. */
+export function runtimeTargetsOf(
+  { sites }: SitesPlan,
+  group: GroupPlan | undefined,
+): readonly (Site & { readonly orders: SiteOrders | undefined })[] {
+  return sites
+    .filter(({ state, isRemoved }) => state !== "Lost" && !isRemoved)
+    .map((site) => {
+      const orders = group && siteOrdersOf(group.spec, group.existing?.status, site.place.name);
+      return { ...site, orders };
+    });
+}
+
+/** The sites that suit requirements.locality best; none if it does not tell them apart. */
+function preferredSites(deployment: OPackageDeployment, sites: readonly Site[]): readonly Site[] {
+  const active = sites.filter(({ state }) => state === "Active");
+  const best = active.filter((site) =>
+    active.every((other) => compareLocality(deployment, site.place, other.place) <= 0),
+  );
+  return best.length === active.length ? [] : best;
+}

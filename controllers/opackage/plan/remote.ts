@@ -1,0 +1,207 @@
+// The writes that bring a package's objects in other clusters in line: ClassRuntimes, and copies of
+// the ConfigMaps that hold their code. Secrets are never copied. A cluster that cannot be read gets
+// no write, and a runtime is deleted only if its deployment is gone or its group has removed it.
+
+import type { RemoteWrite } from "#api/meta/index.ts";
+import { ANNOTATIONS, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
+import type { ClassRuntime, ClassRuntimeSpec, FunctionSpec, RemoteRuntimeRef } from "#api/oaas/v1alpha1/index.ts";
+import { isGivenUp } from "#api/oaas/v1alpha1/index.ts";
+import { metadataOf, present } from "#controllers/objects/index.ts";
+
+import type { RenderedRuntime } from "../render/runtime.ts";
+import { renderRuntime } from "../render/runtime.ts";
+import type { DeploymentPlan } from "./deployments.ts";
+import { hashOf } from "./digest.ts";
+import { copyName, packageKeyOf } from "./names.ts";
+import type { ObservedPackage, ObservedRemote, SourceCopy } from "./observed.ts";
+import { packageName } from "./observed.ts";
+
+interface Write extends RemoteWrite {
+  /** For a copy: the ConfigMap whose content is read when the write is made. */
+  readonly source?: { readonly name: string; readonly resourceVersion: string };
+}
+
+/** A write to another cluster. */
+export interface RemoteCall extends Write {
+  /** The package. */
+  readonly owner: { readonly namespace: string; readonly name: string };
+}
+
+/** One other cluster that may be written. */
+interface Destination {
+  readonly observed: ObservedPackage;
+  readonly environment: string;
+  readonly remote: ObservedRemote;
+}
+
+/**
+ * The writes for these deployments, in the order in which each cluster must get them. With no
+ * deployments, everything is deleted.
+ */
+export function planRemote(
+  observed: ObservedPackage,
+  deployments: readonly DeploymentPlan[],
+): readonly RemoteCall[] {
+  const owner = { namespace: packageKeyOf(observed).namespace, name: packageName(observed) };
+  return [...(observed.remotes ?? [])].flatMap(([environment, remote]) => {
+    if (remote.problem !== undefined || isAbandoned(observed, environment)) return [];
+    const to = { observed, environment, remote };
+    const doomed = remote.runtimes.filter((one) => isDoomed(one, environment, deployments));
+    return writesTo(to, wantedRuntimes(to, deployments), doomed).map((one) => ({ ...one, owner }));
+  });
+}
+
+/**
+ * The value of status.remoteRuntimes: those that are seen or about to be written, and those last
+ * recorded for a cluster that cannot be read.
+ */
+export function remoteRuntimesOf(
+  observed: ObservedPackage,
+  calls: readonly RemoteCall[],
+): readonly RemoteRuntimeRef[] {
+  const recorded = observed.package.status?.remoteRuntimes ?? [];
+  return [...(observed.remotes ?? [])].flatMap(([environment, { problem, runtimes }]) => {
+    if (isAbandoned(observed, environment)) return [];
+    if (problem !== undefined) return recorded.filter((ref) => ref.environment === environment);
+    const written = calls.filter(({ cluster }) => cluster === environment);
+    const names = [...runtimes, ...written.map(({ object }) => object)].flatMap(
+      ({ metadata }) => metadata.labels?.[LABELS.instance] ?? [],
+    );
+    return [...new Set(names)].sort().map((deployment) => ({ deployment, environment }));
+  });
+}
+
+function isAbandoned({ environments }: ObservedPackage, environment: string): boolean {
+  const declared = environments.get(environment);
+  return declared !== undefined && isGivenUp(declared);
+}
+
+/** Names of the ConfigMaps that hold the code of these functions. */
+export function sourcesOf(functions: readonly FunctionSpec[] = []): readonly string[] {
+  return functions.flatMap(({ provision }) => {
+    const { configMapKeyRef, bundle } = provision?.code ?? {};
+    return configMapKeyRef === undefined ? (bundle?.parts ?? []) : [configMapKeyRef.name];
+  });
+}
+
+function wantedRuntimes(
+  { observed, environment }: Destination,
+  deployments: readonly DeploymentPlan[],
+): readonly RenderedRuntime[] {
+  return deployments.flatMap((plan) =>
+    plan.runtimes
+      .filter(({ place }) => place.name === environment && place.problem === undefined)
+      .filter(({ orders }) => plan.group === undefined || orders !== undefined)
+      .flatMap((target) => renderRuntime(observed.package, plan, target) ?? []),
+  );
+}
+
+function isDoomed(
+  { metadata }: ClassRuntime,
+  environment: string,
+  deployments: readonly DeploymentPlan[],
+): boolean {
+  const name = metadata.labels?.[LABELS.instance];
+  const plan = deployments.find(({ deployment }) => labelValue(deployment.name) === name);
+  return plan?.sites.some(({ place, isRemoved }) => place.name === environment && isRemoved) ?? true;
+}
+
+/** Code arrives before the runtime that names it, and stays while any runtime does. */
+function writesTo(
+  to: Destination,
+  wanted: readonly RenderedRuntime[],
+  doomed: readonly ClassRuntime[],
+): readonly Write[] {
+  const { observed, environment: cluster, remote } = to;
+  const key = packageKeyOf(observed);
+  const sources = [...new Set(wanted.flatMap(({ spec }) => sourcesOf(spec.functions)))];
+  const staying = remote.runtimes.filter((runtime) => !doomed.includes(runtime));
+  const used = new Set([
+    ...sources.map((name) => copyName(key, name, cluster)),
+    ...staying.flatMap(({ spec }) => sourcesOf(spec.functions)),
+  ]);
+  const deleteCopy = ({ name, uid }: SourceCopy): Write => {
+    const metadata = { name, namespace: key.namespace };
+    return { op: "Delete", cluster, uid, object: { apiVersion: "v1", kind: "ConfigMap", metadata } };
+  };
+  const deleteRuntime = ({ apiVersion, kind, metadata }: ClassRuntime): Write => {
+    const { name = "", uid } = metadata;
+    const object = { apiVersion, kind, metadata: { name, namespace: key.namespace } };
+    return { op: "Delete", cluster, uid, object };
+  };
+  return [
+    ...sources.flatMap((name) => copyWrite(to, name) ?? []),
+    ...wanted.flatMap((runtime) => runtimeWrite(to, runtime) ?? []),
+    ...remote.copies.filter(({ name }) => !used.has(name)).map(deleteCopy),
+    ...doomed.filter(({ metadata }) => metadata.deletionTimestamp === undefined).map(deleteRuntime),
+  ];
+}
+
+/** A source that is missing here leaves its last copy alone. */
+function copyWrite(to: Destination, source: string): Write | undefined {
+  const { observed, environment, remote } = to;
+  const version = observed.sources?.get(source);
+  const key = packageKeyOf(observed);
+  const name = copyName(key, source, environment);
+  const there = remote.copies.find((copy) => copy.name === name);
+  if (version === undefined || there?.digest === hashOf(version)) return undefined;
+  const metadata = metadataOf({
+    name,
+    namespace: key.namespace,
+    labels: {
+      [LABELS.managedBy]: MANAGED_BY.oaas,
+      [LABELS.environment]: labelValue(environment),
+      [LABELS.remotePackage]: labelValue(key.package),
+    },
+    annotations: { [ANNOTATIONS.remoteDigest]: hashOf(version) },
+  });
+  return {
+    op: "Apply",
+    cluster: environment,
+    uid: there?.uid,
+    object: { apiVersion: "v1", kind: "ConfigMap", metadata },
+    source: { name: source, resourceVersion: version.resourceVersion },
+  };
+}
+
+function runtimeWrite(to: Destination, local: RenderedRuntime): Write | undefined {
+  const { observed, environment, remote } = to;
+  const spec = withCopies(to, local.spec);
+  const { labels, annotations } = local.metadata;
+  // The digest reveals a field that is no longer set, which `covers` cannot see.
+  const metadata = {
+    ...local.metadata,
+    labels: { ...labels, [LABELS.remotePackage]: labelValue(packageName(observed)) },
+    annotations: { ...annotations, [ANNOTATIONS.remoteDigest]: hashOf({ annotations, spec }) },
+  };
+  const object = { ...local, metadata, spec };
+  const there = remote.runtimes.find((one) => one.metadata.name === metadata.name);
+  if (there?.metadata.deletionTimestamp !== undefined || covers(there, object)) return undefined;
+  return { op: "Apply", cluster: environment, uid: there?.metadata.uid, object };
+}
+
+/** The spec with the names that its ConfigMaps have in the other cluster. */
+function withCopies({ observed, environment }: Destination, spec: ClassRuntimeSpec): ClassRuntimeSpec {
+  const copyOf = (name: string): string => copyName(packageKeyOf(observed), name, environment);
+  const functions = spec.functions?.map((fn): FunctionSpec => {
+    const code = fn.provision?.code;
+    if (code === undefined) return fn;
+    const { configMapKeyRef: ref, bundle } = code;
+    const copied = present({
+      ...code,
+      configMapKeyRef: ref && { ...ref, name: copyOf(ref.name) },
+      bundle: bundle && { ...bundle, parts: bundle.parts.map(copyOf) },
+    });
+    return { ...fn, provision: { ...fn.provision, code: copied } };
+  });
+  return present({ ...spec, functions });
+}
+
+/** True if `live` has every wanted value. Fields that others have added, such as `suspend`, stay. */
+function covers(live: unknown, wanted: unknown): boolean {
+  if (typeof wanted !== "object" || wanted === null) return wanted === undefined || live === wanted;
+  if (typeof live !== "object" || live === null) return false;
+  if (Array.isArray(wanted) && (!Array.isArray(live) || live.length < wanted.length)) return false;
+  const fields = new Map<string, unknown>(Object.entries(live));
+  return Object.entries(wanted).every(([name, value]) => covers(fields.get(name), value));
+}

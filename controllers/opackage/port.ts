@@ -1,0 +1,102 @@
+// The package's way to other clusters. The content of a source or of a bundle part is in memory
+// only while it is copied.
+
+import type { ConfigMap } from "kubernetes-types/core/v1.js";
+
+import { assert } from "#api/base/index.ts";
+import type { RemoteWrite } from "#api/meta/index.ts";
+import { ANNOTATIONS, FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
+import type {
+  Client,
+  Live,
+  PermissionRule,
+  RemoteClusters,
+  RemotePort,
+} from "#controllers/runtime/index.ts";
+import { KINDS, NO_REMOTES } from "#controllers/runtime/index.ts";
+import { present } from "#controllers/objects/index.ts";
+
+import { RUNTIMES } from "./observe.ts";
+import type { RemoteCall } from "./plan/remote.ts";
+
+/** What the controller needs to serve sites. */
+export interface SiteSettings {
+  /** UID of this cluster. */
+  readonly clusterUid: string;
+  readonly remotes: RemoteClusters;
+  /** Reads the ConfigMaps that are copied. */
+  readonly client: Pick<Client, "get">;
+}
+
+/** The port of the controller. */
+export interface SitePort {
+  /** Undefined if sites are not served; then no other cluster can be reached. */
+  readonly settings: SiteSettings | undefined;
+  readonly remote: RemotePort;
+}
+
+/** The right that {@link writeRemote} needs in this cluster. */
+export const READS_SOURCES: PermissionRule = {
+  apiGroups: [""],
+  resources: ["configmaps"],
+  verbs: ["get"],
+  reason: "sources and bundle parts are copied to other clusters",
+};
+
+/** Opens the port. It sees only objects with the label of remote objects. */
+export function openSitePort(settings: SiteSettings | undefined): SitePort {
+  const labelSelector = LABELS.remotePackage;
+  const remote = (settings?.remotes ?? NO_REMOTES).open({
+    fieldManager: FIELD_MANAGERS.opackage,
+    watches: [
+      { kind: RUNTIMES, labelSelector },
+      { kind: KINDS.ConfigMap, labelSelector, metadataOnly: true },
+    ],
+  });
+  return { settings, remote };
+}
+
+/** Makes the writes of one package. Throws if one fails, or if a source has just changed. */
+export async function writeRemote(
+  calls: readonly RemoteCall[],
+  { settings, remote }: SitePort,
+  signal: AbortSignal,
+): Promise<void> {
+  const owner = calls[0]?.owner;
+  assert(settings !== undefined && owner !== undefined, "writes need sites and a package");
+  const contents = new Map<string, Live<ConfigMap>>();
+  const writes: RemoteWrite[] = [];
+  for (const { op, cluster, uid, object, source } of calls) {
+    if (source === undefined) {
+      writes.push({ op, cluster, uid, object });
+      continue;
+    }
+    const key = { namespace: owner.namespace, name: source.name };
+    const found =
+      contents.get(source.name) ?? (await settings.client.get(KINDS.ConfigMap, key, { signal }));
+    if (found?.metadata.resourceVersion !== source.resourceVersion) {
+      throw new Error(`ConfigMap ${source.name} changed while it was copied`);
+    }
+    contents.set(source.name, found);
+    writes.push({ op, cluster, uid, object: withContent(object, found) });
+  }
+  await remote.write(owner, writes, signal);
+}
+
+/** Of the source's metadata, the copy gets only what a ClassRuntime finds its code by. */
+function withContent(copy: RemoteWrite["object"], source: Live<ConfigMap>): RemoteWrite["object"] {
+  const { labels = {}, annotations = {} } = source.metadata;
+  const metadata = {
+    ...copy.metadata,
+    labels: present({
+      ...copy.metadata.labels,
+      [LABELS.classSource]: labels[LABELS.classSource],
+      [LABELS.bundleOf]: labels[LABELS.bundleOf],
+    }),
+    annotations: present({
+      ...copy.metadata.annotations,
+      [ANNOTATIONS.bundleSha256]: annotations[ANNOTATIONS.bundleSha256],
+    }),
+  };
+  return present({ ...copy, metadata, data: source.data, binaryData: source.binaryData });
+}

@@ -1,0 +1,114 @@
+// The ClassRuntime of one deployment in one environment.
+
+import { ANNOTATIONS, apiVersionOf, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
+import type {
+  ClassRuntimeSpec,
+  CollectionShape,
+  Constraints,
+  Enforcement,
+  OPackage,
+  Requirements,
+} from "#api/oaas/v1alpha1/index.ts";
+import { CLASS_RUNTIME, effectiveDeploymentDeletionPolicy } from "#api/oaas/v1alpha1/index.ts";
+import type { Rendered } from "#controllers/objects/index.ts";
+import { metadataOf, nonEmpty, present } from "#controllers/objects/index.ts";
+
+import type { DeploymentPlan, RuntimeTarget } from "../plan/deployments.ts";
+import { gridName } from "../plan/grids.ts";
+import { deployedClass } from "../plan/rules.ts";
+
+/** A ClassRuntime as it is applied: with spec, without status. */
+export interface RenderedRuntime extends Rendered {
+  readonly spec: ClassRuntimeSpec;
+}
+
+/** A site of a group without orders keeps its spec, and has no runtime if it had none. */
+export function renderRuntime(
+  owner: OPackage,
+  plan: DeploymentPlan,
+  target: RuntimeTarget,
+): RenderedRuntime | undefined {
+  const isWaiting = plan.group !== undefined && target.orders === undefined;
+  const spec = isWaiting ? target.existing?.spec : specOf(owner, plan, target);
+  if (spec === undefined) return undefined;
+  const { deployment } = plan;
+  const correlationId = owner.metadata.annotations?.[ANNOTATIONS.correlationId];
+  const planned = (plan.data?.partitions ?? 1) > 1 ? "true" : undefined;
+  return {
+    apiVersion: apiVersionOf(CLASS_RUNTIME),
+    kind: CLASS_RUNTIME.kind,
+    metadata: metadataOf({
+      name: target.name,
+      namespace: owner.metadata.namespace,
+      labels: {
+        [LABELS.instance]: labelValue(deployment.name),
+        [LABELS.managedBy]: MANAGED_BY.oaas,
+        [LABELS.partOf]: labelValue(owner.metadata.name ?? ""),
+        [LABELS.package]: labelValue(owner.metadata.name ?? ""),
+        [LABELS.class]: labelValue(plan.class),
+        [LABELS.environment]: labelValue(target.place.name),
+      },
+      annotations: present({
+        [ANNOTATIONS.correlationId]: correlationId,
+        [ANNOTATIONS.plannedPartitions]: deployment.partitions === undefined ? planned : "false",
+      }),
+    }),
+    spec,
+  };
+}
+
+function specOf(owner: OPackage, plan: DeploymentPlan, target: RuntimeTarget): ClassRuntimeSpec {
+  const { deployment } = plan;
+  return present({
+      class: plan.class,
+      collection: collectionOf(owner, plan, target),
+      constraints: constraintsOf(deployment.constraints),
+      deletionPolicy: effectiveDeploymentDeletionPolicy(deployment),
+      disabledFunctions: nonEmpty(target.member?.disabledFunctions),
+      enforcement: enforcementOf(deployment.enforcement),
+      environment: target.place.name,
+      functions: nonEmpty(plan.functions.map((fn) => fn.spec)),
+      requirements: requirementsOf(deployment.requirements),
+      resolvedClass:
+        plan.resolution &&
+        present({
+          ...deployedClass(owner.spec, plan.resolution),
+          relatedClasses: nonEmpty(plan.related),
+        }),
+      standbyFunctions: nonEmpty(target.member?.standbyFunctions),
+      state: plan.disabled ? ("Disabled" as const) : undefined,
+      telemetry: deployment.telemetry,
+      templateHint: target.member?.template,
+    });
+}
+
+function collectionOf(
+  owner: OPackage,
+  plan: DeploymentPlan,
+  { place, orders }: RuntimeTarget,
+): CollectionShape {
+  return present({
+    grid: gridName(owner, plan.deployment.grid, place.name),
+    group: orders?.group,
+    nodes: orders?.nodes,
+    options: nonEmpty(plan.deployment.options),
+    partitions: plan.data?.partitions,
+    replicas: plan.data?.replicas,
+    shardType: plan.data?.shardType,
+  });
+}
+
+/** What a runtime can do something about: the place is chosen already. */
+function requirementsOf(given: Requirements | undefined): Requirements | undefined {
+  if (given === undefined) return undefined;
+  const { locality: _chosen, ...rest } = given;
+  return Object.keys(rest).length === 0 ? undefined : rest;
+}
+
+function constraintsOf(given: Constraints | undefined): Constraints | undefined {
+  return given === undefined || Object.keys(given).length === 0 ? undefined : given;
+}
+
+function enforcementOf(given: Enforcement | undefined): Enforcement | undefined {
+  return given === undefined || Object.keys(given).length === 0 ? undefined : given;
+}

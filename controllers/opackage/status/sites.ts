@@ -1,0 +1,151 @@
+// The state of a deployment in each of its sites, from its ClassRuntimes and its OdgmGroup.
+
+import { cutText } from "#api/base/index.ts";
+import { conditions as types, REASONS } from "#api/meta/index.ts";
+import type {
+  DeploymentCondition,
+  DeploymentSiteStatus,
+  GroupSiteStatus,
+} from "#api/oaas/v1alpha1/index.ts";
+import { atOrigins, present } from "#controllers/objects/index.ts";
+
+import type { DeploymentPlan } from "../plan/deployments.ts";
+import { groupOrigins } from "../plan/field-origins.ts";
+import type { ObservedPackage } from "../plan/observed.ts";
+import type { RemoteCall } from "../plan/remote.ts";
+import type { Site } from "../plan/sites.ts";
+import type { JudgedRuntime, Told } from "./runtime.ts";
+import { conditionOf, judgeRuntime, whyStalled } from "./runtime.ts";
+
+/** What a site does while it gets no edits. */
+export const KEEPS_RULES = "keeps the code, rules and API keys that it last received";
+
+/** Bounds of the schema. */
+const MESSAGE_MAX = 1024;
+const ROWS_MAX = 32;
+
+/** What the sites of a deployment report. */
+export interface JudgedSites {
+  /** One for each site that counts, and one for the group. */
+  readonly judged: readonly JudgedRuntime[];
+  /** Empty for a deployment in one environment of this cluster. */
+  readonly rows: readonly DeploymentSiteStatus[];
+}
+
+/** `calls` are the writes that other clusters have not had yet. */
+export function judgeSites(
+  observed: ObservedPackage,
+  plan: DeploymentPlan,
+  calls: readonly RemoteCall[],
+): JudgedSites {
+  const sites = plan.sites.map((site) => ({ site, ...judgeSite(observed, plan, site, calls) }));
+  const isPlain = plan.group === undefined && !plan.sites.some(({ place }) => place.remote);
+  const rows = isPlain ? [] : sites.map((one) => rowOf(observed, plan, one.site, one));
+  const counting = sites.filter(({ site }) => site.state !== "Lost");
+  return { judged: [...counting, ...judgeGroup(plan)], rows: rows.slice(0, ROWS_MAX) };
+}
+
+function judgeSite(
+  observed: ObservedPackage,
+  plan: DeploymentPlan,
+  site: Site,
+  calls: readonly RemoteCall[],
+): JudgedRuntime {
+  const { place } = site;
+  const row = groupRowOf(plan, site);
+  const troubled = (condition: DeploymentCondition, { reason, message }: Told): JudgedRuntime => {
+    const where = `${plan.deployment.name} in ${place.name}`;
+    return { condition, trouble: { reason, message: `${where}: ${message}` } };
+  };
+  if (site.state === "Lost") {
+    const message = "its data was given up; remove the environment from the deployment";
+    return troubled("Down", { reason: REASONS.Lost, message });
+  }
+  if (place.problem !== undefined) {
+    const { reason, message } = place.problem;
+    const waits = site.isRemoved ? "its runtime is deleted when it answers" : `it ${KEEPS_RULES}`;
+    const condition = row?.state === "Unreachable" ? "Down" : "Pending";
+    return troubled(condition, { reason, message: `${message}; ${waits}` });
+  }
+  const unwritten = calls.filter(({ cluster }) => cluster === place.name);
+  const failure = observed.remotes?.get(place.name)?.writeFailure;
+  if (unwritten.length > 0 && failure !== undefined) {
+    return troubled("Pending", { ...failure, message: `${failure.message}; it ${KEEPS_RULES}` });
+  }
+  const target = plan.runtimes.find(({ name }) => name === site.name);
+  if (target === undefined) {
+    return troubled("Deploying", { reason: REASONS.Deleting, message: "its runtime is being deleted" });
+  }
+  if (plan.group !== undefined && target.orders === undefined) {
+    const message = row?.message ?? "waiting for its number in the OdgmGroup";
+    return troubled("Pending", { reason: REASONS.WaitingForChildren, message });
+  }
+  if (unwritten.some(({ object }) => object.metadata.name === site.name)) {
+    const message = "its runtime is being written";
+    return troubled("Deploying", { reason: REASONS.Progressing, message });
+  }
+  const judged = judgeRuntime(observed, plan, target);
+  if (site.state === "Active" || judged.trouble !== undefined) return judged;
+  const message = row?.message ?? "its replicas move to the other sites";
+  return troubled("Deploying", { reason: REASONS.Moving, message });
+}
+
+function judgeGroup(plan: DeploymentPlan): readonly JudgedRuntime[] {
+  if (plan.group === undefined) return [];
+  const { existing: group } = plan.group;
+  const tell = (reason: string, message: string): Told => {
+    return { reason, message: `${plan.deployment.name}: ${message}` };
+  };
+  const stalled = group && conditionOf(group, types.STALLED);
+  const isDown = group !== undefined && conditionOf(group, types.DATA_READY)?.status === "False";
+  if (stalled?.status === "True") {
+    const problems = atOrigins(group?.status?.problems ?? [], groupOrigins(plan));
+    const told = tell(REASONS.ChildStalled, whyStalled(stalled, problems));
+    return [{ condition: isDown ? "Down" : "Pending", trouble: { ...told, stalled: told } }];
+  }
+  const ready = group && conditionOf(group, types.READY);
+  if (ready?.status === "True") return [];
+  const trouble =
+    ready === undefined
+      ? tell(REASONS.WaitingForChildren, "its OdgmGroup has not reported yet")
+      : tell(ready.reason, ready.message);
+  return [{ condition: "Pending", trouble }];
+}
+
+function groupRowOf({ group }: DeploymentPlan, { place }: Site): GroupSiteStatus | undefined {
+  return group?.existing?.status?.sites?.find(({ environment }) => environment === place.name);
+}
+
+function rowOf(
+  { environments }: ObservedPackage,
+  plan: DeploymentPlan,
+  site: Site,
+  { condition, trouble }: JudgedRuntime,
+): DeploymentSiteStatus {
+  const environment = site.place.name;
+  const row = groupRowOf(plan, site);
+  const where = `${plan.deployment.name} in ${environment}: `;
+  const message = trouble?.message.slice(where.length) ?? row?.message;
+  return present({
+    environment,
+    number: row?.number,
+    condition,
+    state: stateOf(plan, site, row),
+    message: message && cutText(message, MESSAGE_MAX),
+    replicas: row?.replicas,
+    leaders: row?.leaders,
+    ifLost: plan.group === undefined ? ("Data" as const) : row?.ifLost,
+    gatewayAddress: environments.get(environment)?.spec.gatewayAddress,
+  });
+}
+
+function stateOf(
+  { group }: DeploymentPlan,
+  { state, place, existing }: Site,
+  row: GroupSiteStatus | undefined,
+): DeploymentSiteStatus["state"] {
+  if (state === "Lost") return "Lost";
+  if (place.problem !== undefined) return "Unreachable";
+  if (group !== undefined) return row?.state ?? "Joining";
+  return existing?.status?.acceptedGeneration === undefined ? "Joining" : "Ready";
+}
