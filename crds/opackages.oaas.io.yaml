@@ -1042,9 +1042,9 @@ spec:
                     type: object
                     properties:
                       assignments:
-                        description: "Members of each partition by id: one entry per partition, in their order. Not served
-                          yet: it chooses among several environments, and the only member of a
-                          deployment holds every partition."
+                        description: "Members of each partition by id: one entry per partition, in their order. It needs
+                          several sites. The entries of `environments` have the ids 1, 2 and so on.
+                          `shardIds` is not served."
                         type: array
                         items:
                           description: Members of one partition.
@@ -1085,7 +1085,9 @@ spec:
                         maxItems: 4096
                         x-kubernetes-list-type: atomic
                       availableEnvironments:
-                        description: "Environments that planning may choose from. Default: all."
+                        description: "Environments that planning may choose from, once: the fewest that reach
+                          requirements.availability. Default: one of the environments of this
+                          cluster."
                         type: array
                         items:
                           description: A DNS label (RFC 1123).
@@ -1221,8 +1223,9 @@ spec:
                             minimum: 0
                             maximum: 86400
                       environments:
-                        description: "Environments in which it runs. Default: chosen by the operator. More than one is not
-                          served yet: data pods replicate only within one environment."
+                        description: "Environments in which it runs, called its sites. New Basic data lives in the first. A
+                          site that is removed from the list is drained. Default: chosen by the
+                          operator."
                         type: array
                         items:
                           description: A DNS label (RFC 1123).
@@ -1242,19 +1245,18 @@ spec:
                         minLength: 1
                         maxLength: 63
                       members:
-                        description: "Alternative to environments, with settings for each environment. More than one is not
-                          served yet: data pods replicate only within one environment."
+                        description: Alternative to environments, with settings for each environment.
                         type: array
                         items:
                           description: One environment of a deployment.
                           type: object
                           properties:
                             allPartitions:
-                              description: Whether it must hold a replica of every partition, which the only member of a
-                                deployment always does. Default false.
+                              description: Whether it must hold a replica of every partition. Default false.
                               type: boolean
                             disabledFunctions:
-                              description: Functions that are not served there.
+                              description: Functions that are not served there. Among several sites, one that holds Raft replicas
+                                cannot disable any, because it may lead.
                               type: array
                               items:
                                 description: Name of a function in its package; may contain dots ("Record.echo").
@@ -1270,15 +1272,14 @@ spec:
                               minLength: 1
                               maxLength: 63
                             id:
-                              description: Number of the member, unique in the deployment. It has no effect yet, because a
-                                deployment has one member.
+                              description: The number by which `assignments` name it, unique in the deployment.
                               type: integer
                               format: int32
                               minimum: 1
                               maximum: 2147483647
                             maxShards:
                               description: "Maximum number of partition replicas that it holds; -1: no limit. A deployment is
-                                refused if its only member cannot hold partitions times replicas.
+                                refused if its members cannot hold partitions times replicas.
                                 Default -1."
                               type: integer
                               format: int32
@@ -1349,7 +1350,9 @@ spec:
                         minimum: 1
                         maximum: 4096
                       replicas:
-                        description: Replicas of each partition. Default 1, unless requirements or consistency need more.
+                        description: Replicas of each partition, over all sites. Default 1, unless requirements or
+                          consistency need more. With several sites, Mst has one per site and Raft
+                          has 3 or 5.
                         type: integer
                         format: int32
                         minimum: 1
@@ -3689,6 +3692,17 @@ spec:
                           maxLength: 63
                         maxItems: 32
                         x-kubernetes-list-type: atomic
+                      fatalLosses:
+                        description: The sites whose permanent loss the class would not survive without a backup.
+                        type: array
+                        items:
+                          description: A DNS label (RFC 1123).
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          minLength: 1
+                          maxLength: 63
+                        maxItems: 32
+                        x-kubernetes-list-type: atomic
                       message:
                         description: Human-readable details.
                         type: string
@@ -3718,6 +3732,82 @@ spec:
                           - Basic
                           - Mst
                           - Raft
+                      sites:
+                        description: One row per site. Unset for a deployment in one environment of this cluster.
+                        type: array
+                        items:
+                          description: Observed state of a deployment in one environment.
+                          type: object
+                          properties:
+                            condition:
+                              description: State of its functions and data pods.
+                              type: string
+                              enum:
+                                - Pending
+                                - Deploying
+                                - Running
+                                - Down
+                                - Deleted
+                            environment:
+                              description: The environment.
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              minLength: 1
+                              maxLength: 63
+                            gatewayAddress:
+                              description: The gatewayAddress of its Environment.
+                              type: string
+                              pattern: ^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?):[0-9]{1,5}$
+                              maxLength: 260
+                            ifLost:
+                              description: What its permanent loss would cost, as the data is placed now.
+                              type: string
+                              enum:
+                                - Nothing
+                                - RecentWrites
+                                - Data
+                            leaders:
+                              description: Raft partitions that it leads.
+                              type: integer
+                              format: int32
+                              minimum: 0
+                              maximum: 2147483647
+                            message:
+                              description: Cause of the state.
+                              type: string
+                              maxLength: 1024
+                            number:
+                              description: Its number in the OdgmGroup, never reused.
+                              type: integer
+                              format: int32
+                              minimum: 0
+                              maximum: 3000
+                            replicas:
+                              description: Replicas that it holds, over all partitions.
+                              type: integer
+                              format: int32
+                              minimum: 0
+                              maximum: 2147483647
+                            state:
+                              description: "As in the OdgmGroup, with two additions. Unreachable also means that its API server
+                                cannot be used. Lost: its data was given up."
+                              type: string
+                              enum:
+                                - Joining
+                                - Ready
+                                - Behind
+                                - Unreachable
+                                - Refused
+                                - Draining
+                                - Removed
+                                - Lost
+                          required:
+                            - environment
+                            - state
+                        maxItems: 32
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys:
+                          - environment
                       why:
                         description: Reasons for the planned values, one sentence per decision.
                         type: array
@@ -3740,6 +3830,30 @@ spec:
                   format: int64
                   minimum: -1
                   maximum: 9007199254740991
+                remoteRuntimes:
+                  description: ClassRuntimes that the package may have in other clusters. Its deletion waits for them.
+                  type: array
+                  items:
+                    description: A ClassRuntime in another cluster.
+                    type: object
+                    properties:
+                      deployment:
+                        description: Name of its deployment.
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        minLength: 1
+                        maxLength: 63
+                      environment:
+                        description: Its environment.
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        minLength: 1
+                        maxLength: 63
+                    required:
+                      - deployment
+                      - environment
+                  maxItems: 2048
+                  x-kubernetes-list-type: atomic
                 resourceRefs:
                   description: Objects that the package made.
                   type: array

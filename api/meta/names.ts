@@ -97,6 +97,8 @@ export const ANNOTATIONS = {
    * "false": the user has written them, which ends such a record.
    */
   plannedPartitions: "oaas.io/planned-partitions",
+  /** On an object that a hub has written to another cluster: digest of what it wanted there. */
+  remoteDigest: "oaas.io/remote-digest",
   /** Source of a class, in the template of its pods: each revision keeps its own. */
   classSource: "oaas.io/class-source",
   /** On a part of a bundle: the bundle's digest. */

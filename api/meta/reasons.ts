@@ -83,6 +83,7 @@ export const REASONS = {
   // Accepted settings without effect.
   UnknownOption: "UnknownOption",
   NoEffect: "NoEffect",
+  DifferentSites: "DifferentSites",
   // Measurements.
   NoData: "NoData",
   NoCollector: "NoCollector",

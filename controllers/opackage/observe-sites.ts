@@ -114,9 +114,11 @@ function inheritedRuntimes(observed: ObservedPackage, reader: Reader): readonly 
     namedEnvironments(deployment).flatMap((environment) => {
       const name = runtimeName(key, deployment.name, environment);
       const found = reader.get(RUNTIMES, { namespace: key.namespace, name });
-      const isLocal = observed.environments.get(environment)?.spec.kubeconfigSecretRef === undefined;
+      const isLocal =
+        observed.environments.get(environment)?.spec.kubeconfigSecretRef === undefined;
       const isInherited = found?.metadata.labels?.[LABELS.remotePackage] !== undefined;
-      return isLocal && isInherited && !observed.runtimes.includes(found) ? [found] : [];
+      const isOwned = observed.runtimes.some(({ metadata }) => metadata.name === name);
+      return isLocal && isInherited && !isOwned ? [found] : [];
     }),
   );
 }

@@ -327,7 +327,9 @@ describe("edits", () => {
     const found = world.server.read(PACKAGES, key("quickstart"));
     expect(conditionOf(found, "Stalled")).toMatchObject({
       reason: "Unsupported",
-      message: expect.stringMatching(/^spec.deployments\[0\].assignments: not served/),
+      message: expect.stringMatching(
+        /^spec.deployments\[0\].assignments\[0\].shardIds: not served/,
+      ),
     });
     expect(conditionOf(found, "Planned")).toMatchObject({
       status: "False",

@@ -1,7 +1,7 @@
 // ClassRuntime: its identity as a kind, and what unset fields mean.
 
 import type { KindId } from "../../meta/index.ts";
-import { OAAS_GROUP } from "../../meta/index.ts";
+import { childName, OAAS_GROUP } from "../../meta/index.ts";
 
 import type { Addon, ClassRuntimeSpec } from "./class-runtime.ts";
 import { effectiveCollection } from "./collection-spec.funcs.ts";
@@ -50,4 +50,15 @@ export function effectiveClassRuntime(spec: ClassRuntimeSpec): EffectiveClassRun
         })
       : undefined,
   };
+}
+
+/** Name of the OdgmCollection of the ClassRuntime with this namespace and name. */
+export function collectionNameOf(namespace: string, runtime: string): string {
+  return childName({
+    childKind: "OdgmCollection",
+    namespace,
+    parentKind: "ClassRuntime",
+    parentName: runtime,
+    childKey: "",
+  });
 }

@@ -3,7 +3,7 @@
 
 import { ANNOTATIONS, childName, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
 import type { ClassRuntime, CodeBundle } from "#api/oaas/v1alpha1/index.ts";
-import { DEFAULT_ENVIRONMENT, parseClassRef } from "#api/oaas/v1alpha1/index.ts";
+import { collectionNameOf, DEFAULT_ENVIRONMENT, parseClassRef } from "#api/oaas/v1alpha1/index.ts";
 
 /** Component label of a function's pods. */
 export const FUNCTION_COMPONENT = "function";
@@ -35,13 +35,7 @@ export function functionChildName(
 
 /** Name of the runtime's OdgmCollection. */
 export function collectionName(runtime: ClassRuntime): string {
-  return childName({
-    childKind: "OdgmCollection",
-    namespace: namespaceOf(runtime),
-    parentKind: "ClassRuntime",
-    parentName: nameOf(runtime),
-    childKey: "",
-  });
+  return collectionNameOf(namespaceOf(runtime), nameOf(runtime));
 }
 
 /** Names of the immutable copies of a bundle's parts, in order. Each version has its own. */
