@@ -132,6 +132,7 @@ export const FIELD_MANAGERS = {
   scaleToZero: "oaas-scale-to-zero",
   addresses: "oaas-addresses",
   certificates: "oaas-certificates",
+  sites: "oaas-sites",
   ostTarget: "rawstor-ost-target",
   rawstorVolume: "rawstor-volume",
 } as const;

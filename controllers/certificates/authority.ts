@@ -46,6 +46,15 @@ export const defaultAuthorityPolicy: AuthorityPolicy = {
   propagationMs: 15 * 60 * 1000,
 };
 
+/**
+ * The policy of a cluster with peers. They learn a new CA only through the hub, which may be away
+ * for long, so the CA signs after 60 days, or halfway to the end of a shorter-lived one.
+ */
+export function policyWithPeers(policy: AuthorityPolicy): AuthorityPolicy {
+  const waitMs = Math.min(60 * DAY_MS, policy.authorityLifetimeMs / 6);
+  return { ...policy, propagationMs: Math.max(policy.propagationMs, waitMs) };
+}
+
 /** What rotation does next; `keep` until `recheckAtMs`. */
 export type AuthorityStep =
   | { readonly kind: "keep"; readonly recheckAtMs: number }

@@ -1,6 +1,8 @@
 import type { Clock, Logger } from "#api/base/index.ts";
 import { errorReasons, PlatformError } from "#api/base/index.ts";
 import { ANNOTATIONS, CERTIFICATE_ANNOTATIONS, LABELS } from "#api/meta/index.ts";
+import type { Peer } from "#api/workload/peers.ts";
+import { encodePeers, PEERS_FILE } from "#api/workload/peers.ts";
 
 import type { AuthorityPolicy, AuthorityState } from "./authority.ts";
 import type { LeafFiles } from "./secret-data.ts";
@@ -12,6 +14,7 @@ import {
   fingerprint,
   issueLeaf,
   planAuthority,
+  policyWithPeers,
   renewAtMs,
   trustBundle,
 } from "./authority.ts";
@@ -34,6 +37,7 @@ export interface LeafRequest {
 /** Which CA is trusted now, and which one signs. */
 export interface KeptTrust {
   readonly clusterUid: string;
+  /** Fingerprint of the own CAs and of the peers document, so that a change reissues leaves. */
   readonly bundle: string;
   readonly issuer: string;
 }
@@ -101,6 +105,11 @@ export interface KeeperOptions {
   readonly log: Logger;
   /** Called whenever what must be trusted has changed. */
   readonly onTrustChanged: () => void;
+  /**
+   * The other clusters; none if not given. Call `changed` when they change. Nothing is issued while
+   * it returns undefined, because a Secret without its peers would cut a program off from them.
+   */
+  readonly peers?: () => readonly Peer[] | undefined;
 }
 
 /**
@@ -108,13 +117,15 @@ export interface KeeperOptions {
  * issues others on request. Every replica reads; only the leader writes.
  *
  * The CA's Secret: tls.crt, tls.key (signs), next.crt, next.key (trusted, signs later),
- * previous.crt (trusted). Leaf Secrets: ca.crt (bundle), tls.crt, tls.key, and what the leaf wants
- * beside them.
+ * previous.crt (trusted). Leaf Secrets: ca.crt (bundle), tls.crt, tls.key, peers.json if there
+ * are other clusters, and what the leaf wants beside them. ca.crt never holds a peer's CA.
  */
 export class CertificateKeeper {
   readonly #options: KeeperOptions;
   #authority: AuthorityState | undefined;
   #trust: KeptTrust | undefined;
+  /** The peers that `#trust` stands for; set with it. */
+  #peers: readonly Peer[] = [];
   /** Of the certificate in each Secret that is known: when it ends. */
   readonly #expiry = new Map<string, number>();
   #leading = false;
@@ -168,8 +179,10 @@ export class CertificateKeeper {
   }
 
   async #pass(): Promise<void> {
+    const peers = this.#options.peers === undefined ? [] : this.#options.peers();
+    if (peers === undefined) return;
     try {
-      this.#read();
+      this.#read(peers);
       if (this.#leading) this.#recheck(await this.#write());
     } catch (cause) {
       // Written anew from what is there then: nothing was lost, only time.
@@ -188,7 +201,7 @@ export class CertificateKeeper {
   }
 
   /** Takes over what the Secrets say. */
-  #read(): void {
+  #read(peers: readonly Peer[]): void {
     const { store, leaves, authority: name, clusterUid } = this.#options;
     for (const { secretName, identity, onLeaf } of leaves) {
       const leaf = decodeLeaf(store.get(secretName)?.data, identity);
@@ -207,7 +220,8 @@ export class CertificateKeeper {
     if (this.#authority === undefined) return;
     const { certificatePem } = this.#authority.current;
     this.#expiry.set(name, certificateValidity(certificatePem).notAfterMs);
-    const bundle = fingerprint(trustBundle(this.#authority));
+    this.#peers = peers.filter(({ cluster }) => cluster !== clusterUid);
+    const bundle = trustFingerprint(trustBundle(this.#authority), peersData(this.#peers));
     const issuer = fingerprint(certificatePem);
     if (this.#trust?.bundle === bundle && this.#trust.issuer === issuer) return;
     this.#trust = { clusterUid, bundle, issuer };
@@ -216,7 +230,9 @@ export class CertificateKeeper {
 
   /** Brings the Secrets to what they shall be; answers when to look again. */
   async #write(): Promise<number> {
-    const { policy, clock } = this.#options;
+    const { clock } = this.#options;
+    const hasPeers = this.#peers.some(({ isRevoked }) => !isRevoked);
+    const policy = hasPeers ? policyWithPeers(this.#options.policy) : this.#options.policy;
     const authority = this.#authority;
     if (authority === undefined) {
       await this.#storeAuthority(
@@ -263,7 +279,7 @@ export class CertificateKeeper {
     const good =
       present !== undefined &&
       leaf !== undefined &&
-      fingerprint(leaf.caPem) === this.#trust?.bundle &&
+      trustFingerprint(leaf.caPem, present.data) === this.#trust?.bundle &&
       Object.entries(extra).every(([key, value]) => present.data[key] === value) &&
       present.annotations[CERTIFICATE_ANNOTATIONS.bundle] === this.#trust?.bundle &&
       present.annotations[CERTIFICATE_ANNOTATIONS.issuer] === this.#trust?.issuer &&
@@ -288,6 +304,7 @@ export class CertificateKeeper {
     const pair = await issueLeaf(authority.current, request.identity, policy, clock.nowMs());
     const validity = certificateValidity(pair.certificatePem);
     const bundle = trustBundle(authority);
+    const peers = peersData(this.#peers);
     return {
       namespace: request.namespace,
       name: request.secretName,
@@ -295,18 +312,27 @@ export class CertificateKeeper {
       annotations: {
         [ANNOTATIONS.certificateExpiry]: new Date(validity.notAfterMs).toISOString(),
         [CERTIFICATE_ANNOTATIONS.renewAt]: new Date(renewAtMs(validity)).toISOString(),
-        [CERTIFICATE_ANNOTATIONS.bundle]: fingerprint(bundle),
+        [CERTIFICATE_ANNOTATIONS.bundle]: trustFingerprint(bundle, peers),
         [CERTIFICATE_ANNOTATIONS.issuer]: fingerprint(authority.current.certificatePem),
       },
       data: {
         "ca.crt": bundle,
         "tls.crt": pair.certificatePem,
         "tls.key": pair.privateKeyPem,
+        ...peers,
         ...extra,
       },
       ...(request.owner === undefined ? {} : { owner: request.owner }),
     };
   }
+}
+
+function peersData(peers: readonly Peer[]): Readonly<Record<string, string>> {
+  return peers.length === 0 ? {} : { [PEERS_FILE]: encodePeers(peers) };
+}
+
+function trustFingerprint(bundle: string, data: Readonly<Record<string, string>>): string {
+  return fingerprint(bundle + (data[PEERS_FILE] ?? ""));
 }
 
 /**

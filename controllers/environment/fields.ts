@@ -6,7 +6,10 @@ export const ENVIRONMENT_SERVED: readonly string[] = [
   "availability",
   "cordoned",
   "defaultTemplate",
+  "gatewayAddress",
+  "kubeconfigSecretRef",
   "nodeSelector",
+  "peerAddress",
   "prometheusAccess",
   "prometheusUrl",
   "region",
@@ -17,9 +20,11 @@ export const ENVIRONMENT_SERVED: readonly string[] = [
 ];
 
 /** Fields that the kind has and that are not served yet, as in the table above. */
-export const ENVIRONMENT_UNSERVED: readonly string[] = [
-  "gatewayAddress",
-  "kubeconfigSecretRef",
-  "peerAddress",
-  "remoteNamespace",
+export const ENVIRONMENT_UNSERVED: readonly string[] = ["remoteNamespace"];
+
+/** Served fields that need the operator's flag `--sites`. */
+export const ENVIRONMENT_SITE_FIELDS: readonly string[] = [
+  "spec.kubeconfigSecretRef",
+  "spec.gatewayAddress",
+  "spec.peerAddress",
 ];

@@ -16,6 +16,8 @@ import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
 import type { ObservedEnvironment } from "./plan.ts";
+import { rivalOf } from "./plan/site.ts";
+import type { SitesPort } from "./port.ts";
 
 /** Environments. */
 export const ENVIRONMENTS = defineKind<Environment>(ENVIRONMENT);
@@ -23,12 +25,18 @@ export const ENVIRONMENTS = defineKind<Environment>(ENVIRONMENT);
 export const RUNTIMES = defineKind<ClassRuntime>(CLASS_RUNTIME);
 
 /** Reads an environment, its nodes and what is placed there; undefined if it is gone. */
-export function observe(key: ObjectKey, reader: Reader): ObservedEnvironment | undefined {
+export function observe(
+  key: ObjectKey,
+  reader: Reader,
+  sites?: SitesPort,
+): ObservedEnvironment | undefined {
   const environment = reader.get(ENVIRONMENTS, key);
   if (environment === undefined) return undefined;
   const { nodeSelector } = effectiveEnvironment(environment.spec);
   return {
     environment,
+    site: environment.spec.kubeconfigSecretRef && sites?.observe(environment),
+    rival: rivalOf(environment, reader.list(ENVIRONMENTS)),
     nodes: reader.list(KINDS.Node, { labels: nodeSelector }),
     runtimes: reader
       .list(RUNTIMES)
@@ -56,6 +64,12 @@ export function allEnvironments(
   reader: Reader,
 ): readonly ObjectKey[] {
   return reader.list(ENVIRONMENTS).map(({ metadata }) => ({ namespace: "", name: metadata.name }));
+}
+
+/** The environments whose peerAddress may conflict with that of a changed one. */
+export function withPeerAddress(_changed: Live<Environment>, reader: Reader): readonly ObjectKey[] {
+  const addressed = reader.list(ENVIRONMENTS).filter(({ spec }) => spec.peerAddress !== undefined);
+  return addressed.map(({ metadata }) => ({ namespace: "", name: metadata.name }));
 }
 
 /** The environment in which a runtime is placed. */

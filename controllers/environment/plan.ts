@@ -3,6 +3,8 @@
 import type { Environment } from "#api/oaas/v1alpha1/index.ts";
 import type { Node } from "kubernetes-types/core/v1.js";
 
+import type { ObservedSite } from "./plan/site.ts";
+
 /** All reads of one pass. */
 export interface ObservedEnvironment {
   readonly environment: Environment;
@@ -12,6 +14,10 @@ export interface ObservedEnvironment {
   readonly runtimes: number;
   /** The programs of the platform itself: operators and gateways. */
   readonly platform: readonly PlatformProgram[];
+  /** Only for another cluster, which is then described by nothing else here. */
+  readonly site?: ObservedSite | undefined;
+  /** An older Environment of the same cluster that names another peerAddress. */
+  readonly rival?: Environment | undefined;
 }
 
 /** One Deployment of the platform. */

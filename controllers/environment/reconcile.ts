@@ -2,10 +2,11 @@
 
 import { FIELD_MANAGERS } from "#api/meta/index.ts";
 import type { Environment } from "#api/oaas/v1alpha1/index.ts";
+import { SITES_PREVIEW } from "#api/oaas/v1alpha1/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
-import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
+import { defineController, KINDS, refuseFields, watch } from "#controllers/runtime/index.ts";
 
-import { ENVIRONMENT_SERVED, ENVIRONMENT_UNSERVED } from "./fields.ts";
+import { ENVIRONMENT_SERVED, ENVIRONMENT_SITE_FIELDS, ENVIRONMENT_UNSERVED } from "./fields.ts";
 import {
   allEnvironments,
   environmentOf,
@@ -14,22 +15,27 @@ import {
   observe,
   PLATFORM_SELECTOR,
   RUNTIMES,
+  withPeerAddress,
 } from "./observe.ts";
 import type { EnvironmentDefaults, EnvironmentPlan, ObservedEnvironment } from "./plan.ts";
 import { plan } from "./plan.ts";
+import type { SitesPort } from "./port.ts";
 import { render } from "./render.ts";
 import type { EnvironmentFields } from "./status.ts";
 import { computeStatus } from "./status.ts";
 
-/** The controller of Environment. */
-export function environmentController(defaults: EnvironmentDefaults): AnyController {
-  return defineController<
+/** The controller of Environment. Without `sites` it refuses the fields for other clusters. */
+export function environmentController(
+  defaults: EnvironmentDefaults,
+  sites?: SitesPort,
+): AnyController {
+  const controller = defineController<
     Environment,
     ObservedEnvironment,
     EnvironmentPlan,
     EnvironmentFields,
     never,
-    undefined,
+    SitesPort | undefined,
     EnvironmentDefaults
   >({
     name: "environment",
@@ -38,6 +44,7 @@ export function environmentController(defaults: EnvironmentDefaults): AnyControl
     children: [],
     watches: [
       watch({ kind: KINDS.Node, wakes: allEnvironments }),
+      watch({ kind: ENVIRONMENTS, wakes: withPeerAddress }),
       watch({ kind: RUNTIMES, wakes: environmentOf }),
       watch({
         kind: KINDS.Deployment,
@@ -49,11 +56,14 @@ export function environmentController(defaults: EnvironmentDefaults): AnyControl
     permissions: [],
     served: ENVIRONMENT_SERVED,
     unserved: ENVIRONMENT_UNSERVED,
-    port: undefined,
+    sources: sites === undefined ? [] : [sites],
+    port: sites,
     defaults,
     observe,
     plan,
     render,
     computeStatus,
   });
+  if (sites !== undefined) return controller;
+  return refuseFields(controller, ENVIRONMENT_SITE_FIELDS, SITES_PREVIEW);
 }

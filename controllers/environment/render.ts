@@ -1,4 +1,20 @@
-/** An Environment has no children. */
-export function render(): readonly [] {
-  return [];
+import { parseHostPort } from "#api/workload/gateway.ts";
+import type { Problem } from "#controllers/objects/index.ts";
+import { invalid } from "#controllers/objects/index.ts";
+
+import type { ObservedEnvironment } from "./plan.ts";
+
+/** An Environment has no children. It is refused if its relay cannot be the one of its cluster. */
+export function render({
+  environment,
+  rival,
+}: ObservedEnvironment): readonly [] | { readonly refused: Problem } {
+  const { peerAddress } = environment.spec;
+  if (peerAddress !== undefined && parseHostPort(peerAddress) === undefined) {
+    return { refused: invalid("spec.peerAddress", "the port must be at most 65535") };
+  }
+  if (rival === undefined) return [];
+  const other = `Environment ${rival.metadata.name ?? ""} names ${rival.spec.peerAddress ?? ""}`;
+  const message = `${other}, and a cluster has one relay; use the same address`;
+  return { refused: invalid("spec.peerAddress", message) };
 }

@@ -9,6 +9,7 @@ import { ASSUMED_AVAILABILITY, effectiveEnvironment } from "#api/oaas/v1alpha1/i
 import { sumQuantities } from "#controllers/objects/index.ts";
 
 import { availabilityOf, computeUptime } from "./status/availability.ts";
+import { remoteStatus } from "./status/remote.ts";
 import type { EnvironmentPlan, ObservedEnvironment, PlatformProgram } from "./plan.ts";
 
 /** Status fields besides conditions and observedGeneration. */
@@ -34,6 +35,11 @@ export function computeStatus(
   const ready = observed.nodes.filter(isReady);
   const accepted =
     outcome.kind === "applied" ? (metadata.generation ?? 0) : status?.acceptedGeneration;
+  if (observed.site !== undefined) {
+    const { fields, conditions } = remoteStatus(observed.environment, observed.site);
+    const acceptance = accepted === undefined ? {} : { acceptedGeneration: accepted };
+    return { fields: { ...acceptance, ...fields }, conditions };
+  }
   const uptime =
     spec.availability === undefined
       ? computeUptime(status?.uptime, observed.nodes, now)

@@ -729,7 +729,7 @@ describe("environments", () => {
     const found = world.server.read(ENVIRONMENTS, { namespace: "", name: "far" });
     expect(conditionOf(found, "Stalled")).toMatchObject({
       reason: "Unsupported",
-      message: "spec.kubeconfigSecretRef: not served yet",
+      message: expect.stringMatching(/^spec.kubeconfigSecretRef: not served yet: .* --sites/),
     });
   });
 });

@@ -12,7 +12,7 @@ export {
 } from "./kinds/kind.ts";
 export type { Kind, KubeObject, Live, LiveObject, ObjectKey } from "./kinds/kind.ts";
 export type { ConditionDraft } from "#api/meta/index.ts";
-export { child, defineController, index, watch } from "./controller/types.ts";
+export { child, defineController, index, refuseFields, watch } from "./controller/types.ts";
 export type {
   AnyController,
   Change,
@@ -44,6 +44,8 @@ export {
   leasePermissions,
   requiredPermissions,
 } from "./controller/permissions.ts";
+export { parseInlineKubeconfig } from "./client/inline-kubeconfig.ts";
+export { KubeconfigError } from "./client/kubeconfig.ts";
 export { explainField } from "./fields/explain.ts";
 export type { KnownFields } from "./fields/explain.ts";
 export { findUnsupported } from "./fields/unsupported.ts";

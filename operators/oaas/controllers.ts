@@ -12,6 +12,7 @@ import { KubeBundlePort } from "#controllers/class-runtime/bundle-port.ts";
 import { ENVIRONMENTS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
 import type { GoalsPort, RulesPort } from "#controllers/class-runtime/port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
+import type { SitesPort } from "#controllers/environment/port.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
 import type { IssuerPort } from "#controllers/issuer/port.ts";
 import { issuerController } from "#controllers/issuer/reconcile.ts";
@@ -24,7 +25,13 @@ import { odgmCollectionController } from "#controllers/odgm-collection/reconcile
 import { COLLECTION } from "#controllers/odgm-collection/observe.ts";
 import type { CollectionKey, CollectionPort } from "#controllers/odgm-collection/port.ts";
 import { opackageController } from "#controllers/opackage/reconcile.ts";
-import type { AnyController, Live, Manager, OperatorParts } from "#controllers/runtime/index.ts";
+import type {
+  AnyController,
+  Live,
+  Manager,
+  OperatorParts,
+  RemoteClusters,
+} from "#controllers/runtime/index.ts";
 import {
   applyUserIds,
   imageBeside,
@@ -51,8 +58,10 @@ import { RoutingServer } from "./grpc/routing-server.ts";
 import { ClusterIssuer } from "./issuers/cluster-issuer.ts";
 import { fetchDocument } from "./issuers/documents.ts";
 import type { OperatorOptions } from "./options.ts";
-import { RelayTargets } from "./relay-targets.ts";
 import { Routing } from "./routing.ts";
+import { withoutSites } from "./sites/gate.ts";
+import { OwnSite } from "./sites/own-site.ts";
+import { serveSites } from "./sites/serve.ts";
 import { zeroScaler } from "./zero/scaler.ts";
 
 type Parts = OperatorParts<OperatorOptions>;
@@ -72,11 +81,15 @@ export interface ControllerSettings extends Pick<
   readonly rules?: RulesPort;
   /** Absent where the controllers are only listed. */
   readonly bundles?: BundlePort;
+  /** The other clusters. Absent without `--sites`; the fields for sites are then refused. */
+  readonly hub?: (SitesPort & { readonly remotes: RemoteClusters }) | undefined;
 }
 
 interface Certificates {
   readonly own: OwnCertificate;
   readonly keeper: CertificateKeeper;
+  /** Undefined without `--sites`. */
+  readonly site: OwnSite | undefined;
   /** Set before the manager runs: who must hear of a new CA. */
   onTrustChanged: () => void;
 }
@@ -93,7 +106,12 @@ function certificates({ manager, options, clusterUid, log }: Parts): Certificate
   const store = new KubeSecretStore(manager.client, (name) =>
     view.reader.get<Secret>(KINDS.Secret, { namespace: options.namespace, name }),
   );
-  const keeper = new CertificateKeeper({
+  const { namespace } = options;
+  const caBundle = (): string | undefined => keeper.bundle;
+  const site = options.sites
+    ? new OwnSite({ manager, namespace, clusterUid, caBundle, log })
+    : undefined;
+  const keeper: CertificateKeeper = new CertificateKeeper({
     namespace: options.namespace,
     clusterUid,
     policy: {
@@ -106,18 +124,23 @@ function certificates({ manager, options, clusterUid, log }: Parts): Certificate
     clock: systemClock,
     log,
     onTrustChanged: () => parts.onTrustChanged(),
+    peers: () => (site === undefined ? [] : site.peers),
   });
   exposeExpiry(manager.registry, keeper);
-  const parts: Certificates = { own, keeper, onTrustChanged: () => undefined };
+  const parts: Certificates = { own, keeper, site, onTrustChanged: () => undefined };
   manager.addRunnable({
     name: "certificates",
     leaderOnly: false,
     run: async (signal) => {
-      const stop = view.onChange(() => keeper.changed());
-      await Promise.race([view.whenSynced(), whenAborted(signal)]);
-      if (!signal.aborted) keeper.changed();
+      await Promise.race([
+        Promise.all([view.whenSynced(), site?.whenSynced()]),
+        whenAborted(signal),
+      ]);
+      const changed = (): void => keeper.changed();
+      const stops = [view.onChange(changed), site?.onChange(changed)];
+      if (!signal.aborted) changed();
       await whenAborted(signal);
-      stop();
+      for (const stop of stops) stop?.();
     },
   });
   return parts;
@@ -161,12 +184,6 @@ function routes(parts: Parts, { own, keeper }: Certificates, clusterIssuer: Clus
     name: "routes-config-map",
     leaderOnly: true,
     run: (signal) => routing.write(signal, manager.client),
-  });
-  const relayTargets = new RelayTargets(manager, namespace, log);
-  manager.addRunnable({
-    name: "relay-targets",
-    leaderOnly: true,
-    run: (signal) => relayTargets.write(signal, manager.client),
   });
   manager.addRunnable({
     name: "class-addresses",
@@ -249,8 +266,8 @@ export function controllersOf(
   const { namespace: systemNamespace, imagePullSecrets, runnerImage, storageClass } = settings;
   const { collector } = settings;
   const backups = { image: settings.odgmImage, clusterUid: settings.clusterUid, imagePullSecrets };
-  return [
-    environmentController({ operatorVersion: settings.version }),
+  const controllers = [
+    environmentController({ operatorVersion: settings.version }, settings.hub),
     issuerController(issuers),
     opackageController(),
     classRuntimeController(
@@ -266,6 +283,7 @@ export function controllersOf(
     odgmBackupController(backups, runs(FIELD_MANAGERS.odgmBackup)),
     odgmRestoreController(backups, runs(FIELD_MANAGERS.odgmRestore)),
   ];
+  return settings.hub === undefined ? controllers.map(withoutSites) : controllers;
 }
 
 /** Images that no flag names are those beside the operator's own. */
@@ -289,8 +307,10 @@ async function settingsOf({ manager, options, clusterUid }: Parts): Promise<Cont
 export async function start(parts: Parts): Promise<void> {
   const { manager, log, signal } = parts;
   const held = certificates(parts);
+  const found = await settingsOf(parts);
   const settings = {
-    ...(await settingsOf(parts)),
+    ...found,
+    hub: held.site && serveSites(parts, { site: held.site, own: held.own, version: found.version }),
     rules: gatewayRules(parts, held),
     bundles: new KubeBundlePort(manager.client),
   };

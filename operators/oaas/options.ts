@@ -38,6 +38,8 @@ export interface OperatorOptions extends CommonOptions {
   readonly prometheusUrl: string | undefined;
   /** From the OTEL_* variables: where the pods of classes export their spans. */
   readonly collector?: Collector | undefined;
+  /** Whether the preview of several sites is served. */
+  readonly sites: boolean;
   /** host:port of oprc.RoutingService. */
   readonly routingListen: string;
   readonly leafLifetimeMs: number;
@@ -54,6 +56,7 @@ interface Flags extends OperatorFlags {
   readonly storageClass?: string;
   readonly prometheusUrl?: string;
   readonly traceAllClasses?: boolean;
+  readonly sites?: boolean;
   readonly routingListen: ListenAddress;
   readonly certificateLifetimeHours: number;
   readonly authorityLifetimeHours: number;
@@ -105,6 +108,7 @@ function command(env: Environment): Command {
       "--trace-all-classes",
       "default of telemetry.enabled; needs OTEL_EXPORTER_OTLP_ENDPOINT",
     )
+    .option("--sites", "preview: serve classes in several environments and clusters")
     .option("--routing-listen <host:port>", "routes, mTLS", parseListen, parseListen(":8083"))
     .option(
       "--certificate-lifetime-hours <n>",
@@ -167,6 +171,7 @@ export function parseOptions(
       userIds: flags.userIds,
       prometheusUrl: flags.prometheusUrl,
       collector: collectorOf(env, flags.traceAllClasses === true),
+      sites: flags.sites === true,
       cluster: clusterConfigOf(flags, env),
       health: flags.healthListen,
       routingListen: formatHostPort(flags.routingListen),

@@ -61,3 +61,20 @@ export const GIVE_UP_ANNOTATION = "oaas.io/accept-data-loss";
 export function isGivenUp({ metadata }: Pick<Environment, "metadata">): boolean {
   return metadata.uid !== undefined && metadata.annotations?.[GIVE_UP_ANNOTATION] === metadata.uid;
 }
+
+/** Why a field for several sites is refused by an operator that runs without `--sites`. */
+export const SITES_PREVIEW =
+  "not served yet: sites are a preview; start the operator with --sites (chart: sites.enabled)";
+
+/** The ConfigMaps in the operator's namespace by which clusters join (docs/design/sites.md). */
+export const SITE_CONFIG_MAPS = {
+  /** Written by the site's administrator: the one hub that it obeys, under {@link HUB_KEY}. */
+  hub: "oaas-hub",
+  /** Written by the site's operator, and read by the hub. */
+  site: "oaas-site",
+  /** Written by the hub, and read by the site's operator. */
+  peers: "oaas-peers",
+} as const;
+
+/** Key of the hub's cluster UID in the ConfigMap oaas-hub. */
+export const HUB_KEY = "cluster";

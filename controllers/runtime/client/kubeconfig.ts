@@ -30,18 +30,15 @@ export class KubeconfigError extends Error {
   override readonly name = "KubeconfigError";
 }
 
-type Fields = Readonly<Record<string, unknown>>;
+/** A mapping of the document. */
+export type Fields = Readonly<Record<string, unknown>>;
 
 /** Reads `path`; `context` is the file's current one if not given. */
 export async function readKubeconfigFile(
   path: string,
   context: string | undefined,
 ): Promise<KubeconfigAccess> {
-  const document = fieldsOf(parse(await readFile(path, "utf8")), "the kubeconfig");
-  const name = context ?? text(document, "current-context") ?? "";
-  const chosen = entry(document, "contexts", name, "context");
-  const cluster = entry(document, "clusters", text(chosen, "cluster") ?? "", "cluster");
-  const user = entry(document, "users", text(chosen, "user") ?? "", "user");
+  const { name, cluster, user } = contextOf(parse(await readFile(path, "utf8")), context);
   for (const [fields, field] of [
     [cluster, "proxy-url"],
     [user, "as"],
@@ -70,6 +67,19 @@ export async function readKubeconfigFile(
     ...(authorization === undefined ? {} : { authorization }),
     ...(exec === undefined ? {} : { exec }),
   };
+}
+
+/** Cluster and user of a context of a parsed kubeconfig; of the current one if none is given. */
+export function contextOf(
+  parsed: unknown,
+  context: string | undefined,
+): { readonly name: string; readonly cluster: Fields; readonly user: Fields } {
+  const document = fieldsOf(parsed, "the kubeconfig");
+  const name = context ?? text(document, "current-context") ?? "";
+  const chosen = entry(document, "contexts", name, "context");
+  const cluster = entry(document, "clusters", text(chosen, "cluster") ?? "", "cluster");
+  const user = entry(document, "users", text(chosen, "user") ?? "", "user");
+  return { name, cluster, user };
 }
 
 /** Token, token file (which wins, as it is newer) or password. */
@@ -152,7 +162,7 @@ function fieldsOf(value: unknown, what: string): Fields {
 }
 
 /** Empty texts count as absent, as kubectl writes them. */
-function text(fields: Fields, name: string): string | undefined {
+export function text(fields: Fields, name: string): string | undefined {
   const value = fields[name];
   if (value === undefined || value === null || value === "") return undefined;
   if (typeof value !== "string") throw new KubeconfigError(`${name} is no text`);

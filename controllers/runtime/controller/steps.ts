@@ -196,7 +196,19 @@ export function renderChildren(
       return { refused: { reason, message, path: first, problems } };
     }
   }
+  const { paths = [], message = "" } = spec.gated ?? {};
+  const reason = REASONS.Unsupported;
+  const problems = paths
+    .filter((path) => valueAt(given.live, path) !== undefined)
+    .map((path) => ({ reason, path, message }));
+  if (problems[0] !== undefined) return { refused: { ...problems[0], problems } };
   return spec.render(given.observed, given.plan, defaults);
+}
+
+function valueAt(object: unknown, path: string): unknown {
+  const fieldOf = (value: unknown, name: string): unknown =>
+    (value as Readonly<Record<string, unknown>> | undefined)?.[name];
+  return path.split(".").reduce(fieldOf, object);
 }
 
 /** The controller's own finalizer, or the framework's for children that only we can delete. */

@@ -346,6 +346,8 @@ export interface Controller<
   readonly served?: FieldTable;
   /** Fields of spec that the kind has and that are not served yet; any further one is misspelt. */
   readonly unserved?: FieldTable;
+  /** Served fields that are switched off; see {@link refuseFields}. */
+  readonly gated?: { readonly paths: readonly string[]; readonly message: string };
   /** Handed to `observe` and `act`. */
   readonly port: Port;
   /** Handed to `plan`, `render` and `finalize`. */
@@ -413,6 +415,18 @@ export function defineController<
     // The driver hands each function only what another function of the same controller returned.
     spec: controller as unknown as AnyController["spec"],
   };
+}
+
+/**
+ * The controller, except that it refuses an object that sets one of these fields as `Unsupported`;
+ * for features behind a flag. A path, such as `spec.a.b`, cannot lead through a list.
+ */
+export function refuseFields(
+  controller: AnyController,
+  paths: readonly string[],
+  message: string,
+): AnyController {
+  return { ...controller, spec: { ...controller.spec, gated: { paths, message } } };
 }
 
 /** Lets a list of watches with different object types stand in {@link Controller.watches}. */

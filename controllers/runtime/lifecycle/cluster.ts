@@ -56,13 +56,18 @@ export class Cluster {
   readonly #stop = new AbortController();
 
   /** `name` is empty for the manager's own cluster, which has no circuit. */
-  constructor(name: string, access: ClusterConfig | Transport, defaults: ClusterDefaults) {
+  constructor(
+    name: string,
+    access: ClusterConfig | Transport,
+    defaults: ClusterDefaults,
+    hasCircuit = name !== "",
+  ) {
     const { world, metrics, fence, namespaces, freeze, silenceMs, onRequest } = defaults;
     const { requestTimeoutMs: timeoutMs } = defaults;
     this.name = name;
     const logger = name === "" ? defaults.logger : defaults.logger.child({ cluster: name });
     const direct = openTransport(access, defaults);
-    if (name !== "") {
+    if (hasCircuit) {
       metrics.clusterUp.set({ cluster: name }, 1);
       this.#breaker = new BreakerTransport({
         transport: direct,
@@ -160,6 +165,14 @@ export class Clusters {
     for (const tell of this.#joined) tell(cluster);
     if (this.#signal !== undefined) cluster.start(this.#signal);
     return cluster;
+  }
+
+  /**
+   * Connects to a cluster without adding it. The caller probes it and closes it, so it has no
+   * circuit.
+   */
+  connect(name: string, access: ClusterConfig | Transport): Cluster {
+    return new Cluster(name, access, this.#defaults, false);
   }
 
   /** Forgets a cluster; its objects stay as they are. Without effect if there is none. */

@@ -1,0 +1,54 @@
+// What is observed of an environment in another cluster, and which environments share a cluster.
+
+import type { RemoteProblem } from "#api/meta/index.ts";
+import type { Environment } from "#api/oaas/v1alpha1/index.ts";
+import { compareText } from "#controllers/objects/index.ts";
+
+/** An environment as the operator of its own cluster describes it. */
+export interface EnvironmentReport {
+  readonly name: string;
+  readonly isReady: boolean;
+  /** Message of its condition Ready. */
+  readonly message: string;
+  readonly nodes: number;
+  readonly readyNodes: number;
+  /** Empty unless the availability of its nodes was observed there. */
+  readonly observedAvailability: string;
+}
+
+/** The result of the last probe of another cluster. */
+export interface ObservedSite {
+  /** UID of the cluster that the Environment has joined, if it has. */
+  readonly uid: string | undefined;
+  /** Why the hub cannot work there; undefined if it can. */
+  readonly problem: RemoteProblem | undefined;
+  /** Whether its API server answered, also with a refusal. */
+  readonly hasAnswered: boolean;
+  /** Undefined unless the probe read the ConfigMap oaas-site. */
+  readonly operator: { readonly version: string; readonly isSilent: boolean } | undefined;
+  /** The Environment of the same name there, or else `default`. */
+  readonly report: EnvironmentReport | undefined;
+  /** Only if it is given up: the environments whose clusters may still trust its CA. */
+  readonly trustedBy: readonly string[] | undefined;
+}
+
+/** Oldest first. Of the Environments of one cluster, the oldest speaks for it. */
+export function byAge({ metadata: a }: Environment, { metadata: b }: Environment): number {
+  const order = compareText(a.creationTimestamp ?? "", b.creationTimestamp ?? "");
+  return order === 0 ? compareText(a.name ?? "", b.name ?? "") : order;
+}
+
+/** The oldest Environment of the same cluster with a peerAddress, if that is a different one. */
+export function rivalOf(own: Environment, all: readonly Environment[]): Environment | undefined {
+  const cluster = clusterOf(own);
+  if (own.spec.peerAddress === undefined || cluster === undefined) return undefined;
+  const [oldest] = all
+    .filter((one) => one.spec.peerAddress !== undefined && clusterOf(one) === cluster)
+    .sort(byAge);
+  return oldest?.spec.peerAddress === own.spec.peerAddress ? undefined : oldest;
+}
+
+/** Empty for this cluster, and undefined for another one that is not joined yet. */
+function clusterOf({ spec, status }: Environment): string | undefined {
+  return spec.kubeconfigSecretRef === undefined ? "" : status?.site?.uid;
+}

@@ -1,0 +1,27 @@
+import type { Timers } from "#controllers/runtime/index.ts";
+import { sleep } from "#controllers/runtime/index.ts";
+
+/** The pause of a loop, which news cut short. News during a round end the next pause at once. */
+export class Alarm {
+  readonly #timers: Timers;
+  /** Aborted by `ring`, and replaced when a pause ends. */
+  #rung = new AbortController();
+
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
+
+  ring(): void {
+    this.#rung.abort();
+  }
+
+  /** Resolves after `delayMs`, a ring or the abort of `signal`. */
+  async wait(delayMs: number, signal: AbortSignal): Promise<void> {
+    if (signal.aborted) return;
+    const ring = (): void => this.ring();
+    signal.addEventListener("abort", ring, { once: true });
+    await sleep(this.#timers, delayMs, this.#rung.signal);
+    signal.removeEventListener("abort", ring);
+    this.#rung = new AbortController();
+  }
+}

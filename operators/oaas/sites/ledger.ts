@@ -1,0 +1,134 @@
+// Which clusters trust each other. Pure. Only a revocation ends trust: a cluster that is
+// unreachable, whose Environment was deleted, or that a new hub has not met yet stays a peer.
+import type { Environment } from "#api/oaas/v1alpha1/index.ts";
+import { DEFAULT_ENVIRONMENT, isGivenUp } from "#api/oaas/v1alpha1/index.ts";
+import { parseHostPort } from "#api/workload/gateway.ts";
+import type { Peer } from "#api/workload/peers.ts";
+import { byAge } from "#controllers/environment/plan/site.ts";
+import { compareText } from "#controllers/objects/index.ts";
+
+import type { KnownCluster, PeersOffer, SiteReport } from "./documents.ts";
+
+/** What a cluster says about its own identity. */
+export type ClusterIdentity = Pick<SiteReport, "cluster" | "namespace" | "caBundle">;
+
+/** An Environment with a kubeconfig, as the hub knows it. */
+export interface Joined {
+  readonly environment: Environment;
+  /** UID of the cluster that it has joined, if it has. */
+  readonly uid: string | undefined;
+  /** From the last probe that found this cluster obeying this hub. */
+  readonly report: SiteReport | undefined;
+}
+
+/**
+ * The hub's offer: its own cluster, those that have answered it, and the revoked ones. It leaves
+ * out what it only remembers, because a new hub may have missed a revocation.
+ */
+export function computeOffer(given: {
+  readonly own: ClusterIdentity;
+  readonly environments: readonly Environment[];
+  readonly joined: readonly Joined[];
+  readonly known: readonly KnownCluster[];
+}): PeersOffer {
+  const { own, environments, joined, known } = given;
+  const clusters = new Map(known.filter((one) => one.isRevoked).map((one) => [one.cluster, one]));
+  const oldestFirst = joined.toSorted((a, b) => byAge(a.environment, b.environment));
+  for (const [uid, sharing] of Map.groupBy(oldestFirst, (one) => one.uid)) {
+    const entry = uid === undefined ? undefined : entryOf(uid, sharing, own.namespace);
+    if (entry !== undefined) clusters.set(entry.cluster, entry);
+  }
+  const local = environments.filter(({ spec }) => spec.kubeconfigSecretRef === undefined);
+  const isDefaultAssumed = environments.every((one) => nameOf(one) !== DEFAULT_ENVIRONMENT);
+  clusters.set(own.cluster, {
+    ...identityOf(own),
+    relay: relayOf(local.sort(byAge)),
+    isRevoked: false,
+    environments: [...local.map(nameOf), ...(isDefaultAssumed ? [DEFAULT_ENVIRONMENT] : [])],
+  });
+  const lost = joined.filter(({ environment, uid }) => uid === undefined && isGivenUp(environment));
+  return {
+    hub: own.cluster,
+    clusters: sorted([...clusters.values()]),
+    lostEnvironments: lost.map(({ environment }) => nameOf(environment)).sort(),
+  };
+}
+
+/** A cluster is revoked once all its Environments are given up. */
+function entryOf(
+  cluster: string,
+  sharing: readonly Joined[],
+  namespace: string,
+): KnownCluster | undefined {
+  const environments = sharing.map(({ environment }) => nameOf(environment));
+  const living = sharing.filter(({ environment }) => !isGivenUp(environment));
+  if (living.length === 0) return revoked({ cluster, namespace, environments });
+  // Only the oldest Environment supplies the CA, so that a cluster cannot claim another's UID.
+  const identity = living[0]?.report;
+  if (identity === undefined) return undefined;
+  const relay = relayOf(living.map(({ environment }) => environment));
+  return { ...identityOf(identity), relay, isRevoked: false, environments };
+}
+
+/** The peers of cluster `own` after an offer of its hub. */
+export function acceptOffer(
+  own: string,
+  known: readonly KnownCluster[],
+  offer: PeersOffer,
+): readonly KnownCluster[] {
+  const unmentioned = known
+    .filter(({ cluster }) => offer.clusters.every((one) => one.cluster !== cluster))
+    .map((one) => (isNamed(one, offer.lostEnvironments) ? revoked(one) : one));
+  return sorted([...offer.clusters, ...unmentioned].filter(({ cluster }) => cluster !== own));
+}
+
+/** The peers as programs get them. `hub` is the choice of this cluster's administrator. */
+export function peersOf(known: readonly KnownCluster[], hub: string): readonly Peer[] {
+  return known.map(({ environments: _, ...peer }) => ({ ...peer, isHub: peer.cluster === hub }));
+}
+
+/** The trusted cluster that an Environment of this name has led to. */
+export function trustedClusterOf(known: readonly KnownCluster[], name: string): string | undefined {
+  return known.find((one) => !one.isRevoked && isNamed(one, [name]))?.cluster;
+}
+
+/** The other Environments because of which the cluster of a given-up one may still be trusted. */
+export function stillTrusting(lost: Joined, joined: readonly Joined[]): readonly string[] {
+  const isLost = (one: KnownCluster): boolean =>
+    lost.uid === undefined ? isNamed(one, [nameOf(lost.environment)]) : one.cluster === lost.uid;
+  return joined
+    .filter(({ environment }) => !isGivenUp(environment))
+    .filter(({ uid, report }) => {
+      if (report === undefined || uid === lost.uid) return true;
+      return report.peers.some((one) => !one.isRevoked && isLost(one));
+    })
+    .map(({ environment }) => nameOf(environment))
+    .sort();
+}
+
+function revoked(entry: Omit<KnownCluster, "caBundle" | "relay" | "isRevoked">): KnownCluster {
+  const { cluster, namespace, environments } = entry;
+  return { cluster, namespace, caBundle: "", relay: "", isRevoked: true, environments };
+}
+
+function identityOf({ cluster, namespace, caBundle }: ClusterIdentity): ClusterIdentity {
+  return { cluster, namespace, caBundle };
+}
+
+/** The pattern of the CRD admits ports above 65535, which programs refuse. */
+function relayOf(oldestFirst: readonly Environment[]): string {
+  const addresses = oldestFirst.map(({ spec }) => spec.peerAddress ?? "");
+  return addresses.find((address) => parseHostPort(address) !== undefined) ?? "";
+}
+
+function isNamed({ environments }: KnownCluster, names: readonly string[]): boolean {
+  return environments.some((name) => names.includes(name));
+}
+
+function nameOf({ metadata }: Environment): string {
+  return metadata.name ?? "";
+}
+
+function sorted(clusters: readonly KnownCluster[]): readonly KnownCluster[] {
+  return clusters.toSorted((a, b) => compareText(a.cluster, b.cluster));
+}

@@ -1,0 +1,252 @@
+import type { Secret } from "kubernetes-types/core/v1.js";
+
+import { errorMessage } from "#api/base/index.ts";
+import type { RemoteProblem } from "#api/meta/index.ts";
+import { REASONS } from "#api/meta/index.ts";
+import type { Environment } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveEnvironment, isGivenUp, SITE_CONFIG_MAPS } from "#api/oaas/v1alpha1/index.ts";
+import type { Cluster, Manager } from "#controllers/runtime/index.ts";
+import {
+  ApiError,
+  KINDS,
+  KubeconfigError,
+  parseInlineKubeconfig,
+  remoteProblemOf,
+  systemClock,
+  systemTimers,
+} from "#controllers/runtime/index.ts";
+
+import { Alarm } from "./alarm.ts";
+import { writeConfigMap } from "./config-maps.ts";
+import type { PeersOffer, SiteReport } from "./documents.ts";
+import { DOCUMENT_KEY, DocumentError, encodeDocument, parseSiteReport } from "./documents.ts";
+import { HEARTBEAT_MS } from "./own-site.ts";
+
+const PROBE_PAUSE_MS = 3_000;
+const PROBE_MS_MAX = 10_000;
+
+/** The problem of a cluster whose first probe is under way. */
+export const NOT_PROBED: RemoteProblem = {
+  reason: REASONS.Pending,
+  message: "waiting for the first answer of its cluster",
+};
+
+/** What the links of a hub share. */
+export interface LinkOptions {
+  readonly manager: Manager;
+  /** The operator's namespace, which has the same name in every cluster. */
+  readonly namespace: string;
+  readonly clusterUid: string;
+  /** The hub that this cluster obeys. */
+  readonly obeyedHub: () => string;
+  /** Undefined until this cluster's CA is known. */
+  readonly offer: () => PeersOffer | undefined;
+  /** Called when a public field of a link may have changed. */
+  readonly onChange: () => void;
+}
+
+/** Ends a probe with a problem that no request has. */
+class Objection extends Error {
+  readonly reason: string;
+
+  constructor(reason: string, message: string) {
+    super(message);
+    this.reason = reason;
+  }
+}
+
+/**
+ * The hub's connection to the cluster of one Environment. Each probe reads the kubeconfig's Secret,
+ * reads oaas-site, checks that the cluster is the joined one and obeys this hub, and writes
+ * oaas-peers. Links share no connection and no loop, so a silent cluster delays no other.
+ */
+export class Link {
+  environment: Environment;
+  /** UID of the cluster that the Environment has joined. Once set, it never changes. */
+  uid: string | undefined;
+  /** From the last probe that found the cluster obeying this hub; outlasts an outage. */
+  report: SiteReport | undefined;
+  /** Whether the API server answered the last probe, also with a refusal. */
+  hasAnswered = false;
+  readonly #options: LinkOptions;
+  readonly #alarm = new Alarm(systemTimers);
+  readonly #stop = new AbortController();
+  #probed: Cluster | RemoteProblem = NOT_PROBED;
+  /** Replaced when the kubeconfig changes, and after an outage, which may leave dead sockets. */
+  #connection: { readonly source: string; readonly cluster: Cluster } | undefined;
+  /** The version of oaas-site, and when it was first seen. */
+  #renewed = { version: "", atMs: 0 };
+
+  constructor(environment: Environment, uid: string | undefined, options: LinkOptions) {
+    this.environment = environment;
+    this.uid = uid;
+    this.#options = options;
+  }
+
+  /** The cluster if the hub may work there now, and otherwise the reason. */
+  get state(): Cluster | RemoteProblem {
+    return this.#objection() ?? this.#probed;
+  }
+
+  /** True if the site's operator has missed several heartbeats. */
+  get isSilent(): boolean {
+    return systemClock.monotonicMs() - this.#renewed.atMs > 3 * HEARTBEAT_MS;
+  }
+
+  /** Probes at once. */
+  wake(): void {
+    this.#alarm.ring();
+  }
+
+  /** Makes {@link run} return. */
+  stop(): void {
+    this.#stop.abort();
+  }
+
+  /** Probes until {@link stop}. Never rejects. */
+  async run(): Promise<void> {
+    const { signal } = this.#stop;
+    while (!signal.aborted) {
+      const probed = await this.#probeInTime(signal);
+      // The words of an outage vary with each attempt, and each change would rewrite statuses.
+      if (!(isOutage(probed) && isOutage(this.#probed))) this.#probed = probed;
+      if (!signal.aborted) this.#options.onChange();
+      if ("reason" in probed) await this.#disconnect();
+      await this.#alarm.wait(PROBE_PAUSE_MS, signal);
+    }
+    await this.#disconnect();
+  }
+
+  /** What keeps the hub from contacting the cluster at all. */
+  #objection(): RemoteProblem | undefined {
+    const { environment } = this;
+    if (isGivenUp(environment)) {
+      return { reason: REASONS.Revoked, message: "it is given up by oaas.io/accept-data-loss" };
+    }
+    if (environment.spec.remoteNamespace !== undefined) {
+      return { reason: REASONS.Unsupported, message: "spec.remoteNamespace: not served yet" };
+    }
+    if (this.#options.obeyedHub() === this.#options.clusterUid) return undefined;
+    const fix = `to make it the hub, delete its ConfigMap ${SITE_CONFIG_MAPS.hub}`;
+    return { reason: REASONS.NotJoined, message: `this cluster obeys another hub; ${fix}` };
+  }
+
+  async #probeInTime(stop: AbortSignal): Promise<Cluster | RemoteProblem> {
+    if (this.#objection() !== undefined) {
+      this.hasAnswered = false;
+      return NOT_PROBED;
+    }
+    const limit = new AbortController();
+    const abort = (): void => limit.abort();
+    const cancel = systemTimers.schedule(PROBE_MS_MAX, abort);
+    stop.addEventListener("abort", abort, { once: true });
+    try {
+      return await this.#probe(limit.signal);
+    } catch (cause) {
+      const problem = problemOf(cause, limit.signal.aborted);
+      const isUnasked = cause instanceof KubeconfigError;
+      this.hasAnswered = !isUnasked && (!isOutage(problem) || cause instanceof ApiError);
+      return problem;
+    } finally {
+      cancel();
+      stop.removeEventListener("abort", abort);
+    }
+  }
+
+  async #probe(signal: AbortSignal): Promise<Cluster> {
+    const { namespace, onChange } = this.#options;
+    const cluster = await this.#connect(signal);
+    const { client } = cluster;
+    const key = { namespace, name: SITE_CONFIG_MAPS.site };
+    const site = await client.get(KINDS.ConfigMap, key, { signal });
+    if (site === undefined) {
+      const lacks = `its cluster has no ConfigMap ${namespace}/${key.name}`;
+      throw new Objection(REASONS.OperatorMissing, `${lacks}; run the operator there with --sites`);
+    }
+    this.#accept(parseSiteReport(site.data?.[DOCUMENT_KEY]));
+    const version = site.metadata.resourceVersion;
+    if (version !== this.#renewed.version) {
+      this.#renewed = { version, atMs: systemClock.monotonicMs() };
+    }
+    onChange();
+    const peers = { namespace, name: SITE_CONFIG_MAPS.peers };
+    const present = await client.get(KINDS.ConfigMap, peers, { signal });
+    const offer = this.#options.offer();
+    if (offer !== undefined && this.#objection() === undefined) {
+      const data = { [DOCUMENT_KEY]: encodeDocument(offer) };
+      await writeConfigMap(client, peers, { present, data }, signal);
+    }
+    this.hasAnswered = true;
+    return cluster;
+  }
+
+  /** Throws unless the report is from the joined cluster, and that obeys this hub. */
+  #accept(report: SiteReport): void {
+    const { clusterUid } = this.#options;
+    const leads = "spec.kubeconfigSecretRef leads to";
+    if (report.cluster === clusterUid) {
+      const fix = "an Environment of this cluster needs no kubeconfig";
+      throw new Objection(REASONS.ConfigError, `${leads} the hub itself; ${fix}`);
+    }
+    if (this.uid !== undefined && report.cluster !== this.uid) {
+      const which = `cluster ${report.cluster}, but the Environment has joined ${this.uid}`;
+      const fix = "restore the kubeconfig, or make an Environment with a new name";
+      throw new Objection(REASONS.ConfigError, `${leads} ${which}; ${fix}`);
+    }
+    if (report.hub !== clusterUid) {
+      const obeys = report.hub === report.cluster ? "no hub" : `the hub "${report.hub}"`;
+      const fix = `apply the site's manifests of "oaas join --hub ${clusterUid}" there`;
+      throw new Objection(REASONS.NotJoined, `its cluster obeys ${obeys}; ${fix}`);
+    }
+    this.uid = report.cluster;
+    this.report = report;
+  }
+
+  /** Throws KubeconfigError. */
+  async #connect(signal: AbortSignal): Promise<Cluster> {
+    const { metadata, spec } = this.environment;
+    const name = spec.kubeconfigSecretRef?.name ?? "";
+    const key = effectiveEnvironment(spec).kubeconfigKey ?? "";
+    const { manager, namespace } = this.#options;
+    try {
+      const only = { namespace, fieldSelector: `metadata.name=${name}`, signal };
+      const [secret] = await manager.client.list<Secret>(KINDS.Secret, only);
+      if (secret === undefined) throw new KubeconfigError("it does not exist");
+      const source = secret.data?.[key];
+      if (source === undefined) throw new KubeconfigError(`it has no key ${key}`);
+      if (this.#connection?.source === source) return this.#connection.cluster;
+      const access = parseInlineKubeconfig(Buffer.from(source, "base64").toString());
+      if (this.#probed === this.#connection?.cluster) this.#probed = NOT_PROBED;
+      this.#options.onChange();
+      await this.#disconnect();
+      const cluster = manager.clusters.connect(metadata.name ?? "", access);
+      this.#connection = { source, cluster };
+      return cluster;
+    } catch (cause) {
+      const which = `spec.kubeconfigSecretRef: Secret ${namespace}/${name}`;
+      throw new KubeconfigError(`${which}: ${errorMessage(cause)}`, { cause });
+    }
+  }
+
+  async #disconnect(): Promise<void> {
+    const connection = this.#connection;
+    this.#connection = undefined;
+    await connection?.cluster.close();
+  }
+}
+
+function isOutage(state: Cluster | RemoteProblem): boolean {
+  return "reason" in state && state.reason === REASONS.Unreachable;
+}
+
+function problemOf(cause: unknown, isLate: boolean): RemoteProblem {
+  const message = errorMessage(cause);
+  if (cause instanceof Objection) return { reason: cause.reason, message };
+  if (cause instanceof KubeconfigError) return { reason: REASONS.ConfigError, message };
+  if (cause instanceof DocumentError) {
+    return { reason: REASONS.ConfigError, message: `its ConfigMap oaas-site: ${message}` };
+  }
+  if (!isLate) return remoteProblemOf(cause);
+  const late = `its API server did not answer within ${PROBE_MS_MAX / 1000} s`;
+  return { reason: REASONS.Unreachable, message: late };
+}
