@@ -204,8 +204,8 @@ function convertAssignment(field: Field): ShardAssignment | undefined {
   const owners = integers(fields.get("owners"));
   const assignment = present<Omit<ShardAssignment, "owners">>({
     primary: fields.get("primary")?.integer(INT64),
-    shardIds: nonEmpty(integers(fields.get("shardIds", "shard_ids"))),
   });
+  fields.get("shardIds", "shard_ids")?.warn("left out: the operator numbers shards");
   fields.done();
   if (owners.length === 0) return field.refuse("has no owners");
   return { owners, ...assignment };

@@ -28,6 +28,11 @@ export interface SiteSettings {
   readonly client: Pick<Client, "get">;
 }
 
+/** Reads nothing: for a controller that is only listed or dry-run. */
+export const NO_SOURCES: SiteSettings["client"] = {
+  get: () => Promise.reject(new Error("this controller was started without a client")),
+};
+
 /** The port of the controller. */
 export interface SitePort {
   /** Undefined if sites are not served; then no other cluster can be reached. */

@@ -8,12 +8,14 @@ import { issuerController } from "#controllers/issuer/reconcile.ts";
 import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-backup/reconcile.ts";
 import type { CollectionPort, MemberView } from "#controllers/odgm-collection/port.ts";
 import { odgmCollectionController } from "#controllers/odgm-collection/reconcile.ts";
+import { NO_SOURCES } from "#controllers/opackage/port.ts";
 import { opackageController } from "#controllers/opackage/reconcile.ts";
 import type { TargetPort } from "#controllers/ost-target/port.ts";
 import { DEFAULT_PRIORITY_CLASS } from "#controllers/ost-target/plan/plan.ts";
 import { ostTargetController } from "#controllers/ost-target/reconcile.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
+import { NO_REMOTES } from "#controllers/runtime/index.ts";
 import { OAAS_SYSTEM_NAMESPACE, RAWSTOR_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
 import type { Collector } from "#api/workload/tracing.ts";
 
@@ -27,6 +29,8 @@ export interface PlanSettings {
   readonly storageClass: string | undefined;
   readonly collector?: Collector | undefined;
   readonly allowedPathPrefixes: readonly string[];
+  /** The operator serves sites. */
+  readonly sites?: boolean;
 }
 
 const NOBODY = "a dry-run asks no member";
@@ -37,6 +41,7 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
   const systemNamespace = OAAS_SYSTEM_NAMESPACE;
   const { collector } = settings;
   const backups = { image: settings.odgmImage, clusterUid, imagePullSecrets };
+  const sites = { clusterUid, remotes: NO_REMOTES, client: NO_SOURCES };
   const runs = {
     start: () => Promise.reject(new Error(NOBODY)),
     remove: () => Promise.reject(new Error(NOBODY)),
@@ -51,7 +56,7 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
       fetch: () => Promise.resolve({ kind: "failed", message: "a dry-run asks no provider" }),
       clusterIssuerUrl: () => Promise.resolve(undefined),
     }),
-    opackageController(),
+    opackageController(settings.sites === true ? sites : undefined),
     classRuntimeController(
       { systemNamespace, runnerImage, imagePullSecrets, collector },
       undefined,

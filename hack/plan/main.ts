@@ -39,6 +39,9 @@ interface Flags {
 }
 
 const REFUSED = 3;
+const SITES_NOTE =
+  "Other clusters and data pods were not asked. Changes in other clusters are not shown, nor are " +
+  "the ClassRuntimes of sites that have yet to join.";
 
 function command(): Command {
   return new Command("npm run plan --")
@@ -141,13 +144,15 @@ async function main(args: readonly string[]): Promise<number> {
     const settings = await readSettings(live, flags);
     const given = await readObjects(flags.filename);
     const scoped = new Set(CLUSTER_SCOPED);
-    const plan = await planChanges({
+    const planned = await planChanges({
       controllers: allControllers(settings),
       objects: given.map((object) => placed(object, flags.namespace, scoped)),
       live,
       now: new Date(),
       logger,
     });
+    const notes = settings.sites === true ? [...planned.notes, SITES_NOTE] : planned.notes;
+    const plan = { ...planned, notes };
     process.stdout.write(
       flags.output === "json" ? `${JSON.stringify(plan, null, 2)}\n` : printPlan(plan),
     );

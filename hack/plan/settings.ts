@@ -42,6 +42,7 @@ export async function readSettings(
     runnerImage: told("runner-image") ?? beside(OAAS, "runner") ?? DEFAULT_RUNNER_IMAGE,
     ostImage: flags.ostImage ?? told("ost-image") ?? beside(RAWSTOR, "ost") ?? DEFAULT_OST_IMAGE,
     imagePullSecrets: told("image-pull-secrets")?.split(",") ?? [],
+    sites: args.includes("--sites"),
     storageClass: told("storage-class"),
     collector: collectorOf(variables, args.includes("--trace-all-classes")),
     allowedPathPrefixes: (told("allowed-path-prefixes") ?? DEFAULT_PREFIX).split(","),

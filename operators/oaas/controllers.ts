@@ -24,6 +24,8 @@ import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-b
 import { odgmCollectionController } from "#controllers/odgm-collection/reconcile.ts";
 import { COLLECTION } from "#controllers/odgm-collection/observe.ts";
 import type { CollectionKey, CollectionPort } from "#controllers/odgm-collection/port.ts";
+import type { SiteSettings } from "#controllers/opackage/port.ts";
+import { NO_SOURCES } from "#controllers/opackage/port.ts";
 import { opackageController } from "#controllers/opackage/reconcile.ts";
 import type {
   AnyController,
@@ -83,6 +85,8 @@ export interface ControllerSettings extends Pick<
   readonly bundles?: BundlePort;
   /** The other clusters. Absent without `--sites`; the fields for sites are then refused. */
   readonly hub?: (SitesPort & { readonly remotes: RemoteClusters }) | undefined;
+  /** Reads the code that is copied to other clusters. Absent where controllers are only listed. */
+  readonly client?: SiteSettings["client"];
 }
 
 interface Certificates {
@@ -264,12 +268,12 @@ export function controllersOf(
   },
 ): readonly AnyController[] {
   const { namespace: systemNamespace, imagePullSecrets, runnerImage, storageClass } = settings;
-  const { collector } = settings;
+  const { collector, hub, client = NO_SOURCES } = settings;
   const backups = { image: settings.odgmImage, clusterUid: settings.clusterUid, imagePullSecrets };
   const controllers = [
     environmentController({ operatorVersion: settings.version }, settings.hub),
     issuerController(issuers),
-    opackageController(),
+    opackageController(hub && { clusterUid: settings.clusterUid, remotes: hub.remotes, client }),
     classRuntimeController(
       { systemNamespace, runnerImage, imagePullSecrets, collector },
       goals,
@@ -312,6 +316,7 @@ export async function start(parts: Parts): Promise<void> {
     ...found,
     hub: held.site && serveSites(parts, { site: held.site, own: held.own, version: found.version }),
     rules: gatewayRules(parts, held),
+    client: manager.client,
     bundles: new KubeBundlePort(manager.client),
   };
   log.info("images", { odgm: settings.odgmImage, runner: settings.runnerImage ?? "none" });

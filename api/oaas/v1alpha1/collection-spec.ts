@@ -116,7 +116,8 @@ export interface ShardAssignment {
    */
   readonly owners: readonly Int64[];
   /**
-   * Shard ids of the replicas, in the order of owners. Default: the operator numbers them.
+   * Shard ids of the replicas, in the order of owners. Not served yet: the operator numbers
+   * the shards of all sites itself.
    *
    * @maxItems 9
    * @x-kubernetes-list-type atomic

@@ -238,7 +238,8 @@ export interface OPackageDeployment {
   readonly class: ClassRef;
   /**
    * Environments in which it runs, called its sites. New Basic data lives in the first. A site that
-   * is removed from the list is drained. Default: chosen by the operator.
+   * is removed from the list is drained. Several, or one in another cluster, need the operator's
+   * flag --sites (a preview). Default: chosen by the operator.
    *
    * @minItems 1
    * @maxItems 32
@@ -290,7 +291,7 @@ export interface OPackageDeployment {
   readonly shardType?: ShardType;
   /**
    * Members of each partition by id: one entry per partition, in their order. It needs several
-   * sites. The entries of `environments` have the ids 1, 2 and so on. `shardIds` is not served.
+   * sites. The entries of `environments` have the ids 1, 2 and so on.
    *
    * @maxItems 4096
    * @x-kubernetes-list-type atomic

@@ -3,7 +3,7 @@
 // OdgmGroup.
 
 import type { OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveEnforcement, effectiveMembers } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveEnforcement, effectiveMembers, SITES_PREVIEW } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { counted, invalid, unsupported } from "#controllers/objects/index.ts";
 
@@ -15,8 +15,6 @@ import type { SitesPlan } from "./sites.ts";
 
 /** As in the schema of OdgmGroup. */
 const SITES_MAX = 32;
-
-const PREVIEW = "sites are a preview: start the operator with --sites";
 
 interface Subject {
   readonly deployment: OPackageDeployment;
@@ -51,7 +49,9 @@ export function abandonedSiteProblems(observed: ObservedPackage): readonly Probl
     (observed.package.status?.remoteRuntimes ?? []).length > 0 ||
     observed.runtimes.some(({ spec }) => spec.collection?.group !== undefined);
   if (observed.clusterUid !== undefined || !hasSites) return [];
-  return [unsupported("spec.deployments", `the package has several sites; ${PREVIEW}`)];
+  return [
+    unsupported("spec.deployments", `the package has several sites, which is ${SITES_PREVIEW}`),
+  ];
 }
 
 function previewProblems({ deployment, path }: Subject, placed: SitesPlan): readonly Problem[] {
@@ -59,13 +59,23 @@ function previewProblems({ deployment, path }: Subject, placed: SitesPlan): read
   const found = effectiveMembers(deployment).flatMap(({ environment }, i) => {
     if (!placed.places.some(({ name, remote }) => name === environment && remote)) return [];
     const field = `${list}[${i}]${deployment.members === undefined ? "" : ".environment"}`;
-    return [unsupported(field, `environment ${environment} is another cluster; ${PREVIEW}`)];
+    return [
+      unsupported(
+        field,
+        `environment ${environment} is another cluster, which is ${SITES_PREVIEW}`,
+      ),
+    ];
   });
   if (placed.sites.length > 1) {
-    found.push(unsupported(list, `it names several environments; ${PREVIEW}, or list one`));
+    found.push(unsupported(list, `it names several environments, which is ${SITES_PREVIEW}`));
   }
   if (deployment.assignments !== undefined) {
-    found.push(unsupported(`${path}.assignments`, `it chooses among environments; ${PREVIEW}`));
+    found.push(
+      unsupported(
+        `${path}.assignments`,
+        `it chooses among environments, which is ${SITES_PREVIEW}`,
+      ),
+    );
   }
   return found;
 }
@@ -143,7 +153,12 @@ function assignmentProblems(
       return [invalid(`${at}.owners[${stranger}]`, message)];
     }
     if (owners.length !== replicas) {
-      return [invalid(`${at}.owners`, `every partition has ${counted(replicas, "replica")}; name as many`)];
+      return [
+        invalid(
+          `${at}.owners`,
+          `every partition has ${counted(replicas, "replica")}; name as many`,
+        ),
+      ];
     }
     if (data?.shardType === "Raft" && replicas % 2 === 0) {
       return [invalid(`${at}.owners`, `Raft needs an odd count of replicas; name ${replicas + 1}`)];
@@ -167,7 +182,9 @@ function spreadProblems(
   }
   const home = sites.find(
     ({ state, existing }) =>
-      state === "Draining" && existing !== undefined && existing.spec.collection?.group === undefined,
+      state === "Draining" &&
+      existing !== undefined &&
+      existing.spec.collection?.group === undefined,
   );
   if (home !== undefined && data?.shardType === "Basic") {
     const message =
