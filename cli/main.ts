@@ -6,6 +6,7 @@ import { addCallCommands } from "./calls/commands.ts";
 import { CLOSED_PIPE_CODE, onClosedPipe } from "./closed-pipe.ts";
 import type { ProgramOf } from "./command.ts";
 import { addClusterCommands } from "./cluster/commands.ts";
+import { addJoinCommand } from "./join/commands.ts";
 import { Problem } from "./problem.ts";
 
 /** Runs a command line, without node and script; ends the process with code 1 if it fails. */
@@ -68,6 +69,7 @@ function commands(programOf: ProgramOf): Command {
   addKeyCommands(program.command("key").description("manages API keys"));
   addClusterCommands(program, programOf);
   addCallCommands(program);
+  addJoinCommand(program);
   return program;
 }
 

@@ -13,6 +13,8 @@ export function markOptional(text: TemplateText, manifest: Manifest): Manifest {
   switch (`${kind} ${metadata.name}`) {
     case "Service gateway":
       return annotated(text, markService(text, manifest, spec), "gateway.service");
+    case "Service relay":
+      return markRelayService(text, manifest, spec);
     case "Ingress gateway":
       return withBackendProtocol(text, { ...manifest, spec: markIngress(text, spec) });
     case "HTTPRoute gateway":
@@ -79,6 +81,22 @@ function markService(text: TemplateText, manifest: Manifest, spec: Spec): Manife
       ports: [...ports, tls],
       ...Object.fromEntries(texts),
       ...text.optional("ipFamilies", `${at}.ipFamilies`),
+      ...text.optional("loadBalancerSourceRanges", `${at}.loadBalancerSourceRanges`),
+    },
+  };
+}
+
+/** The values of an older chart lack `relay.service`. */
+function markRelayService(text: TemplateText, manifest: Manifest, spec: Spec): Manifest {
+  const at = "($.Values.relay.service)";
+  const nodePort = text.unlessNull("nodePort", `${at}.nodePort`);
+  return {
+    ...manifest,
+    metadata: { ...manifest.metadata, ...text.optional("annotations", `${at}.annotations`) },
+    spec: {
+      ...spec,
+      type: text.value(`${at}.type | default "LoadBalancer"`),
+      ports: (spec["ports"] as readonly object[]).map((port) => ({ ...port, ...nodePort })),
       ...text.optional("loadBalancerSourceRanges", `${at}.loadBalancerSourceRanges`),
     },
   };

@@ -65,6 +65,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
       "gateway.httpRoute.parentRefs: name at least one Gateway",
     ],
   },
+  relay: {
+    folders: ["optional/relay"],
+    when: "($.Values.relay).enabled",
+    needs: ["($.Values.sites).enabled", "relay.enabled needs sites.enabled"],
+  },
   zenoh: { folders: ["optional/zenoh"], when: "($.Values.zenoh).enabled" },
   monitoring: { folders: ["optional/monitoring"], when: "$.Values.monitoring.enabled" },
 };
@@ -73,6 +78,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
 export const WORKLOAD_VALUES: Readonly<Record<string, WorkloadValues>> = {
   "oaas-operator": { at: "$.Values.operator", hasResources: true },
   gateway: { at: "$.Values.gateway", hasResources: true },
+  relay: { at: "$.Values.relay", hasResources: true },
   zenoh: { at: "$.Values.zenoh", hasResources: true },
   "rawstor-operator": { at: "$.Values.rawstor.operator", hasResources: true },
   "rawstor-mds": { at: "$.Values.rawstor.mds", hasResources: true },

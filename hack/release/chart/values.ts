@@ -73,6 +73,10 @@ export function valuesOf(source: ImageSource, config: readonly Manifest[]): Grou
         "docs/runbooks/",
       ),
     }),
+    sites: group("Preview: classes in several environments and clusters.", {
+      enabled: value("Whether the operator serves them.", SWITCH, false),
+    }),
+    relay: relay(pods),
     zenoh: zenoh(pods, workload("zenoh")),
     tracing: tracingValues(),
     global: value("Of a chart that has this one as a part; not used.", { type: "object" }, {}),
@@ -186,6 +190,19 @@ function gatewayTls(): Group {
       "",
     ),
     nodePort: value("Node port of port 8443; any if null.", PORT_OR_NULL, null),
+  });
+}
+
+function relay(pods: PodValues): Group {
+  return group("The relay, through which other clusters reach data pods. Needs sites.enabled.", {
+    enabled: value("Whether it is installed.", SWITCH, false),
+    ...pods("relay"),
+    service: group("Its Service, whose address is the peerAddress of this cluster.", {
+      type: value("How it is reached.", oneOf(...SERVICE_TYPES), "LoadBalancer"),
+      loadBalancerSourceRanges: value("CIDRs that may reach a LoadBalancer.", listOf(TEXT), []),
+      nodePort: value("Node port of port 8444; any if null.", PORT_OR_NULL, null),
+      annotations: value("Annotations of the Service.", TEXT_MAP, {}),
+    }),
   });
 }
 

@@ -40,7 +40,10 @@ const FLAGS: Readonly<Record<string, readonly (readonly [flag: string, value: st
 
 /** Flags without an argument, each with the condition under which it is given. */
 const SWITCHES: Readonly<Record<string, readonly (readonly [flag: string, value: string])[]>> = {
-  "oaas-operator": [["trace-all-classes", "($.Values.tracing).allClasses"]],
+  "oaas-operator": [
+    ["trace-all-classes", "($.Values.tracing).allClasses"],
+    ["sites", "($.Values.sites).enabled"],
+  ],
   gateway: [["cors-credentials", "($.Values.gateway.cors).credentials"]],
 };
 

@@ -262,6 +262,22 @@ describe("settings of pods and clusters", () => {
     ]);
   });
 
+  it("serve sites, and add a relay with the gateway's image, only where they ask for it", async () => {
+    const plain = await render({});
+    expect(JSON.stringify(plain.pod("oaas-operator"))).not.toContain("--sites");
+    const relay = { enabled: true, service: { type: "NodePort", nodePort: 30444 } };
+    const { find, pod } = await render({ sites: { enabled: true }, relay });
+    expect(JSON.stringify(pod("oaas-operator"))).toContain('"--sites"');
+    expect(pod("relay").spec).toHaveProperty(
+      "containers.0.image",
+      expect.stringContaining("/gateway:"),
+    );
+    expect(find("Service", "relay")).toMatchObject({
+      spec: { type: "NodePort", ports: [{ port: 8444, nodePort: 30444 }] },
+    });
+    await expect(render({ relay })).rejects.toThrow("relay.enabled needs sites.enabled");
+  });
+
   it("move every path of the driver to the kubelet's folder", async () => {
     const { pod } = await render({ csi: { enabled: true, kubeletDir: "/var/lib/k0s/kubelet/" } });
     for (const name of ["csi-node", "csi-keeper"]) {
