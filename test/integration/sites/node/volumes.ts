@@ -1,0 +1,93 @@
+// The volumes and the environment of a pod, as folders and values for its processes.
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+import type { Container, Pod, Volume } from "kubernetes-types/core/v1.js";
+
+import type { Live, Reader } from "#controllers/runtime/index.ts";
+import { KINDS } from "#controllers/runtime/index.ts";
+
+type Files = ReadonlyMap<string, Buffer>;
+
+/**
+ * Brings the volumes up to date and returns their folders by name; undefined while a required source
+ * is missing. The folder of a claim belongs to the claim, so it outlives the pod.
+ */
+export function syncVolumes(
+  pod: Live<Pod>,
+  reader: Reader,
+  base: string,
+): ReadonlyMap<string, string> | undefined {
+  const { namespace = "", uid } = pod.metadata;
+  const folders = new Map<string, string>();
+  for (const volume of pod.spec?.volumes ?? []) {
+    const name = volume.persistentVolumeClaim?.claimName;
+    const owner =
+      name === undefined
+        ? uid
+        : reader.get(KINDS.PersistentVolumeClaim, { namespace, name })?.metadata.uid;
+    const files = filesOf(volume, pod, reader);
+    if (owner === undefined || files === undefined) return undefined;
+    const folder = join(base, owner, volume.name);
+    mkdirSync(folder, { recursive: true });
+    if (files !== "writable") project(files, folder);
+    folders.set(volume.name, folder);
+  }
+  return folders;
+}
+
+function filesOf(volume: Volume, pod: Live<Pod>, reader: Reader): Files | "writable" | undefined {
+  const { namespace = "" } = pod.metadata;
+  const { secret, configMap, downwardAPI } = volume;
+  const decode = (data: object = {}, encoding: BufferEncoding = "utf8"): Files =>
+    new Map(Object.entries(data).map(([key, text]) => [key, Buffer.from(`${text}`, encoding)]));
+  if (secret !== undefined) {
+    const found = reader.get(KINDS.Secret, { namespace, name: secret.secretName ?? "" });
+    return found !== undefined || secret.optional ? decode(found?.data, "base64") : undefined;
+  }
+  if (configMap !== undefined) {
+    const found = reader.get(KINDS.ConfigMap, { namespace, name: configMap.name ?? "" });
+    return found !== undefined || configMap.optional ? decode(found?.data) : undefined;
+  }
+  if (downwardAPI === undefined) return "writable";
+  const items = downwardAPI.items ?? [];
+  return new Map(
+    items.map(({ path, fieldRef }) => [path, Buffer.from(fieldOf(pod, fieldRef?.fieldPath))]),
+  );
+}
+
+function project(files: Files, folder: string): void {
+  for (const name of readdirSync(folder)) if (!files.has(name)) rmSync(join(folder, name));
+  for (const [name, data] of files) {
+    const path = join(folder, name);
+    if (existsSync(path) && readFileSync(path).equals(data)) continue;
+    writeFileSync(`${folder}.part`, data);
+    renameSync(`${folder}.part`, path);
+  }
+}
+
+function fieldOf({ metadata }: Live<Pod>, path = ""): string {
+  const [, field, key = ""] = /^metadata\.(\w+)(?:\['(.+)'\])?$/.exec(path) ?? [];
+  const { name, namespace, uid, labels, annotations } = metadata;
+  const fields = { name, namespace, uid, labels: labels?.[key], annotations: annotations?.[key] };
+  const value = Object.entries(fields).find(([one]) => one === field)?.[1];
+  if (value === undefined) throw new Error(`pod ${name} has no field ${path}`);
+  return value;
+}
+
+/** Arguments and environment of a container, with its mount paths replaced by the folders. */
+export function commandOf(
+  pod: Live<Pod>,
+  { args = [], env = [], volumeMounts = [] }: Container,
+  folders: ReadonlyMap<string, string>,
+): { readonly args: readonly string[]; readonly env: Readonly<Record<string, string>> } {
+  const mounts = new Map(volumeMounts.map(({ name, mountPath }) => [mountPath, folders.get(name)]));
+  const paths = new RegExp(`(?<=^|=)(${[...mounts.keys()].join("|")})(?=/|$)`);
+  const locate = (text: string): string => text.replace(paths, (path) => mounts.get(path) ?? path);
+  const values = env.map(({ name, value = "", valueFrom }): [string, string] => [
+    name,
+    valueFrom === undefined ? locate(value) : fieldOf(pod, valueFrom.fieldRef?.fieldPath),
+  ]);
+  return { args: args.map(locate), env: Object.fromEntries(values) };
+}
