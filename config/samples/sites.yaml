@@ -40,7 +40,7 @@ spec:
     # Survives the loss of any one site.
     - name: mailboxes
       class: Mailbox
-      environments: [default, edge-a, edge-b]
+      environments: [cloud, edge-a, edge-b]
       shardType: Raft
       replicas: 3
       partitions: 2
@@ -48,6 +48,6 @@ spec:
     # Every site reads and writes its own replica, also while it is cut off.
     - name: readings
       class: Reading
-      environments: [default, edge-a, edge-b]
+      environments: [cloud, edge-a, edge-b]
       shardType: Mst
       deletionPolicy: Delete

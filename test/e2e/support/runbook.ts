@@ -8,6 +8,7 @@ import { promisify } from "node:util";
 import type { Cluster } from "#hack/cluster/index.ts";
 
 const DOCS = join(import.meta.dirname, "..", "..", "..", "docs");
+const OAAS = join(DOCS, "..", "cli", "main.ts");
 const LIMIT_MS = 330_000;
 
 /** One page. */
@@ -32,7 +33,11 @@ export async function openGuide(name: string, cluster: Cluster, cwd?: string): P
 async function openPage(name: string, cluster: Cluster, cwd?: string): Promise<Runbook> {
   const blocks = commandBlocks(await readFile(join(DOCS, `${name}.md`), "utf8"));
   const kubectl = cluster.kubectlCommand.map((part) => `'${part}'`).join(" ");
-  const prelude = `set -euo pipefail\nkubectl() { command ${kubectl} "$@"; }\n`;
+  const prelude = [
+    "set -euo pipefail",
+    `kubectl() { command ${kubectl} "$@"; }`,
+    `oaas() { '${process.execPath}' '${OAAS}' "$@"; }\n`,
+  ].join("\n");
   return {
     run: async (start, values = {}) => {
       const found = blocks.filter((block) => block.startsWith(start));

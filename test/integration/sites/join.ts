@@ -1,0 +1,35 @@
+// The steps of docs/guides/sites.md and of its runbooks, run as they are written there.
+import type { Runbook } from "#test/e2e/support/runbook.ts";
+import { openGuide, openRunbook } from "#test/e2e/support/runbook.ts";
+
+import type { Bed, Site } from "./bed.ts";
+import { NAMESPACE } from "./bed.ts";
+
+/** The guide, or a runbook, with every cluster of the bed as a context. */
+export async function openSitesPage(bed: Bed, { kube }: Site, runbook?: string): Promise<Runbook> {
+  const cluster = { ...kube.cluster, kubeconfigPath: bed.kubeconfigPath };
+  return await (runbook === undefined
+    ? openGuide("sites", cluster, bed.folder)
+    : openRunbook(runbook, cluster));
+}
+
+/** Gives the hub an Environment of its own name, with the address of its relay. */
+export async function prepareHub(bed: Bed, hub: Site): Promise<void> {
+  const guide = await openSitesPage(bed, hub);
+  await guide.run("kubectl --context HUB apply", { HUB: hub.name, ADDRESS: hub.peerAddress });
+  await useFewPods(hub, hub);
+}
+
+/** Returns when the site's Environment is Ready at the hub. */
+export async function joinSite(bed: Bed, hub: Site, site: Site): Promise<void> {
+  const guide = await openSitesPage(bed, hub);
+  const names = { HUB: hub.name, SITE: site.name };
+  await guide.run("oaas join", { ...names, ADDRESS: site.peerAddress, NS: NAMESPACE });
+  await guide.run("site()", { ...names, SERVER: site.server });
+  await useFewPods(hub, site);
+}
+
+/** The template Dev has one pod of each function, and no spare data pods. */
+export async function useFewPods(hub: Site, { name }: Site): Promise<void> {
+  await hub.kube.patch("environment", name, { spec: { defaultTemplate: "Dev" } });
+}
