@@ -1,0 +1,54 @@
+// The package of config/samples/sites.yaml at a hub, and what its status says.
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+
+import type { GroupSiteStatus, OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
+import { condition, eventually, waitCondition } from "#test/e2e/support/kube.ts";
+
+import type { Site } from "./bed.ts";
+
+const SAMPLE = join(import.meta.dirname, "..", "..", "..", "config", "samples", "sites.yaml");
+
+/** Far beyond what a quiet machine needs. */
+export const DEADLINE_MS = 300_000;
+/** The Raft class, with two partitions. */
+export const MAILBOX = "sites.Mailbox";
+/** The Mst class. */
+export const READING = "sites.Reading";
+
+/** Applies the sample with these environments; a single one gets one Raft replica. */
+export async function applySample(hub: Site, environments: readonly string[]): Promise<void> {
+  const text = (await readFile(SAMPLE, "utf8"))
+    .replaceAll("[cloud, edge-a, edge-b]", `[${environments.join(", ")}]`)
+    .replace("replicas: 3", `replicas: ${environments.length === 1 ? 1 : 3}`);
+  await hub.kube.apply(text);
+}
+
+/** Waits until the package is Ready. */
+export async function packageReady(hub: Site): Promise<void> {
+  const ready = { type: "Ready", status: "True" };
+  await waitCondition(hub.kube, { kind: "opackage", name: "sites" }, ready, DEADLINE_MS);
+}
+
+/** Waits until the rows of both groups have these states, by environment, and returns Mailbox's. */
+export async function rowsAre(
+  hub: Site,
+  states: Readonly<Record<string, GroupSiteStatus["state"]>>,
+): Promise<readonly GroupSiteStatus[]> {
+  const wanted = Object.entries(states).map((entry) => entry.join(" "));
+  const isWhole = Object.values(states).every((state) => state === "Ready");
+  return await eventually(`sites ${wanted.join(", ")}`, DEADLINE_MS, async () => {
+    const found = await hub.kube.list("odgmgroups");
+    const groups = found as unknown as readonly OdgmGroup[];
+    const agrees = groups.every(({ metadata, status }, at) => {
+      const rows = (status?.sites ?? []).map(({ environment, state }) => `${environment} ${state}`);
+      const isReplicated = condition(found[at], "FullyReplicated")?.status === "True";
+      const isCurrent = status?.observedGeneration === metadata.generation;
+      return isCurrent && rows.sort().join() === wanted.join() && (isReplicated || !isWhole);
+    });
+    if (groups.length !== 2 || !agrees) {
+      throw new Error(JSON.stringify(groups.map(({ status }) => status)));
+    }
+    return groups.find(({ spec }) => spec.collection === MAILBOX)?.status?.sites;
+  });
+}
