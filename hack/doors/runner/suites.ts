@@ -70,9 +70,21 @@ const SNAPSHOT_SIMULATION: Suite = {
   harness: ["test/simulation/run"],
 };
 
+/** This integration test takes minutes, so it runs after the long e2e suites, if time is left. */
+const SITES_TEST = "test/integration/sites/three-clusters.test.ts";
+const SITES_SUITE: Suite = {
+  name: nameOf(SITES_TEST),
+  step: "e2e",
+  command: { kind: "jest", project: "integration", file: SITES_TEST },
+  seconds: 600,
+  tier: "long",
+  about: [SITES_TEST, "operators/oaas", "workloads/odgm/main.ts", "workloads/gateway/main.ts"],
+  cluster: "none",
+};
+
 /** Every suite of a tree with these files; within a step, in the order in which they run. */
 export function listSuites(files: readonly string[], firstNewSeed: number): readonly Suite[] {
-  const tests = files.filter((file) => file.endsWith(".test.ts"));
+  const tests = files.filter((file) => file.endsWith(".test.ts") && file !== SITES_TEST);
   const rank = (file: string): number =>
     isWithin(file, QUICK_CONFORMANCE) ? 0 : GUARDS_DATA.test(file) ? 1 : 2;
   const declared = E2E_SUITES.map(({ name }) => `test/e2e/${name}.test.ts`);
@@ -93,6 +105,7 @@ export function listSuites(files: readonly string[], firstNewSeed: number): read
     ...tests.toSorted((a, b) => rank(a) - rank(b)).flatMap(testFile),
     ...SUBJECTS.map(mutants),
     ...[...E2E_SUITES, ...undeclared].map(e2e),
+    SITES_SUITE,
   ];
 }
 
