@@ -155,7 +155,10 @@ export class ProcessNode {
     const networkPath = join(folder, "network.json");
     const address = this.#addressFor(0, pod.metadata.uid);
     const logPath = join(logsFolder, `${id}.log`);
-    this.#runs.set(id, new PodRun(pod, { address, programs, folders, flags, networkPath, logPath }));
+    this.#runs.set(
+      id,
+      new PodRun(pod, { address, programs, folders, flags, networkPath, logPath }),
+    );
   }
 
   async #report(run: PodRun): Promise<void> {
