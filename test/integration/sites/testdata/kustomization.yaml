@@ -5,6 +5,14 @@ resources:
   - ../../../../config/namespaces
   - ../../../../config/operators/oaas
   - ../../../../config/gateway
+  - ../../../../config/optional/relay
 replicas:
   - { name: oaas-operator, count: 1 }
   - { name: gateway, count: 1 }
+  - { name: relay, count: 1 }
+patches:
+  - target: { kind: Deployment, name: oaas-operator }
+    patch: |
+      - op: add
+        path: /spec/template/spec/containers/0/args/-
+        value: --sites
