@@ -37,6 +37,7 @@ export const SUITES: Readonly<Record<string, string>> = {
   goals: "../goals/suite.ts",
   odgm: "../odgm/suite.ts",
   operators: "../operators/suite.ts",
+  sites: "../sites/suite.ts",
   snapshots: "../volume/snapshots/suite.ts",
   volume: "../volume/suite.ts",
 };
