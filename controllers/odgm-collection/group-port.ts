@@ -23,3 +23,17 @@ export interface GroupPort {
   /** Founds the meta group at `target` with this generation. */
   adopt(target: MemberTarget, spec: CollectionSpec): Promise<void>;
 }
+
+function refuse(): Promise<never> {
+  return Promise.reject(new Error("no member is connected"));
+}
+
+/** For a controller that is only listed, dry-run or switched off: no member is asked. */
+export const NO_MEMBERS: GroupPort = {
+  members: () => Promise.resolve(new Map()),
+  start: () => () => undefined,
+  served: refuse,
+  propose: refuse,
+  apply: refuse,
+  adopt: refuse,
+};

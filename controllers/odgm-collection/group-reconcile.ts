@@ -5,12 +5,13 @@ import { assertNever } from "#api/base/index.ts";
 import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { OdgmCollection, OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
 import type { AnyController, RemoteClusters } from "#controllers/runtime/index.ts";
-import { defineController, KINDS, watch } from "#controllers/runtime/index.ts";
+import { defineController, KINDS, NO_REMOTES, watch } from "#controllers/runtime/index.ts";
 
 import { GROUP_SERVED, GROUP_UNSERVED } from "./fields.ts";
 import type { GroupPorts } from "./group-observe.ts";
 import { GROUP, groupsOfCollection, groupsOfPod, observeOdgmGroup } from "./group-observe.ts";
 import type { GroupPort } from "./group-port.ts";
+import { NO_MEMBERS } from "./group-port.ts";
 import { COLLECTION } from "./observe.ts";
 import type { ObservedGroup } from "./plan/group/observed.ts";
 import type { GroupCall, GroupPlan } from "./plan/group/plan.ts";
@@ -23,12 +24,12 @@ import { computeGroupStatus } from "./status/group.ts";
 export interface GroupSettings {
   /** UID of this cluster. */
   readonly clusterUid: string;
-  readonly members: GroupPort;
-  readonly remotes: RemoteClusters;
+  /** Absent where the controller is only listed or switched off. */
+  readonly members?: GroupPort | undefined;
+  readonly remotes?: RemoteClusters | undefined;
 }
 
-/** Makes one call. */
-export function makeGroupCall(call: GroupCall, port: GroupPort): Promise<void> {
+function makeGroupCall(call: GroupCall, port: GroupPort): Promise<void> {
   switch (call.kind) {
     case "propose":
       return port.propose(call.target, call.expected, call.spec);
@@ -51,8 +52,8 @@ async function act(calls: readonly GroupCall[], { members }: GroupPorts): Promis
 /** The controller. It creates no objects: the OPackage controller tells each site its number. */
 export function odgmGroupController({
   clusterUid,
-  members,
-  remotes,
+  members = NO_MEMBERS,
+  remotes = NO_REMOTES,
 }: GroupSettings): AnyController {
   const fieldManager = FIELD_MANAGERS.odgmGroup;
   const remote = remotes.open({ fieldManager, watches: [{ kind: COLLECTION }] });

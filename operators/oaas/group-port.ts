@@ -1,6 +1,9 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { GROUP } from "#controllers/odgm-collection/group-observe.ts";
 import type { GroupPort } from "#controllers/odgm-collection/group-port.ts";
 import type { CollectionKey, MemberTarget, MemberView } from "#controllers/odgm-collection/port.ts";
+import type { Manager } from "#controllers/runtime/index.ts";
+import { whenAborted } from "#controllers/runtime/index.ts";
 
 import type { MemberClient } from "./grpc/member-client.ts";
 import type { MemberPool, PooledMember } from "./grpc/member-pool.ts";
@@ -13,7 +16,7 @@ export type GroupMemberClient = PooledMember &
   Pick<MemberClient, "propose" | "apply" | "served" | "adopt">;
 
 /** The OdgmGroup controller's port. It needs its own pool, because pools are keyed by name. */
-export class OperatorGroupPort implements GroupPort {
+class OperatorGroupPort implements GroupPort {
   readonly #pool: MemberPool<GroupMemberClient>;
 
   constructor(pool: MemberPool<GroupMemberClient>) {
@@ -47,4 +50,23 @@ export class OperatorGroupPort implements GroupPort {
   async adopt(target: MemberTarget, spec: CollectionSpec): Promise<void> {
     await this.#pool.call(target, (member) => member.adopt({ spec }));
   }
+}
+
+/** The port over `pool`. Connections end with their group, and with the manager. */
+export function serveGroups(manager: Manager, pool: MemberPool<GroupMemberClient>): GroupPort {
+  const view = manager.view([{ kind: GROUP }]);
+  const keys = (): readonly CollectionKey[] =>
+    view.reader.list(GROUP).map(({ metadata: { namespace = "", name } }) => ({ namespace, name }));
+  manager.addRunnable({
+    name: "group-members",
+    leaderOnly: false,
+    run: async (signal) => {
+      await Promise.race([view.whenSynced(), whenAborted(signal)]);
+      const stop = view.onChange(() => pool.retain(keys()));
+      await whenAborted(signal);
+      stop();
+      pool.close();
+    },
+  });
+  return new OperatorGroupPort(pool);
 }

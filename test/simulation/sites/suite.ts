@@ -1,4 +1,5 @@
 // The simulation of a hub and its sites, as the doors run it.
+import { utf8Encode } from "#api/base/index.ts";
 import { sha256Hex } from "#api/meta/index.ts";
 import type { OdgmGroupSpec } from "#api/oaas/v1alpha1/index.ts";
 import { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
@@ -207,7 +208,7 @@ export function simulateSites({ seed, steps = STEPS, bug, traceAll }: SeedOption
     trace: traceAll === true ? trace : [],
     faults: world.faults,
     writes: Number(world.fleet.committed?.generation ?? 0n),
-    digest: sha256Hex(trace.join("\n")).slice(0, 16),
+    digest: sha256Hex(utf8Encode(trace.join("\n"))).slice(0, 16),
   };
 }
 
