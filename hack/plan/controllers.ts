@@ -6,6 +6,7 @@ import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts"
 import { environmentController } from "#controllers/environment/reconcile.ts";
 import { issuerController } from "#controllers/issuer/reconcile.ts";
 import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-backup/reconcile.ts";
+import { odgmGroupController } from "#controllers/odgm-collection/group-reconcile.ts";
 import type { CollectionPort, MemberView } from "#controllers/odgm-collection/port.ts";
 import { odgmCollectionController } from "#controllers/odgm-collection/reconcile.ts";
 import { NO_SOURCES } from "#controllers/opackage/port.ts";
@@ -66,6 +67,7 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
       { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass, collector },
       collectionPort(clusterUid),
     ),
+    odgmGroupController({ clusterUid }),
     odgmBackupController(backups, runs),
     odgmRestoreController(backups, runs),
     ostTargetController(

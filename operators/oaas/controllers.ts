@@ -21,6 +21,8 @@ import { BACKUPS } from "#controllers/odgm-backup/observe.ts";
 import type { RunPort } from "#controllers/odgm-backup/port.ts";
 import { KubeRunPort } from "#controllers/odgm-backup/port.ts";
 import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-backup/reconcile.ts";
+import type { GroupPort } from "#controllers/odgm-collection/group-port.ts";
+import { odgmGroupController } from "#controllers/odgm-collection/group-reconcile.ts";
 import { odgmCollectionController } from "#controllers/odgm-collection/reconcile.ts";
 import { COLLECTION } from "#controllers/odgm-collection/observe.ts";
 import type { CollectionKey, CollectionPort } from "#controllers/odgm-collection/port.ts";
@@ -53,6 +55,7 @@ import { OperatorCollectionPort } from "./collection-port.ts";
 import { askGateway, GatewayRules } from "./gateway-rules.ts";
 import { readLoginSecret } from "./goals/login.ts";
 import { Measurements } from "./goals/measurements.ts";
+import { serveGroups } from "./group-port.ts";
 import { OwnCertificate } from "./grpc/identity.ts";
 import { MemberClient } from "./grpc/member-client.ts";
 import { MemberPool } from "./grpc/member-pool.ts";
@@ -83,6 +86,8 @@ export interface ControllerSettings extends Pick<
   readonly rules?: RulesPort;
   /** Absent where the controllers are only listed. */
   readonly bundles?: BundlePort;
+  /** The members of groups. Absent without `--sites`. */
+  readonly groups?: GroupPort | undefined;
   /** The other clusters. Absent without `--sites`; the fields for sites are then refused. */
   readonly hub?: (SitesPort & { readonly remotes: RemoteClusters }) | undefined;
   /** Reads the code that is copied to other clusters. Absent where controllers are only listed. */
@@ -284,6 +289,11 @@ export function controllersOf(
       { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass, collector },
       port,
     ),
+    odgmGroupController({
+      clusterUid: settings.clusterUid,
+      members: settings.groups,
+      remotes: settings.hub?.remotes,
+    }),
     odgmBackupController(backups, runs(FIELD_MANAGERS.odgmBackup)),
     odgmRestoreController(backups, runs(FIELD_MANAGERS.odgmRestore)),
   ];
@@ -315,6 +325,7 @@ export async function start(parts: Parts): Promise<void> {
   const settings = {
     ...found,
     hub: held.site && serveSites(parts, { site: held.site, own: held.own, version: found.version }),
+    groups: held.site && serveGroups(manager, memberPool(held.own)),
     rules: gatewayRules(parts, held),
     client: manager.client,
     bundles: new KubeBundlePort(manager.client),

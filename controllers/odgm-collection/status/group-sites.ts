@@ -29,8 +29,14 @@ export function siteRow(plan: GroupPlan, site: PlannedSite): GroupSiteStatus {
     ...(message === undefined ? {} : { message: cutText(message, MESSAGE_MAX) }),
   };
   const { number, cluster, nodes } = site;
-  if (number === undefined) return row;
+  if (number === undefined || !mayTell(plan, site)) return row;
   return { ...row, number, cluster, nodes, ...holdings(plan, site) };
+}
+
+/** A generation with sites reserves a number before the site learns it; a new hub then finds it. */
+function mayTell({ current }: GroupPlan, { number, view }: PlannedSite): boolean {
+  if (current === undefined || current.sites.length === 0 || view.kind === "found") return true;
+  return current.sites.some((site) => site.number === number);
 }
 
 function replicasOf({ groups }: GroupPlan, { number }: PlannedSite): readonly ReplicaSeen[] {
@@ -129,14 +135,12 @@ function leavingState(plan: GroupPlan, site: PlannedSite): State {
       "backup into a new class";
     return { state: "Refused", message };
   }
-  // A number that the newest generation has retired stays retired, even if that report is late.
-  const isRetired = site.number === undefined && history.leader !== undefined;
+  // A number that a generation has retired stays retired, so a late report cannot mislead.
   const wasRemoved = plan.observed.group.status?.sites?.some(
     (row) => row.environment === site.spec.environment && row.state === "Removed",
   );
-  if (isRetired || isNew || (wasRemoved === true && site.number === undefined)) {
-    return { state: "Removed" };
-  }
+  const isCertain = history.leader !== undefined || isNew || wasRemoved === true;
+  if (site.number === undefined && isCertain) return { state: "Removed" };
   if (current === undefined) return { state: "Draining", message: "the generation is not known" };
   const count = replicasOf(plan, site).length;
   const moving = plan.groups.find(({ settled }) => !settled)?.message;

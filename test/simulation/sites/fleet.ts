@@ -1,9 +1,6 @@
 // The members of all sites, as far as their admin service shows them. Proposals are judged by the
 // rules of odgm itself. A site that is cut off takes no part in any Raft group.
-import { clone, create } from "@bufbuild/protobuf";
-
 import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema, MemberStatusSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import { checkSpec, checkTransition } from "#workloads/core/grid/meta/index.ts";
 
@@ -69,8 +66,10 @@ export class SiteFleet {
 
   status(disk: Disk): MemberStatus {
     if (disk.frozen !== undefined) return disk.frozen;
-    const { format, served } = disk.store;
+    const { format, served, committed } = disk.store;
     const incarnation = format?.incarnation ?? "";
+    // Generations are never changed, so the store need not copy its own.
+    disk.store.committed = undefined;
     const status = disk.store.status(
       (name) => this.#statusIn(name, disk, incarnation),
       (other, generation) =>
@@ -78,7 +77,9 @@ export class SiteFleet {
     );
     const founder = served === undefined ? "" : served.founder || (format?.identity ?? "");
     const trustedClusters = [...this.trusted];
-    return create(MemberStatusSchema, { ...status, servesSites: true, founder, trustedClusters });
+    disk.store.committed = committed;
+    const meta = committed === undefined ? {} : { committed, metaGeneration: committed.generation };
+    return { ...status, ...meta, servesSites: true, founder, trustedClusters };
   }
 
   format(disk: Disk, collection: string, identity: string): void {
@@ -144,10 +145,7 @@ export class SiteFleet {
       const incarnation = store.format?.incarnation ?? "";
       if (frozen !== undefined || !this.#isUp(incarnation)) continue;
       const isVoter = this.#hasJoinedMeta(store, incarnation);
-      if (!isVoter) store.committed = undefined;
-      else if (store.committed?.generation !== committed.generation) {
-        store.committed = clone(CollectionSpecSchema, committed);
-      }
+      store.committed = isVoter ? committed : undefined;
       if (isVoter) meta.tell(incarnation, { generation: committed.generation, members });
     }
   }

@@ -100,14 +100,16 @@ function groupsOf(
   return groupsSeen({ members: new Map(counted) }, current, total);
 }
 
-/** A hub that does not know a site of the generation must not decide about it. */
+/** A hub that does not know a site with members must not decide about it. */
 function unlistedSites(
   current: CollectionSpec | undefined,
   sites: readonly NumberedSite[],
 ): readonly Problem[] {
-  return (current?.sites ?? []).flatMap(({ environment, cluster, name }): readonly Problem[] => {
+  return (current?.sites ?? []).flatMap((entry): readonly Problem[] => {
+    const { number, environment, cluster, name } = entry;
     const site = sites.find(({ spec }) => spec.environment === environment);
     if (site === undefined) {
+      if (membersOf(current, number).length === 0) return [];
       const fix = "list it again; then it can be drained or given up";
       return [invalid("spec.sites", `the data also has a site in ${environment}: ${fix}`)];
     }
