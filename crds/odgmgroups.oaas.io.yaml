@@ -68,8 +68,8 @@ spec:
                         minimum: 0
                         maximum: 9007199254740991
                       shardIds:
-                        description: "Shard ids of the replicas, in the order of owners. Default: the operator numbers
-                          them."
+                        description: "Shard ids of the replicas, in the order of owners. Not served yet: the operator
+                          numbers the shards of all sites itself."
                         type: array
                         items:
                           description: An integer that JavaScript holds exactly.

@@ -1043,8 +1043,7 @@ spec:
                     properties:
                       assignments:
                         description: "Members of each partition by id: one entry per partition, in their order. It needs
-                          several sites. The entries of `environments` have the ids 1, 2 and so on.
-                          `shardIds` is not served."
+                          several sites. The entries of `environments` have the ids 1, 2 and so on."
                         type: array
                         items:
                           description: Members of one partition.
@@ -1069,8 +1068,8 @@ spec:
                               minimum: 0
                               maximum: 9007199254740991
                             shardIds:
-                              description: "Shard ids of the replicas, in the order of owners. Default: the operator numbers
-                                them."
+                              description: "Shard ids of the replicas, in the order of owners. Not served yet: the operator
+                                numbers the shards of all sites itself."
                               type: array
                               items:
                                 description: An integer that JavaScript holds exactly.
@@ -1224,8 +1223,9 @@ spec:
                             maximum: 86400
                       environments:
                         description: "Environments in which it runs, called its sites. New Basic data lives in the first. A
-                          site that is removed from the list is drained. Default: chosen by the
-                          operator."
+                          site that is removed from the list is drained. Several, or one in another
+                          cluster, need the operator's flag --sites (a preview). Default: chosen by
+                          the operator."
                         type: array
                         items:
                           description: A DNS label (RFC 1123).

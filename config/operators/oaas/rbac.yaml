@@ -269,6 +269,19 @@ rules:
   - apiGroups:
       - oaas.io
     resources:
+      - odgmgroups
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - oaas.io
+    resources:
+      - odgmgroups/status
+    verbs:
+      - patch
+  - apiGroups:
+      - oaas.io
+    resources:
       - odgmrestores
     verbs:
       - list
