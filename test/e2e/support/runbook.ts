@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import type { Cluster } from "#hack/cluster/index.ts";
 
 const DOCS = join(import.meta.dirname, "..", "..", "..", "docs");
-const OAAS = join(DOCS, "..", "cli", "main.ts");
+const OAAS = join(DOCS, "..", "bin", "oaas.mjs");
 const LIMIT_MS = 330_000;
 
 /** One page. */
