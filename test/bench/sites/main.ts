@@ -1,0 +1,137 @@
+// What sites cost, with real members and relays and 100 ms between any two sites. One JSON line per
+// figure; the first two are ratios within this run, with their targets.
+//   npm run bench -- sites [--only raft|mst|snapshot|log] [--calls 100] [--megabytes 8]
+import { once } from "node:events";
+import type { AddressInfo } from "node:net";
+import { connect, createServer } from "node:net";
+
+import { Command, InvalidArgumentError, Option } from "commander";
+
+import { Callers } from "#test/conformance/peers/callers.ts";
+import { catchUp } from "#test/conformance/peers/catch-up.ts";
+import type { Content, Site } from "#test/conformance/peers/sites.ts";
+import { Sites } from "#test/conformance/peers/sites.ts";
+import { clearAll } from "#test/conformance/odgm/odgm-process.ts";
+
+/** Crossed four times in a round trip. */
+const UPLINK = { oneWayMs: 25 };
+const VALUE = { text: "v".repeat(200) };
+/** A local call is short, so it is measured this many times as often. */
+const MST_FACTOR = 20;
+/** Calls of one subject before the other has its turn. */
+const MST_BLOCK = 50;
+
+function positive(text: string): number {
+  if (/^[1-9]\d*$/.test(text)) return Number(text);
+  throw new InvalidArgumentError("It must be a positive integer.");
+}
+
+const FIGURES = ["raft", "mst", "snapshot", "log"] as const;
+const options = new Command("sites")
+  .addOption(new Option("--only <figure>", "measure only this").choices(FIGURES))
+  .option("--calls <n>", "Raft writes that are measured", positive, 100)
+  .option("--megabytes <n>", "data that a returning site lacks", positive, 8)
+  .parse()
+  .opts<{ only?: string; calls: number; megabytes: number }>();
+
+async function timed(work: () => Promise<unknown>): Promise<number> {
+  const beganMs = performance.now();
+  await work();
+  return performance.now() - beganMs;
+}
+
+function median(samples: readonly number[]): number {
+  return samples.toSorted((a, b) => a - b)[samples.length >> 1] ?? Number.NaN;
+}
+
+function printRatio(figure: string, target: number, samples: Record<"of" | "to", number[]>): void {
+  const [ms, baselineMs] = [median(samples.of), median(samples.to)];
+  const round = (value: number): number => Math.round(value * 1000) / 1000;
+  const ratio = round(ms / baselineMs);
+  const medians = { ms: round(ms), baselineMs: round(baselineMs) };
+  console.log(JSON.stringify({ figure, ratio, target, isMet: ratio <= target, ...medians }));
+}
+
+/** Runs `measure` with sites that end afterwards. */
+async function withSites(
+  count: number,
+  content: Content,
+  measure: (sites: Sites) => Promise<void>,
+): Promise<void> {
+  const sites = new Sites();
+  try {
+    await sites.start(count, UPLINK, content);
+    await measure(sites);
+  } finally {
+    await sites.close();
+  }
+}
+
+/** The round trip is measured too, by an echo over the same uplinks, in turn with the writes. */
+async function raftWrite(sites: Sites): Promise<void> {
+  const leader = await sites.leader();
+  const other = sites.site((leader.number + 1) % sites.all.length);
+  const echo = createServer({ noDelay: true }, (socket) => socket.pipe(socket));
+  await once(echo.listen(0, "127.0.0.1"), "listening");
+  const target = { host: "127.0.0.1", port: (echo.address() as AddressInfo).port };
+  const way = await leader.uplink.proxy(await other.uplink.proxy(target, { from: "far" }));
+  const socket = connect({ ...way, noDelay: true });
+  const samples = { of: [] as number[], to: [] as number[] };
+  for (let call = 0; call < options.calls; call += 1) {
+    samples.to.push(await timed(() => Promise.all([once(socket, "data"), socket.write("?")])));
+    samples.of.push(await timed(() => leader.data.set(`key-${call}`, VALUE)));
+  }
+  socket.end();
+  await once(echo.close(), "close");
+  printRatio("Raft write at the leader's site / round trip", 1.3, samples);
+}
+
+/** Both subjects run at once and take turns, so that they meet the same machine. */
+async function mstCalls(ofThree: Site, alone: Site): Promise<void> {
+  const calls = {
+    write: (site: Site, key: string) => site.data.set(key, VALUE),
+    read: (site: Site, key: string) => site.data.get(key),
+  };
+  for (const [name, call] of Object.entries(calls)) {
+    const samples = { of: [] as number[], to: [] as number[] };
+    for (let at = 0; at < 2 * MST_FACTOR * options.calls; at += 1) {
+      const block = Math.floor(at / MST_BLOCK);
+      const [site, list] = block % 2 === 0 ? [ofThree, samples.of] : [alone, samples.to];
+      list.push(await timed(() => call(site, `key-${list.length}`)));
+    }
+    printRatio(`local Mst ${name}, three sites / one site`, 1.2, samples);
+  }
+}
+
+async function returningSite(sites: Sites, figure: string): Promise<void> {
+  const callers = new Callers(sites.all);
+  const lack = { bytes: options.megabytes << 20, rounds: 32 };
+  try {
+    const seen = await catchUp({ sites, callers, uplink: UPLINK }, lack);
+    console.log(JSON.stringify({ figure: `${figure} over 10 Mbit/s`, ...seen }));
+  } finally {
+    await callers.stop();
+  }
+}
+
+const MEASURES: Record<(typeof FIGURES)[number], () => Promise<void>> = {
+  raft: () => withSites(3, { shardType: "Raft" }, raftWrite),
+  mst: () =>
+    withSites(3, { shardType: "Mst" }, (three) =>
+      withSites(1, { shardType: "Mst" }, (one) => mstCalls(three.site(0), one.site(0))),
+    ),
+  snapshot: () =>
+    withSites(3, { shardType: "Raft", options: { logEntriesMax: "30" } }, (sites) =>
+      returningSite(sites, "catching up by a snapshot"),
+    ),
+  log: () =>
+    withSites(3, { shardType: "Raft" }, (sites) => returningSite(sites, "catching up by the log")),
+};
+
+try {
+  for (const figure of FIGURES) {
+    if (options.only === undefined || options.only === figure) await MEASURES[figure]();
+  }
+} finally {
+  await clearAll();
+}
