@@ -32,6 +32,8 @@ const SERVER_NAME_LENGTH_MAX = 253;
 export function relayServerName(address: string): string | undefined {
   const parsed = parseHostPort(address);
   if (parsed === undefined || !/^[a-z0-9-]+(\.[a-z0-9-]+)*$/.test(parsed.host)) return undefined;
+  // To `dial` such an address is the path of a Unix socket.
+  if (parsed.host === "unix") return undefined;
   const name = `p${parsed.port}.${parsed.host}`;
   return name.length <= SERVER_NAME_LENGTH_MAX ? name : undefined;
 }

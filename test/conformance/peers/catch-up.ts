@@ -5,6 +5,7 @@ import { randomBytes } from "node:crypto";
 import type { LinkShape } from "#test/support/slow-link.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
+import { COLLECTION } from "../odgm/members.ts";
 import type { Callers } from "./callers.ts";
 import type { Sites } from "./sites.ts";
 import { soon } from "./sites.ts";
@@ -67,7 +68,10 @@ export async function catchUp(
     seconds: round(seconds),
     linkShare: round((8 * carried) / seconds / BITS_PER_SECOND),
     bytesRatio: round(carried / (rounds * perRound * VALUE_BYTES)),
-    isSnapshot: behind.log.slice(began.log.length).includes("snapshot taken over"),
+    isSnapshot: behind.log
+      .slice(began.log.length)
+      .split("\n")
+      .some((line) => line.includes("snapshot taken over") && line.includes(`${COLLECTION}/0`)),
     elections: Number(term - ahead.raft.term),
     longestPauseMs,
   };

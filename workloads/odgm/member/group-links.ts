@@ -3,6 +3,7 @@
 // that the newest generation does not name.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+import { isRemote } from "#workloads/platform/http2/index.ts";
 
 import type { GroupLinks } from "../raft/ports.ts";
 import { encodeGroupMessage } from "./group-message.ts";
@@ -31,6 +32,10 @@ export function groupLinks(peers: Peers, self: MemberId): GroupLinks {
         },
         (reply) => answered(reply.code === 0 ? reply.response : undefined),
       );
+    },
+    isRemote: (to) => {
+      const member = peers.memberOf(to);
+      return member !== undefined && isRemote(peers.targetOf(member.linkAddress));
     },
   };
 }

@@ -20,6 +20,8 @@ export interface GroupLinks {
     message: { readonly lane: Lane; readonly payload: Rope; readonly timeoutMs: number },
     answered: (payload: Uint8Array | undefined) => void,
   ): void;
+  /** Whether the member is in another cluster. Absent: none is. */
+  isRemote?(member: MemberId): boolean;
 }
 
 /** What takes part in a commit; see {@link GroupCommitter}. */

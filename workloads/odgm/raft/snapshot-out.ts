@@ -20,6 +20,7 @@ import { FRAME_BYTES_MAX, itemBytes } from "./frames.ts";
 import { copyOf, keyAfter, keyBytes, keyText, stateRanges } from "./keys.ts";
 import type { GroupWorld, SnapshotPortions } from "./ports.ts";
 import type { Replica } from "./replica.ts";
+import { SendWindow } from "./send-window.ts";
 import { decodeStateRecord } from "./state.ts";
 
 const PORTIONS: SnapshotPortions = {
@@ -29,11 +30,13 @@ const PORTIONS: SnapshotPortions = {
 };
 /** Rounds after what had changed behind the reader before the last turn comes in any case. */
 const ROUNDS_MAX = 20;
+/** Chunks on their way to another cluster: 2 MiB, or 160 Mbit/s at a round trip of 100 ms. */
+const CHUNKS_MAX = 32;
 
 /** What a sender needs of its host. */
 export interface SenderHost {
   readonly self: MemberId;
-  readonly world: Pick<GroupWorld, "store" | "rng" | "observer" | "portions">;
+  readonly world: Pick<GroupWorld, "store" | "rng" | "observer" | "portions" | "links" | "clock">;
   /** True if the other side took it. */
   sendAndWait(to: MemberId, message: HostMessage): Promise<boolean>;
   replica(group: GroupId): Replica | undefined;
@@ -91,17 +94,20 @@ export class SnapshotSender {
     state.follower = (keys) => {
       for (const key of keys) changed.add(key);
     };
+    const isRemote = world.links.isRemote?.(request.to) ?? false;
+    const window = isRemote ? new SendWindow(world.clock, CHUNKS_MAX) : undefined;
     let bytes = 0;
     try {
       if (!(await this.host.sendAndWait(request.to, { kind: "begin", ...name }))) return undefined;
       const send = async (parts: Iterable<readonly SnapshotItem[]>): Promise<boolean> => {
         for (const items of parts) {
           if (!this.isCurrent(replica, request, state)) return false;
-          if (!(await this.host.sendAndWait(request.to, { kind: "chunk", ...name, items })))
-            return false;
+          const reply = this.host.sendAndWait(request.to, { kind: "chunk", ...name, items });
+          if (!(await (window?.add(reply) ?? reply))) return false;
           bytes += items.reduce((sum, item) => sum + itemBytes(item), 0);
         }
-        return true;
+        // A key occurs once in these parts, but may occur again in the next ones.
+        return window?.drain() ?? true;
       };
       if (!(await send(this.records(state.number)))) return undefined;
       const { lastKeys } = this.portions;
