@@ -120,12 +120,16 @@ spec:
   nodes: 1
   shardType: Raft
   group:
+    site: 0
+    revision: "1"
     members:
       - id: 1
         environment: default
       - id: 2
         environment: sample-edge
+        collection: sample-group-edge
         address: peers.edge.example.com:8081
       - id: 3
         environment: sample-remote
+        cluster: 5d0c7a52-4f3b-4c1e-9a67-0b8e2f6d1c34
   deletionPolicy: Delete

@@ -18,6 +18,7 @@ configMapGenerator:
       - resource.customizations.health.oaas.io_OPackage=health.lua
       - resource.customizations.health.oaas.io_OdgmBackup=health.lua
       - resource.customizations.health.oaas.io_OdgmCollection=health.lua
+      - resource.customizations.health.oaas.io_OdgmGroup=health.lua
       - resource.customizations.health.oaas.io_OdgmRestore=health.lua
       - resource.customizations.health.rawstor.io_OstTarget=health.lua
       - resource.customizations.health.rawstor.io_RawstorVolume=health.lua

@@ -14,6 +14,7 @@ import {
   ISSUER,
   ODGM_BACKUP,
   ODGM_COLLECTION,
+  ODGM_GROUP,
   ODGM_RESTORE,
   OPACKAGE,
 } from "#api/oaas/v1alpha1/index.ts";
@@ -32,6 +33,7 @@ export const KINDS: readonly KindId[] = [
   OPACKAGE,
   CLASS_RUNTIME,
   ODGM_COLLECTION,
+  ODGM_GROUP,
   ODGM_BACKUP,
   ODGM_RESTORE,
   OST_TARGET,

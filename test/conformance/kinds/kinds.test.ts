@@ -10,6 +10,7 @@ import { BUILT_IN_ISSUERS } from "#api/workload/principal.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import { ApiServer, KINDS, repositoryRoot } from "./api-server.ts";
 import type { Manifest } from "./api-server.ts";
+import { odgmGroupRefusals } from "./refusals/group.ts";
 import { issuerRefusals } from "./refusals/issuer.ts";
 import { opackageRefusals } from "./refusals/opackage.ts";
 import {
@@ -46,6 +47,7 @@ const REFUSALS: Readonly<Record<string, readonly Refusal[]>> = {
   OPackage: opackageRefusals,
   ClassRuntime: classRuntimeRefusals,
   OdgmCollection: odgmCollectionRefusals,
+  OdgmGroup: odgmGroupRefusals,
   OdgmBackup: odgmBackupRefusals,
   OdgmRestore: odgmRestoreRefusals,
   OstTarget: ostTargetRefusals,
@@ -256,6 +258,9 @@ describe("what a user sees", () => {
     const target = { claim: { name: "c" } };
     const backup = manifest("OdgmBackup", { collections: ["a"], target }, "listed");
     expect((await api.create(backup, { dryRun: false })).ok).toBe(true);
+    const sites = [{ environment: "a", collection: "a" }];
+    const group = manifest("OdgmGroup", { collection: "shop.Cart", sites }, "listed");
+    expect((await api.create(group, { dryRun: false })).ok).toBe(true);
     const restore = manifest("OdgmRestore", { backup: "listed" }, "listed");
     expect((await api.create(restore, { dryRun: false })).ok).toBe(true);
     expect((await api.create(manifest("Issuer", LOGIN, "listed"), { dryRun: false })).ok).toBe(
@@ -267,7 +272,7 @@ describe("what a user sees", () => {
     }
   });
 
-  it.each(["oenv", "oiss", "opkg", "crt", "odgm", "obak", "ores", "ost", "rvol"])(
+  it.each(["oenv", "oiss", "opkg", "crt", "odgm", "ogrp", "obak", "ores", "ost", "rvol"])(
     "short name %s works",
     async (short) => {
       expect((await api.cluster.kubectl(["get", short], { check: false })).code).toBe(0);

@@ -21,6 +21,7 @@ export interface Base {
 
 const NAMESPACED = new Set([
   ...["OPackage", "ClassRuntime", "OdgmCollection", "OdgmBackup", "OdgmRestore"],
+  "OdgmGroup",
   "RawstorVolume",
 ]);
 
@@ -271,8 +272,11 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
     }),
     base("pages", document("odgm-collection/testdata/memory.yaml")),
     base("notes", sample("sample-minimal", "OdgmCollection")),
-    base("ledger", sample("sample-group", "OdgmCollection")),
+    base("ledger", sample("sample-group", "OdgmCollection"), {
+      group: { members: [{ id: 1, environment: "default" }] },
+    }),
   ],
+  OdgmGroup: [base("ledger-sites", sample("sample-minimal", "OdgmGroup"))],
   OdgmBackup: [
     base("backup-claim", sample("sample-nightly", "OdgmBackup"), ONCE),
     base("backup-bucket", sample("sample-bucket", "OdgmBackup"), ONCE),

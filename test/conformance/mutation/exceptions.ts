@@ -160,3 +160,8 @@ export const CHOSEN_ONCE: ByProperty<string> = {
     zone: "what is placed stays where it is",
   },
 };
+
+/** Kinds whose objects this world does not run; only their wrong values are tried. */
+export const NOT_PLAYED: Readonly<Record<string, string>> = {
+  OdgmGroup: "its fields show in members of several clusters; test/simulation/sites has those",
+};

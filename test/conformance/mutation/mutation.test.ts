@@ -8,7 +8,7 @@ import { ApiServer, KINDS } from "../kinds/api-server.ts";
 import type { Manifest } from "../kinds/api-server.ts";
 import { BASES } from "./bases.ts";
 import { namesPlace, placeOf, withValue } from "./documents.ts";
-import { CHOSEN_ONCE, REMEMBERED, SILENT, VALUES } from "./exceptions.ts";
+import { CHOSEN_ONCE, NOT_PLAYED, REMEMBERED, SILENT, VALUES } from "./exceptions.ts";
 import { planMutations } from "./plan.ts";
 import { propertiesOf, specSchema } from "./schema.ts";
 import { Stage } from "./stage.ts";
@@ -41,9 +41,9 @@ describe.each(KINDS.map(({ kind }) => kind))("%s", (kind) => {
     await stage.end();
   });
 
-  it.each(properties.map((property) => [property.path, property] as const))(
-    "%s: set, changed, taken away",
-    async (path, property) => {
+  for (const property of kind in NOT_PLAYED ? [] : properties) {
+    const { path } = property;
+    it(`${path}: set, changed, taken away`, async () => {
       const silent = SILENT[kind]?.[path];
       const outcome = await stage.play(
         planMutations(api, { kind, property, schema, bases }),
@@ -64,8 +64,8 @@ describe.each(KINDS.map(({ kind }) => kind))("%s", (kind) => {
         residue: [],
         isForgotten: false,
       });
-    },
-  );
+    });
+  }
 
   it.each(properties.map((property) => [property.path, property] as const))(
     "%s: wrong values are refused by name",

@@ -26,6 +26,7 @@ import type { OstSeen } from "#controllers/ost-target/plan/plan.ts";
 import type { TargetPort } from "#controllers/ost-target/port.ts";
 import { ostTargetController } from "#controllers/ost-target/reconcile.ts";
 import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
+import { withoutSites } from "#operators/oaas/sites/gate.ts";
 import { OperatorVolumePort } from "#operators/rawstor/map-port.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
 import type { KubeObject, Live, ObjectKey } from "#controllers/runtime/index.ts";
@@ -297,7 +298,7 @@ class Targets implements TargetPort {
 /**
  * All our controllers on the framework's API server, with what a cluster would do around them: pods
  * that run, members and disks that answer. Everything outside answers at once and rightly; here it
- * is specs that go wrong.
+ * is specs that go wrong. As by default, sites are switched off, and their fields are refused.
  */
 export class MutationWorld {
   readonly #clock = new FakeClock({ settleTurns: 2 });
@@ -324,9 +325,11 @@ export class MutationWorld {
       .add(issuerController(PROVIDERS))
       .add(opackageController())
       .add(
-        odgmCollectionController(
-          { image: "example.com/odgm:1", systemNamespace: "oaas-system", collector: COLLECTOR },
-          this.#members,
+        withoutSites(
+          odgmCollectionController(
+            { image: "example.com/odgm:1", systemNamespace: "oaas-system", collector: COLLECTOR },
+            this.#members,
+          ),
         ),
       )
       .add(
@@ -342,7 +345,7 @@ export class MutationWorld {
       );
     const code = { systemNamespace: "oaas-system", runnerImage: "runner:1", collector: COLLECTOR };
     const bundles = new KubeBundlePort(manager.client, digestAtOnce);
-    manager.add(classRuntimeController(code, undefined, undefined, bundles));
+    manager.add(withoutSites(classRuntimeController(code, undefined, undefined, bundles)));
     const backups = { image: "example.com/odgm:1", clusterUid: "cluster" };
     const runs = new KubeRunPort(manager.client, "test");
     manager.add(odgmBackupController(backups, runs)).add(odgmRestoreController(backups, runs));

@@ -196,9 +196,9 @@ export const odgmCollectionRefusals: readonly Refusal[] = [
     field: "spec.assignments[0].owners",
   },
   {
-    name: "a group of Basic data",
-    spec: { ...collection, group: { members: [{ id: 1, environment: "a" }] } },
-    field: "spec.group",
+    name: "a negative site number",
+    spec: { ...collection, group: { site: -1, members: [{ id: 1, environment: "a" }] } },
+    field: "spec.group.site",
   },
   {
     name: "a member's address without a port",

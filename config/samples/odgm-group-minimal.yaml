@@ -1,0 +1,10 @@
+# An OPackage creates this for a deployment with several environments. It needs the flag --sites.
+apiVersion: oaas.io/v1alpha1
+kind: OdgmGroup
+metadata:
+  name: sample-minimal
+spec:
+  collection: sample.Note
+  sites:
+    - environment: default
+      collection: sample-note
