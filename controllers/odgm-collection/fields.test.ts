@@ -201,6 +201,8 @@ describe("every served field", () => {
     const present = changes.map((change) => change.path);
     const missing = all
       .filter(isServed)
+      // A site proposes no generation, in which most other fields show: sites.test.ts has it.
+      .filter((leaf) => !leaf.startsWith("group."))
       .filter((leaf) => !present.some((p) => p === leaf || p.startsWith(`${leaf}.`)));
     // These two exclude the other fields or the pods: plan/grid/grid.test.ts has them.
     expect(missing).toEqual(["grid", "gridOf"]);

@@ -1,0 +1,313 @@
+// Three sites, each with its own operator and API server. The test plays the hub: it commits the
+// generations. Only the sites' controllers run, as during an outage of the hub.
+import { create } from "@bufbuild/protobuf";
+import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
+
+import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import type { OdgmCollectionSpec, ShardType } from "#api/oaas/v1alpha1/index.ts";
+import { KINDS } from "#controllers/runtime/index.ts";
+import { FakeClock } from "#controllers/runtime/testing/fake-clock.ts";
+
+import { KEY, NAMES, SiteCluster } from "./testing/site-cluster.ts";
+import { SiteMembers } from "./testing/site-members.ts";
+
+const NUMBERS = [0, 1, 2];
+const TICK_MS = 500;
+
+const clock = new FakeClock({ settleTurns: 1 });
+let members: SiteMembers;
+let sites: readonly [SiteCluster, SiteCluster, SiteCluster];
+let operators: Map<
+  SiteCluster,
+  { readonly stopping: AbortController; readonly done: Promise<void> }
+>;
+let shardType: ShardType;
+/** The most members that were stopped or behind at one time since the group was founded. */
+let mostMissing: number;
+
+function specOf(site: number, fields: Partial<OdgmCollectionSpec> = {}): OdgmCollectionSpec {
+  const listed = NUMBERS.map((n) => ({
+    id: n + 1,
+    environment: `env-${n}`,
+    cluster: `cluster-${n}`,
+  }));
+  const replicas = shardType === "Basic" ? 1 : 3;
+  const group = { site, members: listed };
+  return { collection: "shop.Cart", shardType, replicas, nodes: 1, group, ...fields };
+}
+
+function applyAll(fields: Partial<OdgmCollectionSpec> = {}): void {
+  for (const site of sites) site.apply(specOf(site.number, fields));
+}
+
+/** Commits a generation of the published stores; the first pod of each site votes. */
+function commit(holders = shardType === "Basic" ? [0] : [0, 256, 512]): void {
+  const stores = sites.flatMap(({ status }) => status?.site?.stores ?? []);
+  const spec = create(CollectionSpecSchema, {
+    collection: "shop.Cart",
+    generation: (members.committed?.generation ?? 0n) + 1n,
+    shardType,
+    founder: "history",
+    sites: NUMBERS.map((number) => ({ number })),
+    members: stores.flatMap(({ ordinal, incarnation }) =>
+      incarnation === undefined
+        ? []
+        : [{ id: BigInt(ordinal + 1), ordinal, incarnation, environment: `env-${ordinal >> 8}` }],
+    ),
+    metaVoters: [1n, 257n, 513n],
+    partitions: [{ partition: 0, members: holders.map((ordinal) => BigInt(ordinal + 1)) }],
+  });
+  members.committed = spec;
+  const founder = members.stores.get(0);
+  if (founder !== undefined) founder.served ??= spec;
+}
+
+/** Lets time pass until `isOver`, at most so many seconds. */
+async function pass(seconds: number, isOver = (): boolean => false): Promise<void> {
+  for (let ms = 0; ms < seconds * 1000 && !isOver(); ms += TICK_MS) {
+    for (const site of sites) site.tick();
+    await clock.advance(TICK_MS);
+    const missing = members.committed?.members.filter((one) => !members.isCaughtUp(one.ordinal));
+    mostMissing = Math.max(mostMissing, missing?.length ?? 0);
+  }
+}
+
+function startOperator(site: SiteCluster): void {
+  const stopping = new AbortController();
+  operators.set(site, { stopping, done: site.operate(stopping.signal) });
+}
+
+async function stopOperators(some: readonly SiteCluster[]): Promise<void> {
+  const running = some.flatMap((site) => operators.get(site) ?? []);
+  let left = running.length;
+  const ended = running.map(({ stopping, done }) => {
+    stopping.abort();
+    return done.finally(() => (left -= 1));
+  });
+  await pass(60, () => left === 0);
+  await Promise.all(ended);
+}
+
+async function found(type: ShardType, fields: Partial<OdgmCollectionSpec> = {}): Promise<void> {
+  shardType = type;
+  applyAll(fields);
+  await pass(8);
+  commit();
+  await pass(6);
+  for (const site of sites) {
+    expect(site.told("Ready")).toMatch(/^True Available/);
+    site.calls.length = 0;
+  }
+  mostMissing = 0;
+}
+
+const callsOf = (...verbs: readonly string[]): readonly string[] =>
+  sites.flatMap(({ calls }) => calls.filter((call) => verbs.some((verb) => call.startsWith(verb))));
+
+beforeEach(() => {
+  members = new SiteMembers(() => clock.nowMs());
+  const site = (number: number) => new SiteCluster(number, members, clock);
+  sites = [site(0), site(1), site(2)];
+  operators = new Map();
+  shardType = "Raft";
+  mostMissing = 0;
+  for (const one of sites) startOperator(one);
+});
+
+afterEach(async () => {
+  await stopOperators(sites);
+});
+
+describe("a new site", () => {
+  it("formats its own ordinals, publishes the stores and leaves the proposal to the hub", async () => {
+    applyAll({ nodes: 2 });
+    await pass(8);
+    const [, edge] = sites;
+    expect(edge.pods).toEqual(["cart-256", "cart-257"]);
+    expect(edge.server.readAll(KINDS.PersistentVolumeClaim)).toHaveLength(2);
+    expect(edge.status).toMatchObject({ storeCount: 2, site: { number: 1 } });
+    expect(edge.status?.site?.stores).toEqual(
+      [256, 257].map((ordinal) => {
+        return {
+          ordinal,
+          state: "Formatted",
+          incarnation: members.stores.get(ordinal)?.incarnation,
+        };
+      }),
+    );
+    expect(edge.told("Ready")).toMatch(/^False WaitingForDependency: .*OdgmGroup at the hub/);
+    commit([1, 257, 513]);
+    await pass(6);
+    expect(edge.told("FullyReplicated")).toMatch(/^True/);
+    expect(edge.watched).toContain(
+      "cart-513.cart-peers.shop.svc:8082 spiffe://cluster-2/ns/shop/odgm/cart",
+    );
+    expect(callsOf("propose", "adopt")).toEqual([]);
+  });
+
+  it("admits the relay to the link and admin ports only", async () => {
+    applyAll();
+    await pass(2);
+    const policy = sites[1].server.read(KINDS.NetworkPolicy, { ...KEY, name: NAMES.networkPolicy });
+    const open = policy?.spec?.ingress?.filter(({ from }) =>
+      JSON.stringify(from ?? []).includes("relay"),
+    );
+    expect(open?.flatMap(({ ports = [] }) => ports.map(({ port }) => port))).toEqual([8081, 8082]);
+  });
+});
+
+describe("stores that belong to a group", () => {
+  it("are not served alone, whether or not a member answers", async () => {
+    await found("Raft");
+    const [first] = sites;
+    const { group: _group, ...alone } = specOf(0, { replicas: 1 });
+    first.apply(alone);
+    await pass(3);
+    expect(first.told("Stalled")).toMatch(/^True Invalid: spec.group: .*site 0 of a group/);
+    members.startedAtMs.delete(0);
+    await pass(3);
+    expect(first.told("Stalled")).toMatch(/^True Invalid: spec.group:/);
+    expect(first.calls).toEqual([]);
+  });
+
+  it("keep their number", async () => {
+    await found("Raft");
+    const [, edge] = sites;
+    edge.apply(specOf(1, { group: { site: 5, members: [{ id: 6, environment: "env-1" }] } }));
+    await pass(3);
+    expect(edge.told("Stalled")).toMatch(/spec.group.site: the existing stores belong to site 1/);
+    expect(edge.status?.site?.number).toBe(1);
+    expect(edge.pods).toEqual(["cart-256"]);
+  });
+});
+
+describe("a site that is cut off", () => {
+  it("formats no lost store until the others show that nothing was lost with it", async () => {
+    await found("Raft");
+    const [, edge] = sites;
+    members.cut.add(1);
+    members.stores.delete(256);
+    await pass(10);
+    expect(edge.told("Stalled")).toMatch(/^True EmptyDisk/);
+    expect(edge.calls).toEqual([]);
+    members.cut.clear();
+    await pass(5);
+    expect(new Set(edge.calls)).toEqual(new Set(["format 256"]));
+  });
+
+  it("removes a pod once the generation has nothing there, and its claim after the member", async () => {
+    await found("Raft", { nodes: 2 });
+    const [, edge] = sites;
+    members.cut.add(1);
+    await pass(1);
+    edge.apply(specOf(1));
+    await pass(10);
+    expect(edge.pods).toEqual(["cart-256", "cart-257"]);
+    commit([0, 257, 512]);
+    members.cut.clear();
+    await pass(5);
+    expect(edge.pods).toEqual(["cart-256", "cart-257"]);
+    commit();
+    await pass(5);
+    expect(edge.pods).toEqual(["cart-256"]);
+    expect(callsOf("delete")).toEqual([]);
+    commit();
+    await pass(5);
+    expect(callsOf("delete")).toEqual(["delete data-cart-257"]);
+    expect(edge.status?.site?.stores).toMatchObject([{ ordinal: 256 }]);
+  });
+
+  it("reports that Raft does not serve there, and that it serves in the other sites", async () => {
+    await found("Raft");
+    members.cut.add(2);
+    await pass(3);
+    expect(sites[2].told("DataReady")).toMatch(
+      /^False Unreachable: .*no contact with env-0, env-1/,
+    );
+    expect(sites[0].told("DataReady")).toMatch(/^True Available: .*no contact with env-2$/);
+    expect(sites[0].told("FullyReplicated")).toMatch(/^False/);
+  });
+
+  it.each(["Mst", "Basic"] as const)("%s: blocks no restart or eviction", async (type) => {
+    await found(type, { nodes: 2 });
+    members.cut.add(0);
+    await pass(1);
+    applyAll({ nodes: 2, image: "odgm:2" });
+    await pass(15);
+    expect(new Set(callsOf("restart")).size).toBe(6);
+    expect(sites.map((site) => site.isBudgetOpen)).toEqual([true, true, true]);
+    expect(sites[0].told("DataReady")).toMatch(/^True Available: .*keeps its old class, rules/);
+  });
+});
+
+describe("turns of Raft sites", () => {
+  it("stop one member at a time when all sites roll out at once", async () => {
+    await found("Raft", { nodes: 2 });
+    commit([1, 257, 513]);
+    await pass(3);
+    applyAll({ nodes: 2, image: "odgm:2" });
+    await pass(120, () => new Set(callsOf("restart")).size === 6);
+    expect(new Set(callsOf("restart")).size).toBe(6);
+    expect(callsOf("resign")).toContain("resign 513 0");
+    expect(mostMissing).toBe(1);
+  });
+
+  it("wait for a site that does not answer, and say so", async () => {
+    await found("Raft");
+    members.cut.add(2);
+    await pass(1);
+    applyAll({ image: "odgm:2" });
+    await pass(15);
+    expect(callsOf("restart", "resign")).toEqual([]);
+    expect(sites[0].told("Reconciling")).toMatch(
+      /pod cart-0 waits for its turn to restart: member 512 of environment env-2 does not answer/,
+    );
+  });
+
+  it("open one budget at a time when the nodes of all sites are drained", async () => {
+    await found("Raft");
+    expect(sites.filter((site) => site.isBudgetOpen)).toEqual([]);
+    const draining = new Set(sites);
+    for (const site of sites) site.cordon(true);
+    await pass(120, () => {
+      const open = sites.filter((site) => site.isBudgetOpen);
+      expect(open.length).toBeLessThan(2);
+      for (const site of open.filter((one) => draining.delete(one))) {
+        site.stop(`cart-${site.number * 256}`);
+        site.cordon(false);
+      }
+      return draining.size === 0;
+    });
+    expect(draining.size).toBe(0);
+    expect(mostMissing).toBe(1);
+  });
+
+  it("close an unused budget before the resignation ends, and let the others go on", async () => {
+    await found("Raft");
+    const [first, edge] = sites;
+    first.cordon(true);
+    await pass(10, () => first.isBudgetOpen);
+    expect(first.isBudgetOpen).toBe(true);
+    edge.apply(specOf(1, { image: "odgm:2" }));
+    await pass(50, () => {
+      if (first.isBudgetOpen) expect(members.isResigned(0)).toBe(true);
+      return edge.calls.includes("restart cart-256");
+    });
+    expect(edge.calls).toContain("restart cart-256");
+    expect(first.calls).toEqual(["resign 0 60", "resign 0 0"]);
+    expect(first.isBudgetOpen).toBe(false);
+  });
+
+  it("are not taken over by an operator that starts, which closes the budget", async () => {
+    await found("Raft");
+    const [first] = sites;
+    first.cordon(true);
+    await pass(10, () => first.isBudgetOpen);
+    await stopOperators([first]);
+    expect(first.isBudgetOpen).toBe(true);
+    members.resignedUntilMs.set(256, clock.nowMs() + 60_000);
+    startOperator(first);
+    await pass(5);
+    expect(first.isBudgetOpen).toBe(false);
+  });
+});

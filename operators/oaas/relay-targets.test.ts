@@ -1,0 +1,49 @@
+import { expect, it } from "@jest/globals";
+
+import { seededRng } from "#api/base/testing/seeded-rng.ts";
+import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import { RELAY_TARGETS } from "#api/workload/relay.ts";
+import type { KubeObject } from "#controllers/runtime/index.ts";
+import { KINDS, Manager } from "#controllers/runtime/index.ts";
+import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
+import { fakeWorld } from "#controllers/runtime/testing/fake-clock.ts";
+import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
+
+import { RelayTargets } from "./relay-targets.ts";
+
+it("lists the planned and leaving pods of sites, and no others", async () => {
+  const { clock } = fakeWorld();
+  const server = new FakeApiServer({ clock, kinds: [ODGM_COLLECTION] });
+  const logger = memoryLogger();
+  const world = { cluster: server, logger, clock, timers: clock, rng: seededRng(1) };
+  const manager = new Manager({ name: "oaas-operator", identity: "pod-0", ...world });
+  const targets = new RelayTargets(manager, "oaas-system", logger, clock);
+  const run = (signal: AbortSignal) => targets.write(signal, manager.client);
+  manager.addRunnable({ name: "relay-targets", leaderOnly: true, run });
+  const stopping = new AbortController();
+  const running = manager.run(stopping.signal);
+  const listed = async (): Promise<string | undefined> => {
+    await clock.advance(5_000);
+    const map = { namespace: "oaas-system", name: RELAY_TARGETS.configMap };
+    return server.read(KINDS.ConfigMap, map)?.data?.[RELAY_TARGETS.key];
+  };
+  const key = { namespace: "shop", name: "cart" };
+  const collection = { apiVersion: "oaas.io/v1alpha1", kind: "OdgmCollection", metadata: key };
+  server.userApply(ODGM_COLLECTION, { ...collection, spec: { collection: "c" } } as KubeObject);
+  expect(await listed()).toBeUndefined();
+
+  const site = { number: 1, identity: "i", stores: [{ ordinal: 257, state: "Formatted" }] };
+  server.userPatch(ODGM_COLLECTION, key, { status: { site } }, "status");
+  expect((await listed())?.trimEnd().split("\n")).toEqual([
+    "cart-256.cart-peers.shop.svc:8081",
+    "cart-256.cart-peers.shop.svc:8082",
+    "cart-257.cart-peers.shop.svc:8081",
+    "cart-257.cart-peers.shop.svc:8082",
+  ]);
+
+  server.userDelete(ODGM_COLLECTION, key);
+  expect(await listed()).toBe("");
+  stopping.abort();
+  await clock.advance(40_000);
+  await running;
+});
