@@ -60,7 +60,9 @@ describe("sites in one namespace", () => {
     } as KubeObject);
   }
 
-  const specOf = (name: string) => server.read(COLLECTIONS, { namespace: "shop", name })?.spec;
+  const specOf = (name: string) =>
+    server.readAll(COLLECTIONS).find(({ metadata }) => metadata.labels?.[LABELS.runtime] === name)
+      ?.spec;
 
   beforeEach(() => {
     server = new FakeApiServer({ clock, kinds: [CLASS_RUNTIME, ENVIRONMENT, ODGM_COLLECTION] });
@@ -102,7 +104,11 @@ describe("sites in one namespace", () => {
     expect(specOf("home")).toMatchObject({ ...shape, group: { members } });
     expect(specOf("edge")).toMatchObject({ ...shape, group });
     expect(specOf("edge")?.routes).toMatchObject([{ disabled: true }, { standby: true }]);
-    const deployed = server.readAll(KINDS.Deployment).map(({ metadata }) => metadata.name);
+    const deployed = server
+      .readAll(KINDS.Deployment)
+      .map(
+        ({ metadata: { labels = {} } }) => `${labels[LABELS.runtime]}-${labels[LABELS.function]}`,
+      );
     expect(deployed.toSorted()).toEqual(["edge-sum", "home-add", "home-sum"]);
   });
 

@@ -12,7 +12,7 @@ import { KEY, NAMES, SiteCluster } from "./testing/site-cluster.ts";
 import { SiteMembers } from "./testing/site-members.ts";
 
 const NUMBERS = [0, 1, 2];
-const TICK_MS = 500;
+const TICK_MS = 1_000;
 
 const clock = new FakeClock({ settleTurns: 1 });
 let members: SiteMembers;
@@ -123,7 +123,7 @@ describe("a new site", () => {
     applyAll({ nodes: 2 });
     await pass(8);
     const [, edge] = sites;
-    expect(edge.pods).toEqual(["cart-256", "cart-257"]);
+    expect(edge.pods).toEqual([256, 257]);
     expect(edge.server.readAll(KINDS.PersistentVolumeClaim)).toHaveLength(2);
     expect(edge.status).toMatchObject({ storeCount: 2, site: { number: 1 } });
     expect(edge.status?.site?.stores).toEqual(
@@ -140,7 +140,7 @@ describe("a new site", () => {
     await pass(6);
     expect(edge.told("FullyReplicated")).toMatch(/^True/);
     expect(edge.watched).toContain(
-      "cart-513.cart-peers.shop.svc:8082 spiffe://cluster-2/ns/shop/odgm/cart",
+      `${NAMES.statefulSet}-513.${NAMES.peers}.shop.svc:8082 spiffe://cluster-2/ns/shop/odgm/cart`,
     );
     expect(callsOf("propose", "adopt")).toEqual([]);
   });
@@ -177,7 +177,7 @@ describe("stores that belong to a group", () => {
     await pass(3);
     expect(edge.told("Stalled")).toMatch(/spec.group.site: the existing stores belong to site 1/);
     expect(edge.status?.site?.number).toBe(1);
-    expect(edge.pods).toEqual(["cart-256"]);
+    expect(edge.pods).toEqual([256]);
   });
 });
 
@@ -202,18 +202,18 @@ describe("a site that is cut off", () => {
     await pass(1);
     edge.apply(specOf(1));
     await pass(10);
-    expect(edge.pods).toEqual(["cart-256", "cart-257"]);
+    expect(edge.pods).toEqual([256, 257]);
     commit([0, 257, 512]);
     members.cut.clear();
     await pass(5);
-    expect(edge.pods).toEqual(["cart-256", "cart-257"]);
+    expect(edge.pods).toEqual([256, 257]);
     commit();
     await pass(5);
-    expect(edge.pods).toEqual(["cart-256"]);
+    expect(edge.pods).toEqual([256]);
     expect(callsOf("delete")).toEqual([]);
     commit();
     await pass(5);
-    expect(callsOf("delete")).toEqual(["delete data-cart-257"]);
+    expect(callsOf("delete")).toEqual(["delete claim 257"]);
     expect(edge.status?.site?.stores).toMatchObject([{ ordinal: 256 }]);
   });
 
@@ -260,7 +260,7 @@ describe("turns of Raft sites", () => {
     await pass(15);
     expect(callsOf("restart", "resign")).toEqual([]);
     expect(sites[0].told("Reconciling")).toMatch(
-      /pod cart-0 waits for its turn to restart: member 512 of environment env-2 does not answer/,
+      /-0 waits for its turn to restart: member 512 of environment env-2 does not answer/,
     );
   });
 
@@ -273,7 +273,7 @@ describe("turns of Raft sites", () => {
       const open = sites.filter((site) => site.isBudgetOpen);
       expect(open.length).toBeLessThan(2);
       for (const site of open.filter((one) => draining.delete(one))) {
-        site.stop(`cart-${site.number * 256}`);
+        site.stop(site.number * 256);
         site.cordon(false);
       }
       return draining.size === 0;
@@ -291,9 +291,9 @@ describe("turns of Raft sites", () => {
     edge.apply(specOf(1, { image: "odgm:2" }));
     await pass(50, () => {
       if (first.isBudgetOpen) expect(members.isResigned(0)).toBe(true);
-      return edge.calls.includes("restart cart-256");
+      return edge.calls.includes("restart 256");
     });
-    expect(edge.calls).toContain("restart cart-256");
+    expect(edge.calls).toContain("restart 256");
     expect(first.calls).toEqual(["resign 0 60", "resign 0 0"]);
     expect(first.isBudgetOpen).toBe(false);
   });

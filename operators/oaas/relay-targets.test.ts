@@ -2,6 +2,7 @@ import { expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import { collectionNames } from "#api/workload/odgm-names.ts";
 import { RELAY_TARGETS } from "#api/workload/relay.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { KINDS, Manager } from "#controllers/runtime/index.ts";
@@ -32,13 +33,14 @@ it("lists the planned and leaving pods of sites, and no others", async () => {
   server.userApply(ODGM_COLLECTION, { ...collection, spec: { collection: "c" } } as KubeObject);
   expect(await listed()).toBeUndefined();
 
+  const { statefulSet, peers } = collectionNames(key.namespace, key.name);
   const site = { number: 1, identity: "i", stores: [{ ordinal: 257, state: "Formatted" }] };
   server.userPatch(ODGM_COLLECTION, key, { status: { site } }, "status");
   expect((await listed())?.trimEnd().split("\n")).toEqual([
-    "cart-256.cart-peers.shop.svc:8081",
-    "cart-256.cart-peers.shop.svc:8082",
-    "cart-257.cart-peers.shop.svc:8081",
-    "cart-257.cart-peers.shop.svc:8082",
+    `${statefulSet}-256.${peers}.shop.svc:8081`,
+    `${statefulSet}-256.${peers}.shop.svc:8082`,
+    `${statefulSet}-257.${peers}.shop.svc:8081`,
+    `${statefulSet}-257.${peers}.shop.svc:8082`,
   ]);
 
   server.userDelete(ODGM_COLLECTION, key);

@@ -1,4 +1,6 @@
 // One cluster of a group: a fake API server, the real controller, and a kubelet that knows ordinals.
+import { isDeepStrictEqual } from "node:util";
+
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { OdgmCollection, OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
@@ -39,7 +41,7 @@ export class SiteCluster {
   readonly #clock: FakeClock;
   readonly #wakes = new Set<(key: CollectionKey) => void>();
   /** What the members said when the operator was last woken. */
-  #told = "";
+  #told: readonly MemberView[] = [];
 
   constructor(number: number, members: SiteMembers, clock: FakeClock) {
     this.number = number;
@@ -85,8 +87,9 @@ export class SiteCluster {
     return this.server.read(KINDS.PodDisruptionBudget, key)?.spec?.maxUnavailable === 1;
   }
 
-  get pods(): readonly string[] {
-    return this.server.readAll(KINDS.Pod).map(({ metadata }) => metadata.name);
+  /** Ordinals of its pods. */
+  get pods(): readonly number[] {
+    return this.server.readAll(KINDS.Pod).map(({ metadata }) => ordinalOf(metadata.name));
   }
 
   cordon(unschedulable: boolean): void {
@@ -95,10 +98,11 @@ export class SiteCluster {
   }
 
   /** Deletes a pod, and ends its member. */
-  stop(name: string): void {
+  stop(ordinal: number): void {
+    const name = `${NAMES.statefulSet}-${ordinal}`;
     this.server.userDelete(KINDS.Pod, { ...KEY, name });
-    this.#members.startedAtMs.delete(ordinalOf(name));
-    this.#members.resignedUntilMs.delete(ordinalOf(name));
+    this.#members.startedAtMs.delete(ordinal);
+    this.#members.resignedUntilMs.delete(ordinal);
   }
 
   /** One round of Kubernetes, after which the operator hears what the members say. */
@@ -114,18 +118,17 @@ export class SiteCluster {
       this.server.userPatch(KINDS.StatefulSet, key, { status }, "status", "kcm");
     }
     const first = ordinals?.start ?? 0;
-    const wanted = Array.from({ length: replicas }, (_, index) => `${key.name}-${first + index}`);
-    for (const name of this.pods) if (!wanted.includes(name)) this.stop(name);
-    for (const name of wanted) if (!this.pods.includes(name)) this.#start(name, updateRevision);
+    const wanted = Array.from({ length: replicas }, (_, index) => first + index);
+    const { pods } = this;
+    for (const one of pods) if (!wanted.includes(one)) this.stop(one);
+    for (const one of wanted) if (!pods.includes(one)) this.#start(one, updateRevision);
     const views = [...this.#members.startedAtMs.keys()].map((ordinal) => this.#view(ordinal));
-    const told = JSON.stringify(views, (_, value: unknown) =>
-      typeof value === "bigint" ? String(value) : value,
-    );
-    if (told !== this.#told) for (const wake of this.#wakes) wake(KEY);
-    this.#told = told;
+    if (!isDeepStrictEqual(views, this.#told)) for (const wake of this.#wakes) wake(KEY);
+    this.#told = views;
   }
 
-  #start(name: string, revision: string): void {
+  #start(ordinal: number, revision: string): void {
+    const name = `${NAMES.statefulSet}-${ordinal}`;
     const labels = podSelector(KEY.name);
     this.server.userApply(KINDS.Pod, {
       apiVersion: "v1",
@@ -134,7 +137,7 @@ export class SiteCluster {
       spec: { nodeName: "node" },
     } as KubeObject);
     const conditions = [{ type: "Ready", status: "True" }];
-    const status = { phase: "Running", podIP: `10.0.0.${(ordinalOf(name) % 256) + 1}`, conditions };
+    const status = { phase: "Running", podIP: `10.0.0.${(ordinal % 256) + 1}`, conditions };
     this.server.userPatch(KINDS.Pod, { ...KEY, name }, { status }, "status", "kubelet");
     this.server.userApply(KINDS.PersistentVolumeClaim, {
       apiVersion: "v1",
@@ -142,7 +145,7 @@ export class SiteCluster {
       metadata: { ...KEY, name: `data-${name}`, labels },
       spec: { resources: { requests: { storage: "1Gi" } } },
     } as KubeObject);
-    this.#members.startedAtMs.set(ordinalOf(name), this.#clock.nowMs());
+    this.#members.startedAtMs.set(ordinal, this.#clock.nowMs());
   }
 
   #view(ordinal: number): MemberView {
@@ -181,7 +184,7 @@ export class SiteCluster {
       },
       format: ({ ordinal }, _collection, identity) =>
         this.#change(`format ${ordinal}`, () => {
-          const incarnation = `store-${ordinal}-${this.calls.length}`;
+          const incarnation = `store-${ordinal}-${this.#clock.nowMs()}`;
           if (!members.stores.has(ordinal)) members.stores.set(ordinal, { identity, incarnation });
         }),
       apply: ({ ordinal }, spec) =>
@@ -193,9 +196,10 @@ export class SiteCluster {
         this.#change(`resign ${ordinal} ${seconds}`, () => {
           members.resignedUntilMs.set(ordinal, this.#clock.nowMs() + seconds * 1000);
         }),
-      restartPod: ({ name }) => this.#change(`restart ${name}`, () => this.stop(name)),
+      restartPod: ({ name }) =>
+        this.#change(`restart ${ordinalOf(name)}`, () => this.stop(ordinalOf(name))),
       deleteClaim: ({ name }) =>
-        this.#change(`delete ${name}`, () => {
+        this.#change(`delete claim ${ordinalOf(name)}`, () => {
           this.server.userDelete(KINDS.PersistentVolumeClaim, { ...KEY, name });
         }),
       issueCertificate: (request) => Promise.resolve(this.#issue(request)),
