@@ -16,10 +16,10 @@ import { siteProblems } from "./plan/site.ts";
 import { classRuntimeController } from "./reconcile.ts";
 
 const members = [
-  { id: 1, environment: "default", collection: "home" },
+  { id: 1, environment: "default", collection: "home", cluster: "c" },
   { id: 2, environment: "edge", collection: "edge" },
 ];
-const group = { site: 1, members };
+const group = { site: 1, revision: "r1", members };
 const functions = ["add", "sum"].map((name) => ({
   name,
   provision: { deployment: { image: "i:1" } },

@@ -415,6 +415,8 @@ describe.each(honoured)("$kind honours", ({ crd, table, spec, effect, silent, un
     ...new Set(
       leafFields(crd)
         .filter((p) => isServed(table, p))
+        // A site excludes a grid: class-runtime/site.test.ts has its fields.
+        .filter((p) => !p.startsWith("collection.group."))
         .map(unit),
     ),
   ];
