@@ -29,7 +29,7 @@ export const STORED_FORMATS: readonly string[] = [
   ...inFolder("workloads/odgm", "member/grid-classes", "member/fixed-member", "meta/fixed-layout"),
   "workloads/odgm/meta/stored-trace.ts",
   "controllers/class-runtime/plan/goals/raised.ts",
-  "controllers/odgm-collection/plan/grid/entries.ts",
+  ...inFolder("controllers/odgm-collection/plan", "grid/entries", "identity"),
   "controllers/ost-target/plan/record.ts",
   "workloads/rawstor/volume/stored-snapshots.ts",
   "workloads/mds/reconstruct/stored-fields.ts",

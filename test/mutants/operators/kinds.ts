@@ -10,11 +10,13 @@ const RESTART = "controllers/odgm-collection/plan/restart.ts";
 const STORAGE = "controllers/odgm-collection/plan/storage.ts";
 const ASSIGNMENT = "controllers/odgm-collection/plan/assignment.ts";
 const HANDOVER = "controllers/odgm-collection/plan/handover.ts";
+const TURN = "controllers/odgm-collection/plan/site/turn.ts";
 const TARGET = "controllers/ost-target/plan/plan.ts";
 const inCollection = testsOf("controllers/odgm-collection/plan/plan.test.ts");
 const inMemory = testsOf("controllers/odgm-collection/plan/in-memory.test.ts");
 const inAssignment = testsOf("controllers/odgm-collection/plan/assignment.test.ts");
 const inHandover = testsOf("controllers/odgm-collection/plan/handover.test.ts");
+const inSites = testsOf("controllers/odgm-collection/sites.test.ts");
 const inTarget = testsOf("controllers/ost-target/plan/plan.test.ts");
 const inFinalize = testsOf("controllers/ost-target/plan/finalize.test.ts");
 const inTargetWhole = testsOf("controllers/ost-target/reconcile.test.ts");
@@ -26,6 +28,16 @@ const inEnvironment = testsOf("controllers/environment/status.test.ts");
 
 /** Collections, targets, runtimes, packages. */
 export const KIND_MUTANTS: readonly Mutant[] = [
+  {
+    id: "turn-ignores-rivals",
+    breaks: "two Raft sites that ask for a turn at once both stop a pod",
+    file: TURN,
+    find: "  if (rivals.length === 0 || lack?.isPassing === false) return lack;\n",
+    replace: "  if (rivals.length >= 0) return lack;\n",
+    killers: [
+      inSites("turns of Raft sites stop one member at a time when all sites roll out at once"),
+    ],
+  },
   {
     id: "format-without-intent",
     breaks: "an empty store is formatted although nothing on record says that it may be",
