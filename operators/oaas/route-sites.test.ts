@@ -5,6 +5,7 @@ import { describe, expect, it } from "@jest/globals";
 import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import { LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { callerIn } from "#workloads/gateway/callers.ts";
 import type { ClassRoute } from "#workloads/gateway/routing/class-route.ts";
@@ -146,7 +147,7 @@ describe("a class without data", () => {
   const runtime = (name: string, environment: string, runs: readonly string[]): ClassRuntime => ({
     apiVersion: "oaas.io/v1alpha1",
     kind: "ClassRuntime",
-    metadata: { namespace: "shop", name },
+    metadata: { namespace: "shop", name, labels: { [LABELS.remotePackage]: name.slice(1) } },
     spec: {
       class: "shop.Cart",
       environment,
@@ -165,11 +166,13 @@ describe("a class without data", () => {
     [undefined, ["http://quote.a", "http://train.b"]],
     ["west", ["http://quote.b", "http://train.b"]],
     ["east", ["http://quote.a", "http://train.b"]],
+    ["north", ["http://quote.a", "http://train.b"]],
   ])("with --environment %s calls %j", (environment, urls) => {
     const runtimes = [
       runtime("a", "east", ["quote"]),
       runtime("b", "west", ["quote", "train"]),
       runtime("c", "east", ["quote", "train"]),
+      runtime("a-of-another-package", "north", ["quote", "train"]),
     ];
     const running = [...routeAt(environment, { runtimes }).functions.values()];
     expect(running.filter(({ disabled }) => !disabled).map(({ url }) => url)).toEqual(urls);

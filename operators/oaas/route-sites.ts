@@ -5,6 +5,7 @@ import { create } from "@bufbuild/protobuf";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { ClsRouting, FunctionRoute } from "#api/gen/oprc-route_pb.ts";
 import { ClsRoutingSchema, FunctionRouteSchema, SiteRouteSchema } from "#api/gen/oprc-route_pb.ts";
+import { LABELS } from "#api/meta/index.ts";
 import { DEFAULT_ENVIRONMENT } from "#api/oaas/v1alpha1/index.ts";
 import { siteIdentityOf, siteNumberOf } from "#api/workload/odgm-sites.ts";
 
@@ -31,7 +32,10 @@ export function joinSites(
   context: { readonly clusterUid: string; readonly routeOf: RouteOf },
 ): JoinedSites {
   if (oldest.kind === "functions") {
-    const others = younger.filter((one) => one.kind === "functions");
+    const owner = packageOf(oldest);
+    const others = younger
+      .filter((one) => one.kind === "functions")
+      .filter((one) => owner !== undefined && packageOf(one) === owner);
     return { first: oldest, route: joinRuntimes(oldest, others, context.routeOf) };
   }
   const { sites, founder } = oldest.committed;
@@ -40,6 +44,12 @@ export function joinSites(
     .filter((one) => one.kind === "collection")
     .filter(({ committed }) => committed.founder === founder);
   return joinCollections(oldest, others, context);
+}
+
+/** Identifies the package that has rendered the runtime, in this cluster or at the hub. */
+function packageOf({ runtime: { metadata } }: RoutedFunctions): string | undefined {
+  const owner = metadata.ownerReferences?.find(({ controller }) => controller);
+  return owner?.uid ?? metadata.labels?.[LABELS.remotePackage];
 }
 
 /** A site whose members are all silent is not among the arguments, so another one is the default. */

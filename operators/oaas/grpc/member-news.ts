@@ -5,7 +5,7 @@ import type { MemberStatus, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import { MemberStatusSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { MemberView } from "#controllers/odgm-collection/port.ts";
 
-/** True unless the two views differ in nothing but counts: objects, bytes, entries, lag. */
+/** True unless the two views differ in nothing but counts: objects, bytes, entries, times. */
 export function isOtherThanCounts(before: MemberView, after: MemberView): boolean {
   if (before.kind !== "known" || after.kind !== "known") return true;
   return !equals(MemberStatusSchema, withoutCounts(before.status), withoutCounts(after.status));
@@ -17,6 +17,7 @@ function withoutCounts(status: MemberStatus): MemberStatus {
     usedBytes: 0n,
     capacityBytes: 0n,
     ...(status.meta === undefined ? {} : { meta: withoutIndexes(status.meta) }),
+    sites: status.sites.map((site) => ({ ...site, silentMs: 0n })),
     shards: status.shards.map((shard) => ({
       ...shard,
       objects: 0n,

@@ -168,7 +168,13 @@ export class ZenohServing {
     if (network !== undefined) {
       const takers = network.takers.get(partition) ?? [];
       const at = takers.indexOf(network.self);
-      if (at < 0) done(false);
+      const isRaft = collection?.spec.shardType === "Raft";
+      const lead = isRaft && owner?.kind === "local" ? owner.shard.lead : undefined;
+      const isLeader = ({ incarnation }: CollectionMember): boolean =>
+        lead?.kind === "elsewhere" && lead.incarnation === incarnation;
+      // A leader in this network takes it, which saves a question and a hop.
+      if (at < 0 || takers.some(isLeader)) done(false);
+      else if (lead?.kind === "here") done(true);
       else findFirst(member.peers, takers.slice(0, at), (first) => done(first === undefined));
     } else if (collection === undefined || owner?.kind !== "local") {
       done(false);
