@@ -36,6 +36,7 @@ export interface Suite {
 export const SUITES: Readonly<Record<string, string>> = {
   goals: "../goals/suite.ts",
   odgm: "../odgm/suite.ts",
+  "odgm-sites": "../odgm/sites/suite.ts",
   operators: "../operators/suite.ts",
   sites: "../sites/suite.ts",
   snapshots: "../volume/snapshots/suite.ts",

@@ -15,7 +15,7 @@ import { askOverLink, SiteContacts } from "./site-contacts.ts";
 const STORE_HEADER = "oaas-store";
 
 /** Metadata of a link: the founder of the generation that the caller serves. */
-const FOUNDER_HEADER = "oaas-founder";
+export const FOUNDER_HEADER = "oaas-founder";
 
 /**
  * The refusal for a link that expects another store than this one, or that comes from another

@@ -13,7 +13,7 @@ const SITE_PROBATION_MS = 30_000;
 
 /** What a generation wants of a Raft group with these voters, the preferred leader first. */
 export function wantedGroupOf(
-  { generation, sites }: Pick<CollectionSpec, "generation" | "sites">,
+  { generation, sites }: { readonly generation: bigint; readonly sites: ArrayLike<unknown> },
   members: readonly MemberId[],
 ): WantedGroup {
   const wanted = { generation, members };

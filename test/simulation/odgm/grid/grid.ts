@@ -20,6 +20,7 @@ import { OBJECT_MODEL } from "./objects.ts";
 import { Operator } from "./operator.ts";
 import type { Plan } from "./plan.ts";
 import type { GroupTuning } from "./process.ts";
+import type { Stage, Story } from "./stage.ts";
 import { Watch } from "./watch.ts";
 import { World } from "./world.ts";
 
@@ -41,6 +42,15 @@ export interface GridTuning {
   readonly drift: number;
   /** Every change calls a function. */
   readonly hasEvents: boolean;
+  /** Absent: the generations have no sites. */
+  readonly sites?: number;
+}
+
+/** What a story may use of a grid of Raft groups. */
+export interface GridStage extends Stage<Machine> {
+  readonly operator: Operator;
+  /** Starts a machine with a plan of its own. The others reach it, but nobody else knows of it. */
+  outsider(member: MemberId, plan: Plan): Machine;
 }
 
 const BOOT_MS = 5_000;
@@ -65,6 +75,7 @@ export class Grid {
   private readonly clients: Clients;
   private readonly events: EventWatch | undefined;
   private readonly around: Surroundings;
+  private readonly outsiders = new Map<MemberId, Machine>();
   readonly violations: string[] = [];
 
   constructor(seed: number, tuning: GridTuning, recorder: Recorder) {
@@ -86,7 +97,7 @@ export class Grid {
       network: this.network,
       rng,
       tuning: tuning.group,
-      machine: (member) => this.machines.get(member),
+      machine: (member) => this.machines.get(member) ?? this.outsiders.get(member),
       trace,
       violation,
     };
@@ -130,6 +141,40 @@ export class Grid {
     return machine;
   }
 
+  private get stage(): GridStage {
+    const { world, network, rng, operator, around } = this;
+    return {
+      world,
+      network,
+      rng,
+      operator,
+      machines: () => [...this.machines.values()],
+      violation: around.violation,
+      count: (fault) => this.recorder.fault(fault),
+      trace: around.trace,
+      outsider: (member, plan) => this.newOutsider(member, plan),
+    };
+  }
+
+  /** Its groups have the numbers of ours but another history, so the watch leaves them out. */
+  private newOutsider(member: MemberId, plan: Plan): Machine {
+    const observer: Machine["observer"] = {
+      log: this.observer(member).log,
+      changed: () => undefined,
+      opened: () => undefined,
+      watched: (_who, { machine }) => machine,
+    };
+    const options = { clock: { rate: 1, wallOffsetMs: 0 }, supports: FEATURE_LEVEL };
+    const machine = new Machine(
+      member,
+      { ...this.around, observer },
+      { ...options, plan: () => plan },
+    );
+    this.outsiders.set(member, machine);
+    machine.start();
+    return machine;
+  }
+
   private observer(member: MemberId): Machine["observer"] {
     return {
       log: (level, message, fields) => {
@@ -149,11 +194,11 @@ export class Grid {
   }
 
   /** Runs it to its end. A promise that nobody waits for and that fails ends a process. */
-  async run(): Promise<void> {
+  async run(story?: Story<GridStage>): Promise<void> {
     const unhandled = (cause: unknown): void => this.violation(`unhandled: ${describe(cause)}`);
     process.on("unhandledRejection", unhandled);
     try {
-      await this.live();
+      await this.live(story);
       // Node tells of them between two turns of the real event loop.
       await new Promise((resolve) => setImmediate(resolve));
     } finally {
@@ -161,8 +206,9 @@ export class Grid {
     }
   }
 
-  private async live(): Promise<void> {
+  private async live(story: Story<GridStage> | undefined): Promise<void> {
     const { world, clients, faults, tuning } = this;
+    story?.prepare(this.stage);
     await world.pass(BOOT_MS, () => this.isLed());
     if (!this.isLed()) this.violation("liveness: nobody leads a new grid");
     if (this.events !== undefined) {
@@ -171,6 +217,7 @@ export class Grid {
     }
     this.trace(`up; faults: ${faults.names.join(" ")}`);
     clients.start();
+    if (story !== undefined) await story.tell(this.stage);
     faults.start();
     await world.pass(tuning.faultMs, () => this.violations.length > 0);
     if (this.violations.length > 0) return;
@@ -307,9 +354,10 @@ export class Grid {
   }
 }
 
-function firstPlan({ machines, groups, replicas }: GridTuning): Plan {
+function firstPlan({ machines, groups, replicas, sites }: GridTuning): Plan {
   return {
     generation: 1,
+    ...(sites === undefined ? {} : { sites: { count: sites, founder: "first" } }),
     groups: Array.from({ length: groups }, (_, at) => {
       const founders = Array.from(
         { length: replicas },

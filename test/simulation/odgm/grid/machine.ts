@@ -1,5 +1,6 @@
 import type { Rng } from "#api/base/index.ts";
 import { errorMessage, joined } from "#api/base/index.ts";
+import { FOUNDER_HEADER, refusalOfLink } from "#workloads/odgm/member/peers.ts";
 import type { GroupLinks } from "#workloads/odgm/raft/ports.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import { FEATURE_LEVEL } from "#workloads/core/grid/raft/index.ts";
@@ -9,6 +10,7 @@ import type { MachineClock } from "./loop.ts";
 import { Loop } from "./loop.ts";
 import type { Network } from "./network.ts";
 import type { Plan } from "./plan.ts";
+import { founderOf } from "./plan.ts";
 import type { GroupTuning, ProcessObserver } from "./process.ts";
 import { Process } from "./process.ts";
 import type { World } from "./world.ts";
@@ -164,6 +166,13 @@ export class Machine {
     if (!isDown) this.start();
   }
 
+  private isRefusedBy({ plan, host }: Process): boolean {
+    if (plan.sites === undefined) return false;
+    const { founder } = founderOf(this.firstPlan());
+    const stream = { header: (name: string) => (name === FOUNDER_HEADER ? founder : undefined) };
+    return refusalOfLink(stream, { incarnation: host.self, ...founderOf(plan) }) !== undefined;
+  }
+
   private links(loop: Loop): GroupLinks {
     const { world, network } = this.around;
     return {
@@ -180,8 +189,12 @@ export class Machine {
         network.carry({ from: this.member, to }, loop.atMs, () => {
           const peer = this.around.machine(to);
           const there = peer?.loop;
-          if (there === undefined || peer?.process === undefined) {
-            // Nobody listens, or not yet: that is heard soon.
+          if (
+            there === undefined ||
+            peer?.process === undefined ||
+            this.isRefusedBy(peer.process)
+          ) {
+            // Nobody listens, or not yet, or the link is refused: that is heard soon.
             network.carry({ from: to, to: this.member }, world.nowMs, () =>
               loop.arrive(() => end(undefined)),
             );

@@ -14,6 +14,7 @@ import type { Owned } from "./mst-owned.ts";
 import { servingAt, setOf, valueOf } from "./mst-owned.ts";
 import { MstReaders } from "./mst-readers.ts";
 import { Network } from "./network.ts";
+import type { Stage, Story } from "./stage.ts";
 import { World } from "./world.ts";
 
 const BOOT_MS = 3_000;
@@ -107,10 +108,21 @@ export class MstGrid {
   }
 
   /** Runs it to its end. */
-  async run(): Promise<void> {
-    const { world } = this;
+  async run(story?: Story<Stage<MstMachine>>): Promise<void> {
+    const { world, network, rng } = this;
+    const stage: Stage<MstMachine> = {
+      world,
+      network,
+      rng,
+      machines: () => [...this.machines.values()],
+      violation: (text) => this.violation(text),
+      count: (fault) => this.recorder.fault(fault),
+      trace: (line) => this.trace(line),
+    };
+    story?.prepare(stage);
     await world.pass(BOOT_MS);
     for (let client = 0; client < 4; client += 1) this.think();
+    if (story !== undefined) await story.tell(stage);
     this.fault();
     if (this.pick(2) === 0) {
       this.recorder.fault("slots-moved");

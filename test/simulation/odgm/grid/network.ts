@@ -18,6 +18,13 @@ export interface Way {
   readonly repeats?: boolean;
 }
 
+/** The links between sites. Only its owner cuts and mends them. */
+export interface Geography {
+  /** Added to the latency of one message. */
+  delayMs(way: Way): number;
+  isCut(way: Way): boolean;
+}
+
 const LATENCY_MS = 0.4;
 const JITTER_MS = 0.4;
 
@@ -27,6 +34,8 @@ const JITTER_MS = 0.4;
  */
 export class Network {
   readonly weather: Weather = { lossShare: 0, repeatShare: 0, delayMs: 0 };
+  /** Undefined: all machines are in one site. */
+  geography: Geography | undefined;
   private readonly world: World;
   private readonly rng: Rng;
   private readonly cuts = new Set<string>();
@@ -55,7 +64,8 @@ export class Network {
   carry(way: Way, atMs: number, run: () => void): void {
     const { weather, rng } = this;
     const link = `${way.from}>${way.to}`;
-    if (this.cuts.has(link)) return;
+    const isCut = (): boolean => this.cuts.has(link) || this.geography?.isCut(way) === true;
+    if (isCut()) return;
     if (weather.lossShare > 0 && rng.next() < weather.lossShare) {
       this.count("lose");
       return;
@@ -64,9 +74,10 @@ export class Network {
     const times = mayRepeat && rng.next() < weather.repeatShare ? 2 : 1;
     if (times === 2) this.count("repeat");
     for (let time = 0; time < times; time += 1) {
-      const delayMs = weather.delayMs > 0 ? rng.next() * weather.delayMs : 0;
+      const weatherMs = weather.delayMs > 0 ? rng.next() * weather.delayMs : 0;
+      const delayMs = weatherMs + (this.geography?.delayMs(way) ?? 0);
       this.world.at(atMs + LATENCY_MS + rng.next() * JITTER_MS + delayMs, () => {
-        if (!this.cuts.has(link)) run();
+        if (!isCut()) run();
       });
     }
   }

@@ -91,10 +91,11 @@ export class Operator {
     this.wish((group) => group.members.map((each) => (each === lost.member ? member : each)));
   }
 
-  private wish(membersOf: (group: PlannedGroup) => readonly MemberId[]): void {
+  /** Makes the next generation, with these members for each group. */
+  wish(membersOf: (group: PlannedGroup) => readonly MemberId[]): void {
     const { generation, groups } = this.plan;
     const next = groups.map((group) => ({ ...group, members: membersOf(group) }));
-    this.plan = { generation: generation + 1, groups: next };
+    this.plan = { ...this.plan, generation: generation + 1, groups: next };
     this.changes += 1;
     const text = next.map(({ number, members }) => `g${number}: ${members.join(" ")}`).join(", ");
     this.around.trace(`operator: generation ${generation + 1}: ${text}`);

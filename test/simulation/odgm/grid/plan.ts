@@ -13,7 +13,14 @@ export interface PlannedGroup {
 /** One generation. */
 export interface Plan {
   readonly generation: number;
+  /** With sites: how many there are, and the name of the history. */
+  readonly sites?: { readonly count: number; readonly founder: string };
   readonly groups: readonly PlannedGroup[];
+}
+
+/** The `founder` of the generation that a plan stands for. */
+export function founderOf({ sites }: Plan): { readonly founder: string } {
+  return { founder: sites?.founder ?? "" };
 }
 
 /** Bytes of a plan. */

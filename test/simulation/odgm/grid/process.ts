@@ -1,5 +1,6 @@
 import type { LogFields, Logger, Rng } from "#api/base/index.ts";
 import { assert, errorMessage } from "#api/base/index.ts";
+import { wantedGroupOf } from "#workloads/odgm/meta/replicas.ts";
 import { Committer } from "#workloads/odgm/storage/committer.ts";
 import { guardStore } from "#workloads/odgm/storage/disk-guard.ts";
 import type { Group, GroupOptions } from "#workloads/odgm/raft/group.ts";
@@ -8,6 +9,7 @@ import { GroupHost } from "#workloads/odgm/raft/host.ts";
 import type { GroupLinks } from "#workloads/odgm/raft/ports.ts";
 import type { RaftShardSettings } from "#workloads/odgm/shards/raft/raft-shard.ts";
 import { historyOf, RaftShard } from "#workloads/odgm/shards/raft/raft-shard.ts";
+import { historyProblem } from "#workloads/core/grid/meta/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { KvEngine, Store } from "#workloads/core/grid/store/index.ts";
 import { systemKey } from "#workloads/core/grid/store/index.ts";
@@ -18,7 +20,7 @@ import { ENGINE_LIMITS, openEngine, storeCrc32 } from "#workloads/platform/kv/in
 import type { Backend } from "./disk.ts";
 import type { Loop } from "./loop.ts";
 import type { Plan, PlannedGroup } from "./plan.ts";
-import { decodePlan, encodePlan } from "./plan.ts";
+import { decodePlan, encodePlan, founderOf } from "./plan.ts";
 
 /** Sizes that make segments, checkpoints and snapshots often. */
 const LIMITS: EngineLimits = {
@@ -166,6 +168,8 @@ export class Process {
 
   /** A newer plan is in force here once it is durable. */
   async apply(plan: Plan): Promise<void> {
+    const store = { identity: "", held: founderOf(this.plan) };
+    if (historyProblem(store, founderOf(plan)) !== undefined) return;
     if (plan.generation <= this.plan.generation) return;
     await this.keep(plan);
     if (plan.generation <= this.plan.generation) return;
@@ -182,7 +186,8 @@ export class Process {
     const { number, members } = planned;
     const { member, tuning } = this.options;
     const isHere = members.includes(member);
-    const wanted = { generation: BigInt(generation), members };
+    const sites = { length: this.plan.sites?.count ?? 0 };
+    const wanted = wantedGroupOf({ generation: BigInt(generation), sites }, members);
     const settings = { wanted, leaseReads: tuning.leaseReads };
     const known = this.shards.get(number);
     if (known !== undefined) {
