@@ -136,7 +136,7 @@ describe("the forms", () => {
 
   it("--only runs a whole step although nothing has changed", () => {
     const { selected } = select("steps", [], ["mutation", "sim-odgm"]);
-    const want = ["sim-odgm/quick", "sim-odgm", "conformance/mutation/mutation"];
+    const want = ["sim-odgm/quick", "sim-odgm", "sim-odgm/sites", "conformance/mutation/mutation"];
     expect(names(selected)).toEqual(want);
   });
 });

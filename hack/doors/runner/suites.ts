@@ -82,6 +82,17 @@ const SITES_SUITE: Suite = {
   cluster: "none",
 };
 
+/** The second simulation of the grid. The step "simulation" always runs a few of its seeds. */
+const SITES_SIMULATION: Suite = {
+  name: "sim-odgm/sites",
+  step: "sim-odgm",
+  command: node("test/simulation/run/main.ts", "odgm-sites", "--seeds=110"),
+  seconds: 15,
+  tier: "regular",
+  about: ["test/simulation/odgm/sites/suite.ts"],
+  harness: ["test/simulation/run"],
+};
+
 /** Every suite of a tree with these files; within a step, in the order in which they run. */
 export function listSuites(files: readonly string[], firstNewSeed: number): readonly Suite[] {
   const tests = files.filter((file) => file.endsWith(".test.ts") && file !== SITES_TEST);
@@ -101,6 +112,7 @@ export function listSuites(files: readonly string[], firstNewSeed: number): read
     always("unit", 180, { kind: "jest", project: "unit" }),
     ...SUBJECTS.flatMap((subject) => simulations(subject, firstNewSeed)),
     SNAPSHOT_SIMULATION,
+    SITES_SIMULATION,
     always("simulation", 60, { kind: "jest", project: "simulation" }),
     ...tests.toSorted((a, b) => rank(a) - rank(b)).flatMap(testFile),
     ...SUBJECTS.map(mutants),

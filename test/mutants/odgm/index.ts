@@ -13,6 +13,7 @@ import { MOVES_MUTANTS } from "./moves.ts";
 import { MST_MUTANTS } from "./mst.ts";
 import { RAFT_MUTANTS } from "./raft.ts";
 import { RUNNER_CALL_MUTANTS } from "./runner-calls.ts";
+import { SITE_MUTANTS } from "./sites.ts";
 
 /** All of them. */
 export const ODGM_MUTANTS: readonly Mutant[] = [
@@ -27,4 +28,5 @@ export const ODGM_MUTANTS: readonly Mutant[] = [
   ...MST_MUTANTS,
   ...RAFT_MUTANTS,
   ...RUNNER_CALL_MUTANTS,
+  ...SITE_MUTANTS,
 ];

@@ -10,8 +10,13 @@ import type { MemberTls } from "./certificates.ts";
 /** Whether a client with this verified URI SAN may call the gRPC method with this path. */
 type Admission = (identity: string, path: string) => boolean;
 
+/** The identities in the pod's environment, and the other clusters as they are known now. */
+interface Trust extends Pick<MemberTls, "adminIdentity" | "linkIdentities"> {
+  readonly folder: Pick<MemberTls["folder"], "peers">;
+}
+
 /** Port 8082: the cluster's own operator may do everything, see `mayAdminister` for the others. */
-export function adminAdmission({ folder, adminIdentity }: MemberTls): Admission {
+export function adminAdmission({ folder, adminIdentity }: Trust): Admission {
   return (identity, path) => {
     const method = path.slice(path.lastIndexOf("/") + 1);
     return identity === adminIdentity || mayAdminister(folder.peers(), identity, method);
@@ -20,10 +25,10 @@ export function adminAdmission({ folder, adminIdentity }: MemberTls): Admission 
 
 /** Port 8081: the members of all sites, and the gateways of their clusters. */
 export function linkAdmission(
-  { folder, linkIdentities, peers }: MemberTls,
+  { folder, linkIdentities }: Trust,
   member: Pick<Member, "served">,
 ): Admission {
-  const ownCluster = clusterOfIdentity(peers.identity);
+  const ownCluster = clusterOfIdentity(linkIdentities[0] ?? "");
   return (identity) => {
     if (linkIdentities.includes(identity)) return true;
     const members = (member.served?.sites ?? []).map(siteIdentityOf);

@@ -88,7 +88,7 @@ async function offerStranger(stage: GridStage): Promise<void> {
   operator.wish(({ members }) => [...members, STRANGER]);
   world.isStirred = true;
   stranger.process?.apply(operator.plan).catch((cause: unknown) => stranger.told(cause));
-  await world.pass(2 * NOTICED_MS);
+  await world.pass(NOTICED_MS);
   if (stranger.process?.plan.sites?.founder !== "other") {
     stage.violation("history: a store serves the generation of another history");
   }

@@ -1,4 +1,4 @@
-// The simulation of a grid over several sites. Of six seeds five are Raft groups, each with one of
+// The simulation of a grid over several sites. Of eleven seeds ten are Raft groups, each with one of
 // the stories of raft-stories.ts, and one is an Mst partition.
 import { errorMessage } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
@@ -16,12 +16,11 @@ import { SiteMap } from "./site-map.ts";
 
 /** By the remainder of the seed; the one after the last is Mst. */
 const PLOTS: readonly RaftPlot[] = [
-  "site-cut",
-  "site-stopped",
-  "site-lost",
-  "link-flaps",
-  "other-history",
+  ...(["site-cut", "site-stopped", "site-lost", "link-flaps", "other-history"] as const),
+  ...(["site-cut", "site-stopped", "site-lost", "site-cut", "site-stopped"] as const),
 ];
+/** The random faults last half as long as without sites, which leaves time for the story. */
+const FAULT_SHARE = 0.5;
 /** Keeps the draws of the links apart from those of the grid. */
 const APART = 2_000_000_000;
 
@@ -63,6 +62,7 @@ async function runRaft(
     // Consecutive machines found a group, so each site has one of its replicas.
     machines: usual.groups > 1 ? 2 * map.count : map.count,
     sites: map.count,
+    faultMs: usual.faultMs * FAULT_SHARE,
     faults: { ...usual.faults, beyondRepair: false },
     clients: { ...usual.clients, thinkMs: plot === "link-flaps" ? 3_000 : usual.clients.thinkMs },
     // No earlier release serves sites.
@@ -81,9 +81,9 @@ export const suite: Suite = {
     "site-cut": 600,
     "site-stopped": 400,
     "site-lost": 150,
-    "link-flaps": 150,
-    "other-history": 150,
-    "restart-while-cut": 300,
+    "link-flaps": 80,
+    "other-history": 80,
+    "restart-while-cut": 160,
   },
   runSeed: simulateSites,
 };
