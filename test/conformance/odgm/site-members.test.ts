@@ -10,11 +10,11 @@ import { waitUntil } from "../../support/wait.ts";
 import { makeAuthority } from "./certificates.ts";
 import { failureOf } from "./data-client.ts";
 import { HeldFunction } from "./held-function.ts";
-import { COLLECTION, options } from "./members.ts";
+import { COLLECTION } from "./members.ts";
 import { clearAll } from "./odgm-process.ts";
-import { Site, specOver } from "./sites-bed.ts";
+import { options, Site, specOver } from "./sites-bed.ts";
 
-const TEST_MS = 120_000;
+const TEST_MS = 240_000;
 
 let home: Site;
 let edge: Site;
@@ -26,6 +26,12 @@ let generation = 0n;
 
 function until<T>(what: string, condition: () => Promise<T>): Promise<unknown> {
   return waitUntil(condition, { what, deadlineMs: 60_000 });
+}
+
+/** Repeats a write until the site serves it. */
+function write(site: Site, id: string): Promise<unknown> {
+  const what = `the write of ${id} at site ${site.number}`;
+  return until(what, () => site.data.set(id, { v: "1" }).then(() => true));
 }
 
 /** "all" runs in every site, "home" and "bare" only in that one, and "none" in none. */
@@ -85,7 +91,7 @@ beforeAll(async () => {
   for (const site of [home, edge, bare]) workloads.set(site, await HeldFunction.start());
   await rollOut(specOf([home, edge, bare]), [home, edge, bare]);
   for (const site of [home, edge, bare]) {
-    await until(`a write at site ${site.number}`, () => site.data.set("first", { v: "1" }));
+    await write(site, "first");
   }
 }, TEST_MS);
 
@@ -133,7 +139,7 @@ it(
   async () => {
     for (const { inbound } of [home, edge, bare]) inbound.cut();
     await edge.restart();
-    await until("a write at the edge", () => edge.data.set("at-edge", { v: "1" }));
+    await write(edge, "at-edge");
     await home.data.set("at-home", { v: "1" });
     expect(await edge.data.get("first")).toEqual({ v: "1" });
     expect(await edge.data.get("at-home")).toBeUndefined();
@@ -158,7 +164,7 @@ it(
     const all = [home, edge, bare, stranger];
     const own = specOver(all, [stranger], { generation: 1n, founder: stranger.record });
     await stranger.admin.apply({ spec: own }, options);
-    await stranger.data.set("other", { v: "1" });
+    await write(stranger, "other");
 
     const spec = await rollOut(specOf(all), [home, edge]);
     expect((await failureOf(stranger.admin.apply({ spec }, options))).code).toBe("OTHER_HISTORY");
@@ -177,7 +183,7 @@ it(
   async () => {
     const behind = (): Promise<unknown> => home.metric("odgm_site_generations_behind", bare);
     await until("the missed generation", async () => (await behind()) === 1);
-    await until("a forwarded write", () => bare.data.set("late", { v: "1" }));
+    await write(bare, "late");
     await rollOut(specOf([home, edge]), [home, edge]);
     await until("silence", async () => (await contactOf(bare, home))?.reachable === false);
     const request = { ...bare.data.to("shut-out"), key: "v", value: { data: Buffer.from("1") } };

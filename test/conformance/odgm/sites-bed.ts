@@ -15,9 +15,12 @@ import { SlowLink } from "../../support/slow-link.ts";
 import type { Authority } from "./certificates.ts";
 import { writeLeaf } from "./certificates.ts";
 import { DataClient } from "./data-client.ts";
-import { COLLECTION, OPERATOR, options } from "./members.ts";
+import { COLLECTION, OPERATOR } from "./members.ts";
 import type { OdgmProcess } from "./odgm-process.ts";
 import { scratch, startOdgm } from "./odgm-process.ts";
+
+/** Call options. The first Mst generation makes a member load its library for documents. */
+export const options = { timeoutMs: 60_000 };
 
 /** One site and its member. The store and the link's port stay over restarts. */
 export class Site {

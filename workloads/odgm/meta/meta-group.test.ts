@@ -269,6 +269,32 @@ describe("a collection whose site 0 is gone", () => {
     await village.bring(B, 7n, { ...served, options: { note: "next" } });
   });
 
+  it.each([
+    ["its only member", [B]],
+    ["beside another former voter", [B, C, D]],
+  ])("is adopted by a former voter, as %s", async (_what, voters) => {
+    const village = await three();
+    await village.bring(A, 2n, spec([A, B, C], [A]));
+    await village.reached(3n);
+    const isOut = (): boolean => [B, C].every((id) => village.of(id).status === undefined);
+    await village.grid.time.until(isOut, "the two have left");
+    village.kill(A);
+    const { sites, nextSite, founder } = ofSite("record of site 0");
+    const inSites = (plain: CollectionSpec): CollectionSpec => {
+      const members = plain.members.map((one) => ({ ...one, ordinal: 256 + Number(one.id) }));
+      const partitions = spec([B], []).partitions;
+      return { ...plain, members, partitions, sites, nextSite, founder };
+    };
+    const served = { ...inSites(spec([A, B, C], [A])), generation: 3n };
+    expect(await village.ends(village.of(B).adopt(served))).toMatchObject({ kind: "committed" });
+    await village.start(D, 3);
+    await village.bring(B, 3n, inSites(spec([B, C, D], voters)));
+    await village.reached(4n);
+    await village.bring(B, 4n, inSites(spec([B, C, D], voters, "next")));
+    const know = (): boolean => voters.every((id) => village.of(id).generation === 5n);
+    await village.grid.time.until(know, "every voter has the generation");
+  });
+
   it("is founded only by a store that the first generation names as its founder", async () => {
     const village = new Village();
     await village.start(B, 256);

@@ -13,6 +13,7 @@ import { systemKey } from "#workloads/core/grid/store/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { refuse } from "../base/errors.ts";
+import { eraseGroup } from "../raft/erase-group.ts";
 import type { CommandOutcome, Group } from "../raft/group.ts";
 import { META_GROUP } from "../raft/group.ts";
 import type { GroupHost } from "../raft/host.ts";
@@ -55,6 +56,8 @@ export class MetaGroup implements MetaLog {
   #served: CollectionSpec | undefined;
   /** Proposals run one at a time, so that each is checked against the result of the last. */
   readonly #proposals = new SerialQueue();
+  /** Joining and leaving run one at a time, because each has several durable steps. */
+  readonly #moves = new SerialQueue();
 
   constructor(options: MetaGroupOptions) {
     this.#options = options;
@@ -83,13 +86,17 @@ export class MetaGroup implements MetaLog {
   }
 
   /** This member serves `spec` from now on: it joins the group if that says so. */
-  async serve(spec: CollectionSpec): Promise<void> {
-    this.#served = spec;
-    if (this.#group === undefined && votersOf(spec).includes(this.#options.host.self)) {
-      await this.#mark(false);
-      this.#open(false);
-    }
-    await this.#leaveIfOut();
+  serve(spec: CollectionSpec): Promise<void> {
+    return this.#moves.run(async () => {
+      // The group that names this member again may be a new one, which `adopt` has founded.
+      await this.#leaveIfOut();
+      this.#served = spec;
+      if (this.#group === undefined && votersOf(spec).includes(this.#options.host.self)) {
+        await this.#mark(false);
+        this.#open(false);
+      }
+      await this.#leaveIfOut();
+    });
   }
 
   propose(expected: bigint, wanted: CollectionSpec): Promise<ProposeOutcome> {
@@ -118,8 +125,10 @@ export class MetaGroup implements MetaLog {
 
   adopt(spec: CollectionSpec): Promise<ProposeOutcome> {
     return this.#proposals.run(async () => {
+      await this.#moves.run(() => this.#leaveIfOut());
       if (this.#group === undefined) {
         this.#requireFounder(spec, true);
+        await eraseGroup(this.#options.host, META_GROUP);
         await this.#found();
       }
       const group = await this.#leading();
@@ -217,16 +226,20 @@ export class MetaGroup implements MetaLog {
     const { self } = this.#options.host;
     const newest = this.#newest();
     if (newest === undefined || votersOf(newest).includes(self)) return false;
-    const config = this.#group?.view().config;
-    if (config === undefined) return true;
+    if (this.#group?.takesPart !== true) return true;
+    const { config } = this.#group.view();
     return ![...config.voters, ...config.outgoing, ...config.learners].includes(self);
   }
 
-  /** A replica whose group has let go of it ends. */
+  /** Deletes a replica whose group has let go of it, so that its log never meets another group. */
   async #leaveIfOut(): Promise<void> {
-    if (this.#group === undefined || !this.#isOut) return;
-    this.close();
-    await this.#options.store.commit([{ key: this.#markKey, value: undefined, index: 0 }]);
+    const { host, store } = this.#options;
+    const group = this.#group;
+    if (group === undefined || this.#served === undefined || !this.#isOut) return;
+    this.#group = undefined;
+    group.remove();
+    await new Promise<void>((resolve) => host.world.committer.whenDurable(resolve));
+    await store.commit([{ key: this.#markKey, value: undefined, index: 0 }]);
     this.#options.onChange();
   }
 

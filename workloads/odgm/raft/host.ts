@@ -260,8 +260,8 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.world.committer.add(LOG_MEMBER, writes);
   }
 
-  sweep(number: number): void {
-    this.sweeper.sweep(number);
+  sweep(number: number, done?: () => void): void {
+    this.sweeper.sweep(number, done);
   }
 
   // ---- A turn
