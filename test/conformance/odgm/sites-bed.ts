@@ -22,6 +22,9 @@ import { scratch, startOdgm } from "./odgm-process.ts";
 /** Call options. The first Mst generation makes a member load its library for documents. */
 export const options = { timeoutMs: 60_000 };
 
+/** Environment variables of a member. */
+type Environment = Readonly<Record<string, string>>;
+
 /** One site and its member. The store and the link's port stay over restarts. */
 export class Site {
   /** Carries what other members send to this one. */
@@ -35,18 +38,20 @@ export class Site {
   incarnation = "";
   readonly #home = scratch();
   readonly #dataDir = scratch();
+  readonly #env: Environment;
   #operator!: TlsFolder;
   #linkPort = 0;
   #linkAddress = "";
 
-  private constructor(number: number) {
+  private constructor(number: number, env: Environment) {
+    this.#env = env;
     this.number = number;
     this.record = `record-${number}`;
   }
 
   /** Starts the member of site `number` and formats its store. */
-  static async start(number: number, by: Authority): Promise<Site> {
-    const site = new Site(number);
+  static async start(number: number, by: Authority, env: Environment = {}): Promise<Site> {
+    const site = new Site(number, env);
     await writeLeaf(join(site.#home, "member"), { uri: siteIdentityOf(site.entry), by });
     await writeLeaf(join(site.#home, "operator"), { uri: OPERATOR, by });
     site.#operator = await openTlsFolder(join(site.#home, "operator"), { log: silentLogger });
@@ -109,6 +114,7 @@ export class Site {
   async #launch(): Promise<void> {
     const serverIdentity = siteIdentityOf(this.entry);
     this.odgm = await startOdgm({
+      env: this.#env,
       args: [
         ...["--member", COLLECTION, "--ordinal", String(this.ordinal), "--data", this.#dataDir],
         ...["--listen", "127.0.0.1:0", "--link-listen", `127.0.0.1:${this.#linkPort}`],
