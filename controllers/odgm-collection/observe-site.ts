@@ -57,7 +57,7 @@ export async function observeGroup(
   };
 }
 
-/** Addresses follow from the spec: a generation comes from a tenant's pod, and only adds ordinals. */
+/** Addresses follow from the spec: a generation is a tenant's word, and adds only ordinals. */
 function targetsOf(
   site: GroupMember,
   key: ObjectKey,

@@ -168,7 +168,9 @@ async function observeOwn(
   return {
     collection,
     ...(set === undefined ? {} : { set: observeSet(set, collection) }),
-    pods: pods.map((pod) => (isSite ? withCordon(pod, reader) : observePod(pod))).sort((a, b) => a.ordinal - b.ordinal),
+    pods: pods
+      .map((pod) => (isSite ? withCordon(pod, reader) : observePod(pod)))
+      .sort((a, b) => a.ordinal - b.ordinal),
     ...(refusal === undefined ? {} : { refusal }),
     claims: reader
       .list(KINDS.PersistentVolumeClaim, filter)

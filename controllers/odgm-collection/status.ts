@@ -73,7 +73,8 @@ function dataReady(observed: Observed, plan: CollectionPlan, summary: Summary): 
   const missing = podsMissing(observed, plan);
   if (missing !== undefined) return not(missing.reason, `${counts}; ${missing.message}`);
   const silent = [...observed.members].find(
-    ([ordinal, seen]) => ordinal < firstOrdinal(observed) + plan.nodes && seen.kind === "unreachable",
+    ([ordinal, seen]) =>
+      ordinal < firstOrdinal(observed) + plan.nodes && seen.kind === "unreachable",
   );
   const reason = silent === undefined ? REASONS.WaitingForData : REASONS.Unreachable;
   const why = plan.progress?.message ?? first;
@@ -256,7 +257,9 @@ function lag({ lagEntries, lagMs }: Summary): Pick<CollectionFields, "lagEntries
 }
 
 /** What the identity record says; it also holds while there are no pods. */
-function recorded({ identity }: CollectionPlan): Pick<CollectionFields, "objectIds" | "storeCount"> {
+function recorded({
+  identity,
+}: CollectionPlan): Pick<CollectionFields, "objectIds" | "storeCount"> {
   if (identity === undefined) return {};
   const kept = [...identity.members].filter(([, { kind }]) => kind !== "evacuated");
   const storeCount = Math.max(0, ...kept.map(([ordinal]) => (ordinal % SITE_ORDINALS) + 1));

@@ -69,7 +69,13 @@ export function parseIdentity(
     if (ordinal === undefined || value === "") return { malformed: `key ${key} is unknown` };
     members.set(Number(ordinal), parseMember(value));
   }
-  return { identity, collection, ...(objectIds === undefined ? {} : { objectIds }), ...(site === undefined ? {} : { site: Number(site) }), members };
+  return {
+    identity,
+    collection,
+    ...(objectIds === undefined ? {} : { objectIds }),
+    ...(site === undefined ? {} : { site: Number(site) }),
+    members,
+  };
 }
 
 /** The record of this site, or of a collection without a group. */

@@ -136,7 +136,11 @@ function hasClaim(observed: Observed, ordinal: number): boolean {
 }
 
 /** True for the claim of a member that is to go: its volume needs no keeping. */
-export function isEvacuated(observed: Observed, record: IdentityRecord, claim: ObservedClaim): boolean {
+export function isEvacuated(
+  observed: Observed,
+  record: IdentityRecord,
+  claim: ObservedClaim,
+): boolean {
   const { nodes } = effectiveOdgmCollection(observed.collection.spec);
   if (nodes === 0 || claim.ordinal < firstOrdinal(observed) + nodes) return false;
   return record.members.get(claim.ordinal)?.kind === "evacuated";

@@ -155,7 +155,10 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
 }
 
 /** What is wrong with the spec, or with the stores that exist under its name. */
-function firstRefusal(observed: Observed, committed: CollectionSpec | undefined): Refusal | undefined {
+function firstRefusal(
+  observed: Observed,
+  committed: CollectionSpec | undefined,
+): Refusal | undefined {
   return (
     unsupportedValue(observed) ??
     keptClaimsRefusal(observed) ??
@@ -165,7 +168,11 @@ function firstRefusal(observed: Observed, committed: CollectionSpec | undefined)
 }
 
 /** The stored record with the rule for ids that the data has, and the number of the site. */
-function wantedRecord(observed: Observed, stored: IdentityRecord, committed: CollectionSpec | undefined): IdentityRecord {
+function wantedRecord(
+  observed: Observed,
+  stored: IdentityRecord,
+  committed: CollectionSpec | undefined,
+): IdentityRecord {
   const site = observed.collection.spec.group === undefined ? undefined : ownSite(observed);
   return withSite(withObjectIds(stored, (committed ?? stored).objectIds), site);
 }

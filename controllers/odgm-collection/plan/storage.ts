@@ -90,10 +90,7 @@ export function planVolumes(
 }
 
 /** Claims of members that stay. */
-function staying(
-  observed: Observed,
-  record: IdentityRecord | undefined,
-): readonly ObservedClaim[] {
+function staying(observed: Observed, record: IdentityRecord | undefined): readonly ObservedClaim[] {
   return observed.claims.filter(
     (claim) => !claim.deleting && !(record !== undefined && isEvacuated(observed, record, claim)),
   );

@@ -9,7 +9,7 @@ import type { CollectionPlan } from "../plan/plan.ts";
 import { ownStatuses } from "../plan/site/history.ts";
 import { awaitsOrdinals, siteOfStores, storedRecord } from "../plan/site/refusal.ts";
 
-/** The stored record and never the planned one: the hub must admit no store that may be forgotten. */
+/** The stored record, never the planned one: the hub must not admit a store that is not on it. */
 export function siteFields(observed: Observed): { readonly site?: SiteStores } {
   const record = storedRecord(observed);
   const { group, collection } = observed.collection.spec;
@@ -31,7 +31,8 @@ function storeOf([ordinal, member]: readonly [number, MemberRecord]): SiteStore 
 /** What to do if the API server has stored the StatefulSet without its first ordinal. */
 export function ordinalsProblem(observed: Observed): string | undefined {
   const { set } = observed;
-  if (set === undefined || set.isPredecessors === true || !awaitsOrdinals(observed)) return undefined;
+  if (set === undefined || set.isPredecessors === true || !awaitsOrdinals(observed))
+    return undefined;
   return (
     `spec.group.site: the API server has dropped ordinals.start of the StatefulSet, which site ` +
     `${ownSite(observed)} needs; use Kubernetes 1.31 or newer`

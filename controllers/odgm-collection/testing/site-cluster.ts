@@ -1,4 +1,4 @@
-// One cluster of a group: a fake API server, the real controller, and a kubelet that knows ordinals.
+// One cluster of a group: a fake API server, the real controller, and a kubelet of the test.
 import { isDeepStrictEqual } from "node:util";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";

@@ -31,7 +31,8 @@ export function planSiteDisruptions(observed: Observed, input: DisruptionInput):
 
 /** Its replicas serve, and lack nothing that another member of this site has. */
 function isWell(status: MemberStatus, own: readonly MemberStatus[]): boolean {
-  const isOwn = (incarnation: string): boolean => own.some((one) => one.incarnation === incarnation);
+  const isOwn = (incarnation: string): boolean =>
+    own.some((one) => one.incarnation === incarnation);
   const isCutOff = status.sites.some(({ reachable }) => !reachable);
   const serves = ({ state, partition }: ShardStatus): boolean => {
     if (state === ShardState.READY || state === ShardState.STORAGE_FULL) return true;

@@ -53,7 +53,10 @@ function founderOf(observed: Observed): string | undefined {
 export function siteMetaSeen(observed: Observed, record: IdentityRecord | undefined): MetaSeen {
   const members = [...observed.members].map(([ordinal, seen]): [number, MemberSeen] => {
     if (seen.kind !== "known" || isOwnOrdinal(observed, ordinal)) return [ordinal, seen];
-    return [ordinal, { kind: "known", status: { ...seen.status, identity: record?.identity ?? "" } }];
+    return [
+      ordinal,
+      { kind: "known", status: { ...seen.status, identity: record?.identity ?? "" } },
+    ];
   });
   const meta = metaSeen({ ...observed, members: new Map(members) }, record);
   const target = meta.committed === undefined ? undefined : meta.target;

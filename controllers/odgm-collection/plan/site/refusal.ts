@@ -28,7 +28,7 @@ export function siteOfStores(observed: Observed): number | undefined {
  * has no replicas meanwhile, so that no pod or claim gets an ordinal of site 0.
  */
 export function awaitsOrdinals(observed: Observed): boolean {
-  return (observed.set?.firstOrdinal ?? 0) !== firstOrdinal(observed);
+  return ownSite(observed) > 0 && observed.set?.firstOrdinal !== firstOrdinal(observed);
 }
 
 /** Why nothing may be touched, as far as sites are concerned. */

@@ -124,7 +124,9 @@ function answeredObstacle(
 ): Obstacle | undefined {
   const fresh = withOwnHistory({ ...observed, members: answers });
   if (!hasResigned(fresh, pod)) return { message: "it has not resigned", isPassing: false };
-  const handingOver = leads(fresh, pod) ? { message: "it still leads", isPassing: true } : undefined;
+  const handingOver = leads(fresh, pod)
+    ? { message: "it still leads", isPassing: true }
+    : undefined;
   return groupObstacle(fresh, pod.ordinal) ?? handingOver;
 }
 
