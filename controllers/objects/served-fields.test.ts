@@ -389,7 +389,7 @@ const honoured = [
       ["classes[].state", "Enabled is the default of one of them"],
       ["description", "for people"],
       ["deployments[].members[].allPartitions", "true of the only member in any case"],
-      ["deployments[].members[].id", "numbers members; data in several is not served yet"],
+      ["deployments[].members[].id", "only assignments name it; see the tests of sites"],
       ["deployments[].requirements.locality.regions", "one candidate; see the placement tests"],
       ["deployments[].requirements.locality.zones", "one candidate; see the placement tests"],
       ["state", "Enabled is the default; another test has Disabled"],
@@ -417,6 +417,8 @@ describe.each(honoured)("$kind honours", ({ crd, table, spec, effect, silent, un
         .filter((p) => isServed(table, p))
         // A site excludes a grid: class-runtime/site.test.ts has its fields.
         .filter((p) => !p.startsWith("collection.group."))
+        // Assignments need several sites: opackage/plan/sites.test.ts has them.
+        .filter((p) => !p.startsWith("deployments[].assignments"))
         .map(unit),
     ),
   ];

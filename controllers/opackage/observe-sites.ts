@@ -54,12 +54,15 @@ export function withSites(
   const key = packageKeyOf(observed);
   const { metadata, status } = observed.package;
   const groups = settings === undefined ? [] : reader.owned(GROUPS, metadata.uid ?? "");
-  const names = new Set([
-    ...(status?.remoteRuntimes ?? []).map(({ environment }) => environment),
-    ...(settings === undefined ? [] : remoteEnvironments(observed, groups)),
-  ]);
-  const seen = remote.observe({ namespace: key.namespace, name: key.package }, [...names].sort());
-  const remotes = new Map([...seen].map(([name, found]) => [name, remoteOf(key, name, found)]));
+  const wanted = settings === undefined ? [] : remoteEnvironments(observed, groups);
+  const recorded = (status?.remoteRuntimes ?? []).map(({ environment }) => environment);
+  const names = [...new Set([...wanted, ...recorded])].sort();
+  const seen = remote.observe({ namespace: key.namespace, name: key.package }, names);
+  const remotes = new Map(
+    [...seen]
+      .map(([name, found]) => [name, remoteOf(key, name, found)] as const)
+      .filter(([name, found]) => wanted.includes(name) || !isVacated(found)),
+  );
   if (settings === undefined) return { ...observed, remotes };
   const runtimes = [
     ...observed.runtimes,
@@ -87,6 +90,10 @@ function remoteEnvironments(
 function namedEnvironments(deployment: OPackageDeployment): readonly string[] {
   const members = effectiveMembers(deployment).map(({ environment }) => environment);
   return [...members, ...(deployment.availableEnvironments ?? [])];
+}
+
+function isVacated({ problem, runtimes, copies }: ObservedRemote): boolean {
+  return problem === undefined && runtimes.length + copies.length === 0;
 }
 
 /** Two Environments may name one cluster, so each sees only the objects with its own label. */

@@ -112,4 +112,3 @@ function renderGrid(
     spec,
   };
 }
-

@@ -63,7 +63,9 @@ export function computeStatus(
   plan: PackagePlan,
   outcome: PassOutcome,
 ): OPackageStatusDraft {
-  const judged = plan.deployments.map((deployment) => judgeDeployment(observed, deployment, plan.calls));
+  const judged = plan.deployments.map((deployment) =>
+    judgeDeployment(observed, deployment, plan.calls),
+  );
   const isEnding = observed.package.metadata.deletionTimestamp !== undefined;
   const leaving = leavingDeployments(observed, plan);
   const valid = validCondition(plan);
@@ -85,7 +87,9 @@ export function computeStatus(
       deployments: nonEmpty(deployments),
       classNames: columnText((observed.package.spec.classes ?? []).map(({ name }) => name)),
       deploymentConditions: columnText(deployments.flatMap(({ condition }) => condition ?? [])),
-      resourceRefs: nonEmpty(observed.runtimes.slice(0, REFS_MAX).map((one) => refOf(one, observed))),
+      resourceRefs: nonEmpty(
+        observed.runtimes.slice(0, REFS_MAX).map((one) => refOf(one, observed)),
+      ),
       remoteRuntimes: nonEmpty(remoteRuntimesOf(observed, isEnding ? [] : plan.calls)),
     }),
     conditions: [
@@ -133,7 +137,11 @@ interface JudgedDeployment {
   readonly trouble: Trouble | undefined;
 }
 
-function judgeDeployment(observed: ObservedPackage, plan: DeploymentPlan, calls: readonly RemoteCall[]): JudgedDeployment {
+function judgeDeployment(
+  observed: ObservedPackage,
+  plan: DeploymentPlan,
+  calls: readonly RemoteCall[],
+): JudgedDeployment {
   const { judged: runtimes, rows } = judgeSites(observed, plan, calls);
   const fatal = rows.filter(({ ifLost }) => ifLost === "Data");
   const pending: JudgedRuntime[] =
@@ -341,4 +349,3 @@ function summary(
 function reconciling(cause: ConditionDraft): ConditionDraft {
   return { type: types.RECONCILING, status: "True", reason: cause.reason, message: cause.message };
 }
-

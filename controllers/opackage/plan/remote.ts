@@ -4,7 +4,12 @@
 
 import type { RemoteWrite } from "#api/meta/index.ts";
 import { ANNOTATIONS, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
-import type { ClassRuntime, ClassRuntimeSpec, FunctionSpec, RemoteRuntimeRef } from "#api/oaas/v1alpha1/index.ts";
+import type {
+  ClassRuntime,
+  ClassRuntimeSpec,
+  FunctionSpec,
+  RemoteRuntimeRef,
+} from "#api/oaas/v1alpha1/index.ts";
 import { isGivenUp } from "#api/oaas/v1alpha1/index.ts";
 import { metadataOf, present } from "#controllers/objects/index.ts";
 
@@ -103,7 +108,9 @@ function isDoomed(
 ): boolean {
   const name = metadata.labels?.[LABELS.instance];
   const plan = deployments.find(({ deployment }) => labelValue(deployment.name) === name);
-  return plan?.sites.some(({ place, isRemoved }) => place.name === environment && isRemoved) ?? true;
+  return (
+    plan?.sites.some(({ place, isRemoved }) => place.name === environment && isRemoved) ?? true
+  );
 }
 
 /** Code arrives before the runtime that names it, and stays while any runtime does. */
@@ -122,7 +129,12 @@ function writesTo(
   ]);
   const deleteCopy = ({ name, uid }: SourceCopy): Write => {
     const metadata = { name, namespace: key.namespace };
-    return { op: "Delete", cluster, uid, object: { apiVersion: "v1", kind: "ConfigMap", metadata } };
+    return {
+      op: "Delete",
+      cluster,
+      uid,
+      object: { apiVersion: "v1", kind: "ConfigMap", metadata },
+    };
   };
   const deleteRuntime = ({ apiVersion, kind, metadata }: ClassRuntime): Write => {
     const { name = "", uid } = metadata;
@@ -181,7 +193,10 @@ function runtimeWrite(to: Destination, local: RenderedRuntime): Write | undefine
 }
 
 /** The spec with the names that its ConfigMaps have in the other cluster. */
-function withCopies({ observed, environment }: Destination, spec: ClassRuntimeSpec): ClassRuntimeSpec {
+function withCopies(
+  { observed, environment }: Destination,
+  spec: ClassRuntimeSpec,
+): ClassRuntimeSpec {
   const copyOf = (name: string): string => copyName(packageKeyOf(observed), name, environment);
   const functions = spec.functions?.map((fn): FunctionSpec => {
     const code = fn.provision?.code;

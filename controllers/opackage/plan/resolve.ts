@@ -240,4 +240,3 @@ function qualifyTarget<T extends { readonly class?: string }>(target: T, cls: De
   if (target.class === undefined) return target;
   return { ...target, class: wireClassId(parseClassRef(target.class, cls.package)) };
 }
-

@@ -124,7 +124,9 @@ function isKnown(known: readonly KnownSite[], { name }: Place): boolean {
 
 /** What the shape of the data depends on. */
 export function sitesInputOf({ sites, group }: SitesPlan): SitesInput {
-  const holders = sites.filter(({ state, member }) => state === "Active" && member?.maxShards !== 0);
+  const holders = sites.filter(
+    ({ state, member }) => state === "Active" && member?.maxShards !== 0,
+  );
   const planned = group?.spec.sites.filter(
     ({ state = "Active", maxShards }) => state === "Active" && maxShards !== 0,
   );
@@ -210,7 +212,10 @@ function placeOfSite(
     return { ...place, cluster: place.cluster ?? cluster };
   }
   const message = `its data is in cluster ${cluster}; make Environment ${name} name that cluster`;
-  return { ...absentPlace(name, cluster, message), isGivenUp: place.isGivenUp === true || state === "Lost" };
+  return {
+    ...absentPlace(name, cluster, message),
+    isGivenUp: place.isGivenUp === true || state === "Lost",
+  };
 }
 
 /** True if planning has yet to choose, and another cluster is among its candidates. */
@@ -246,7 +251,8 @@ function hasLeft(group: OdgmGroup | undefined, environment: string): boolean {
   if (group === undefined || group.status?.observedGeneration !== group.metadata.generation) {
     return false;
   }
-  const { state = "Active" } = group.spec.sites.find((one) => one.environment === environment) ?? {};
+  const { state = "Active" } =
+    group.spec.sites.find((one) => one.environment === environment) ?? {};
   const row = group.status?.sites?.find((one) => one.environment === environment);
   return state !== "Active" && row?.state === "Removed";
 }

@@ -60,26 +60,26 @@ export function renderRuntime(
 function specOf(owner: OPackage, plan: DeploymentPlan, target: RuntimeTarget): ClassRuntimeSpec {
   const { deployment } = plan;
   return present({
-      class: plan.class,
-      collection: collectionOf(owner, plan, target),
-      constraints: constraintsOf(deployment.constraints),
-      deletionPolicy: effectiveDeploymentDeletionPolicy(deployment),
-      disabledFunctions: nonEmpty(target.member?.disabledFunctions),
-      enforcement: enforcementOf(deployment.enforcement),
-      environment: target.place.name,
-      functions: nonEmpty(plan.functions.map((fn) => fn.spec)),
-      requirements: requirementsOf(deployment.requirements),
-      resolvedClass:
-        plan.resolution &&
-        present({
-          ...deployedClass(owner.spec, plan.resolution),
-          relatedClasses: nonEmpty(plan.related),
-        }),
-      standbyFunctions: nonEmpty(target.member?.standbyFunctions),
-      state: plan.disabled ? ("Disabled" as const) : undefined,
-      telemetry: deployment.telemetry,
-      templateHint: target.member?.template,
-    });
+    class: plan.class,
+    collection: collectionOf(owner, plan, target),
+    constraints: constraintsOf(deployment.constraints),
+    deletionPolicy: effectiveDeploymentDeletionPolicy(deployment),
+    disabledFunctions: nonEmpty(target.member?.disabledFunctions),
+    enforcement: enforcementOf(deployment.enforcement),
+    environment: target.place.name,
+    functions: nonEmpty(plan.functions.map((fn) => fn.spec)),
+    requirements: requirementsOf(deployment.requirements),
+    resolvedClass:
+      plan.resolution &&
+      present({
+        ...deployedClass(owner.spec, plan.resolution),
+        relatedClasses: nonEmpty(plan.related),
+      }),
+    standbyFunctions: nonEmpty(target.member?.standbyFunctions),
+    state: plan.disabled ? ("Disabled" as const) : undefined,
+    telemetry: deployment.telemetry,
+    templateHint: target.member?.template,
+  });
 }
 
 function collectionOf(

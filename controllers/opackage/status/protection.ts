@@ -88,7 +88,10 @@ function rulesCondition(
   return protectedCondition("Protected", message);
 }
 
-function unreachableConditions({ class: cls, runtimes }: DeploymentPlan): readonly ConditionDraft[] {
+function unreachableConditions({
+  class: cls,
+  runtimes,
+}: DeploymentPlan): readonly ConditionDraft[] {
   return runtimes
     .filter(({ place }) => place.problem !== undefined)
     .map(({ place }) => `${cls} in ${place.name} cannot be reached and ${KEEPS_RULES}`)

@@ -94,7 +94,10 @@ export function runningCondition(runtime: ClassRuntime): DeploymentCondition {
 }
 
 /** The root cause as "Reason: message". */
-export function whyStalled({ reason, message }: Condition, problems: readonly FieldProblem[]): string {
+export function whyStalled(
+  { reason, message }: Condition,
+  problems: readonly FieldProblem[],
+): string {
   const [first] = problems;
   if (first !== undefined) return `${first.reason}: ${describeProblems(problems)}`;
   return reason === REASONS.ChildStalled ? message : `${reason}: ${message}`;
@@ -136,7 +139,10 @@ function isOutage(runtime: ClassRuntime): boolean {
 }
 
 /** The child's condition, if it is about its present spec. */
-export function conditionOf(runtime: ClassRuntime | OdgmGroup, type: string): Condition | undefined {
+export function conditionOf(
+  runtime: ClassRuntime | OdgmGroup,
+  type: string,
+): Condition | undefined {
   const seen = runtime.status?.observedGeneration ?? -1;
   if (seen < (runtime.metadata.generation ?? 0)) return undefined;
   return runtime.status?.conditions?.find((condition) => condition.type === type);

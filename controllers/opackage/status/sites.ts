@@ -74,7 +74,10 @@ function judgeSite(
   }
   const target = plan.runtimes.find(({ name }) => name === site.name);
   if (target === undefined) {
-    return troubled("Deploying", { reason: REASONS.Deleting, message: "its runtime is being deleted" });
+    return troubled("Deploying", {
+      reason: REASONS.Deleting,
+      message: "its runtime is being deleted",
+    });
   }
   if (plan.group !== undefined && target.orders === undefined) {
     const message = row?.message ?? "waiting for its number in the OdgmGroup";
@@ -83,6 +86,9 @@ function judgeSite(
   if (unwritten.some(({ object }) => object.metadata.name === site.name)) {
     const message = "its runtime is being written";
     return troubled("Deploying", { reason: REASONS.Progressing, message });
+  }
+  if (row?.state === "Unreachable") {
+    return troubled("Down", { reason: REASONS.Unreachable, message: row.message ?? row.state });
   }
   const judged = judgeRuntime(observed, plan, target);
   if (site.state === "Active" || judged.trouble !== undefined) return judged;

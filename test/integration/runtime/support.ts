@@ -63,16 +63,16 @@ export interface RealOperator {
   stop(): Promise<void>;
 }
 
-/** Starts the control plane and installs the CRD. */
-export async function realServer(name: string): Promise<RealServer> {
-  const cluster = await openControlPlane(name);
+/** A client beside the operator. */
+export function userOf(path: string): {
+  readonly client: Client;
+  readonly close: () => Promise<void>;
+} {
   const transport = new UndiciTransport({
-    credentials: openCredentials({ kind: "kubeconfig", path: cluster.kubeconfigPath }, () =>
-      performance.now(),
-    ),
+    credentials: openCredentials({ kind: "kubeconfig", path }, () => performance.now()),
     userAgent: "runtime-tests",
   });
-  const user = new Client(
+  const client = new Client(
     new RestClient({
       transport,
       world: { clock: systemClock, timers: systemTimers, rng: systemRng },
@@ -80,13 +80,20 @@ export async function realServer(name: string): Promise<RealServer> {
       metrics: createMetrics(),
     }),
   );
+  return { client, close: () => transport.close() };
+}
+
+/** Starts the control plane and installs the CRD. */
+export async function realServer(name: string): Promise<RealServer> {
+  const cluster = await openControlPlane(name);
+  const { client: user, close } = userOf(cluster.kubeconfigPath);
   await installWidgets(user);
   return {
     kubeconfigPath: cluster.kubeconfigPath,
     user,
     start: (options, overrides) => startOperator(cluster.kubeconfigPath, options, overrides),
     async close() {
-      await transport.close();
+      await close();
       await cluster.down();
     },
   };
