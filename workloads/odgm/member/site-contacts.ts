@@ -56,7 +56,10 @@ export class SiteContacts {
   /** From now on asks the sites of this generation, except that of the member with `ordinal`. */
   follow({ sites, members }: Pick<CollectionSpec, "sites" | "members">, ordinal: number): void {
     const nowMs = this.#time.clock.monotonicMs();
-    const others = sites.filter(({ number }) => number !== siteNumberOf(ordinal));
+    // A site that is listed without members could never answer.
+    const inUse = new Set(members.map((member) => siteNumberOf(member.ordinal)));
+    inUse.delete(siteNumberOf(ordinal));
+    const others = sites.filter(({ number }) => inUse.has(number));
     const contactOf = (number: number): Contact =>
       this.#contacts.get(number) ?? { heardAtMs: nowMs, generation: undefined };
     this.#contacts = new Map(others.map(({ number }) => [number, contactOf(number)]));
