@@ -10,7 +10,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [oaas.io]
-    resources: [classruntimes, environments, issuers, odgmbackups, odgmcollections, odgmrestores, opackages]
+    resources: [classruntimes, environments, issuers, odgmbackups, odgmcollections, odgmgroups, odgmrestores, opackages]
     verbs: [get, list, watch]
   - apiGroups: [rawstor.io]
     resources: [osttargets, rawstorvolumes]
@@ -25,7 +25,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [oaas.io]
-    resources: [classruntimes, odgmbackups, odgmcollections, odgmrestores, opackages]
+    resources: [classruntimes, odgmbackups, odgmcollections, odgmgroups, odgmrestores, opackages]
     verbs: [create, delete, deletecollection, patch, update]
   - apiGroups: [oaas.io]
     resources: [odgmcollections/scale]

@@ -6,6 +6,7 @@ import {
   CLUSTER_UID_PERMISSIONS,
   EVENT_PERMISSIONS,
   leasePermissions,
+  NO_REMOTES,
   requiredPermissions,
 } from "#controllers/runtime/index.ts";
 import type { AnyController, PermissionRule } from "#controllers/runtime/index.ts";
@@ -133,6 +134,8 @@ export function operatorRights(): readonly OperatorRights[] {
           imagePullSecrets: [],
           storageClass: undefined,
           clusterUid: "",
+          // The rights cover --sites, so that the flag alone switches the preview on.
+          hub: { remotes: NO_REMOTES, start: undeclared(), observe: undeclared() },
         },
         undeclared(),
         undeclared,

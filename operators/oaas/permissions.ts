@@ -15,7 +15,9 @@ export const ownPermissions: readonly OperatorRule[] = [
     apiGroups: [""],
     resources: ["secrets"],
     verbs: ["create", "list", "patch", "watch"],
-    reason: "the CA, the certificates of the operator and the gateway, and logins to Prometheus",
+    reason:
+      "the CA, the certificates of the operator and the gateway, logins to Prometheus, and the " +
+      "kubeconfigs of other clusters",
   },
   {
     apiGroups: [""],

@@ -1,6 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { Clock, Logger } from "#api/base/index.ts";
+import type { Peer } from "#api/workload/peers.ts";
+import { encodePeers, PEERS_FILE } from "#api/workload/peers.ts";
 import { defaultAuthorityPolicy as policy } from "#controllers/certificates/authority.ts";
 import type { SecretStore, SecretView } from "#controllers/certificates/keeper.ts";
 import { recheckDelayMs, SecretChangedError } from "#controllers/certificates/keeper.ts";
@@ -42,7 +44,10 @@ class MemoryStore implements SecretStore {
   }
 }
 
-function setUp(store = new MemoryStore()): {
+function setUp(
+  store = new MemoryStore(),
+  peers: () => readonly Peer[] | undefined = () => [],
+): {
   readonly store: MemoryStore;
   readonly keeper: CertificateKeeper;
   readonly time: { nowMs: number };
@@ -59,6 +64,7 @@ function setUp(store = new MemoryStore()): {
     policy,
     store,
     own,
+    peers,
     clock,
     log: silent,
     onTrustChanged: () => (trustChanges.count += 1),
@@ -213,4 +219,64 @@ describe("recheckDelayMs", () => {
     [0, 1_000],
     [400 * day, day],
   ])("in %d ms: waits %d", (inMs, want) => expect(recheckDelayMs(1_000 + inMs, 1_000)).toBe(want));
+});
+
+describe("with other clusters", () => {
+  const edge: Peer = {
+    cluster: "edge",
+    namespace: "oaas-system",
+    caBundle: "the CA of edge",
+    relay: "edge.example:8444",
+    isHub: false,
+    isRevoked: false,
+  };
+  const gatewayOf = (store: MemoryStore) => store.get(SYSTEM_SECRETS.gateway);
+
+  it("puts them beside its own CA, and never lets one stand for this cluster", async () => {
+    let peers: readonly Peer[] = [];
+    const { store, keeper, trustChanges } = setUp(undefined, () => peers);
+    const stop = keeper.lead();
+    await settle(keeper, store);
+    const ownCa = gatewayOf(store)?.data["ca.crt"];
+    expect(gatewayOf(store)?.data[PEERS_FILE]).toBeUndefined();
+
+    peers = [edge, { ...edge, cluster: "u" }];
+    await settle(keeper, store);
+    await keeper.issue({
+      namespace: "shop",
+      secretName: "m",
+      identity: "spiffe://u/m",
+      labels: {},
+    });
+    for (const secret of [gatewayOf(store), store.secrets.get("shop/m")]) {
+      expect(secret?.data).toMatchObject({ "ca.crt": ownCa, [PEERS_FILE]: encodePeers([edge]) });
+      expect(secret?.annotations[CERTIFICATE_ANNOTATIONS.bundle]).toBe(keeper.trust?.bundle);
+    }
+    expect(trustChanges.count).toBe(2);
+    stop();
+  });
+
+  it("writes nothing until it knows them", async () => {
+    const { store, keeper } = setUp(undefined, () => undefined);
+    const stop = keeper.lead();
+    await settle(keeper, store);
+    expect([store.writes, keeper.trust]).toEqual([0, undefined]);
+    stop();
+  });
+
+  it("lets a new CA sign only after 60 days", async () => {
+    const { store, keeper, time } = setUp(undefined, () => [edge]);
+    const stop = keeper.lead();
+    const issuerAfter = async (days: number): Promise<string | undefined> => {
+      time.nowMs += days * day;
+      await settle(keeper, store);
+      return keeper.trust?.issuer;
+    };
+    const first = await issuerAfter(0);
+    expect(await issuerAfter(244)).toBe(first);
+    expect(keeper.bundle?.match(/BEGIN CERTIFICATE/g)).toHaveLength(2);
+    expect(await issuerAfter(59)).toBe(first);
+    expect(await issuerAfter(2)).not.toBe(first);
+    stop();
+  });
 });

@@ -78,6 +78,13 @@ export const UNUSED: readonly UnusedRights[] = [
     verbs: ["create", "delete", "patch"],
     reason: "Knative is not installed here (test/integration/knative)",
   },
+  {
+    operator: OAAS,
+    part: "served",
+    resources: ["odgmgroups", "odgmgroups/status"],
+    verbs: ["create", "delete", "patch", "watch"],
+    reason: "only classes with several sites have a group (test/integration/sites)",
+  },
   { operator: OAAS, part: "served", verbs: ["list"], reason: LIST },
   { operator: OAAS, part: "served", verbs: ["get"], reason: NAME },
   {

@@ -1,0 +1,60 @@
+import { beforeAll, expect, it } from "@jest/globals";
+
+import {
+  createAuthority,
+  defaultAuthorityPolicy,
+  trustBundle,
+} from "#controllers/certificates/authority.ts";
+
+import type { SiteReport } from "./documents.ts";
+import { encodeDocument, parsePeersOffer, parseSiteReport } from "./documents.ts";
+
+const EDGE = {
+  name: "edge",
+  isReady: true,
+  message: "1 of 1 nodes are ready",
+  nodes: 1,
+  readyNodes: 1,
+  observedAvailability: "0.999",
+};
+
+let report: SiteReport;
+
+beforeAll(async () => {
+  const current = await createAuthority(defaultAuthorityPolicy, 0);
+  const own = { namespace: "oaas-system", caBundle: trustBundle({ current, next: current }) };
+  const hub = { ...own, cluster: "h", relay: "h:8444", isRevoked: false, environments: ["h"] };
+  const lost = { ...hub, cluster: "x", caBundle: "", isRevoked: true };
+  const peers = [hub, lost];
+  report = { ...own, cluster: "a", operatorVersion: "1", hub: "h", environments: [EDGE], peers };
+});
+
+function withFields(fields: object): string {
+  return JSON.stringify({ ...(JSON.parse(encodeDocument(report)) as object), ...fields });
+}
+
+it("reads what it writes, and ignores the fields of a later release", () => {
+  expect(parseSiteReport(withFields({ later: true }))).toEqual(report);
+  const offer = { hub: "h", clusters: report.peers, lostEnvironments: ["old"] };
+  expect(parsePeersOffer(encodeDocument(offer))).toEqual(offer);
+});
+
+it.each([
+  ["version is not 1", { version: 2 }],
+  ["cluster must be the UID", { cluster: "a/b" }],
+  ["namespace must be", { namespace: "" }],
+  ["caBundle must consist of PEM", { caBundle: "" }],
+  ["caBundle is missing, not text or too long", { caBundle: "x".repeat(20_000) }],
+  ["hub is missing", { hub: 1 }],
+  ["nodes must be a count", { environments: [{ ...EDGE, nodes: -1 }] }],
+  ["observedAvailability must be", { environments: [{ ...EDGE, observedAvailability: "2" }] }],
+  ["an entry is not an object", { peers: [null] }],
+])("refuses a report with: %s", (message, fields) => {
+  expect(() => parseSiteReport(withFields(fields))).toThrow(message);
+});
+
+it("refuses text that is no document, and a cluster that is listed twice", () => {
+  expect(() => parsePeersOffer(undefined)).toThrow("missing or not JSON");
+  const twice = withFields({ peers: [...report.peers, ...report.peers] });
+  expect(() => parseSiteReport(twice)).toThrow("listed twice");
+});
