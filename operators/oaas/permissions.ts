@@ -25,7 +25,7 @@ export const ownPermissions: readonly OperatorRule[] = [
     verbs: ["create", "list", "patch", "watch"],
     reason:
       "ConfigMap oaas-routes, which gateways read where the operator cannot be reached, the " +
-      "relay's list, and the records of the owners of short addresses",
+      "relay's list, oaas-site, oaas-hub, oaas-peers, and the owners of short addresses",
   },
   {
     apiGroups: [""],

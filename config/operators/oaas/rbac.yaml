@@ -271,7 +271,11 @@ rules:
     resources:
       - odgmgroups
     verbs:
+      - create
+      - delete
+      - get
       - list
+      - patch
       - watch
   - apiGroups:
       - oaas.io

@@ -196,7 +196,11 @@ rules:
     resources:
       - odgmgroups
     verbs:
+      - create
+      - delete
+      - get
       - list
+      - patch
       - watch
   - apiGroups:
       - oaas.io
