@@ -36,7 +36,7 @@ import { computeStatus } from "./status.ts";
 /** A package that others use may keep serving for this long after its deletion was asked for. */
 const IN_USE_MS_MAX = 24 * 60 * 60 * 1000;
 
-/** The controller of OPackage. Without `sites`, it refuses several environments and other clusters. */
+/** The controller of OPackage. Without `sites`, a deployment has one local environment. */
 export function opackageController(sites?: SiteSettings): AnyController {
   const port = openSitePort(sites);
   return defineController<

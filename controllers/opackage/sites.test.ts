@@ -243,7 +243,7 @@ describe("a deployment with three sites", () => {
     });
   });
 
-  it("drains an unlisted site, and deletes its runtime only when the group has removed it", async () => {
+  it("drains an unlisted site, and deletes it only when the group has removed it", async () => {
     const hub = await deployed(THREE);
     await hub.apply({ ...THREE, environments: ["hub", "a"] });
     await hub.answer({ b: { state: "Draining" } });

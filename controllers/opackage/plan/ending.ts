@@ -9,6 +9,10 @@ import { dependentsOf } from "./observed.ts";
 import type { RemoteCall } from "./remote.ts";
 import { planRemote, remoteRuntimesOf } from "./remote.ts";
 
+const WAYS_OUT =
+  `annotate an Environment that is lost with ${GIVE_UP_ANNOTATION}, ` +
+  `or leave the objects behind with ${ANNOTATIONS.abandonOaas}=true`;
+
 /** Whether the package may go. */
 export type Ending =
   | { readonly kind: "done" }
@@ -45,8 +49,7 @@ export function planEnding(observed: ObservedPackage): Ending {
   const message =
     away.length === 0
       ? `deleting its objects in ${left.join(", ")}`
-      : `waiting to delete its objects in ${away.join(", ")}; annotate an Environment that is lost ` +
-        `with ${GIVE_UP_ANNOTATION}, or leave the objects behind with ${ANNOTATIONS.abandonOaas}=true`;
+      : `waiting to delete its objects in ${away.join(", ")}; ${WAYS_OUT}`;
   const reason = away.length === 0 ? REASONS.Deleting : REASONS.Unreachable;
   return { kind: "waiting", reason, message, told: message, calls };
 }

@@ -212,7 +212,7 @@ function withCopies(
   return present({ ...spec, functions });
 }
 
-/** True if `live` has every wanted value. Fields that others have added, such as `suspend`, stay. */
+/** True if `live` has every wanted value. Fields that others add, such as `suspend`, stay. */
 function covers(live: unknown, wanted: unknown): boolean {
   if (typeof wanted !== "object" || wanted === null) return wanted === undefined || live === wanted;
   if (typeof live !== "object" || live === null) return false;

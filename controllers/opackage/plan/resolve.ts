@@ -4,9 +4,11 @@
 // outside of the package that declared it.
 
 import type {
+  CallerSettings,
   ClassBody,
   FunctionBinding,
   InheritedMember,
+  OPackageSpec,
   PackageMember,
   ResolvedClass,
 } from "#api/oaas/v1alpha1/index.ts";
@@ -239,4 +241,18 @@ function qualifyBinding(
 function qualifyTarget<T extends { readonly class?: string }>(target: T, cls: DeclaredClass): T {
   if (target.class === undefined) return target;
   return { ...target, class: wireClassId(parseClassRef(target.class, cls.package)) };
+}
+
+/** The class as its runtimes get it: with the caller settings of the package that deploys it. */
+export function deployedClass(
+  { origins, apiKeys, rateLimit, audit }: OPackageSpec,
+  { resolved }: Resolution,
+): ResolvedClass {
+  const callers: CallerSettings = present({
+    apiKeys: nonEmpty(apiKeys),
+    audit,
+    origins: nonEmpty(origins),
+    rateLimit,
+  });
+  return Object.keys(callers).length === 0 ? resolved : { ...resolved, callers };
 }

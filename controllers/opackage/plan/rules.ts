@@ -1,15 +1,12 @@
 // The rules of a package as a whole. Calls within a package skip the rules, so one open class would
 // lead to all the others: either every class has rules or none has.
 
-import type { CallerSettings, OPackageSpec, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 import { wireClassId } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import {
   ADD_RULES,
   callerProblems,
   invalid,
-  nonEmpty,
-  present,
   ruleProblems,
   rulesRequired,
 } from "#controllers/objects/index.ts";
@@ -18,20 +15,6 @@ import type { DeploymentPlan } from "./deployments.ts";
 import type { ObservedPackage } from "./observed.ts";
 import { packageName } from "./observed.ts";
 import type { Resolution } from "./resolve.ts";
-
-/** The class as its runtimes get it: with the caller settings of the package that deploys it. */
-export function deployedClass(
-  { origins, apiKeys, rateLimit, audit }: OPackageSpec,
-  { resolved }: Resolution,
-): ResolvedClass {
-  const callers: CallerSettings = present({
-    apiKeys: nonEmpty(apiKeys),
-    audit,
-    origins: nonEmpty(origins),
-    rateLimit,
-  });
-  return Object.keys(callers).length === 0 ? resolved : { ...resolved, callers };
-}
 
 /** A class that the package declares or deploys, and the field at which it lacks rules. */
 interface PlacedClass {

@@ -104,7 +104,7 @@ export function planSites(
       .map((site) => inState(site, "Active")),
     ...unlisted
       .map((site) => inState(site, waiting === undefined ? "Draining" : site.state))
-      .filter((site) => !isGone(site) && (wasGrouped || site.state !== "Lost")),
+      .filter((site) => !isGone(site, existing) && (wasGrouped || site.state !== "Lost")),
   ];
   const isGrouped = wasGrouped || sites.length > 1;
   return { sites, isGrouped, group, places, pending: waiting ?? lossOf(sites), why };
@@ -257,9 +257,17 @@ function hasLeft(group: OdgmGroup | undefined, environment: string): boolean {
   return state !== "Active" && row?.state === "Removed";
 }
 
-/** A removed site stays until its runtime is seen to be gone, or was given up. */
-function isGone({ isRemoved, existing, place, state }: Site): boolean {
-  return isRemoved && (state === "Lost" || (existing === undefined && place.problem === undefined));
+/**
+ * A removed site stays until its runtime is seen to be gone. One that was given up stays until the
+ * other runtimes no longer name it, because it would be inherited from them again.
+ */
+function isGone(site: Site, runtimes: readonly ClassRuntime[]): boolean {
+  const { isRemoved, existing, place, state } = site;
+  if (state !== "Lost") return isRemoved && existing === undefined && place.problem === undefined;
+  const members = runtimes
+    .filter((runtime) => runtime !== existing)
+    .flatMap(({ spec }) => spec.collection?.group?.members ?? []);
+  return isRemoved && !members.some(({ environment }) => environment === place.name);
 }
 
 /** An unlisted site keeps the settings that it had as a member. */

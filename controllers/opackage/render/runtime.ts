@@ -15,7 +15,7 @@ import { metadataOf, nonEmpty, present } from "#controllers/objects/index.ts";
 
 import type { DeploymentPlan, RuntimeTarget } from "../plan/deployments.ts";
 import { gridName } from "../plan/grids.ts";
-import { deployedClass } from "../plan/rules.ts";
+import { deployedClass } from "../plan/resolve.ts";
 
 /** A ClassRuntime as it is applied: with spec, without status. */
 export interface RenderedRuntime extends Rendered {

@@ -11,7 +11,7 @@ import { ADD_RULES, OPEN_TO_ALL, present, protectedCondition } from "#controller
 import type { PackagePlan } from "../plan.ts";
 import type { DeploymentPlan } from "../plan/deployments.ts";
 import type { ForeignRuntime, ObservedPackage } from "../plan/observed.ts";
-import { deployedClass } from "../plan/rules.ts";
+import { deployedClass } from "../plan/resolve.ts";
 import { KEEPS_RULES } from "./sites.ts";
 
 const NOT_APPLIED = "this version of the package is not applied (see Ready)";

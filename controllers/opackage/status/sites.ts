@@ -87,7 +87,7 @@ function judgeSite(
     const message = "its runtime is being written";
     return troubled("Deploying", { reason: REASONS.Progressing, message });
   }
-  if (row?.state === "Unreachable") {
+  if (row?.state === "Unreachable" && !plan.disabled) {
     return troubled("Down", { reason: REASONS.Unreachable, message: row.message ?? row.state });
   }
   const judged = judgeRuntime(observed, plan, target);
