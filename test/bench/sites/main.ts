@@ -103,12 +103,12 @@ async function mstCalls(ofThree: Site, alone: Site): Promise<void> {
   }
 }
 
-async function returningSite(sites: Sites, figure: string): Promise<void> {
+async function returningSite(sites: Sites, by: "snapshot" | "log"): Promise<void> {
   const callers = new Callers(sites.all);
-  const lack = { bytes: options.megabytes << 20, rounds: 32 };
+  const lack = { bytes: options.megabytes << 20, needsSnapshot: by === "snapshot" };
   try {
     const seen = await catchUp({ sites, callers, uplink: UPLINK }, lack);
-    console.log(JSON.stringify({ figure: `${figure} over 10 Mbit/s`, ...seen }));
+    console.log(JSON.stringify({ figure: `catching up by ${by} over 10 Mbit/s`, ...seen }));
   } finally {
     await callers.stop();
   }
@@ -122,10 +122,9 @@ const MEASURES: Record<(typeof FIGURES)[number], () => Promise<void>> = {
     ),
   snapshot: () =>
     withSites(3, { shardType: "Raft", options: { logEntriesMax: "30" } }, (sites) =>
-      returningSite(sites, "catching up by a snapshot"),
+      returningSite(sites, "snapshot"),
     ),
-  log: () =>
-    withSites(3, { shardType: "Raft" }, (sites) => returningSite(sites, "catching up by the log")),
+  log: () => withSites(3, { shardType: "Raft" }, (sites) => returningSite(sites, "log")),
 };
 
 try {

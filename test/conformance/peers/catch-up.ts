@@ -7,72 +7,90 @@ import { waitUntil } from "#test/support/wait.ts";
 
 import { COLLECTION } from "../odgm/members.ts";
 import type { Callers } from "./callers.ts";
-import type { Sites } from "./sites.ts";
+import type { Site, Sites } from "./sites.ts";
 import { soon } from "./sites.ts";
 
 const BITS_PER_SECOND = 10_000_000;
 const VALUE_BYTES = 32 * 1024;
+const ROUNDS = 32;
+/** In the log of a member; the meta group takes snapshots, too. */
+const SNAPSHOT = new RegExp(`snapshot taken over.*${COLLECTION}/0`);
 
 /** What was seen from the end of the cut until the site had caught up. */
 export interface CatchUp {
   readonly seconds: number;
-  /** What the site's uplink carried meanwhile, as a share of its bandwidth. */
+  /** What the site's uplink carried in its busiest second, as a share of its bandwidth. */
   readonly linkShare: number;
-  /** The same as a multiple of the data that the site lacked. */
+  /** All that it carried, as a multiple of the data that the site lacked. */
   readonly bytesRatio: number;
-  readonly isSnapshot: boolean;
   readonly elections: number;
   readonly longestPauseMs: number;
 }
 
-/** Cuts a follower off, writes `bytes` in `rounds` log entries or more, and lets it return. */
+/**
+ * Cuts a follower off, writes `bytes` in {@link ROUNDS} log entries or more, and lets it return.
+ * With `needsSnapshot` it rejects unless the follower has taken a snapshot.
+ */
 export async function catchUp(
   { sites, callers, uplink }: { sites: Sites; callers: Callers; uplink: LinkShape },
-  { bytes, rounds }: { readonly bytes: number; readonly rounds: number },
+  { bytes, needsSnapshot }: { readonly bytes: number; readonly needsSnapshot: boolean },
 ): Promise<CatchUp> {
-  const first = await sites.leader();
-  const behind = sites.site((first.number + 1) % sites.all.length);
+  const behind = sites.site(((await sites.leader()).number + 1) % sites.all.length);
   const others = sites.all.filter((site) => site !== behind);
+  const leading = () =>
+    waitUntil(async () => (await (await sites.leader(others)).shard())?.raft, soon("its status"));
   behind.uplink.cut();
   // Later writes are not sent to it at all, and so cannot wait in the cut.
-  await waitUntil(async () => {
-    const members = (await (await sites.leader(others)).shard())?.raft?.members ?? [];
-    return members.some(({ active }) => !active);
-  }, soon("the leader to notice the cut"));
-  const text = randomBytes(VALUE_BYTES / 2).toString("hex");
-  const perRound = Math.ceil(bytes / VALUE_BYTES / rounds);
-  for (let round = 0; round < rounds; round += 1) {
-    const write = (_: unknown, at: number): Promise<unknown> =>
-      waitUntil(
-        () => first.data.set(`large-${round}-${at}`, { text }).then(() => true),
-        soon("a large write"),
-      );
-    await Promise.all(Array.from({ length: perRound }, write));
-  }
-  const ahead = await (await sites.leader(others)).shard();
-  if (ahead?.raft === undefined) throw new Error("the leader reports no replica");
+  const isNoticed = async () => (await leading()).members.some(({ active }) => !active);
+  await waitUntil(isNoticed, soon("the leader to notice the cut"));
+  const written = await writeLarge(await sites.leader(others), bytes);
+  const ahead = await leading();
   for (const site of sites.all) site.uplink.reshape({ ...uplink, bitsPerSecond: BITS_PER_SECOND });
-  const began = { atMs: performance.now(), bytes: behind.uplink.carriedBytes, log: behind.log };
+  const sample = (): Sample => ({ atMs: performance.now(), bytes: behind.uplink.carriedBytes });
+  const [began, loggedChars] = [sample(), behind.log.length];
+  const samples = [began];
   behind.uplink.heal();
-  await waitUntil(async () => ((await behind.shard())?.appliedIndex ?? 0n) >= ahead.appliedIndex, {
-    what: "the site to catch up",
-    deadlineMs: 120_000,
-  });
-  const seconds = (performance.now() - began.atMs) / 1000;
-  const carried = behind.uplink.carriedBytes - began.bytes;
-  const longestPauseMs = callers.longestPauseMs(began.atMs);
+  const hasCaughtUp = async (): Promise<boolean> => {
+    samples.push(sample());
+    return ((await behind.shard())?.appliedIndex ?? 0n) >= ahead.commitIndex;
+  };
+  await waitUntil(hasCaughtUp, { what: "the site to catch up", deadlineMs: 120_000 });
+  const [ended, longestPauseMs] = [sample(), callers.longestPauseMs(began.atMs)];
   for (const site of sites.all) site.uplink.reshape(uplink);
-  const term = (await (await sites.leader()).shard())?.raft?.term ?? 0n;
+  if (needsSnapshot) {
+    await waitUntil(() => SNAPSHOT.test(behind.log.slice(loggedChars)), soon("a snapshot"));
+  }
   const round = (value: number): number => Math.round(value * 100) / 100;
   return {
-    seconds: round(seconds),
-    linkShare: round((8 * carried) / seconds / BITS_PER_SECOND),
-    bytesRatio: round(carried / (rounds * perRound * VALUE_BYTES)),
-    isSnapshot: behind.log
-      .slice(began.log.length)
-      .split("\n")
-      .some((line) => line.includes("snapshot taken over") && line.includes(`${COLLECTION}/0`)),
-    elections: Number(term - ahead.raft.term),
+    seconds: round((ended.atMs - began.atMs) / 1000),
+    linkShare: round(peakBitsPerSecond([...samples, ended]) / BITS_PER_SECOND),
+    bytesRatio: round((ended.bytes - began.bytes) / written),
+    elections: Number((await leading()).term - ahead.term),
     longestPauseMs,
   };
+}
+
+/** Writes at least so many bytes, and answers how many. */
+async function writeLarge({ data }: Site, bytes: number): Promise<number> {
+  const text = randomBytes(VALUE_BYTES / 2).toString("hex");
+  const perRound = Math.ceil(bytes / VALUE_BYTES / ROUNDS);
+  for (let round = 0; round < ROUNDS; round += 1) {
+    const write = (_: unknown, at: number): Promise<unknown> =>
+      waitUntil(() => data.set(`large-${round}-${at}`, { text }).then(() => true), soon("a write"));
+    await Promise.all(Array.from({ length: perRound }, write));
+  }
+  return ROUNDS * perRound * VALUE_BYTES;
+}
+
+interface Sample {
+  readonly atMs: number;
+  readonly bytes: number;
+}
+
+function peakBitsPerSecond(samples: readonly Sample[]): number {
+  const rates = samples.map((from) => {
+    const to = samples.find(({ atMs }) => atMs >= from.atMs + 1000);
+    return to === undefined ? 0 : (8000 * (to.bytes - from.bytes)) / (to.atMs - from.atMs);
+  });
+  return Math.max(...rates);
 }

@@ -81,7 +81,9 @@ export class TestCluster {
 
   /** Such a folder, opened for a client or server in this process. */
   async open(identity: string, signer = this.authority): Promise<TlsFolder> {
-    const folder = await openTlsFolder(await this.secret(identity, signer), { log: silentLogger });
+    // `setPeers` refreshes it; a poll at the same time could bring the earlier document back.
+    const options = { log: silentLogger, pollMs: 3_600_000 };
+    const folder = await openTlsFolder(await this.secret(identity, signer), options);
     this.#folders.push(folder);
     return folder;
   }

@@ -78,13 +78,12 @@ describe("the relay program", () => {
 
   afterAll(() => relay.kill());
 
-  it("passes every byte on, also if the ClientHello comes in pieces", async () => {
+  it("passes every byte on, and counts it", async () => {
     const { socket, echoed } = await clientAt(relay.port);
     const bytes = Buffer.concat([listed.hello, randomBytes(2 << 20)]);
-    socket.write(bytes.subarray(0, 700));
-    await waitUntil(async () => (await relay.metric("oaas_relay_connections")) === 1, soon("it"));
-    socket.write(bytes.subarray(700));
+    socket.write(bytes);
     await echoed(bytes);
+    expect(await relay.metric("oaas_relay_connections")).toBe(1);
     expect(await relay.metric('oaas_relay_bytes_total{direction="in"}')).toBe(bytes.length);
     expect(await relay.metric("oaas_relay_connections_passed_total")).toBe(1);
   });
@@ -138,15 +137,28 @@ describe("the limits of a relay", () => {
     );
     const { name, address, hello } = await member();
     connections.allow(new Map([[name, address]]));
-    const port = await listen((socket) => connections.accept(socket));
+    const accepted: Socket[] = [];
+    const port = await listen((socket) => {
+      accepted.push(socket);
+      connections.accept(socket);
+    });
     const passed = async () => {
       const client = await clientAt(port);
       client.socket.write(hello);
       await client.echoed(hello);
       return client;
     };
-    return { port, hello, refused, connections, passed };
+    return { port, hello, refused, connections, accepted, passed };
   }
+
+  it("leave time for a ClientHello that comes in pieces", async () => {
+    const { port, hello, accepted } = await relayWith({});
+    const { socket, echoed } = await clientAt(port);
+    socket.write(hello.subarray(0, 100));
+    await waitUntil(() => accepted[0]?.bytesRead === 100, soon("the first piece"));
+    socket.write(hello.subarray(100));
+    await echoed(hello);
+  });
 
   it("end a ClientHello that is not finished in time", async () => {
     const { port, hello, refused } = await relayWith({ helloMs: 50 });

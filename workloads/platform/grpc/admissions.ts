@@ -42,7 +42,7 @@ export class Admissions {
         return { services, maxMessageBytes, refusal };
       }
       if (services.find(path) !== undefined) used.set(path, peer);
-      return { services, maxMessageBytes, peer };
+      return this.#calls;
     };
   }
 

@@ -53,8 +53,6 @@ export interface CallOptions {
   readonly maxMessageBytes: number;
   /** Why the call is not served; undefined = it is. */
   readonly refusal?: GrpcFailure | undefined;
-  /** The verified URI name of the client; undefined without TLS. */
-  readonly peer?: string | undefined;
   readonly onEnd?: OnCallEnd | undefined;
 }
 
@@ -84,8 +82,6 @@ export function isGrpc(fields: FieldList): boolean {
  */
 export class ServerCall extends Timed implements StreamListener {
   readonly path: string;
-  /** The verified URI name of the client; undefined without TLS. */
-  readonly peer: string | undefined;
   /** Milliseconds that the caller waits from now on; undefined = it did not say. */
   readonly timeoutMs: number | undefined;
   /** When the caller gives up, milliseconds since the epoch; Infinity = never. */
@@ -112,7 +108,6 @@ export class ServerCall extends Timed implements StreamListener {
     this.#stream = stream;
     this.#fields = fields;
     this.#onEnd = options.onEnd;
-    this.peer = options.peer;
     this.#reader = new MessageReader(options.maxMessageBytes);
     this.#messageBytesMax = options.maxMessageBytes;
     this.path = fieldOf(fields, ":path") ?? "";
