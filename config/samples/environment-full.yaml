@@ -10,7 +10,7 @@ spec:
   nodeSelector:
     node.kubernetes.io/pool: edge
   gatewayAddress: gateway.edge.example.com:80
-  peerAddress: peers.edge.example.com:8081
+  peerAddress: peers.edge.example.com:8444
   prometheusUrl: http://prometheus.monitoring.svc:9090
   prometheusAccess:
     secretName: prometheus-login

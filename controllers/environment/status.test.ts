@@ -41,6 +41,10 @@ function judge(
 }
 
 describe("status of an Environment", () => {
+  it("has no allocatable without a ready node", () => {
+    expect(judge({}, [node({ ready: "False" })]).fields).not.toHaveProperty("allocatable");
+  });
+
   it("counts what pods may have: nodes that are ready and not cordoned", () => {
     const { fields, ready } = judge({}, [
       node({}),

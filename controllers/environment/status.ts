@@ -6,7 +6,7 @@ import { conditions as types, REASONS } from "#api/meta/index.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";
 import type { EnvironmentStatus } from "#api/oaas/v1alpha1/index.ts";
 import { ASSUMED_AVAILABILITY, effectiveEnvironment } from "#api/oaas/v1alpha1/index.ts";
-import { sumQuantities } from "#controllers/objects/index.ts";
+import { nonEmptyMap, present, sumQuantities } from "#controllers/objects/index.ts";
 
 import { availabilityOf, computeUptime } from "./status/availability.ts";
 import { remoteStatus } from "./status/remote.ts";
@@ -51,7 +51,8 @@ export function computeStatus(
       ...(accepted === undefined ? {} : { acceptedGeneration: accepted }),
       nodes: observed.nodes.length,
       readyNodes: ready.length,
-      allocatable: allocatableOf(ready),
+      // Server-side apply turns a map that loses all its keys into null, which the CRD refuses.
+      ...present({ allocatable: nonEmptyMap(allocatableOf(ready)) }),
       availability: spec.availability ?? measured ?? ASSUMED_AVAILABILITY,
       availabilitySource: spec.availability === undefined ? source : "Declared",
       ...(uptime === undefined ? {} : { uptime }),

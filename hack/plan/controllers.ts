@@ -3,6 +3,7 @@
 
 import { offlineRules } from "#controllers/class-runtime/port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
+import type { SitesPort } from "#controllers/environment/port.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
 import { issuerController } from "#controllers/issuer/reconcile.ts";
 import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-backup/reconcile.ts";
@@ -17,7 +18,7 @@ import { ostTargetController } from "#controllers/ost-target/reconcile.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
 import { NO_REMOTES } from "#controllers/runtime/index.ts";
-import { OAAS_SYSTEM_NAMESPACE, RAWSTOR_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
+import { OAAS_SYSTEM_NAMESPACE, RAWSTOR_SYSTEM_NAMESPACE, REASONS } from "#api/meta/index.ts";
 import type { Collector } from "#api/workload/tracing.ts";
 
 /** What the operators are told by flags. */
@@ -36,6 +37,18 @@ export interface PlanSettings {
 
 const NOBODY = "a dry-run asks no member";
 
+const UNASKED_SITES: SitesPort = {
+  start: () => () => undefined,
+  observe: ({ status }) => ({
+    uid: status?.site?.uid,
+    problem: { reason: REASONS.Pending, message: "a dry-run asks no other cluster" },
+    hasAnswered: false,
+    operator: undefined,
+    report: undefined,
+    trustedBy: undefined,
+  }),
+};
+
 /** All controllers of the project, with these settings. */
 export function allControllers(settings: PlanSettings): readonly AnyController[] {
   const { clusterUid, runnerImage, allowedPathPrefixes, imagePullSecrets, storageClass } = settings;
@@ -52,7 +65,10 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
     exists: () => Promise.resolve(true),
   };
   return [
-    environmentController({ operatorVersion: "0.1.0" }),
+    environmentController(
+      { operatorVersion: "0.1.0" },
+      settings.sites === true ? UNASKED_SITES : undefined,
+    ),
     issuerController({
       fetch: () => Promise.resolve({ kind: "failed", message: "a dry-run asks no provider" }),
       clusterIssuerUrl: () => Promise.resolve(undefined),

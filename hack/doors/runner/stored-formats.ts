@@ -31,6 +31,7 @@ export const STORED_FORMATS: readonly string[] = [
   "controllers/class-runtime/plan/goals/raised.ts",
   ...inFolder("controllers/odgm-collection/plan", "grid/entries", "identity"),
   "controllers/ost-target/plan/record.ts",
+  "operators/oaas/sites/documents.ts",
   "workloads/rawstor/volume/stored-snapshots.ts",
   "workloads/mds/reconstruct/stored-fields.ts",
   ...inFolder("workloads/rawstor", "encryption/encrypted-device", "encryption/wrapped-key"),

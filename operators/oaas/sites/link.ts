@@ -107,11 +107,9 @@ export class Link {
   async run(): Promise<void> {
     const { signal } = this.#stop;
     while (!signal.aborted) {
-      const probed = await this.#probeInTime(signal);
-      // The words of an outage vary with each attempt, and each change would rewrite statuses.
-      if (!(isOutage(probed) && isOutage(this.#probed))) this.#probed = probed;
+      this.#probed = await this.#probeInTime(signal);
       if (!signal.aborted) this.#options.onChange();
-      if ("reason" in probed) await this.#disconnect();
+      if ("reason" in this.#probed) await this.#disconnect();
       await this.#alarm.wait(PROBE_PAUSE_MS, signal);
     }
     await this.#disconnect();
@@ -143,10 +141,8 @@ export class Link {
     try {
       return await this.#probe(limit.signal);
     } catch (cause) {
-      const problem = problemOf(cause, limit.signal.aborted);
-      const isUnasked = cause instanceof KubeconfigError;
-      this.hasAnswered = !isUnasked && (!isOutage(problem) || cause instanceof ApiError);
-      return problem;
+      this.hasAnswered = [ApiError, DocumentError, Objection].some((one) => cause instanceof one);
+      return problemOf(cause, limit.signal.aborted);
     } finally {
       cancel();
       stop.removeEventListener("abort", abort);
@@ -233,10 +229,6 @@ export class Link {
     this.#connection = undefined;
     await connection?.cluster.close();
   }
-}
-
-function isOutage(state: Cluster | RemoteProblem): boolean {
-  return "reason" in state && state.reason === REASONS.Unreachable;
 }
 
 function problemOf(cause: unknown, isLate: boolean): RemoteProblem {
