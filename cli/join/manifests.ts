@@ -86,11 +86,11 @@ export function manifestText(join: Join, part: "site" | "hub"): string {
     site: [
       `Apply in the cluster ${join.name}, whose operator must run with --sites.`,
       `The hub can then run any image and read every Secret in: ${join.namespaces.join(", ")}.`,
-      "This Environment does not inherit requireRules or other settings from the one named default.",
+      "This Environment inherits no setting, such as requireRules, from the one named default.",
     ],
     hub: [
-      `Apply in the hub. It needs the Secret ${OAAS_SYSTEM_NAMESPACE}/${secretOf(join.name)}, whose`,
-      `key kubeconfig holds the token of the site's Secret ${token}.`,
+      `Apply in the hub. It needs the Secret ${OAAS_SYSTEM_NAMESPACE}/${secretOf(join.name)},`,
+      `whose key kubeconfig holds the token of the site's Secret ${token}.`,
     ],
   }[part];
   const objects = part === "site" ? siteObjects(join) : hubObjects(join);

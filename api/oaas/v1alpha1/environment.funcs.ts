@@ -62,6 +62,9 @@ export function isGivenUp({ metadata }: Pick<Environment, "metadata">): boolean 
   return metadata.uid !== undefined && metadata.annotations?.[GIVE_UP_ANNOTATION] === metadata.uid;
 }
 
+/** On an Environment, with the UID of a revoked cluster as the value: trust that cluster again. */
+export const RESTORE_TRUST_ANNOTATION = "oaas.io/restore-trust";
+
 /** Why a field for several sites is refused by an operator that runs without `--sites`. */
 export const SITES_PREVIEW =
   "not served yet: sites are a preview; start the operator with --sites (chart: sites.enabled)";

@@ -17,7 +17,7 @@ export class NamespaceCache {
   readonly #informers: readonly Informer[];
   readonly #stop = new AbortController();
 
-  /** Starts the watches. `onChange` is called when an object or {@link problem} may have changed. */
+  /** Starts the watches. `onChange` is called when an object or {@link problem} may change. */
   constructor(cluster: Cluster, namespace: string, use: RemoteUse, onChange: () => void) {
     this.#use = use;
     this.#caches = cluster.openCaches(namespace, onChange);

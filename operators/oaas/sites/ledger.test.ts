@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { Environment, EnvironmentSpec } from "#api/oaas/v1alpha1/index.ts";
-import { GIVE_UP_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
+import { GIVE_UP_ANNOTATION, RESTORE_TRUST_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
 
 import type { KnownCluster, SiteReport } from "./documents.ts";
 import type { Joined } from "./ledger.ts";
@@ -83,6 +83,18 @@ describe("a hub's offer", () => {
       joined("old", { uid: undefined, report: undefined, givenUp: "uid-old" }),
     ]);
     expect(states(acceptOffer("A", [known("OLD")], offer))).toEqual(["H", "OLD revoked"]);
+  });
+
+  it("trusts a revoked cluster that answers again only if an annotation names it", () => {
+    const back = joined("b");
+    const annotated = (value: string): readonly string[] => {
+      const metadata = { name: "b", annotations: { [RESTORE_TRUST_ANNOTATION]: value } };
+      const site = { ...back, environment: { ...back.environment, metadata } };
+      return states(offerOf([site], [known("B", true)]).clusters);
+    };
+    expect(states(offerOf([back], [known("B", true)]).clusters)).toEqual(["B revoked", "H"]);
+    expect(annotated("true")).toEqual(["B revoked", "H"]);
+    expect(annotated("B")).toEqual(["B", "H"]);
   });
 
   it("does not undo a revocation that a new hub has missed", () => {

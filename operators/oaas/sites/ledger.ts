@@ -1,7 +1,11 @@
 // Which clusters trust each other. Pure. Only a revocation ends trust: a cluster that is
 // unreachable, whose Environment was deleted, or that a new hub has not met yet stays a peer.
 import type { Environment } from "#api/oaas/v1alpha1/index.ts";
-import { DEFAULT_ENVIRONMENT, isGivenUp } from "#api/oaas/v1alpha1/index.ts";
+import {
+  DEFAULT_ENVIRONMENT,
+  isGivenUp,
+  RESTORE_TRUST_ANNOTATION,
+} from "#api/oaas/v1alpha1/index.ts";
 import { parseHostPort } from "#api/workload/gateway.ts";
 import type { Peer } from "#api/workload/peers.ts";
 import { byAge } from "#controllers/environment/plan/site.ts";
@@ -35,7 +39,7 @@ export function computeOffer(given: {
   const clusters = new Map(known.filter((one) => one.isRevoked).map((one) => [one.cluster, one]));
   const oldestFirst = joined.toSorted((a, b) => byAge(a.environment, b.environment));
   for (const [uid, sharing] of Map.groupBy(oldestFirst, (one) => one.uid)) {
-    const entry = uid === undefined ? undefined : entryOf(uid, sharing, own.namespace);
+    const entry = uid === undefined ? undefined : entryOf(uid, sharing, own.namespace, known);
     if (entry !== undefined) clusters.set(entry.cluster, entry);
   }
   const local = environments.filter(({ spec }) => spec.kubeconfigSecretRef === undefined);
@@ -59,15 +63,28 @@ function entryOf(
   cluster: string,
   sharing: readonly Joined[],
   namespace: string,
+  known: readonly KnownCluster[],
 ): KnownCluster | undefined {
   const environments = sharing.map(({ environment }) => nameOf(environment));
-  const living = sharing.filter(({ environment }) => !isGivenUp(environment));
+  const living = sharing.filter((one) => !isGivenUp(one.environment) && !staysRevoked(one, known));
   if (living.length === 0) return revoked({ cluster, namespace, environments });
   // Only the oldest Environment supplies the CA, so that a cluster cannot claim another's UID.
   const identity = living[0]?.report;
   if (identity === undefined) return undefined;
   const relay = relayOf(living.map(({ environment }) => environment));
   return { ...identityOf(identity), relay, isRevoked: false, environments };
+}
+
+/**
+ * A revocation outlasts the annotation that asked for it, because a tool that recreates the
+ * Environment gives it another uid. Only a second annotation ends it.
+ */
+export function staysRevoked(
+  { environment, uid }: Pick<Joined, "environment" | "uid">,
+  known: readonly KnownCluster[],
+): boolean {
+  if (environment.metadata.annotations?.[RESTORE_TRUST_ANNOTATION] === uid) return false;
+  return known.some(({ cluster, isRevoked }) => isRevoked && cluster === uid);
 }
 
 /** The peers of cluster `own` after an offer of its hub. */

@@ -4,7 +4,12 @@ import { errorMessage } from "#api/base/index.ts";
 import type { RemoteProblem } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import type { Environment } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveEnvironment, isGivenUp, SITE_CONFIG_MAPS } from "#api/oaas/v1alpha1/index.ts";
+import {
+  effectiveEnvironment,
+  isGivenUp,
+  RESTORE_TRUST_ANNOTATION,
+  SITE_CONFIG_MAPS,
+} from "#api/oaas/v1alpha1/index.ts";
 import type { Cluster, Manager } from "#controllers/runtime/index.ts";
 import {
   ApiError,
@@ -18,8 +23,9 @@ import {
 
 import { Alarm } from "./alarm.ts";
 import { writeConfigMap } from "./config-maps.ts";
-import type { PeersOffer, SiteReport } from "./documents.ts";
+import type { KnownCluster, PeersOffer, SiteReport } from "./documents.ts";
 import { DOCUMENT_KEY, DocumentError, encodeDocument, parseSiteReport } from "./documents.ts";
+import { staysRevoked } from "./ledger.ts";
 import { HEARTBEAT_MS } from "./own-site.ts";
 
 const PROBE_PAUSE_MS = 3_000;
@@ -39,6 +45,8 @@ export interface LinkOptions {
   readonly clusterUid: string;
   /** The hub that this cluster obeys. */
   readonly obeyedHub: () => string;
+  /** The other clusters that this one trusts or has revoked. */
+  readonly known: () => readonly KnownCluster[];
   /** Undefined until this cluster's CA is known. */
   readonly offer: () => PeersOffer | undefined;
   /** Called when a public field of a link may have changed. */
@@ -121,6 +129,10 @@ export class Link {
     if (isGivenUp(environment)) {
       return { reason: REASONS.Revoked, message: "it is given up by oaas.io/accept-data-loss" };
     }
+    if (staysRevoked(this, this.#options.known())) {
+      const fix = `to trust it again, annotate with ${RESTORE_TRUST_ANNOTATION}=${this.uid ?? ""}`;
+      return { reason: REASONS.Revoked, message: `its cluster was given up; ${fix}` };
+    }
     if (environment.spec.remoteNamespace !== undefined) {
       return { reason: REASONS.Unsupported, message: "spec.remoteNamespace: not served yet" };
     }
@@ -132,6 +144,7 @@ export class Link {
   async #probeInTime(stop: AbortSignal): Promise<Cluster | RemoteProblem> {
     if (this.#objection() !== undefined) {
       this.hasAnswered = false;
+      this.report = undefined;
       return NOT_PROBED;
     }
     const limit = new AbortController();

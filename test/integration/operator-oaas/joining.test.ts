@@ -193,4 +193,6 @@ it("revokes a cluster that is given up", async () => {
   await hub.cluster.kubectl(["annotate", "environment", "edge", annotation]);
   await untilCondition("Revoked", /^True/);
   await untilPeer(hub, { isRevoked: true, caBundle: "" });
+  await hub.cluster.kubectl(["annotate", "environment", "edge", "oaas.io/accept-data-loss-"]);
+  await untilCondition("Ready", /^False Revoked: .*oaas.io\/restore-trust/);
 });
