@@ -40,8 +40,11 @@ function applyAll(fields: Partial<OdgmCollectionSpec> = {}): void {
   for (const site of sites) site.apply(specOf(site.number, fields));
 }
 
-/** Commits a generation of the published stores; the first pod of each site votes. */
-function commit(holders = shardType === "Basic" ? [0] : [0, 256, 512]): void {
+/** Commits a generation of the published stores. */
+function commit(
+  holders = shardType === "Basic" ? [0] : [0, 256, 512],
+  voters = [0, 256, 512],
+): void {
   const stores = sites.flatMap(({ status }) => status?.site?.stores ?? []);
   const spec = create(CollectionSpecSchema, {
     collection: "shop.Cart",
@@ -54,7 +57,7 @@ function commit(holders = shardType === "Basic" ? [0] : [0, 256, 512]): void {
         ? []
         : [{ id: BigInt(ordinal + 1), ordinal, incarnation, environment: `env-${ordinal >> 8}` }],
     ),
-    metaVoters: [1n, 257n, 513n],
+    metaVoters: voters.map((ordinal) => BigInt(ordinal + 1)),
     partitions: [{ partition: 0, members: holders.map((ordinal) => BigInt(ordinal + 1)) }],
   });
   members.committed = spec;
@@ -119,7 +122,7 @@ afterEach(async () => {
 });
 
 describe("a new site", () => {
-  it("formats its own ordinals, publishes the stores and leaves the proposal to the hub", async () => {
+  it("formats and publishes its stores, and leaves the proposal to the hub", async () => {
     applyAll({ nodes: 2 });
     await pass(8);
     const [, edge] = sites;
@@ -195,7 +198,7 @@ describe("a site that is cut off", () => {
     expect(new Set(edge.calls)).toEqual(new Set(["format 256"]));
   });
 
-  it("removes a pod once the generation has nothing there, and its claim after the member", async () => {
+  it("removes a pod and its claim only when the generation has let go of them", async () => {
     await found("Raft", { nodes: 2 });
     const [, edge] = sites;
     members.cut.add(1);
@@ -226,6 +229,16 @@ describe("a site that is cut off", () => {
     );
     expect(sites[0].told("DataReady")).toMatch(/^True Available: .*no contact with env-2$/);
     expect(sites[0].told("FullyReplicated")).toMatch(/^False/);
+  });
+
+  it("serves Mst without a voter, but does not vouch for the other replicas", async () => {
+    await found("Mst");
+    commit(undefined, [0]);
+    await pass(2);
+    members.cut.add(1);
+    await pass(3);
+    expect(sites[1].told("DataReady")).toMatch(/^True Available/);
+    expect(sites[1].told("FullyReplicated")).toMatch(/^Unknown Unreachable: no voter/);
   });
 
   it.each(["Mst", "Basic"] as const)("%s: blocks no restart or eviction", async (type) => {

@@ -21,6 +21,7 @@ import { groupsTold } from "./plan/groups.ts";
 import type { Observed } from "./plan/observed.ts";
 import { firstOrdinal } from "./plan/ordinals.ts";
 import type { CollectionPlan } from "./plan/plan.ts";
+import { NO_VOTER } from "./plan/site/history.ts";
 import { slotsLeft, slotsToMove } from "./plan/slots.ts";
 import { podSelector } from "./render.ts";
 import type { ConversionEvent } from "./status/conversion.ts";
@@ -142,6 +143,9 @@ function fullyReplicated(
 ): ConditionDraft {
   const type = conditions.FULLY_REPLICATED;
   if (data.status !== "True") return { ...data, type };
+  if (observed.collection.spec.group !== undefined && plan.committed === undefined) {
+    return { type, status: "Unknown", reason: REASONS.Unreachable, message: NO_VOTER };
+  }
   const { replicas } = effectiveOdgmCollection(observed.collection.spec);
   const few = plan.groups.filter((group) => !group.empty && group.replicas.length < replicas);
   if (plan.committed !== undefined && few.length > 0) {

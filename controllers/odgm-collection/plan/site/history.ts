@@ -9,6 +9,9 @@ import type { IdentityRecord, MemberSeen, Observed } from "../observed.ts";
 import { isOwnOrdinal } from "../ordinals.ts";
 import { storedRecord } from "./refusal.ts";
 
+/** Why a site does not know the committed generation. */
+export const NO_VOTER = "no voter of the meta group answers";
+
 /** The same picture, in which foreign members of another history count as unreachable. */
 export function withOwnHistory(observed: Observed): Observed {
   const founder = founderOf(observed);

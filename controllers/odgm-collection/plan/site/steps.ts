@@ -9,7 +9,7 @@ import type { Observed } from "../observed.ts";
 import { wantedOrdinals } from "../ordinals.ts";
 import type { PlanSteps } from "../plan.ts";
 import { planSiteDisruptions } from "./disruptions.ts";
-import { siteMetaSeen } from "./history.ts";
+import { NO_VOTER, ownStatuses, siteMetaSeen } from "./history.ts";
 
 /** The steps, for a picture from `withOwnHistory`. */
 export const SITE_STEPS: PlanSteps = {
@@ -30,7 +30,10 @@ function followGeneration(observed: Observed, input: GenerationInput): Generatio
     const seen = observed.members.get(ordinal);
     return seen?.kind === "known" && seen.status.generation === 0n;
   });
-  if (unadmitted === undefined) return { calls };
-  const message = `member ${unadmitted} waits for the OdgmGroup at the hub to admit its store`;
-  return { calls, waiting: { reason: REASONS.WaitingForDependency, message } };
+  if (unadmitted !== undefined) {
+    const message = `member ${unadmitted} waits for the OdgmGroup at the hub to admit its store`;
+    return { calls, waiting: { reason: REASONS.WaitingForDependency, message } };
+  }
+  if (committed !== undefined || ownStatuses(observed).length === 0) return { calls };
+  return { calls, waiting: { reason: REASONS.Unreachable, message: NO_VOTER } };
 }

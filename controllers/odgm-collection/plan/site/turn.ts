@@ -14,7 +14,7 @@ import type { DisruptionInput, DisruptionPlan } from "../disruptions.ts";
 import { groupsSeen, isWhole } from "../groups.ts";
 import type { AskedTurn, MemberSeen, Observed, ObservedPod } from "../observed.ts";
 import { hasResigned, leads, LOOK_AGAIN_MS, RESIGN_SECONDS, restart } from "../restart.ts";
-import { siteMetaSeen, withOwnHistory } from "./history.ts";
+import { NO_VOTER, siteMetaSeen, withOwnHistory } from "./history.ts";
 import { storedRecord } from "./refusal.ts";
 
 /** How long the answers allow a pod to stop. */
@@ -145,7 +145,7 @@ function wholenessObstacle(observed: Observed): Obstacle | undefined {
   const meta = siteMetaSeen(observed, storedRecord(observed));
   const { committed } = meta;
   if (committed === undefined) {
-    return { message: "no voter of the meta group answers", isPassing: false };
+    return { message: NO_VOTER, isPassing: false };
   }
   const silent = committed.members.find(
     ({ ordinal }) => observed.members.get(ordinal)?.kind !== "known",
