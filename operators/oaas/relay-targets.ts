@@ -21,7 +21,7 @@ const PAUSE_MS = 100;
 export function relayTargetsOf(collections: readonly OdgmCollection[]): readonly string[] {
   return collections.flatMap(({ metadata: { namespace = "", name = "" }, spec, status }) => {
     const site = status?.site;
-    // The controller reports a site only for a group that it has accepted.
+    // A site whose spec is refused still reports its stores, and the others still need them.
     if (site === undefined) return [];
     const first = firstOrdinalOf(site.number);
     const wanted = Array.from({ length: effectiveOdgmCollection(spec).nodes }, (_, i) => first + i);

@@ -167,8 +167,8 @@ function ownObstacle(observed: Observed, input: DisruptionInput): Obstacle | und
   if (pods.length < (set?.replicas ?? 0) || !pods.every(serves)) {
     return { message: "a pod of this site does not serve", isPassing: false };
   }
-  const isChanging = input.isBusy || input.isShrinking;
-  return isChanging ? { message: "the members are changing", isPassing: false } : undefined;
+  // Removing a member does not count: it waits for the hub, which may be waiting for a new image.
+  return input.isBusy ? { message: "the members are changing", isPassing: false } : undefined;
 }
 
 function waitingFor(observed: Observed, pod: ObservedPod, why: string): DisruptionPlan {
