@@ -17,7 +17,6 @@ export async function openSitesPage(bed: Bed, { kube }: Site, runbook?: string):
 export async function prepareHub(bed: Bed, hub: Site): Promise<void> {
   const guide = await openSitesPage(bed, hub);
   await guide.run("kubectl --context HUB apply", { HUB: hub.name, ADDRESS: hub.peerAddress });
-  await useFewPods(hub, hub);
 }
 
 /** Returns when the site's Environment is Ready at the hub. */
@@ -26,10 +25,4 @@ export async function joinSite(bed: Bed, hub: Site, site: Site): Promise<void> {
   const names = { HUB: hub.name, SITE: site.name };
   await guide.run("oaas join", { ...names, ADDRESS: site.peerAddress, NS: NAMESPACE });
   await guide.run("site()", { ...names, SERVER: site.server });
-  await useFewPods(hub, site);
-}
-
-/** The template Dev has one pod of each function, and no spare data pods. */
-export async function useFewPods(hub: Site, { name }: Site): Promise<void> {
-  await hub.kube.patch("environment", name, { spec: { defaultTemplate: "Dev" } });
 }

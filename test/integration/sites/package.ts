@@ -9,6 +9,8 @@ import type { Site } from "./bed.ts";
 
 const SAMPLE = join(import.meta.dirname, "..", "..", "..", "config", "samples", "sites.yaml");
 
+/** The environments of the sample. */
+export const NAMES: readonly string[] = ["cloud", "edge-a", "edge-b"];
 /** Far beyond what a quiet machine needs. */
 export const DEADLINE_MS = 300_000;
 /** The Raft class, with two partitions. */
@@ -18,8 +20,12 @@ export const READING = "sites.Reading";
 
 /** Applies the sample with these environments; a single one gets one Raft replica. */
 export async function applySample(hub: Site, environments: readonly string[]): Promise<void> {
+  // The template Dev has one pod of each function, and no spare data pods.
+  const members = environments.map((environment) => {
+    return { id: NAMES.indexOf(environment) + 1, environment, template: "Dev" };
+  });
   const text = (await readFile(SAMPLE, "utf8"))
-    .replaceAll("[cloud, edge-a, edge-b]", `[${environments.join(", ")}]`)
+    .replaceAll(`environments: [${NAMES.join(", ")}]`, `members: ${JSON.stringify(members)}`)
     .replace("replicas: 3", `replicas: ${environments.length === 1 ? 1 : 3}`);
   await hub.kube.apply(text);
 }

@@ -12,9 +12,16 @@ import type { Site } from "./bed.ts";
 import { Bed, NAMESPACE } from "./bed.ts";
 import { joinSite, openSitesPage, prepareHub } from "./join.ts";
 import { Letters } from "./letters.ts";
-import { applySample, DEADLINE_MS, MAILBOX, packageReady, READING, rowsAre } from "./package.ts";
+import {
+  applySample,
+  DEADLINE_MS,
+  MAILBOX,
+  NAMES,
+  packageReady,
+  READING,
+  rowsAre,
+} from "./package.ts";
 
-const NAMES = ["cloud", "edge-a", "edge-b"];
 const WHOLE = { cloud: "Ready", "edge-a": "Ready", "edge-b": "Ready" } as const;
 const ODGM = "app.kubernetes.io/component=odgm";
 
@@ -22,6 +29,8 @@ jest.setTimeout(3 * DEADLINE_MS);
 
 const bed = new Bed("sites");
 let sites: readonly Site[] = [];
+/** The gateways of the clients, which read this list for every call. */
+const addresses: string[] = [];
 let traffic: Traffic | undefined;
 let letters: Letters | undefined;
 
@@ -65,7 +74,7 @@ beforeAll(async () => {
   await applySample(site("cloud"), ["cloud"]);
   for (const name of ["edge-a", "edge-b"]) await joinSite(bed, site("cloud"), site(name));
   await packageReady(site("cloud"));
-  const addresses = sites.map(({ address }) => address);
+  addresses.push(...sites.map(({ address }) => address));
   traffic = new Traffic({ cls: MAILBOX, partitions: 2, addresses });
   letters = new Letters(addresses);
 });
@@ -170,10 +179,23 @@ describe("a package at the hub", () => {
     await writesGoOn("site given up");
   });
 
+  it("drains a site that is no longer listed", async () => {
+    const [hub, drained] = [site("edge-a"), site("edge-b")];
+    addresses.fill(hub.address);
+    await applySample(hub, [hub.name]);
+    await eventually("an empty site", DEADLINE_MS, async () => {
+      const left = await drained.kube.list("classruntimes,odgmcollections,pods");
+      return left.length === 0 ? true : undefined;
+    });
+    await packageReady(hub);
+    await writesGoOn("site drained");
+    await reads(hub, READING, "inside-edge-b", "edge-b");
+  });
+
   it("has one history, and every acknowledged send has arrived once", async () => {
     await Promise.all([traffic?.stop(), letters?.stop()]);
     await traffic?.check();
-    const sends = await letters?.check(site("edge-b").gateway);
+    const sends = await letters?.check(site("edge-a").gateway);
     process.stderr.write(`sites: ${traffic?.summary()}; ${sends} acknowledged sends\n`);
     expect(sends).toBeGreaterThan(10);
     expect(sites.flatMap(({ node }) => [...node.crashed])).toEqual([]);

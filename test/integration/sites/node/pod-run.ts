@@ -128,6 +128,8 @@ export class PodRun {
     const argv = ["--import", PRELOAD, ...(programs.get(container.image ?? "") ?? []), ...args];
     const child = spawn(process.execPath, [...argv, ...flags], {
       env: { ...env, POD_ADDRESS: address, POD_NETWORK: networkPath },
+      // Linux shares the processors among sessions, as it does among the cgroups of pods.
+      detached: true,
       stdio: ["ignore", "pipe", "pipe"],
     });
     this.#child = child;
