@@ -76,9 +76,13 @@ async function raftWrite(sites: Sites): Promise<void> {
   const target = { host: "127.0.0.1", port: (echo.address() as AddressInfo).port };
   const way = await leader.uplink.proxy(await other.uplink.proxy(target, { from: "far" }));
   const socket = connect({ ...way, noDelay: true });
+  const ping = (): Promise<unknown> => {
+    socket.write("?");
+    return once(socket, "data");
+  };
   const samples = { of: [] as number[], to: [] as number[] };
   for (let call = 0; call < options.calls; call += 1) {
-    samples.to.push(await timed(() => Promise.all([once(socket, "data"), socket.write("?")])));
+    samples.to.push(await timed(ping));
     samples.of.push(await timed(() => leader.data.set(`key-${call}`, VALUE)));
   }
   socket.end();

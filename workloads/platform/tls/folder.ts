@@ -94,7 +94,7 @@ export class TlsFolder {
     return true;
   }
 
-  /** Reads the folder now; answers whether anything new is in use. Trouble is logged, not thrown. */
+  /** Reads the folder now; answers whether anything has changed. Trouble is logged, not thrown. */
   async refresh(): Promise<boolean> {
     const changes = await Promise.all([this.#refreshMaterial(), this.refreshPeers()]);
     return changes.includes(true);
