@@ -56,7 +56,7 @@ export class MetaGroup implements MetaLog {
   #served: CollectionSpec | undefined;
   /** Proposals run one at a time, so that each is checked against the result of the last. */
   readonly #proposals = new SerialQueue();
-  /** Joining and leaving run one at a time, because each has several durable steps. */
+  /** Joining, leaving and founding anew run one at a time, because each has several durable steps. */
   readonly #moves = new SerialQueue();
 
   constructor(options: MetaGroupOptions) {
@@ -125,12 +125,13 @@ export class MetaGroup implements MetaLog {
 
   adopt(spec: CollectionSpec): Promise<ProposeOutcome> {
     return this.#proposals.run(async () => {
-      await this.#moves.run(() => this.#leaveIfOut());
-      if (this.#group === undefined) {
+      await this.#moves.run(async () => {
+        await this.#leaveIfOut();
+        if (this.#group !== undefined) return;
         this.#requireFounder(spec, true);
         await eraseGroup(this.#options.host, META_GROUP);
         await this.#found();
-      }
+      });
       const group = await this.#leading();
       if (group === undefined) return this.#notLeader();
       const current = this.#machine.committed;

@@ -4,6 +4,7 @@ import type {
   CollectionSpec,
   PartitionAssignment,
 } from "#api/gen/oaas-admin_pb.ts";
+import { siteFunctionsOf } from "#api/workload/odgm-sites.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import type { WantedGroup } from "../raft/group.ts";
@@ -23,6 +24,19 @@ export function wantedGroupOf(
 /** The members that hold a partition and shall, the primary first. */
 export function replicasOf(spec: CollectionSpec, partition: number): readonly CollectionMember[] {
   return membersOf(spec, assignmentOf(spec, partition)?.members ?? []);
+}
+
+/**
+ * The replicas of a Raft partition in the order in which they shall lead. A site that lacks one of
+ * the class's functions comes last, because only the leader can run exclusive and stored calls.
+ */
+export function leadersInOrder(
+  spec: CollectionSpec,
+  partition: number,
+): readonly CollectionMember[] {
+  const rankOf = ({ ordinal }: CollectionMember): number =>
+    -siteFunctionsOf(spec, ordinal).filter(({ disabled }) => !disabled).length;
+  return replicasOf(spec, partition).toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** Those that are to go and hand over what they have. */

@@ -5,7 +5,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { historyAt } from "#api/workload/grid.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
-import { replicasOf, wantedGroupOf } from "../../meta/replicas.ts";
+import { leadersInOrder, wantedGroupOf } from "../../meta/replicas.ts";
 import { DEFAULT_GROUP_SETTINGS } from "../../raft/group.ts";
 import type { GroupHost } from "../../raft/host.ts";
 import type { RaftShardSettings } from "./raft-shard.ts";
@@ -33,7 +33,7 @@ export function raftSettings(
 ): RaftPartition {
   const assigned = spec.partitions.find((entry) => entry.partition === partition);
   assert(assigned !== undefined, "a served generation has been checked");
-  const incarnations = replicasOf(spec, partition).map(({ incarnation }) => incarnation);
+  const incarnations = leadersInOrder(spec, partition).map(({ incarnation }) => incarnation);
   const members = alone === undefined ? incarnations : [alone];
   const founders = alone === undefined ? assigned.founders : [alone];
   const entries = Number(spec.options[RAFT_OPTIONS.logEntriesMax] ?? "");
