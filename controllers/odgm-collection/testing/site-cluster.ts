@@ -68,7 +68,7 @@ export class SiteCluster {
 
   apply(spec: OdgmCollectionSpec): void {
     const object = { apiVersion: "oaas.io/v1alpha1", kind: "OdgmCollection", metadata: KEY, spec };
-    this.server.userApply(ODGM_COLLECTION, object as KubeObject);
+    this.server.userApply(ODGM_COLLECTION, object);
   }
 
   get status(): OdgmCollection["status"] {
