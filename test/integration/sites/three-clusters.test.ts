@@ -29,7 +29,7 @@ jest.setTimeout(3 * DEADLINE_MS);
 
 const bed = new Bed("sites");
 let sites: readonly Site[] = [];
-/** The gateways of the clients, which read this list for every call. */
+/** The gateways of `traffic`, which reads this list for every call. */
 const addresses: string[] = [];
 let traffic: Traffic | undefined;
 let letters: Letters | undefined;
