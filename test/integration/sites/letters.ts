@@ -1,5 +1,5 @@
 // Clients that call a method with a `send` through every gateway, and the check that each
-// acknowledged send arrived exactly once. The class is Mailbox of config/samples/sites.yaml.
+// acknowledged send arrived exactly once. The class is Mailbox of the sample (package.ts).
 import { setTimeout as delay } from "node:timers/promises";
 
 import { GatewayClient } from "#test/e2e/support/gateway.ts";

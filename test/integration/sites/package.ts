@@ -1,4 +1,4 @@
-// The package of config/samples/sites.yaml at a hub, and what its status says.
+// The package of config/samples/sites/package.yaml at a hub, and what its status says.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -8,7 +8,7 @@ import { condition, eventually, waitCondition } from "#test/e2e/support/kube.ts"
 
 import type { Site } from "./bed.ts";
 
-const SAMPLE = join(import.meta.dirname, "..", "..", "..", "config", "samples", "sites.yaml");
+const SAMPLE = join(import.meta.dirname, "../../../config/samples/sites/package.yaml");
 
 /** The environments of the sample. */
 export const NAMES: readonly string[] = ["cloud", "edge-a", "edge-b"];

@@ -99,7 +99,7 @@ describe("a package at the hub", () => {
     for (const one of sites) await reads(one, READING, "early", "cloud");
   });
 
-  it("serves Basic data in two environments of the hub and a third site, and deletes it", async () => {
+  it("serves Basic data in three sites of two clusters, and deletes it", async () => {
     const [hub, edge] = [site("cloud"), site("edge-a")];
     const apiVersion = "oaas.io/v1alpha1";
     const slice = { apiVersion, kind: "Environment", metadata: { name: "slice" }, spec: {} };

@@ -1,6 +1,6 @@
 # Two classes over three environments; docs/guides/sites.md explains it and joins the clusters.
 #
-#   kubectl apply --server-side -f config/samples/sites.yaml
+#   kubectl apply --server-side -f config/samples/sites/package.yaml
 #   curl -d '"hello"' http://GATEWAY/api/class/sites.Mailbox/objects/anna/invokes/post
 apiVersion: oaas.io/v1alpha1
 kind: OPackage
