@@ -1,6 +1,6 @@
 // Loaded with `--import` into every program of a ProcessNode, in place of a pod's network. The
-// program listens on the pod's own loopback address, resolves only the names of its cluster, and can
-// connect only to that cluster's addresses. It also ends when the test process is gone.
+// program listens on the pod's own loopback address, resolves only the names of its cluster, and
+// can connect only to that cluster's addresses. It also ends when the test process is gone.
 import dns from "node:dns";
 import { readFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";

@@ -32,7 +32,7 @@ export interface NodeOptions {
   /** Further names that its pods resolve, with their addresses. */
   readonly names: Readonly<Record<string, string>>;
   readonly programs: Programs;
-  /** Kubeconfig files by ServiceAccount, which its pods get as `--kubeconfig` instead of a token. */
+  /** Kubeconfig files by ServiceAccount, which its pods get as `--kubeconfig`. */
   readonly kubeconfigs: Readonly<Record<string, string>>;
   readonly folder: string;
   readonly logsFolder: string;

@@ -11,8 +11,8 @@ import { KINDS } from "#controllers/runtime/index.ts";
 type Files = ReadonlyMap<string, Buffer>;
 
 /**
- * Brings the volumes up to date and returns their folders by name; undefined while a required source
- * is missing. The folder of a claim belongs to the claim, so it outlives the pod.
+ * Brings the volumes up to date and returns their folders by name; undefined while a required
+ * source is missing. The folder of a claim belongs to the claim, so it outlives the pod.
  */
 export function syncVolumes(
   pod: Live<Pod>,
