@@ -174,6 +174,7 @@ export class SiteFleet {
       isLeft(store.format?.incarnation ?? ""),
     );
     const mayAdopt =
+      !incarnationsOf(committed, committed.metaVoters).some(isLeft) &&
       others.every(({ store }) => !meta.holds(store.format?.incarnation ?? "")) &&
       others.every(({ store }) => store.served?.generation === committed.generation);
     const arePartitionsLeft = committed.partitions.every(({ partition, members }) => {

@@ -143,7 +143,8 @@ export class SitesWorld {
     const { committed } = this.fleet;
     const areWell = status?.sites?.every(
       ({ state, environment, nodes }) =>
-        state === "Ready" && this.fleet.disksOf(environment).length === nodes,
+        state === "Ready" &&
+        this.fleet.disksOf(environment).filter(({ isRunning }) => isRunning).length === nodes,
     );
     const url = collectionSpecOf(spec).routes?.[0]?.url;
     return (

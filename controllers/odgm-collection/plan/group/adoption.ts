@@ -30,8 +30,13 @@ export function planAdoption(
     const state = memberWord(observed.members.get(ordinal));
     return { obstacle: `no voter answers, and member ${ordinal} in ${environment} ${state}` };
   }
-  const voter = known.find(({ status }) => status.meta !== undefined);
-  if (voter !== undefined) return { obstacle: `voter ${voter.ordinal} has no generation yet` };
+  // A voter that still has its store may lead already, and its report be late.
+  const named = remaining.filter(({ id }) => served.metaVoters.includes(id));
+  const voter = known.find(
+    ({ status }) =>
+      status.meta !== undefined || named.some((one) => one.incarnation === status.incarnation),
+  );
+  if (voter !== undefined) return { obstacle: `voter ${voter.ordinal} reports no generation yet` };
   for (const site of sites.filter(({ spec }) => spec.state === "Lost")) {
     const cluster = served.sites.find(({ number }) => number === site.number)?.cluster;
     if (cluster === undefined || site.view.kind === "absent") continue;

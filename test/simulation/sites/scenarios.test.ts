@@ -1,0 +1,243 @@
+// What the OdgmGroup does, in scripted runs. Many seeds: `npm run sim -- sites`.
+import { describe, expect, it } from "@jest/globals";
+
+import type { GroupSiteStatus, OdgmGroupSpec } from "#api/oaas/v1alpha1/index.ts";
+import { siteOf } from "#api/workload/odgm-sites.ts";
+
+import { collectionSpecOf } from "./hub.ts";
+import { simulateSites } from "./suite.ts";
+import { SitesWorld, siteSpec } from "./world.ts";
+
+function worldOf(names: string, change: Partial<OdgmGroupSpec> = {}): SitesWorld {
+  const sites = names.split(" ").map(siteSpec);
+  return new SitesWorld(1, { collection: "shop.Cart", shardType: "Raft", sites, ...change });
+}
+
+function running(names: string, change: Partial<OdgmGroupSpec> = {}): SitesWorld {
+  return settled(worldOf(names, change));
+}
+
+function settled(world: SitesWorld): SitesWorld {
+  expect({ isSettled: world.settle(), violations: [...world.violations] }).toEqual({
+    isSettled: true,
+    violations: [],
+  });
+  return world;
+}
+
+/** The sites of each partition, the leader's first. */
+function placement({ fleet: { committed } }: SitesWorld): readonly string[] {
+  const environment = (id: bigint): string | undefined => {
+    const member = committed?.members.find((one) => one.id === id);
+    return committed && member && siteOf(committed, member.ordinal)?.environment;
+  };
+  return committed?.partitions.map(({ members }) => members.map(environment).join(" ")) ?? [];
+}
+
+function row({ hub }: SitesWorld, name: string): GroupSiteStatus | undefined {
+  return hub.group.status?.sites?.find(({ environment }) => environment === name);
+}
+
+function add({ hub }: SitesWorld, name: string): void {
+  hub.edit({ sites: [...hub.group.spec.sites, siteSpec(name)] });
+}
+
+/** The writes to members while `run` runs. */
+function callsDuring(world: SitesWorld, run: () => void): readonly string[] {
+  const from = world.trace.length;
+  run();
+  return world.trace.slice(from).filter((line) => /: (format|propose|adopt|delete)/.test(line));
+}
+
+describe("a group", () => {
+  it("gives each of three sites a replica and a vote, and survives the loss of any", () => {
+    const world = running("a b c", { partitions: 2 });
+    expect(placement(world)).toEqual(["a b c", "a b c"]);
+    expect(world.hub.group.status?.sites).toMatchObject([
+      { number: 0, state: "Ready", voters: 1, leaders: 2, ifLost: "Nothing" },
+      { number: 1, state: "Ready", voters: 1, leaders: 0, ifLost: "Nothing" },
+      { number: 2, state: "Ready", voters: 1, leaders: 0, ifLost: "Nothing" },
+    ]);
+    expect(world.condition("SurvivesSiteLoss")).toBe("True");
+  });
+
+  it.each([
+    ["Raft", 3, "a a b", ["Data", "Nothing"]],
+    ["Mst", 2, "a b", ["RecentWrites", "RecentWrites"]],
+    ["Basic", 1, "a", ["Data", "Nothing"]],
+  ] as const)("says what each of two %s sites would cost", (shardType, replicas, held, losses) => {
+    const world = running("a b", { shardType, replicas });
+    expect(placement(world)).toEqual([held]);
+    expect([row(world, "a")?.ifLost, row(world, "b")?.ifLost]).toEqual(losses);
+    expect([row(world, "a")?.voters, row(world, "b")?.voters]).toEqual([1, 0]);
+  });
+
+  it("makes an existing collection site 0, wherever it is listed, and keeps its Raft group", () => {
+    const world = worldOf("a b c");
+    world.startAlone("c", 3);
+    const founded = world.fleet.committed?.partitions[0]?.founders;
+    settled(world);
+    expect(row(world, "c")).toMatchObject({ number: 0, nodes: 1, members: [0] });
+    expect(world.fleet.committed?.partitions[0]?.founders).toEqual(founded);
+    expect(placement(world)).toEqual(["a b c"]);
+  });
+
+  it("leads from the primary, else from the preferred site", () => {
+    const sites = [
+      { ...siteSpec("a"), id: 7 },
+      { ...siteSpec("b"), id: 8, preferred: true },
+      { ...siteSpec("c"), id: 9 },
+    ];
+    const assignments = [{ owners: [7, 8, 9], primary: 9 }, { owners: [7, 8, 9] }];
+    const world = running("a b c", { sites, partitions: 2, assignments });
+    expect(placement(world)).toEqual(["c a b", "b a c"]);
+  });
+
+  it.each(["Raft", "Mst"] as const)("drains a %s site and never reuses its number", (shardType) => {
+    const world = running("a b c", { shardType, replicas: 3 });
+    world.setState("b", "Draining");
+    settled(world);
+    expect([placement(world), world.site("b").collection]).toEqual([["a a c"], undefined]);
+    world.replaceHub();
+    add(world, "b");
+    expect(row(settled(world), "b")?.number).toBe(3);
+  });
+
+  it("moves a Basic home only after its conversion to Raft", () => {
+    const world = running("a b", { shardType: "Basic" });
+    world.setState("a", "Draining");
+    world.rounds(3);
+    expect(world.hub.refusal).toMatch(/^spec.sites\[0\].state: a holds .* set shardType Raft/);
+    world.hub.edit({ shardType: "Raft" });
+    expect(placement(settled(world))).toEqual(["b"]);
+  });
+
+  it("takes the class only from a site that has the current revision", () => {
+    const world = running("a b c", { revision: "1" });
+    world.site("a").isDown = true;
+    world.hub.edit({ revision: "2" });
+    world.rounds(6);
+    const urls = world.fleet.committed?.sites.map(({ functions }) => functions[0]?.url);
+    expect(urls).toEqual(["http://add-1:8080", "http://add-2:8080", "http://add-2:8080"]);
+  });
+});
+
+describe("an unreachable site", () => {
+  it.each(["Raft", "Mst"] as const)("causes no Format, deletion or removal (%s)", (shardType) => {
+    for (const name of ["a", "c"]) {
+      const world = running("a b c", { shardType });
+      const calls = callsDuring(world, () => {
+        world.fleet.cut.add(name);
+        world.rounds(5);
+        world.replaceHub();
+        world.rounds(5);
+      });
+      expect([calls, row(world, name)?.state]).toEqual([[], "Unreachable"]);
+      expect(placement(world)).toEqual(["a b c"]);
+    }
+  });
+
+  it("delays the first start, because it may hold the data", () => {
+    const world = worldOf("a b c");
+    world.startAlone("c", 1);
+    world.fleet.cut.add("c");
+    expect(callsDuring(world, () => world.rounds(10))).toEqual([]);
+    expect(world.site("a").collection).toBeUndefined();
+  });
+
+  it("keeps the only voter until it is given up and revoked", () => {
+    const world = running("a b", { shardType: "Mst" });
+    world.fleet.cut.add("a");
+    expect(callsDuring(world, () => world.rounds(5))).toEqual([]);
+    world.giveUp("a");
+    expect(callsDuring(world, () => world.rounds(5))).toEqual([]);
+    world.fleet.trusted.delete("a");
+    expect(placement(settled(world))).toEqual(["b"]);
+  });
+
+  it("cannot be given up with the Raft majority", () => {
+    const world = running("a b", { replicas: 3 });
+    world.giveUp("a");
+    world.fleet.trusted.delete("a");
+    world.rounds(10);
+    expect(row(world, "a")).toMatchObject({ state: "Refused", ifLost: "Data" });
+    expect(world.condition("Stalled")).toBe("True");
+  });
+});
+
+describe("a store of another history", () => {
+  it("never joins as a second site 0", () => {
+    const world = running("a b");
+    const { hub } = world;
+    world.site("c").apply(collectionSpecOf(hub.group.spec));
+    add(world, "c");
+    hub.reconcile();
+    expect(row(world, "c")).toMatchObject({ state: "Refused" });
+    expect(row(world, "c")?.message).toMatch(/belong to site 0, which is a/);
+  });
+
+  it("never joins, although its site has published it under the right number", () => {
+    const world = running("a b");
+    add(world, "c");
+    // The hub numbers the site, and pauses while the site formats its store.
+    for (let pass = 0; pass < 3; pass += 1) world.hub.reconcile();
+    world.hub.deploy();
+    for (let pass = 0; pass < 6; pass += 1) {
+      world.site("c").reconcile();
+      world.site("c").runPods();
+    }
+    const disk = world.fleet.claim("c", 512);
+    disk.frozen = { ...world.fleet.status(disk), generation: 99n, founder: "another" };
+    world.rounds(10);
+    expect(row(world, "c")?.message).toMatch(/member 512 serves another history/);
+    expect(world.fleet.committed?.members.map(({ ordinal }) => ordinal)).not.toContain(512);
+    expect([...world.violations]).toEqual([]);
+  });
+});
+
+describe("what returns changes nothing", () => {
+  it("a hub that does not list every site", () => {
+    const world = running("a b c");
+    const calls = callsDuring(world, () => {
+      world.replaceHub({ ...world.hub.group.spec, sites: ["a", "b"].map(siteSpec) });
+      for (let pass = 0; pass < 5; pass += 1) world.hub.reconcile();
+    });
+    expect(calls).toEqual([]);
+    expect(world.hub.refusal).toMatch(/^spec.sites: the data also has a site in c/);
+  });
+
+  it("a hub that does not list the site of the only voter", () => {
+    const world = running("a b", { shardType: "Mst" });
+    const calls = callsDuring(world, () => {
+      world.replaceHub({ ...world.hub.group.spec, sites: [siteSpec("b")] });
+      world.rounds(5);
+    });
+    expect([calls, [...world.violations]]).toEqual([[], []]);
+    expect(world.hub.refusal).toMatch(/also has a site in a/);
+  });
+
+  it.each([false, true])(
+    "an abandoned site with a meta group of its own (new hub: %s)",
+    (isNew) => {
+      const world = running("a b", { shardType: "Mst", replicas: 2 });
+      world.giveUp("a");
+      world.fleet.trusted.delete("a");
+      const before = settled(world).fleet.committed;
+      world.fleet.trusted.add("a");
+      world.hub.edit({ sites: ["a", "b"].map(siteSpec) });
+      if (isNew) world.replaceHub();
+      world.rounds(10);
+      expect(row(world, "a")?.message).toMatch(/belong to site 0, which has left the group/);
+      expect([world.fleet.committed, [...world.violations]]).toEqual([before, []]);
+    },
+  );
+});
+
+describe("the simulation", () => {
+  it("replays a seed exactly", () => {
+    const first = simulateSites({ seed: 1, traceAll: true });
+    expect(first.violations).toEqual([]);
+    expect(simulateSites({ seed: 1, traceAll: true })).toEqual(first);
+    expect(simulateSites({ seed: 2 }).digest).not.toBe(first.digest);
+  });
+});
