@@ -32,13 +32,14 @@ export function membersInSites(
   owners: readonly bigint[],
 ): { readonly ids: readonly bigint[]; readonly isComplete: boolean } {
   const wanted = layout[partition] ?? [];
-  const rank = ({ id }: CollectionMember): number =>
-    owners.includes(id) ? -1 : (load.get(id) ?? 0);
+  const byRank = (a: CollectionMember, b: CollectionMember): number =>
+    Number(owners.includes(b.id)) - Number(owners.includes(a.id)) ||
+    (load.get(a.id) ?? 0) - (load.get(b.id) ?? 0);
   const ids = [...new Set(wanted)].flatMap((site) => {
     const chosen = stay
       .filter(({ ordinal }) => siteNumberOf(ordinal) === site)
       .filter(({ id, ordinal }) => owners.includes(id) || answering.has(ordinal))
-      .sort((a, b) => rank(a) - rank(b))
+      .sort(byRank)
       .slice(0, wanted.filter((one) => one === site).length)
       .sort((a, b) => a.ordinal - b.ordinal)
       .map(({ id }) => id);

@@ -82,6 +82,12 @@ describe("a group", () => {
     expect(placement(world)).toEqual(["a b c"]);
   });
 
+  it("keeps the pods that a site has for its partitions and not for their replicas", () => {
+    const world = worldOf("a b", { replicas: 1, partitions: 6 });
+    world.startAlone("a", 1, 2);
+    expect(row(settled(world), "a")).toMatchObject({ nodes: 2, replicas: 3 });
+  });
+
   it("leads from the primary, else from the preferred site", () => {
     const sites = [
       { ...siteSpec("a"), id: 7 },
@@ -162,6 +168,7 @@ describe("an unreachable site", () => {
     world.rounds(10);
     expect(row(world, "a")).toMatchObject({ state: "Refused", ifLost: "Data" });
     expect(world.condition("Stalled")).toBe("True");
+    expect(world.trace.filter((line) => line.includes("adopt"))).toEqual([]);
   });
 });
 

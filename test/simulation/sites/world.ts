@@ -68,9 +68,9 @@ export class SitesWorld {
   }
 
   /** Runs the class in one site without a group, until it serves. */
-  startAlone(name: string, replicas: number): void {
+  startAlone(name: string, replicas: number, nodes = replicas): void {
     const site = this.site(name);
-    site.apply({ ...collectionSpecOf(this.hub.group.spec), replicas });
+    site.apply({ ...collectionSpecOf(this.hub.group.spec), replicas, nodes });
     for (let round = 0; round < ROUNDS_MAX; round += 1) {
       site.reconcile();
       site.runPods();

@@ -25,14 +25,18 @@ import { publishedStores } from "./roster.ts";
 export type Definition = ObjectIdsPlan &
   Pick<WantedCollection, "partitioning" | "persistent" | "options" | "resolvedClassJson">;
 
-/** From the first active site that has the group's revision; undefined if nothing is known. */
+/** From an active site that has the group's revision; undefined if nothing is known. */
 export function planDefinition(
   observed: ObservedGroup,
   sites: readonly NumberedSite[],
   current: CollectionSpec | undefined,
   groups: readonly GroupSeen[],
 ): Definition | undefined {
-  const source = sites.find((site) => isActive(site) && hasRevision(observed, site));
+  // A site whose code has not started yet knows none of its methods.
+  const routesOf = (site: NumberedSite): number => collectionOf(site)?.spec.routes?.length ?? 0;
+  const [source] = sites
+    .filter((site) => isActive(site) && hasRevision(observed, site))
+    .sort((a, b) => routesOf(b) - routesOf(a));
   const collection = source && acceptedCollection(observed, source);
   if (collection === undefined) {
     if (current === undefined) return undefined;

@@ -42,12 +42,6 @@ export function planLayout(
   return { layout, problems: [...moved, ...limitProblems(shape, active, layout)] };
 }
 
-/** The most replicas that a site has of one partition, and so its data pods; at least one. */
-export function podsNeeded(layout: Layout, { index }: LayoutSite): number {
-  const counts = layout.map((owners) => owners.filter((site) => site.index === index).length);
-  return Math.max(1, ...counts);
-}
-
 function shapeProblems(
   { assignments }: OdgmGroupSpec,
   { partitions, replicas, shardType }: EffectiveOdgmGroup,
@@ -179,7 +173,8 @@ function spread(
   });
 }
 
-function countOf(owners: readonly LayoutSite[], { index }: LayoutSite): number {
+/** How many of these replicas a site has. */
+export function countOf(owners: readonly LayoutSite[], { index }: LayoutSite): number {
   return owners.filter((site) => site.index === index).length;
 }
 

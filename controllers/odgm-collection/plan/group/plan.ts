@@ -4,7 +4,7 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmGroup } from "#api/oaas/v1alpha1/index.ts";
-import { firstOrdinalOf, siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { firstOrdinalOf } from "#api/workload/odgm-sites.ts";
 import type { FieldRefusal, Problem } from "#controllers/objects/index.ts";
 import { invalid, refusalOf } from "#controllers/objects/index.ts";
 
@@ -16,14 +16,15 @@ import { planDefinition } from "./definition.ts";
 import type { History } from "./history.ts";
 import { historyOf } from "./history.ts";
 import type { Layout } from "./layout.ts";
-import { planLayout, podsNeeded } from "./layout.ts";
+import { planLayout } from "./layout.ts";
 import { lossOf } from "./losses.ts";
 import type { NumberedSite } from "./numbers.ts";
 import { numberSites } from "./numbers.ts";
 import type { ObservedGroup } from "./observed.ts";
-import { collectionOf, isActive } from "./observed.ts";
+import { isActive } from "./observed.ts";
+import { podsOf } from "./pods.ts";
 import type { PlannedSite } from "./proposal.ts";
-import { holdersOf, nextGroupGeneration, planGroupConversion } from "./proposal.ts";
+import { nextGroupGeneration, planGroupConversion } from "./proposal.ts";
 import type { RosterInput } from "./roster.ts";
 import { membersOf, planRoster, publishedStores } from "./roster.ts";
 
@@ -73,7 +74,7 @@ export function planGroup(observed: ObservedGroup): GroupPlan {
   const refusal = refusalOf([...unlistedSites(current, numbered), ...problems]);
   const irreplaceable = irreplaceableSites(input, numbered);
   const sites = numbered.map((site): PlannedSite => {
-    const nodes = nodesOf(input, site, refusal === undefined ? layout : undefined);
+    const nodes = podsOf(input, site, refusal === undefined ? layout : undefined);
     const roster = planRoster(input, site, nodes);
     if (site.spec.state !== "Lost" || irreplaceable.includes(site))
       return { ...site, nodes, roster };
@@ -130,25 +131,6 @@ function irreplaceableSites(
   return current !== undefined && lossOf(current, history.known, numbers) === "Data" ? lost : [];
 }
 
-/** A site keeps its pods while the generation or the layout is unknown, and while it leaves. */
-function nodesOf(
-  { observed, current }: RosterInput,
-  site: NumberedSite,
-  layout: Layout | undefined,
-): number {
-  const { environment } = site.spec;
-  const told = observed.group.status?.sites?.find((row) => row.environment === environment)?.nodes;
-  const { spec, status } = collectionOf(site) ?? {};
-  const had = Math.max(1, told ?? status?.storeCount ?? spec?.nodes ?? 1);
-  if (layout === undefined || !isActive(site)) return had;
-  const needed = podsNeeded(layout, site);
-  const hasServed = status?.assignmentGeneration !== undefined || observed.group.status?.founder;
-  if (current === undefined) return hasServed ? Math.max(needed, had) : needed;
-  const pinned = current.shardType === "Basic" ? holdersOf(current) : [];
-  const own = pinned.filter((ordinal) => siteNumberOf(ordinal) === site.number);
-  return Math.max(needed, ...own.map((ordinal) => ordinal - firstOrdinalOf(site.number ?? 0) + 1));
-}
-
 /** Every store that any site has recorded answers, and serves nothing. */
 function isUnused({ known }: History, sites: readonly NumberedSite[]): boolean {
   const isBlank = (ordinal: number, incarnation: string | undefined): boolean => {
@@ -172,6 +154,12 @@ function planStep(picture: Picture): Step {
   const { observed, history, current, sites } = picture;
   if (current === undefined) return planFirst(picture);
   if (history.committed === undefined) {
+    // Such a site is expected back, and would bring its own meta group.
+    const [awaited] = picture.irreplaceable;
+    if (awaited !== undefined) {
+      const message = `the generation cannot change until ${awaited.spec.environment} returns`;
+      return waiting(REASONS.Lost, message);
+    }
     const adoption = planAdoption(observed, history, sites, current);
     if ("obstacle" in adoption) {
       return waiting(REASONS.WaitingForData, `the generation cannot change: ${adoption.obstacle}`);

@@ -12,7 +12,7 @@ import { handoversSeen } from "../handover.ts";
 import { slotsSeen } from "../slots.ts";
 import type { Definition } from "./definition.ts";
 import { describeSites } from "./definition.ts";
-import type { Layout } from "./layout.ts";
+import type { Layout, LayoutSite } from "./layout.ts";
 import type { NumberedSite } from "./numbers.ts";
 import { collectionOf, isActive } from "./observed.ts";
 import type { RosterInput, SiteRoster } from "./roster.ts";
@@ -110,8 +110,15 @@ function wantedSites(
   );
   const ordered = [...listed.filter(isActive), ...listed.filter((site) => !isActive(site))];
   const order = ordered.flatMap(({ number }) => number ?? []);
+  // A leader calls the functions of its own site, so a site that has none yet does not lead.
+  const isIdle = ({ number }: LayoutSite): boolean =>
+    current?.shardType === "Raft" &&
+    current.functions.length > 0 &&
+    !current.sites.some((site) => site.number === number && site.functions.length > 0);
   return {
-    layout: layout.map((owners) => owners.map(({ number }) => number)),
+    layout: layout.map((owners) =>
+      owners.toSorted((a, b) => Number(isIdle(a)) - Number(isIdle(b))).map(({ number }) => number),
+    ),
     answering: state.answering,
     fieldsFor: (members) => {
       const described = describeSites(observed, ordered, current, members);

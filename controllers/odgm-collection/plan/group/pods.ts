@@ -1,0 +1,52 @@
+// How many data pods each site runs.
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { firstOrdinalOf, siteNumberOf } from "#api/workload/odgm-sites.ts";
+
+import type { Layout } from "./layout.ts";
+import { countOf } from "./layout.ts";
+import type { NumberedSite } from "./numbers.ts";
+import { collectionOf, isActive } from "./observed.ts";
+import { holdersOf } from "./proposal.ts";
+import type { RosterInput } from "./roster.ts";
+import { membersOf } from "./roster.ts";
+
+/**
+ * One pod for each replica that the site has of one partition, and at least one. A site that spreads
+ * its partitions over more pods keeps them, because one volume may be too small for all. No count
+ * falls while the generation or the layout is unknown, or while the site leaves.
+ */
+export function podsOf(
+  { observed: { group }, current }: RosterInput,
+  site: NumberedSite,
+  layout: Layout | undefined,
+): number {
+  const told = group.status?.sites?.find((row) => row.environment === site.spec.environment)?.nodes;
+  const { spec, status } = collectionOf(site) ?? {};
+  const running = spec?.nodes === 0 ? undefined : spec?.nodes;
+  const had = Math.max(1, told ?? running ?? status?.storeCount ?? 1);
+  if (layout === undefined || !isActive(site)) return had;
+  const needed = Math.max(1, ...layout.map((owners) => countOf(owners, site)));
+  if (current === undefined) {
+    const hasServed = (status?.assignmentGeneration ?? group.status?.founder) !== undefined;
+    return hasServed ? Math.max(needed, had) : needed;
+  }
+  const isSpread = Math.min(had, membersOf(current, site.number).length) > widthOf(current, site);
+  const kept = isSpread ? Math.min(had, countOf(layout.flat(), site)) : 0;
+  return Math.max(needed, kept, pinnedPods(current, site));
+}
+
+/** The most replicas that the site has of one partition. */
+function widthOf(current: CollectionSpec, { number }: NumberedSite): number {
+  const own = new Set(membersOf(current, number).map(({ id }) => id));
+  const counts = current.partitions.map(
+    ({ members }) => members.filter((id) => own.has(id)).length,
+  );
+  return Math.max(...counts);
+}
+
+/** Basic data cannot leave its pod. */
+function pinnedPods(current: CollectionSpec, { number }: NumberedSite): number {
+  const holders = current.shardType === "Basic" ? holdersOf(current) : [];
+  const own = holders.filter((ordinal) => siteNumberOf(ordinal) === number);
+  return Math.max(0, ...own.map((ordinal) => ordinal - firstOrdinalOf(siteNumberOf(ordinal)) + 1));
+}
