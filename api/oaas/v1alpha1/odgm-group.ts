@@ -93,8 +93,8 @@ export interface OdgmGroupSpec {
    */
   readonly assignments?: readonly ShardAssignment[];
   /**
-   * The class is taken from the first site whose OdgmCollection has this `group.revision`, so that
-   * a site that has missed an edit cannot undo it. Default: from the first site.
+   * The class is taken from a site whose OdgmCollection has this `group.revision`, so that
+   * a site that has missed an edit cannot undo it. Default: from a site that has none.
    *
    * @maxLength 64
    */

@@ -93,6 +93,17 @@ const SITES_SIMULATION: Suite = {
   harness: ["test/simulation/run"],
 };
 
+/** The simulation of a hub and its sites. The step "simulation" always runs its scenarios. */
+const GROUP_SIMULATION: Suite = {
+  name: "sim-operators/sites",
+  step: "sim-operators",
+  command: node("test/simulation/run/main.ts", "sites", "--seeds=150", "--regressions"),
+  seconds: 15,
+  tier: "regular",
+  about: ["test/simulation/sites/suite.ts"],
+  harness: ["test/simulation/run"],
+};
+
 /** Every suite of a tree with these files; within a step, in the order in which they run. */
 export function listSuites(files: readonly string[], firstNewSeed: number): readonly Suite[] {
   const tests = files.filter((file) => file.endsWith(".test.ts") && file !== SITES_TEST);
@@ -113,6 +124,7 @@ export function listSuites(files: readonly string[], firstNewSeed: number): read
     ...SUBJECTS.flatMap((subject) => simulations(subject, firstNewSeed)),
     SNAPSHOT_SIMULATION,
     SITES_SIMULATION,
+    GROUP_SIMULATION,
     always("simulation", 60, { kind: "jest", project: "simulation" }),
     ...tests.toSorted((a, b) => rank(a) - rank(b)).flatMap(testFile),
     ...SUBJECTS.map(mutants),

@@ -2,7 +2,7 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { firstOrdinalOf, siteNumberOf } from "#api/workload/odgm-sites.ts";
 
-import type { Layout } from "./layout.ts";
+import type { Layout, LayoutSite } from "./layout.ts";
 import { countOf } from "./layout.ts";
 import type { NumberedSite } from "./numbers.ts";
 import { collectionOf, isActive } from "./observed.ts";
@@ -29,6 +29,11 @@ export function podsOf(
   if (current === undefined) {
     const hasServed = (status?.assignmentGeneration ?? group.status?.founder) !== undefined;
     return hasServed ? Math.max(needed, had) : needed;
+  }
+  // A site restarts no pod while it shrinks, so it shrinks only once its replicas can move.
+  const isMissing = ({ number }: LayoutSite): boolean => membersOf(current, number).length === 0;
+  if (current.sites.length === 0 || [...new Set(layout.flat())].some(isMissing)) {
+    return Math.max(needed, had);
   }
   const isSpread = Math.min(had, membersOf(current, site.number).length) > widthOf(current, site);
   const kept = isSpread ? Math.min(had, countOf(layout.flat(), site)) : 0;

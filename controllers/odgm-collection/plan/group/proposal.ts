@@ -1,7 +1,7 @@
 // The next generation of a collection with sites, computed by the planner of a single collection.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
-import { effectiveOdgmCollection, effectiveOdgmGroup } from "#api/oaas/v1alpha1/index.ts";
+import { effectiveOdgmGroup } from "#api/oaas/v1alpha1/index.ts";
 
 import type { NextGeneration, WantedCollection, WantedSites } from "../assignment.ts";
 import { nextGeneration } from "../assignment.ts";
@@ -49,10 +49,6 @@ export function nextGroupGeneration(input: ProposalInput): NextGeneration {
     rosters.flatMap((roster) => roster.leaving).filter((ordinal) => !pinned.includes(ordinal)),
   );
   const answering = answeringOf(input);
-  const inMemory = sites.some((site) => {
-    const spec = collectionOf(site)?.spec;
-    return spec !== undefined && effectiveOdgmCollection(spec).inMemory;
-  });
   const isComplete = sites.filter(isActive).every(({ roster, nodes }) => {
     const able = roster.members.filter(({ ordinal }) => answering.has(ordinal));
     return able.filter(({ ordinal }) => !leaving.has(ordinal)).length >= nodes;
@@ -68,7 +64,7 @@ export function nextGroupGeneration(input: ProposalInput): NextGeneration {
     shardType,
     conversion: conversion?.step,
     replicas,
-    inMemory,
+    inMemory: false,
     functions: [],
     members,
     leaving,
@@ -77,7 +73,7 @@ export function nextGroupGeneration(input: ProposalInput): NextGeneration {
     moving: slotsSeen(observed, current),
     handovers: handoversSeen(observed, current, groups),
     lost: new Set(rosters.flatMap((roster) => roster.lost)),
-    sites: wantedSites(input, { leaving, answering, inMemory }),
+    sites: wantedSites(input, { leaving, answering }),
   };
   return nextGeneration(current, wanted);
 }
@@ -100,7 +96,7 @@ function answeringOf({ sites, history }: ProposalInput): ReadonlySet<number> {
 
 function wantedSites(
   { observed, current, sites, nextSite, layout, founder }: ProposalInput,
-  state: Pick<WantedCollection, "leaving" | "inMemory"> & Pick<WantedSites, "answering">,
+  state: Pick<WantedCollection, "leaving"> & Pick<WantedSites, "answering">,
 ): WantedSites {
   // Every number enters a generation before it leaves, so that `nextSite` proves the removal.
   const listed = sites.filter(

@@ -3,7 +3,6 @@
 // has released it, or if its site was given up. Silence changes nothing.
 import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { SiteStore } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { memberAddresses } from "#api/workload/odgm-names.ts";
 import { firstOrdinalOf, siteNumberOf } from "#api/workload/odgm-sites.ts";
 
@@ -150,20 +149,17 @@ function judge(input: RosterInput, site: NumberedSite, { ordinal, before, store 
   return { kind: "admitted", incarnation };
 }
 
-/** An administrator has accepted it, or the store was in the memory of a pod that is gone. */
+/** The annotation counts on the OdgmGroup and on the site's OdgmCollection. */
 function isLossAccepted(
   { observed }: RosterInput,
   site: NumberedSite,
-  { ordinal, incarnation }: CollectionMember,
+  { incarnation }: CollectionMember,
 ): boolean {
   const collection = collectionOf(site);
   const accepted = [observed.group, collection].map(
     (object) => object?.metadata.annotations?.[ACCEPT_DATA_LOSS],
   );
-  if (accepted.includes(incarnation)) return true;
-  if (collection === undefined || !effectiveOdgmCollection(collection.spec).inMemory) return false;
-  const seen = observed.members.get(ordinal);
-  return seen?.kind === "known" && seen.status.incarnation !== incarnation;
+  return accepted.includes(incarnation);
 }
 
 function holds({ current }: RosterInput, { id }: CollectionMember): boolean {

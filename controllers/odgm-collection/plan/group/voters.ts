@@ -13,13 +13,11 @@ export interface VoterInput {
   readonly order: readonly number[];
   readonly leaving: ReadonlySet<number>;
   readonly answering: ReadonlySet<number>;
-  /** Such stores have one voter, as in a single site. */
-  readonly inMemory: boolean;
 }
 
 /** Ids of the voters, the preferred leader first. Votes never move to a silent member. */
 export function votersInSites(input: VoterInput, members: readonly CollectionMember[]): bigint[] {
-  const { current, order, leaving, answering, inMemory } = input;
+  const { current, order, leaving, answering } = input;
   const had = current?.metaVoters ?? [];
   const rank = ({ id, ordinal }: CollectionMember): number =>
     had.includes(id) ? 0 : answering.has(ordinal) ? 1 : 2;
@@ -34,7 +32,7 @@ export function votersInSites(input: VoterInput, members: readonly CollectionMem
       : (bySite[0] ?? []);
   const position = ({ ordinal }: CollectionMember): number => order.indexOf(siteNumberOf(ordinal));
   const wanted = candidates
-    .slice(0, inMemory ? 1 : metaVoterCount(candidates.length))
+    .slice(0, metaVoterCount(candidates.length))
     .sort((a, b) => position(a) - position(b) || a.ordinal - b.ordinal)
     .map(({ id }) => id);
   if (mayTakeOver(members, input, had, wanted)) return wanted;
@@ -42,5 +40,5 @@ export function votersInSites(input: VoterInput, members: readonly CollectionMem
   if (kept.length > 0 && kept.length === had.length) return kept;
   // A voter is gone, so the votes must move now.
   const able = members.filter(({ ordinal }) => answering.has(ordinal)).sort(byRank);
-  return able.slice(0, inMemory ? 1 : metaVoterCount(able.length)).map(({ id }) => id);
+  return able.slice(0, metaVoterCount(able.length)).map(({ id }) => id);
 }
