@@ -213,7 +213,10 @@ export interface GroupSiteStatus {
   readonly leaders?: Int32;
   /** Voters of the meta group that it holds. */
   readonly voters?: Int32;
-  /** Raft: committed entries that its slowest replica lacks. Unset: none. */
+  /**
+   * Raft: committed entries that its slowest replica lacks, rounded down to a power of ten. Unset
+   * while all have caught up.
+   */
   readonly lagEntries?: Int64;
   /** What its permanent loss would cost, as the data is placed now. */
   readonly ifLost?: SiteLoss;

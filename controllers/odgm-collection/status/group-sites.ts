@@ -63,7 +63,8 @@ function holdings(plan: GroupPlan, site: PlannedSite): Holdings {
   const led = groups.filter(
     ({ leader }) => leader !== undefined && siteNumberOf(leader) === site.number,
   );
-  const lagEntries = Math.max(0, ...replicas.map((replica) => replica.lagEntries));
+  const lags = replicas.filter(({ caughtUp }) => !caughtUp).map((replica) => replica.lagEntries);
+  const lagEntries = magnitudeOf(Math.max(0, ...lags));
   return {
     ...(members.length === 0 ? {} : { members: members.map(({ ordinal }) => ordinal) }),
     replicas: replicas.length,
@@ -72,6 +73,11 @@ function holdings(plan: GroupPlan, site: PlannedSite): Holdings {
     ...(lagEntries === 0 ? {} : { lagEntries }),
     ifLost: lossOf(current, history.known, new Set([site.number])),
   };
+}
+
+/** Rounded down to a power of ten, so that the status does not change with every write. */
+function magnitudeOf(count: number): number {
+  return count === 0 ? 0 : 10 ** (String(count).length - 1);
 }
 
 function activeState(plan: GroupPlan, site: PlannedSite): State {
@@ -124,7 +130,8 @@ function lagOf(plan: GroupPlan, site: PlannedSite): string | undefined {
   const lame = replicasOf(plan, site).find(({ serves, caughtUp }) => !(isMst ? serves : caughtUp));
   const isLeaderless = plan.groups.some(({ serving, replicas }) => !serving && replicas.length > 0);
   if (lame === undefined) return site.roster.awaited;
-  return isLeaderless && lame.serves ? "a partition has no leader" : lame.message;
+  if (!lame.serves) return lame.message;
+  return isLeaderless ? "a partition has no leader" : `member ${lame.ordinal} has not caught up`;
 }
 
 function leavingState(plan: GroupPlan, site: PlannedSite): State {

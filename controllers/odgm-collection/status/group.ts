@@ -139,7 +139,9 @@ function fullyReplicated(
     const held = replicas.map(({ ordinal }) => siteNumberOf(ordinal));
     return wanted.toSorted().join() !== held.toSorted().join();
   });
-  const away = firstRow(rows, "Unreachable", REASONS.Unreachable);
+  const away =
+    firstRow(rows, "Unreachable", REASONS.Unreachable) ??
+    firstRow(rows, "Behind", REASONS.WaitingForData);
   if (misplaced.length === 0 && whole === total) {
     const message = "every partition has all its replicas, in the sites that should hold them";
     return draft(type, true, { reason: REASONS.Available, message });

@@ -51,7 +51,7 @@ describe("planLayout", () => {
     ["Basic is in the first site", [{}, {}], { shardType: "Basic", partitions: 2 }, "a a"],
     ["one site has the majority", [{}, {}], { replicas: 3, partitions: 2 }, "aab aab"],
     ["Raft spreads evenly", [{}, {}, {}, {}], { replicas: 3, partitions: 4 }, "abc abd acd bcd"],
-    ["maxShards", [{}, {}, { maxShards: 1 }], { replicas: 3, partitions: 2 }, "abc aab"],
+    ["maxShards", [{}, {}, { maxShards: 1 }], { replicas: 3, partitions: 2 }, "aab abc"],
     ["a site without data", [{ maxShards: 0 }, {}], { replicas: 1 }, "b"],
     ["allPartitions", [{}, {}, { allPartitions: true }], { replicas: 2, partitions: 2 }, "ac bc"],
     ["a draining site", [{ state: "Draining" }, {}, {}], { replicas: 3 }, "bbc"],

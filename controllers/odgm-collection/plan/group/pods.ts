@@ -30,7 +30,7 @@ export function podsOf(
     const hasServed = (status?.assignmentGeneration ?? group.status?.founder) !== undefined;
     return hasServed ? Math.max(needed, had) : needed;
   }
-  // A site restarts no pod while it shrinks, so it shrinks only once its replicas can move.
+  // A site shrinks only once its replicas have somewhere to go.
   const isMissing = ({ number }: LayoutSite): boolean => membersOf(current, number).length === 0;
   if (current.sites.length === 0 || [...new Set(layout.flat())].some(isMissing)) {
     return Math.max(needed, had);
