@@ -102,9 +102,9 @@ spec:
                   minimum: 1
                   maximum: 32
                 revision:
-                  description: "The class is taken from the first site whose OdgmCollection has this `group.revision`,
-                    so that a site that has missed an edit cannot undo it. Default: from the first
-                    site."
+                  description: "The class is taken from a site whose OdgmCollection has this `group.revision`, so that
+                    a site that has missed an edit cannot undo it. Default: from a site that has
+                    none."
                   type: string
                   maxLength: 64
                 shardType:
@@ -362,7 +362,8 @@ spec:
                           - RecentWrites
                           - Data
                       lagEntries:
-                        description: "Raft: committed entries that its slowest replica lacks. Unset: none."
+                        description: "Raft: committed entries that its slowest replica lacks, rounded down to a power of
+                          ten. Unset while all have caught up."
                         type: integer
                         format: int64
                         minimum: 0

@@ -163,7 +163,7 @@ function survivesSiteLoss({ current }: GroupPlan, rows: Rows): ConditionDraft {
   const fatal = rows.filter(({ ifLost }) => ifLost === "Data");
   if (fatal.length > 0) {
     const what = current.shardType === "Raft" ? "the Raft quorum" : "the only copy";
-    const message = `losing ${names(fatal)} loses ${what} of a partition; only a backup restores it`;
+    const message = `losing ${names(fatal)} loses ${what} of a partition; keep backups`;
     return draft(type, false, { reason: REASONS.Degraded, message });
   }
   const deciding = rows.filter(({ number }) =>

@@ -196,5 +196,6 @@ function describe({ members, partitions, metaVoters, sites }: CollectionSpec): s
   const placed = partitions.map((one) => `${ordinals(one.members)}|${ordinals(one.retiring)}`);
   const numbered = sites.map(({ environment, number }) => `${environment}=${number}`);
   const all = ordinals(members.map(({ id }) => id));
-  return `sites ${numbered.join()} members ${all} voters ${ordinals(metaVoters)} ${placed.join(" ")}`;
+  const voters = ordinals(metaVoters);
+  return `sites ${numbered.join()} members ${all} voters ${voters} ${placed.join(" ")}`;
 }

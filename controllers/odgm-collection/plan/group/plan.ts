@@ -1,6 +1,6 @@
 // What happens next to an OdgmGroup, the only proposer of generations for a collection with sites
-// (docs/design/sites.md). It reads the generation before it writes, so a new hub continues where the
-// last one stopped.
+// (docs/design/sites.md). It reads the generation before it writes, so a new hub continues where
+// the last one stopped.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmGroup } from "#api/oaas/v1alpha1/index.ts";
@@ -200,7 +200,7 @@ function planFirst(picture: Picture): Step {
   return planProposal(picture, founder.status.identity, founder.target);
 }
 
-/** A collection that becomes site 0 must have stopped proposing, and its members must know sites. */
+/** A collection that becomes site 0 must have stopped proposing, and run an image with sites. */
 function handoverObstacle(
   { sites, history }: Picture,
   current: CollectionSpec,

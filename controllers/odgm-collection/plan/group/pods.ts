@@ -11,9 +11,9 @@ import type { RosterInput } from "./roster.ts";
 import { membersOf } from "./roster.ts";
 
 /**
- * One pod for each replica that the site has of one partition, and at least one. A site that spreads
- * its partitions over more pods keeps them, because one volume may be too small for all. No count
- * falls while the generation or the layout is unknown, or while the site leaves.
+ * One pod for each replica that the site has of one partition, and at least one. A site that
+ * spreads its partitions over more pods keeps them, because one volume may be too small for all. No
+ * count falls while the generation or the layout is unknown, or while the site leaves.
  */
 export function podsOf(
   { observed: { group }, current }: RosterInput,

@@ -104,7 +104,7 @@ function strayStores({ observed }: RosterInput, site: NumberedSite): string | un
   const { collection: name } = observed.group.spec;
   if (collection === undefined) return undefined;
   if (collection.spec.collection !== name) {
-    return `OdgmCollection ${site.spec.collection} holds ${collection.spec.collection}, not ${name}`;
+    return `its OdgmCollection holds ${collection.spec.collection}, not ${name}`;
   }
   const claim = claimOf(site);
   if (collection.status?.site === undefined || claim === site.number) return undefined;

@@ -1,5 +1,5 @@
 // The voters of the meta group. Three or more sites have one voter each, three or five in all.
-// Fewer sites keep all voters in the first, so that the other can adopt the generation if it is lost.
+// Fewer sites keep all voters in the first, so that `Adopt` can recover from its loss.
 import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { siteNumberOf } from "#api/workload/odgm-sites.ts";
 
