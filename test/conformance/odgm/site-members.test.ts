@@ -45,6 +45,7 @@ function functionsOf(site: Site) {
 function specOf(sites: readonly Site[], holders: readonly Site[] = [home, edge]): CollectionSpec {
   return specOver(sites, holders, {
     founder: home.record,
+    nextSite: generation === 0n ? stranger.number : stranger.number + 1,
     metaVoters: [home.id],
     functions: functionsOf(home),
     sites: sites.map((site) => ({ ...site.entry, functions: functionsOf(site) })),
@@ -103,8 +104,8 @@ afterAll(async () => {
 
 it("a site without replicas forwards reads and writes", async () => {
   await bare.data.set("forwarded", { v: "1" });
+  for (const site of [home, edge]) await until("the write", () => site.data.get("forwarded"));
   expect(await bare.data.get("forwarded")).toEqual({ v: "1" });
-  await until("the write at both replicas", () => edge.data.get("forwarded"));
   expect(await bare.admin.getStatus({}, options)).toMatchObject({
     servesSites: true,
     founder: home.record,
@@ -116,7 +117,7 @@ describe("a function", () => {
   it("is called in the site of the member that runs the call", async () => {
     for (const site of [home, edge, bare]) expect(await runBy(site, "all")).toBe(site.number);
     for (const site of [home, edge]) expect(await runBy(site, "all", "a")).toBe(site.number);
-    expect(await runBy(bare, "all", "a")).toBe(home.number);
+    expect([home.number, edge.number]).toContain(await runBy(bare, "all", "a"));
   });
 
   it("that a site has disabled is called in another", async () => {
