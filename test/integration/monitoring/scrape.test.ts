@@ -34,7 +34,7 @@ let operators: readonly Running[] = [];
 /** Where /metrics is, by program. */
 const pages = new Map<string, string>();
 
-/** Members with one partition that all of them hold. The Mst class has a second, empty site. */
+/** Members that all hold one partition. The Mst class has a second site, which is down. */
 async function startGrid(shardType: "Raft" | "Mst", count: number): Promise<Grid> {
   const grid = await Grid.make();
   for (let ordinal = 0; ordinal < count; ordinal += 1) await grid.start(ordinal);
@@ -46,7 +46,10 @@ async function startGrid(shardType: "Raft" | "Mst", count: number): Promise<Grid
   const sites = ["cart", "cart-edge"].map((name, number) => {
     return { number, environment: name, cluster: "c", namespace: "shop", name };
   });
-  const spanned = shardType === "Mst" ? { sites, nextSite: 2, founder: "identity-1" } : {};
+  const linkAddress = `127.0.0.1:${await freePort()}`;
+  const absent = { id: 257n, ordinal: 256, incarnation: "absent", linkAddress };
+  const both = { sites, nextSite: 2, founder: "identity-1", members: [...named, absent] };
+  const spanned = shardType === "Mst" ? both : {};
   await grid.rollOut(0n, grid.spec(1, { members: named, shardType, partitions, ...spanned }));
   return grid;
 }
