@@ -55,6 +55,34 @@ describe("a dry-run of the project's controllers", () => {
     expect(chain).toEqual(["StatefulSet", "OdgmCollection", "ClassRuntime", "OPackage"]);
   });
 
+  it("follows a package with two sites if the running operator has --sites", async () => {
+    const objectOf = (kind: string, metadata: KubeObject["metadata"], spec: object) => {
+      const apiVersion = kind === "Deployment" ? "apps/v1" : "oaas.io/v1alpha1";
+      return { apiVersion, kind, metadata, spec };
+    };
+    const deployments = [{ name: "cart", class: "Cart", environments: ["default", "near"] }];
+    const spec = { classes: [{ name: "Cart" }], deployments };
+    const objects = [
+      objectOf("Environment", { name: "near" }, {}),
+      objectOf("Environment", { name: "far" }, { kubeconfigSecretRef: { name: "far" } }),
+      objectOf("OPackage", { namespace: "shop", name: "shop" }, spec),
+    ];
+    const template = { spec: { containers: [{ name: "operator", args: ["--sites"] }] } };
+    const operator = objectOf(
+      "Deployment",
+      { namespace: "oaas-system", name: "oaas" },
+      { template },
+    );
+    const without = await plan(objects);
+    expect(without.refusals.map(({ name }) => name).sort()).toEqual(["far", "shop"]);
+    const { changes, refusals } = await plan(objects, [operator]);
+    expect(refusals).toEqual([]);
+    const kinds = changes
+      .filter(({ parent }) => parent?.kind === "OPackage")
+      .map(({ kind }) => kind);
+    expect(kinds.sort()).toEqual(["ClassRuntime", "ClassRuntime", "OdgmGroup"]);
+  });
+
   it.each(readdirSync(SAMPLES).filter((file) => file.endsWith(".yaml")))(
     "comes to rest and meets no bug: %s",
     async (file) => {
