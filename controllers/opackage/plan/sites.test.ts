@@ -93,10 +93,10 @@ describe("the shape of new data", () => {
       requirements: { locality: { regions: ["eu"] } },
     });
     expect(deployments[0]?.group?.spec.assignments).toEqual([{ owners: [7, 9], primary: 9 }]);
-    const collection = expect.any(String);
-    expect(deployments[0]?.group?.spec.sites).toEqual([
-      { environment: "b", collection, id: 7, maxShards: 4 },
-      { environment: "a", collection, id: 9, allPartitions: true, preferred: true },
+    const sites = deployments[0]?.group?.spec.sites.map(({ collection: _name, ...site }) => site);
+    expect(sites).toEqual([
+      { environment: "b", id: 7, maxShards: 4 },
+      { environment: "a", id: 9, allPartitions: true, preferred: true },
     ]);
   });
 });

@@ -35,8 +35,8 @@ beforeAll(async () => {
     users.push(user);
     return user.client;
   };
-  atHub = await open("hub");
-  atEdge = await open("hub-edge");
+  atHub = await open("packages-hub");
+  atEdge = await open("packages-edge");
   const spec = { kubeconfigSecretRef: { name: "edge" } };
   await userApply(atHub, ENVIRONMENTS, objectOf("Environment", { name: "edge" }, spec));
   const patch = JSON.stringify({ status: { site: { uid: "edge-uid" } } });
