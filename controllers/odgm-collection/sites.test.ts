@@ -277,6 +277,19 @@ describe("turns of Raft sites", () => {
     );
   });
 
+  it("wait for a replica that the generation does not have yet", async () => {
+    await found("Raft");
+    commit([0, 256]);
+    await pass(2);
+    applyAll({ image: "odgm:2" });
+    await pass(8);
+    expect(callsOf("restart", "resign")).toEqual([]);
+    expect(sites[0].told("Reconciling")).toMatch(/partition 0 lacks a replica$/);
+    commit();
+    await pass(20, () => callsOf("restart").length > 0);
+    expect(callsOf("restart")).toHaveLength(1);
+  });
+
   it("open one budget at a time when the nodes of all sites are drained", async () => {
     await found("Raft");
     expect(sites.filter((site) => site.isBudgetOpen)).toEqual([]);

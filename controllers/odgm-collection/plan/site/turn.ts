@@ -8,6 +8,7 @@
 // The answers are only in the operator's memory. An operator that starts has no turn, so its first
 // pass closes the budget, and a resignation of its predecessor ends by itself.
 import { REASONS } from "#api/meta/index.ts";
+import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 
 import type { CollectionCall } from "../calls.ts";
 import type { DisruptionInput, DisruptionPlan } from "../disruptions.ts";
@@ -156,7 +157,11 @@ function wholenessObstacle(observed: Observed): Obstacle | undefined {
   }
   if (!meta.isWhole) return { message: "the meta group lacks a voter", isPassing: true };
   const groups = groupsSeen(observed, committed, committed.partitions.length);
-  const lame = groups.find((group) => !isWhole(group));
+  // The hub drops a lost replica before it adds the next. Before the first generation with sites it
+  // adds none, and may be waiting for this restart.
+  const mayGrow = committed.shardType === "Raft" && committed.sites.length > 0;
+  const wanted = mayGrow ? effectiveOdgmCollection(observed.collection.spec).replicas : 0;
+  const lame = groups.find((group) => !isWhole(group) || group.replicas.length < wanted);
   return lame && { message: `partition ${lame.partition} lacks a replica`, isPassing: true };
 }
 
