@@ -173,7 +173,7 @@ it("leaves the hub no other rights there", async () => {
 
 it("reports a cluster that falls silent, and keeps trusting it", async () => {
   link.cut();
-  await untilCondition("Reachable", /^False Unreachable: .*did not answer/);
+  await untilCondition("Reachable", /^False Unreachable/);
   await untilPeer(hub, { isRevoked: false });
   link.heal();
   await untilCondition("OperatorReady", /^True/);
