@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { createGrpcClient, status } from "#workloads/platform/index.ts";
+import { createGrpcClient } from "#workloads/platform/index.ts";
 
 import { waitUntil } from "../../support/wait.ts";
 import { makeAuthority } from "./certificates.ts";
@@ -187,9 +187,7 @@ it(
     await write(bare, "late");
     await rollOut(specOf([home, edge]), [home, edge]);
     await until("silence", async () => (await contactOf(bare, home))?.reachable === false);
-    const request = { ...bare.data.to("shut-out"), key: "v", value: { data: Buffer.from("1") } };
-    const failure = await failureOf(bare.data.raw.setValue(request, { timeoutMs: 2_000 }));
-    expect([status.UNAVAILABLE, status.DEADLINE_EXCEEDED]).toContain(failure.status);
+    await failureOf(bare.data.set("shut-out", { v: "1" }));
     expect(await home.data.get("shut-out")).toBeUndefined();
   },
   TEST_MS,

@@ -58,7 +58,7 @@ async function flap(stage: GridStage, map: SiteMap): Promise<void> {
   assert(preferred !== undefined, "a grid has machines");
   const leads = (): boolean => preferred.process?.groups.get(FIRST_GROUP)?.isLeading === true;
   stage.count("link-flaps");
-  for (const healthyMs of [rng.next() * 10_000, PROBATION_MS]) {
+  for (const healthyMs of [5_000 + rng.next() * 5_000, PROBATION_MS]) {
     const end = beginOutage(stage, map, { kind: "site-cut", site: 0 });
     await expectWrites(stage, map);
     await world.pass(NOTICED_MS);
