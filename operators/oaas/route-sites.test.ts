@@ -1,4 +1,4 @@
-// The entry of a class with several sites, from the operator's objects to what a gateway makes of it.
+// The entry of a class with several sites, from the operator's objects to a gateway's view.
 import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 

@@ -52,7 +52,7 @@ function packageOf({ runtime: { metadata } }: RoutedFunctions): string | undefin
   return owner?.uid ?? metadata.labels?.[LABELS.remotePackage];
 }
 
-/** A site whose members are all silent is not among the arguments, so another one is the default. */
+/** A site whose members are all silent is not passed in, so another one is the default. */
 function joinCollections(
   oldest: RoutedCollection,
   others: readonly RoutedCollection[],

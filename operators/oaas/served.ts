@@ -1,5 +1,5 @@
-// The generations that the members of a site serve. Only voters of the meta group report a committed
-// generation in their status, and a site may have no voter, or be cut off from the majority.
+// The generations that the members of a site serve. Only voters of the meta group report a
+// committed generation in their status, and a site may have no voter, or be cut off from the rest.
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
