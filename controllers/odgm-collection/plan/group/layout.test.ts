@@ -34,7 +34,10 @@ function plan(
   };
 }
 
-function generationOf({ shardType = "" }: OdgmGroupSpec, held: readonly string[]): CollectionSpec {
+function generationOf(
+  { shardType = "Basic" }: OdgmGroupSpec,
+  held: readonly string[],
+): CollectionSpec {
   const members = NAMES.split("").map((_, at) => ({ id: BigInt(at), ordinal: firstOrdinalOf(at) }));
   const partitions = held.map((owners, partition) => ({
     partition,
