@@ -3,7 +3,6 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import type { GroupSiteStatus, OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
-import type { AnyObject } from "#test/e2e/support/kube.ts";
 import { condition, eventually, waitCondition } from "#test/e2e/support/kube.ts";
 
 import type { Site } from "./bed.ts";
@@ -31,10 +30,10 @@ export async function applySample(hub: Site, environments: readonly string[]): P
   await hub.kube.apply(text);
 }
 
-/** Waits until a package is Ready, by default the sample, and returns it. */
-export async function packageReady(hub: Site, name = "sites"): Promise<AnyObject> {
+/** Waits until the package is Ready. */
+export async function packageReady(hub: Site): Promise<void> {
   const ready = { type: "Ready", status: "True" };
-  return await waitCondition(hub.kube, { kind: "opackage", name }, ready, DEADLINE_MS);
+  await waitCondition(hub.kube, { kind: "opackage", name: "sites" }, ready, DEADLINE_MS);
 }
 
 /** Waits until the rows of both groups have these states, by environment, and returns Mailbox's. */

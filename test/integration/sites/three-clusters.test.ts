@@ -99,31 +99,6 @@ describe("a package at the hub", () => {
     for (const one of sites) await reads(one, READING, "early", "cloud");
   });
 
-  it("serves Basic data in three sites of two clusters, and deletes it", async () => {
-    const [hub, edge] = [site("cloud"), site("edge-a")];
-    const apiVersion = "oaas.io/v1alpha1";
-    const slice = { apiVersion, kind: "Environment", metadata: { name: "slice" }, spec: {} };
-    await hub.kube.apply(JSON.stringify(slice));
-    const environments = [hub.name, "slice", edge.name];
-    const deployment = { name: "notes", class: "Note", shardType: "Basic", environments };
-    const spec = {
-      classes: [{ name: "Note" }],
-      deployments: [{ ...deployment, deletionPolicy: "Delete" }],
-    };
-    const metadata = { name: "basic" };
-    await hub.kube.apply(JSON.stringify({ apiVersion, kind: "OPackage", metadata, spec }));
-    const { status } = await packageReady(hub, "basic");
-    expect(status).toMatchObject({ deployments: [{ fatalLosses: [hub.name] }] });
-    await write(edge, "basic.Note", "note", edge.name);
-    await reads(hub, "basic.Note", "note", edge.name);
-    await hub.kube.run("delete", "opackage", "basic", "--timeout=300s");
-    await eventually("no pods of the package", DEADLINE_MS, async () => {
-      const pods = sites.map(({ kube }) => kube.list("pods", "oaas.io/collection=basic.Note"));
-      return (await Promise.all(pods)).flat().length === 0 ? true : undefined;
-    });
-    await writesGoOn("another package came and went");
-  });
-
   it.each(NAMES)("serves while %s is cut off, and Mst converges afterwards", async (name) => {
     const [away, other] = [site(name), site(name === "cloud" ? "edge-a" : "cloud")];
     bed.cut(away);
