@@ -598,7 +598,7 @@ function keyIdentity(key: string) {
   return { kind: "key" as const, key };
 }
 
-/** Throws if no site runs the function, or it has no workload, or is exclusive but has no object. */
+/** Throws if the function runs in no site, has no workload, or is exclusive but has no object. */
 function checkCallable(collection: ServedCollection, fn: CollectionFunction, call: DataCall): void {
   const name = `function "${fn.name}" of class ${collection.name}`;
   const runsElsewhere = fn.disabled && collection.functions.isPartial(fn.name);

@@ -56,7 +56,7 @@ export class MetaGroup implements MetaLog {
   #served: CollectionSpec | undefined;
   /** Proposals run one at a time, so that each is checked against the result of the last. */
   readonly #proposals = new SerialQueue();
-  /** Joining, leaving and founding anew run one at a time, because each has several durable steps. */
+  /** Joining, leaving and founding run one at a time, because each has several durable steps. */
   readonly #moves = new SerialQueue();
 
   constructor(options: MetaGroupOptions) {

@@ -1,5 +1,5 @@
-// The simulation of a grid over several sites. Of eleven seeds ten are Raft groups, each with one of
-// the stories of raft-stories.ts, and one is an Mst partition.
+// The simulation of a grid over several sites. Of eleven seeds ten are Raft groups, each with a
+// story of raft-stories.ts, and one is an Mst partition.
 import { errorMessage } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
