@@ -305,6 +305,21 @@ describe("a deployment with one site", () => {
     expect(hub.server.read(PACKAGES, KEY)?.metadata.finalizers).toBeUndefined();
   });
 
+  it.each([false, true])(
+    "keeps its runtime when its Environment comes to name another cluster (flag: %s)",
+    async (servesSites) => {
+      const hub = await new Hub().start(servesSites);
+      await hub.apply({});
+      const before = hub.server.readAll(RUNTIMES);
+      expect(before.map(({ spec }) => spec.environment)).toEqual(["default"]);
+      const spec = { kubeconfigSecretRef: { name: "a" } };
+      hub.server.userApply(ENVIRONMENTS, objectOf("Environment", { name: "default" }, spec));
+      await hub.settled();
+      expect(hub.server.readAll(RUNTIMES)).toEqual(before);
+      expect(hub.condition("Stalled")?.message).toContain("Environment default names another");
+    },
+  );
+
   it("gains a second once that answers, and keeps its runtime and shard type", async () => {
     const hub = await deployed({ environments: ["hub"] });
     const before = hub.server.readAll(RUNTIMES);

@@ -34,7 +34,7 @@ import { RELATED_CLASSES_MAX, relatedClassesOf } from "./related.ts";
 import { resolveClass } from "./resolve.ts";
 import type { Resolution } from "./resolve.ts";
 import { withShardLimit } from "./shards.ts";
-import { siteProblems } from "./site-problems.ts";
+import { displacedProblems, siteProblems } from "./site-problems.ts";
 import type { Site, SitesPlan } from "./sites.ts";
 import { planSites, sitesInputOf } from "./sites.ts";
 import { classReference, findFunction, scopeOf } from "./validate.ts";
@@ -145,6 +145,7 @@ function planDeployment(
       ...(resolution === undefined ? [] : resolvedProblems(resolution, path, declared)),
       ...functionProblems(packages, deployment, functions, resolution, path),
       ...relatedProblems(related, path),
+      ...displacedProblems(observed, existing, path),
       ...siteProblems(observed, { deployment, path, data }, placed),
       ...(data?.problems ?? []),
     ],

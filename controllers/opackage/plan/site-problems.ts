@@ -2,8 +2,13 @@
 // cannot serve. Whether the limits of the members leave room for the replicas is judged by the
 // OdgmGroup.
 
-import type { OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveEnforcement, effectiveMembers, SITES_PREVIEW } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassRuntime, OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
+import {
+  DEFAULT_ENVIRONMENT,
+  effectiveEnforcement,
+  effectiveMembers,
+  SITES_PREVIEW,
+} from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { counted, invalid, unsupported } from "#controllers/objects/index.ts";
 
@@ -52,6 +57,26 @@ export function abandonedSiteProblems(observed: ObservedPackage): readonly Probl
   return [
     unsupported("spec.deployments", `the package has several sites, which is ${SITES_PREVIEW}`),
   ];
+}
+
+/**
+ * Runtimes of this cluster whose Environment now names another one, as a new `default` may. They
+ * would not be rendered any more, and so be pruned with their data.
+ */
+export function displacedProblems(
+  { environments, remotes }: ObservedPackage,
+  existing: readonly ClassRuntime[],
+  path: string,
+): readonly Problem[] {
+  return existing.flatMap((runtime) => {
+    const { environment: name = DEFAULT_ENVIRONMENT } = runtime.spec;
+    const isRemote = environments.get(name)?.spec.kubeconfigSecretRef !== undefined;
+    if (!isRemote || remotes?.get(name)?.runtimes.includes(runtime) === true) return [];
+    const message =
+      `Environment ${name} names another cluster, but the deployment runs under that name in ` +
+      "this one; give the other cluster an Environment with another name";
+    return [invalid(path, message)];
+  });
 }
 
 function previewProblems({ deployment, path }: Subject, placed: SitesPlan): readonly Problem[] {
