@@ -320,6 +320,22 @@ describe("a deployment with one site", () => {
     },
   );
 
+  it.each([false, true])(
+    "keeps its runtime when the Environment that was chosen for it is deleted (flag: %s)",
+    async (servesSites) => {
+      const hub = await new Hub().start(servesSites);
+      const spec = { availability: "0.99999" };
+      hub.server.userApply(ENVIRONMENTS, objectOf("Environment", { name: "best" }, spec));
+      await hub.apply({});
+      const before = hub.server.readAll(RUNTIMES);
+      expect(before.map(({ spec }) => spec.environment)).toEqual(["best"]);
+      hub.server.userDelete(ENVIRONMENTS, { namespace: "", name: "best" });
+      await hub.settled();
+      expect(hub.server.readAll(RUNTIMES)).toEqual(before);
+      expect(hub.condition("Stalled")?.message).toContain("Environment best, which is gone");
+    },
+  );
+
   it("gains a second once that answers, and keeps its runtime and shard type", async () => {
     const hub = await deployed({ environments: ["hub"] });
     const before = hub.server.readAll(RUNTIMES);

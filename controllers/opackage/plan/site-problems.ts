@@ -13,7 +13,7 @@ import type { Problem } from "#controllers/objects/index.ts";
 import { counted, invalid, unsupported } from "#controllers/objects/index.ts";
 
 import type { DataPlan } from "./data.ts";
-import type { ObservedPackage } from "./observed.ts";
+import type { ObservedPackage, Place } from "./observed.ts";
 import { placesOf } from "./observed.ts";
 import { withinJurisdiction } from "./placement.ts";
 import type { SitesPlan } from "./sites.ts";
@@ -75,6 +75,25 @@ export function displacedProblems(
     const message =
       `Environment ${name} names another cluster, but the deployment runs under that name in ` +
       "this one; give the other cluster an Environment with another name";
+    return [invalid(path, message)];
+  });
+}
+
+/**
+ * Runtimes that planning has placed and whose Environment is gone. Planning would place the
+ * deployment elsewhere, without its data, and prune them.
+ */
+export function strandedProblems(
+  { deployment, path }: Omit<Subject, "data">,
+  existing: readonly ClassRuntime[],
+  places: readonly Place[],
+): readonly Problem[] {
+  if (effectiveMembers(deployment).length > 0) return [];
+  return existing.flatMap(({ spec: { environment: name = DEFAULT_ENVIRONMENT } }) => {
+    if (places.some((place) => place.name === name)) return [];
+    const message =
+      `the deployment runs in Environment ${name}, which is gone; create it again, or set ` +
+      "environments to start elsewhere without the data";
     return [invalid(path, message)];
   });
 }
