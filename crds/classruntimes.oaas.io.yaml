@@ -90,8 +90,8 @@ spec:
                             minimum: 0
                             maximum: 9007199254740991
                           shardIds:
-                            description: "Shard ids of the replicas, in the order of owners. Default: the operator numbers
-                              them."
+                            description: "Shard ids of the replicas, in the order of owners. Not served yet: the operator
+                              numbers the shards of all sites itself."
                             type: array
                             items:
                               description: An integer that JavaScript holds exactly.
@@ -115,8 +115,9 @@ spec:
                       minLength: 1
                       maxLength: 63
                     group:
-                      description: "Members in several environments. Default: this one alone. Not served yet: data pods
-                        replicate only within one environment."
+                      description: "Makes this collection one site of an OdgmGroup, which then places its replicas. The
+                        OPackage sets it. Needs the operator's flag --sites (a preview). Default:
+                        this environment alone."
                       type: object
                       properties:
                         members:
@@ -127,10 +128,22 @@ spec:
                             type: object
                             properties:
                               address:
-                                description: "How the others reach it. Default: the environment's peerAddress."
+                                description: "How the others reach it. Not served yet: other clusters use the peerAddress of its
+                                  Environment."
                                 type: string
                                 pattern: ^[^\s/]+:[0-9]{1,5}$
                                 maxLength: 260
+                              cluster:
+                                description: "UID of its cluster. Default: this cluster."
+                                type: string
+                                minLength: 1
+                                maxLength: 64
+                              collection:
+                                description: "Name of its OdgmCollection. Default: the name of this one."
+                                type: string
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                minLength: 1
+                                maxLength: 63
                               environment:
                                 description: Its environment.
                                 type: string
@@ -138,7 +151,7 @@ spec:
                                 minLength: 1
                                 maxLength: 63
                               id:
-                                description: Number of the member, never reused.
+                                description: Its site number plus 1, never reused.
                                 type: integer
                                 format: int32
                                 minimum: 1
@@ -151,6 +164,17 @@ spec:
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - id
+                        revision:
+                          description: The `revision` of the OdgmGroup that this spec was written for.
+                          type: string
+                          maxLength: 64
+                        site:
+                          description: Number of this site. Its data pods have the ordinals from 256 times this number.
+                            Default 0.
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 3000
                       required:
                         - members
                     nodes:

@@ -42,6 +42,9 @@ export const FULLY_REPLICATED = "FullyReplicated";
 /** OdgmCollection: partitions or slots are moving. */
 export const REBALANCING = "Rebalancing";
 
+/** OdgmGroup: no single site holds the only copy or the Raft majority of a partition. */
+export const SURVIVES_SITE_LOSS = "SurvivesSiteLoss";
+
 /** OdgmCollection: Basic data is being converted to Raft. Present only while it is true. */
 export const CONVERTING = "Converting";
 
@@ -49,6 +52,8 @@ export const CONVERTING = "Converting";
 export const REACHABLE = "Reachable";
 /** Environment: an operator of a known version works there. */
 export const OPERATOR_READY = "OperatorReady";
+/** Environment, only after its cluster was given up: no remaining cluster lists its CA. */
+export const REVOKED = "Revoked";
 
 /** OstTarget: the disk is ours and answers without errors. */
 export const DISK_HEALTHY = "DiskHealthy";

@@ -53,6 +53,8 @@ export const LABELS = {
   closedAt: "oaas.io/closed-at",
   /** On the Deployment and the Service of a function that scales by calls: calls per pod. */
   concurrency: "oaas.io/concurrency",
+  /** On what a hub has written into another cluster: the name of its OPackage. */
+  remotePackage: "oaas.io/remote-package",
 } as const;
 
 /** Inventory label of a group: `<group>/owner-uid`. */
@@ -95,6 +97,8 @@ export const ANNOTATIONS = {
    * "false": the user has written them, which ends such a record.
    */
   plannedPartitions: "oaas.io/planned-partitions",
+  /** On an object that a hub has written to another cluster: digest of what it wanted there. */
+  remoteDigest: "oaas.io/remote-digest",
   /** Source of a class, in the template of its pods: each revision keeps its own. */
   classSource: "oaas.io/class-source",
   /** On a part of a bundle: the bundle's digest. */
@@ -121,12 +125,14 @@ export const FIELD_MANAGERS = {
   opackage: "oaas-opackage",
   classRuntime: "oaas-class-runtime",
   odgmCollection: "oaas-odgm-collection",
+  odgmGroup: "oaas-odgm-group",
   odgmBackup: "oaas-odgm-backup",
   odgmRestore: "oaas-odgm-restore",
   routes: "oaas-routes",
   scaleToZero: "oaas-scale-to-zero",
   addresses: "oaas-addresses",
   certificates: "oaas-certificates",
+  sites: "oaas-sites",
   ostTarget: "rawstor-ost-target",
   rawstorVolume: "rawstor-volume",
 } as const;

@@ -68,6 +68,8 @@ export const REASONS = {
   Forbidden: "Forbidden",
   ApplyFailed: "ApplyFailed",
   NotFound: "NotFound",
+  NotJoined: "NotJoined",
+  Revoked: "Revoked",
   OperatorMissing: "OperatorMissing",
   OperatorTooOld: "OperatorTooOld",
   CleanupTimedOut: "CleanupTimedOut",
@@ -81,6 +83,7 @@ export const REASONS = {
   // Accepted settings without effect.
   UnknownOption: "UnknownOption",
   NoEffect: "NoEffect",
+  DifferentSites: "DifferentSites",
   // Measurements.
   NoData: "NoData",
   NoCollector: "NoCollector",

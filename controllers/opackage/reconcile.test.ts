@@ -327,7 +327,9 @@ describe("edits", () => {
     const found = world.server.read(PACKAGES, key("quickstart"));
     expect(conditionOf(found, "Stalled")).toMatchObject({
       reason: "Unsupported",
-      message: expect.stringMatching(/^spec.deployments\[0\].assignments: not served/),
+      message: expect.stringMatching(
+        /^spec.deployments\[0\].assignments\[0\].shardIds: not served/,
+      ),
     });
     expect(conditionOf(found, "Planned")).toMatchObject({
       status: "False",
@@ -727,7 +729,7 @@ describe("environments", () => {
     const found = world.server.read(ENVIRONMENTS, { namespace: "", name: "far" });
     expect(conditionOf(found, "Stalled")).toMatchObject({
       reason: "Unsupported",
-      message: "spec.kubeconfigSecretRef: not served yet",
+      message: expect.stringMatching(/^spec.kubeconfigSecretRef: not served yet: .* --sites/),
     });
   });
 });

@@ -12,7 +12,7 @@ export {
 } from "./kinds/kind.ts";
 export type { Kind, KubeObject, Live, LiveObject, ObjectKey } from "./kinds/kind.ts";
 export type { ConditionDraft } from "#api/meta/index.ts";
-export { child, defineController, index, watch } from "./controller/types.ts";
+export { child, defineController, index, refuseFields, watch } from "./controller/types.ts";
 export type {
   AnyController,
   Change,
@@ -44,6 +44,8 @@ export {
   leasePermissions,
   requiredPermissions,
 } from "./controller/permissions.ts";
+export { parseInlineKubeconfig } from "./client/inline-kubeconfig.ts";
+export { KubeconfigError } from "./client/kubeconfig.ts";
 export { explainField } from "./fields/explain.ts";
 export type { KnownFields } from "./fields/explain.ts";
 export { findUnsupported } from "./fields/unsupported.ts";
@@ -114,6 +116,10 @@ export type { EventInput } from "./lifecycle/events.ts";
 export { Manager } from "./lifecycle/operator-process.ts";
 export type { CacheView, Runnable } from "./lifecycle/operator-process.ts";
 export { Cluster, Clusters } from "./lifecycle/cluster.ts";
+export { NO_REMOTES } from "./remote/port.ts";
+export type { RemoteClusters, RemoteNamespace, RemotePort, RemoteUse } from "./remote/port.ts";
+export { remoteProblemOf } from "./remote/problem.ts";
+export { Remotes } from "./remote/remotes.ts";
 export { shardFilter, shardLeaseName, shardOf } from "./lifecycle/shard.ts";
 export type { ShardOptions } from "./lifecycle/shard.ts";
 export { stampNames } from "./apply/stamp.ts";

@@ -3,18 +3,22 @@
 
 import { offlineRules } from "#controllers/class-runtime/port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
+import type { SitesPort } from "#controllers/environment/port.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
 import { issuerController } from "#controllers/issuer/reconcile.ts";
 import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-backup/reconcile.ts";
+import { odgmGroupController } from "#controllers/odgm-collection/group-reconcile.ts";
 import type { CollectionPort, MemberView } from "#controllers/odgm-collection/port.ts";
 import { odgmCollectionController } from "#controllers/odgm-collection/reconcile.ts";
+import { NO_SOURCES } from "#controllers/opackage/port.ts";
 import { opackageController } from "#controllers/opackage/reconcile.ts";
 import type { TargetPort } from "#controllers/ost-target/port.ts";
 import { DEFAULT_PRIORITY_CLASS } from "#controllers/ost-target/plan/plan.ts";
 import { ostTargetController } from "#controllers/ost-target/reconcile.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
-import { OAAS_SYSTEM_NAMESPACE, RAWSTOR_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
+import { NO_REMOTES } from "#controllers/runtime/index.ts";
+import { OAAS_SYSTEM_NAMESPACE, RAWSTOR_SYSTEM_NAMESPACE, REASONS } from "#api/meta/index.ts";
 import type { Collector } from "#api/workload/tracing.ts";
 
 /** What the operators are told by flags. */
@@ -27,9 +31,23 @@ export interface PlanSettings {
   readonly storageClass: string | undefined;
   readonly collector?: Collector | undefined;
   readonly allowedPathPrefixes: readonly string[];
+  /** The operator serves sites. */
+  readonly sites?: boolean;
 }
 
 const NOBODY = "a dry-run asks no member";
+
+const UNASKED_SITES: SitesPort = {
+  start: () => () => undefined,
+  observe: ({ status }) => ({
+    uid: status?.site?.uid,
+    problem: { reason: REASONS.Pending, message: "a dry-run asks no other cluster" },
+    hasAnswered: false,
+    operator: undefined,
+    report: undefined,
+    trustedBy: undefined,
+  }),
+};
 
 /** All controllers of the project, with these settings. */
 export function allControllers(settings: PlanSettings): readonly AnyController[] {
@@ -37,6 +55,7 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
   const systemNamespace = OAAS_SYSTEM_NAMESPACE;
   const { collector } = settings;
   const backups = { image: settings.odgmImage, clusterUid, imagePullSecrets };
+  const sites = { clusterUid, remotes: NO_REMOTES, client: NO_SOURCES };
   const runs = {
     start: () => Promise.reject(new Error(NOBODY)),
     remove: () => Promise.reject(new Error(NOBODY)),
@@ -46,12 +65,15 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
     exists: () => Promise.resolve(true),
   };
   return [
-    environmentController({ operatorVersion: "0.1.0" }),
+    environmentController(
+      { operatorVersion: "0.1.0" },
+      settings.sites === true ? UNASKED_SITES : undefined,
+    ),
     issuerController({
       fetch: () => Promise.resolve({ kind: "failed", message: "a dry-run asks no provider" }),
       clusterIssuerUrl: () => Promise.resolve(undefined),
     }),
-    opackageController(),
+    opackageController(settings.sites === true ? sites : undefined),
     classRuntimeController(
       { systemNamespace, runnerImage, imagePullSecrets, collector },
       undefined,
@@ -61,6 +83,7 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
       { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass, collector },
       collectionPort(clusterUid),
     ),
+    odgmGroupController({ clusterUid }),
     odgmBackupController(backups, runs),
     odgmRestoreController(backups, runs),
     ostTargetController(
@@ -92,6 +115,7 @@ function collectionPort(clusterUid: string): CollectionPort {
     trust: () => ({ clusterUid, bundle: "", issuer: "" }),
     podRefusal: () => Promise.resolve(undefined),
     start: () => () => undefined,
+    status: refuse,
     format: refuse,
     propose: refuse,
     apply: refuse,

@@ -12,6 +12,7 @@ import { KubeBundlePort } from "#controllers/class-runtime/bundle-port.ts";
 import { ENVIRONMENTS, RUNTIMES } from "#controllers/class-runtime/observe.ts";
 import type { GoalsPort, RulesPort } from "#controllers/class-runtime/port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
+import type { SitesPort } from "#controllers/environment/port.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
 import type { IssuerPort } from "#controllers/issuer/port.ts";
 import { issuerController } from "#controllers/issuer/reconcile.ts";
@@ -20,11 +21,21 @@ import { BACKUPS } from "#controllers/odgm-backup/observe.ts";
 import type { RunPort } from "#controllers/odgm-backup/port.ts";
 import { KubeRunPort } from "#controllers/odgm-backup/port.ts";
 import { odgmBackupController, odgmRestoreController } from "#controllers/odgm-backup/reconcile.ts";
+import type { GroupPort } from "#controllers/odgm-collection/group-port.ts";
+import { odgmGroupController } from "#controllers/odgm-collection/group-reconcile.ts";
 import { odgmCollectionController } from "#controllers/odgm-collection/reconcile.ts";
 import { COLLECTION } from "#controllers/odgm-collection/observe.ts";
 import type { CollectionKey, CollectionPort } from "#controllers/odgm-collection/port.ts";
+import type { SiteSettings } from "#controllers/opackage/port.ts";
+import { NO_SOURCES } from "#controllers/opackage/port.ts";
 import { opackageController } from "#controllers/opackage/reconcile.ts";
-import type { AnyController, Live, Manager, OperatorParts } from "#controllers/runtime/index.ts";
+import type {
+  AnyController,
+  Live,
+  Manager,
+  OperatorParts,
+  RemoteClusters,
+} from "#controllers/runtime/index.ts";
 import {
   applyUserIds,
   imageBeside,
@@ -44,6 +55,7 @@ import { OperatorCollectionPort } from "./collection-port.ts";
 import { askGateway, GatewayRules } from "./gateway-rules.ts";
 import { readLoginSecret } from "./goals/login.ts";
 import { Measurements } from "./goals/measurements.ts";
+import { serveGroups } from "./group-port.ts";
 import { OwnCertificate } from "./grpc/identity.ts";
 import { MemberClient } from "./grpc/member-client.ts";
 import { MemberPool } from "./grpc/member-pool.ts";
@@ -52,6 +64,9 @@ import { ClusterIssuer } from "./issuers/cluster-issuer.ts";
 import { fetchDocument } from "./issuers/documents.ts";
 import type { OperatorOptions } from "./options.ts";
 import { Routing } from "./routing.ts";
+import { withoutSites } from "./sites/gate.ts";
+import { OwnSite } from "./sites/own-site.ts";
+import { serveSites } from "./sites/serve.ts";
 import { zeroScaler } from "./zero/scaler.ts";
 
 type Parts = OperatorParts<OperatorOptions>;
@@ -71,11 +86,19 @@ export interface ControllerSettings extends Pick<
   readonly rules?: RulesPort;
   /** Absent where the controllers are only listed. */
   readonly bundles?: BundlePort;
+  /** The members of groups. Absent without `--sites`. */
+  readonly groups?: GroupPort | undefined;
+  /** The other clusters. Absent without `--sites`; the fields for sites are then refused. */
+  readonly hub?: (SitesPort & { readonly remotes: RemoteClusters }) | undefined;
+  /** Reads the code that is copied to other clusters. Absent where controllers are only listed. */
+  readonly client?: SiteSettings["client"];
 }
 
 interface Certificates {
   readonly own: OwnCertificate;
   readonly keeper: CertificateKeeper;
+  /** Undefined without `--sites`. */
+  readonly site: OwnSite | undefined;
   /** Set before the manager runs: who must hear of a new CA. */
   onTrustChanged: () => void;
 }
@@ -92,7 +115,12 @@ function certificates({ manager, options, clusterUid, log }: Parts): Certificate
   const store = new KubeSecretStore(manager.client, (name) =>
     view.reader.get<Secret>(KINDS.Secret, { namespace: options.namespace, name }),
   );
-  const keeper = new CertificateKeeper({
+  const { namespace } = options;
+  const caBundle = (): string | undefined => keeper.bundle;
+  const site = options.sites
+    ? new OwnSite({ manager, namespace, clusterUid, caBundle, log })
+    : undefined;
+  const keeper: CertificateKeeper = new CertificateKeeper({
     namespace: options.namespace,
     clusterUid,
     policy: {
@@ -105,18 +133,23 @@ function certificates({ manager, options, clusterUid, log }: Parts): Certificate
     clock: systemClock,
     log,
     onTrustChanged: () => parts.onTrustChanged(),
+    peers: () => (site === undefined ? [] : site.peers),
   });
   exposeExpiry(manager.registry, keeper);
-  const parts: Certificates = { own, keeper, onTrustChanged: () => undefined };
+  const parts: Certificates = { own, keeper, site, onTrustChanged: () => undefined };
   manager.addRunnable({
     name: "certificates",
     leaderOnly: false,
     run: async (signal) => {
-      const stop = view.onChange(() => keeper.changed());
-      await Promise.race([view.whenSynced(), whenAborted(signal)]);
-      if (!signal.aborted) keeper.changed();
+      await Promise.race([
+        Promise.all([view.whenSynced(), site?.whenSynced()]),
+        whenAborted(signal),
+      ]);
+      const changed = (): void => keeper.changed();
+      const stops = [view.onChange(changed), site?.onChange(changed)];
+      if (!signal.aborted) changed();
       await whenAborted(signal);
-      stop();
+      for (const stop of stops) stop?.();
     },
   });
   return parts;
@@ -240,12 +273,12 @@ export function controllersOf(
   },
 ): readonly AnyController[] {
   const { namespace: systemNamespace, imagePullSecrets, runnerImage, storageClass } = settings;
-  const { collector } = settings;
+  const { collector, hub, client = NO_SOURCES } = settings;
   const backups = { image: settings.odgmImage, clusterUid: settings.clusterUid, imagePullSecrets };
-  return [
-    environmentController({ operatorVersion: settings.version }),
+  const controllers = [
+    environmentController({ operatorVersion: settings.version }, settings.hub),
     issuerController(issuers),
-    opackageController(),
+    opackageController(hub && { clusterUid: settings.clusterUid, remotes: hub.remotes, client }),
     classRuntimeController(
       { systemNamespace, runnerImage, imagePullSecrets, collector },
       goals,
@@ -256,9 +289,15 @@ export function controllersOf(
       { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass, collector },
       port,
     ),
+    odgmGroupController({
+      clusterUid: settings.clusterUid,
+      members: settings.groups,
+      remotes: settings.hub?.remotes,
+    }),
     odgmBackupController(backups, runs(FIELD_MANAGERS.odgmBackup)),
     odgmRestoreController(backups, runs(FIELD_MANAGERS.odgmRestore)),
   ];
+  return settings.hub === undefined ? controllers.map(withoutSites) : controllers;
 }
 
 /** Images that no flag names are those beside the operator's own. */
@@ -282,9 +321,13 @@ async function settingsOf({ manager, options, clusterUid }: Parts): Promise<Cont
 export async function start(parts: Parts): Promise<void> {
   const { manager, log, signal } = parts;
   const held = certificates(parts);
+  const found = await settingsOf(parts);
   const settings = {
-    ...(await settingsOf(parts)),
+    ...found,
+    hub: held.site && serveSites(parts, { site: held.site, own: held.own, version: found.version }),
+    groups: held.site && serveGroups(manager, memberPool(held.own)),
     rules: gatewayRules(parts, held),
+    client: manager.client,
     bundles: new KubeBundlePort(manager.client),
   };
   log.info("images", { odgm: settings.odgmImage, runner: settings.runnerImage ?? "none" });

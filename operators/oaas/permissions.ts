@@ -15,15 +15,17 @@ export const ownPermissions: readonly OperatorRule[] = [
     apiGroups: [""],
     resources: ["secrets"],
     verbs: ["create", "list", "patch", "watch"],
-    reason: "the CA, the certificates of the operator and the gateway, and logins to Prometheus",
+    reason:
+      "the CA, the certificates of the operator and the gateway, logins to Prometheus, and the " +
+      "kubeconfigs of other clusters",
   },
   {
     apiGroups: [""],
     resources: ["configmaps"],
     verbs: ["create", "list", "patch", "watch"],
     reason:
-      "ConfigMap oaas-routes, which gateways read where the operator cannot be reached, and the " +
-      "records of the owners of short addresses",
+      "ConfigMap oaas-routes, which gateways read where the operator cannot be reached, the " +
+      "relay's list, oaas-site, oaas-hub, oaas-peers, and the owners of short addresses",
   },
   {
     apiGroups: [""],

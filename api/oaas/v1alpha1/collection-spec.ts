@@ -65,8 +65,8 @@ export interface CollectionShape {
    */
   readonly assignments?: readonly ShardAssignment[];
   /**
-   * Members in several environments. Default: this one alone. Not served yet: data pods replicate
-   * only within one environment.
+   * Makes this collection one site of an OdgmGroup, which then places its replicas. The OPackage
+   * sets it. Needs the operator's flag --sites (a preview). Default: this environment alone.
    */
   readonly group?: ReplicationGroup;
 }
@@ -116,7 +116,8 @@ export interface ShardAssignment {
    */
   readonly owners: readonly Int64[];
   /**
-   * Shard ids of the replicas, in the order of owners. Default: the operator numbers them.
+   * Shard ids of the replicas, in the order of owners. Not served yet: the operator numbers
+   * the shards of all sites itself.
    *
    * @maxItems 9
    * @x-kubernetes-list-type atomic
@@ -126,6 +127,14 @@ export interface ShardAssignment {
 
 /** Members of a group that spans environments. */
 export interface ReplicationGroup {
+  /** Number of this site. Its data pods have the ordinals from 256 times this number. Default 0. */
+  readonly site?: SiteNumber;
+  /**
+   * The `revision` of the OdgmGroup that this spec was written for.
+   *
+   * @maxLength 64
+   */
+  readonly revision?: string;
   /**
    * The members.
    *
@@ -140,18 +149,40 @@ export interface ReplicationGroup {
 /** One environment of a group. */
 export interface GroupMember {
   /**
-   * Number of the member, never reused.
+   * Its site number plus 1, never reused.
    *
    * @minimum 1
    */
   readonly id: Int32;
   /** Its environment. */
   readonly environment: DnsLabel;
+  /** UID of its cluster. Default: this cluster. */
+  readonly cluster?: ClusterUid;
+  /** Name of its OdgmCollection. Default: the name of this one. */
+  readonly collection?: DnsLabel;
   /**
-   * How the others reach it. Default: the environment's peerAddress.
+   * How the others reach it. Not served yet: other clusters use the peerAddress of its Environment.
    *
    * @pattern ^[^\s/]+:[0-9]{1,5}$
    * @maxLength 260
    */
   readonly address?: string;
 }
+
+/**
+ * Number of a site in its group, never reused.
+ *
+ * @asType integer
+ * @format int32
+ * @minimum 0
+ * @maximum 3000
+ */
+export type SiteNumber = number;
+
+/**
+ * UID of a cluster: that of its namespace kube-system.
+ *
+ * @minLength 1
+ * @maxLength 64
+ */
+export type ClusterUid = string;

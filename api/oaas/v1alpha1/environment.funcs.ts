@@ -3,7 +3,7 @@
 import type { KindId } from "../../meta/index.ts";
 import { OAAS_GROUP } from "../../meta/index.ts";
 
-import type { EnvironmentSpec, EnvironmentTier } from "./environment.ts";
+import type { Environment, EnvironmentSpec, EnvironmentTier } from "./environment.ts";
 import type { Template } from "./requirements.ts";
 
 /** Identity of the kind. */
@@ -53,3 +53,31 @@ export function effectiveEnvironment(spec: EnvironmentSpec): EffectiveEnvironmen
     kubeconfigKey: ref === undefined ? undefined : (ref.key ?? "kubeconfig"),
   };
 }
+
+/** On an Environment, with its uid as the value: the data there is lost for good. */
+export const GIVE_UP_ANNOTATION = "oaas.io/accept-data-loss";
+
+/** True if an administrator has given up the environment's stores, and its cluster's CA. */
+export function isGivenUp({ metadata }: Pick<Environment, "metadata">): boolean {
+  return metadata.uid !== undefined && metadata.annotations?.[GIVE_UP_ANNOTATION] === metadata.uid;
+}
+
+/** On an Environment, with the UID of a revoked cluster as the value: trust that cluster again. */
+export const RESTORE_TRUST_ANNOTATION = "oaas.io/restore-trust";
+
+/** Why a field for several sites is refused by an operator that runs without `--sites`. */
+export const SITES_PREVIEW =
+  "not served yet: sites are a preview; start the operator with --sites (chart: sites.enabled)";
+
+/** The ConfigMaps in the operator's namespace by which clusters join (docs/design/sites.md). */
+export const SITE_CONFIG_MAPS = {
+  /** Written by the site's administrator: the one hub that it obeys, under {@link HUB_KEY}. */
+  hub: "oaas-hub",
+  /** Written by the site's operator, and read by the hub. */
+  site: "oaas-site",
+  /** Written by the hub, and read by the site's operator. */
+  peers: "oaas-peers",
+} as const;
+
+/** Key of the hub's cluster UID in the ConfigMap oaas-hub. */
+export const HUB_KEY = "cluster";

@@ -194,6 +194,23 @@ rules:
   - apiGroups:
       - oaas.io
     resources:
+      - odgmgroups
+    verbs:
+      - create
+      - delete
+      - get
+      - list
+      - patch
+      - watch
+  - apiGroups:
+      - oaas.io
+    resources:
+      - odgmgroups/status
+    verbs:
+      - patch
+  - apiGroups:
+      - oaas.io
+    resources:
       - odgmrestores
     verbs:
       - list

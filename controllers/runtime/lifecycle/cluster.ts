@@ -1,6 +1,7 @@
 import type { Logger } from "#api/base/index.ts";
 import { assert, errorMessage } from "#api/base/index.ts";
 
+import type { InformersOptions } from "../cache/informers.ts";
 import { Informers } from "../cache/informers.ts";
 import { BreakerTransport } from "../client/breaker.ts";
 import { Client } from "../client/client.ts";
@@ -29,6 +30,12 @@ export interface ClusterDefaults {
   readonly onRequest?: (entry: RequestLogEntry) => void;
 }
 
+/** Caches that their user starts and stops, and a client whose writes they show at once. */
+export interface OwnCaches {
+  readonly informers: Informers;
+  readonly client: Client;
+}
+
 /**
  * One cluster as the runtime uses it: connections, calls, caches. A manager has its own cluster, on
  * which everything depends, and any number of others beside it, which may be away for as long as
@@ -43,18 +50,24 @@ export class Cluster {
   /** The same for direct calls: the caches know of its writes before they return. */
   readonly directClient: Client;
   readonly informers: Informers;
+  readonly #cacheOptions: InformersOptions;
   readonly #transport: Transport;
   readonly #breaker: BreakerTransport | undefined;
   readonly #stop = new AbortController();
 
   /** `name` is empty for the manager's own cluster, which has no circuit. */
-  constructor(name: string, access: ClusterConfig | Transport, defaults: ClusterDefaults) {
+  constructor(
+    name: string,
+    access: ClusterConfig | Transport,
+    defaults: ClusterDefaults,
+    hasCircuit = name !== "",
+  ) {
     const { world, metrics, fence, namespaces, freeze, silenceMs, onRequest } = defaults;
     const { requestTimeoutMs: timeoutMs } = defaults;
     this.name = name;
     const logger = name === "" ? defaults.logger : defaults.logger.child({ cluster: name });
     const direct = openTransport(access, defaults);
-    if (name !== "") {
+    if (hasCircuit) {
       metrics.clusterUp.set({ cluster: name }, 1);
       this.#breaker = new BreakerTransport({
         transport: direct,
@@ -75,14 +88,22 @@ export class Cluster {
       ...(onRequest === undefined ? {} : { onRequest }),
     });
     this.client = new Client(rest);
-    this.informers = new Informers({
+    this.#cacheOptions = {
       ...base,
       rest,
       freeze: freeze ?? false,
       ...(namespaces === undefined ? {} : { namespaces }),
       ...(silenceMs === undefined ? {} : { silenceMs }),
-    });
+    };
+    this.informers = new Informers(this.#cacheOptions);
     this.directClient = new WriteThroughClient(rest, this.informers);
+  }
+
+  /** Caches of one namespace, apart from {@link informers}. They must end before {@link close}. */
+  openCaches(namespace: string, onHealthChange: () => void): OwnCaches {
+    const options = { ...this.#cacheOptions, namespaces: [namespace], onHealthChange };
+    const informers = new Informers(options);
+    return { informers, client: new WriteThroughClient(options.rest, informers) };
   }
 
   /** False while a cluster beside the manager's own does not answer. */
@@ -144,6 +165,14 @@ export class Clusters {
     for (const tell of this.#joined) tell(cluster);
     if (this.#signal !== undefined) cluster.start(this.#signal);
     return cluster;
+  }
+
+  /**
+   * Connects to a cluster without adding it. The caller probes it and closes it, so it has no
+   * circuit.
+   */
+  connect(name: string, access: ClusterConfig | Transport): Cluster {
+    return new Cluster(name, access, this.#defaults, false);
   }
 
   /** Forgets a cluster; its objects stay as they are. Without effect if there is none. */

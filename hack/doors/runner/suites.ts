@@ -70,9 +70,43 @@ const SNAPSHOT_SIMULATION: Suite = {
   harness: ["test/simulation/run"],
 };
 
+/** This integration test takes minutes, so it runs after the long e2e suites, if time is left. */
+const SITES_TEST = "test/integration/sites/three-clusters.test.ts";
+const SITES_SUITE: Suite = {
+  name: nameOf(SITES_TEST),
+  step: "e2e",
+  command: { kind: "jest", project: "integration", file: SITES_TEST },
+  seconds: 600,
+  tier: "long",
+  about: [SITES_TEST, "operators/oaas", "workloads/odgm/main.ts", "workloads/gateway/main.ts"],
+  cluster: "none",
+};
+
+/** The second simulation of the grid. The step "simulation" always runs a few of its seeds. */
+const SITES_SIMULATION: Suite = {
+  name: "sim-odgm/sites",
+  step: "sim-odgm",
+  command: node("test/simulation/run/main.ts", "odgm-sites", "--seeds=110"),
+  seconds: 15,
+  tier: "regular",
+  about: ["test/simulation/odgm/sites/suite.ts"],
+  harness: ["test/simulation/run"],
+};
+
+/** The simulation of a hub and its sites. The step "simulation" always runs its scenarios. */
+const GROUP_SIMULATION: Suite = {
+  name: "sim-operators/sites",
+  step: "sim-operators",
+  command: node("test/simulation/run/main.ts", "sites", "--seeds=150", "--regressions"),
+  seconds: 15,
+  tier: "regular",
+  about: ["test/simulation/sites/suite.ts"],
+  harness: ["test/simulation/run"],
+};
+
 /** Every suite of a tree with these files; within a step, in the order in which they run. */
 export function listSuites(files: readonly string[], firstNewSeed: number): readonly Suite[] {
-  const tests = files.filter((file) => file.endsWith(".test.ts"));
+  const tests = files.filter((file) => file.endsWith(".test.ts") && file !== SITES_TEST);
   const rank = (file: string): number =>
     isWithin(file, QUICK_CONFORMANCE) ? 0 : GUARDS_DATA.test(file) ? 1 : 2;
   const declared = E2E_SUITES.map(({ name }) => `test/e2e/${name}.test.ts`);
@@ -89,10 +123,13 @@ export function listSuites(files: readonly string[], firstNewSeed: number): read
     always("unit", 180, { kind: "jest", project: "unit" }),
     ...SUBJECTS.flatMap((subject) => simulations(subject, firstNewSeed)),
     SNAPSHOT_SIMULATION,
+    SITES_SIMULATION,
+    GROUP_SIMULATION,
     always("simulation", 60, { kind: "jest", project: "simulation" }),
     ...tests.toSorted((a, b) => rank(a) - rank(b)).flatMap(testFile),
     ...SUBJECTS.map(mutants),
     ...[...E2E_SUITES, ...undeclared].map(e2e),
+    SITES_SUITE,
   ];
 }
 

@@ -185,16 +185,16 @@ describe("a program and stores of other formats", () => {
 
   it("refuses a newer one by its number and changes nothing", async () => {
     const dataDir = await stopped({ a: "1" });
-    const format = { ...readFormat(dataDir), formatVersion: 5 };
+    const format = { ...readFormat(dataDir), formatVersion: 6 };
     writeFileSync(join(dataDir, "format.json"), JSON.stringify(format));
     const before = filesOf(dataDir);
     expect(await refusalOf(dataDir)).toMatchObject({
       code: "STORE_REFUSED",
-      message: expect.stringMatching(/format version 5; this program knows up to 4/),
+      message: expect.stringMatching(/format version 6; this program knows up to 5/),
     });
     expect(await compact(dataDir)).toMatchObject({
       code: 3,
-      log: expect.stringMatching(/version 5/),
+      log: expect.stringMatching(/version 6/),
     });
     expect(filesOf(dataDir)).toEqual(before);
   });

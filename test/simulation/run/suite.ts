@@ -36,7 +36,9 @@ export interface Suite {
 export const SUITES: Readonly<Record<string, string>> = {
   goals: "../goals/suite.ts",
   odgm: "../odgm/suite.ts",
+  "odgm-sites": "../odgm/sites/suite.ts",
   operators: "../operators/suite.ts",
+  sites: "../sites/suite.ts",
   snapshots: "../volume/snapshots/suite.ts",
   volume: "../volume/suite.ts",
 };

@@ -5,7 +5,8 @@ import { describe, expect, it } from "@jest/globals";
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionSpecSchema, RaftRole } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSiteSchema, CollectionSpecSchema, RaftRole } from "#api/gen/oaas-admin_pb.ts";
+import { siteNumberOf } from "#api/workload/odgm-sites.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import { systemKey } from "#workloads/core/grid/store/index.ts";
 
@@ -58,6 +59,7 @@ class Village {
       },
       collection: COLLECTION,
       ordinal,
+      identity: `record of site ${siteNumberOf(ordinal)}`,
       onChange: () => undefined,
     });
     this.groups.set(id, group);
@@ -243,5 +245,62 @@ describe("a group of three voters", () => {
     village.kill(C);
     await village.bring(A, 3n, spec([A, B, C], [A], "alone"));
     expect(village.of(A).status).toMatchObject({ role: RaftRole.LEADER, voters: [A] });
+  });
+});
+
+describe("a collection whose site 0 is gone", () => {
+  const ofSite = (founder: string): CollectionSpec => {
+    const alone = spec([B], [B]);
+    const site = { number: 1, environment: "edge", cluster: "e", namespace: "shop", name: "cart" };
+    return create(CollectionSpecSchema, {
+      ...alone,
+      members: alone.members.map((member) => ({ ...member, ordinal: 256 })),
+      sites: [create(CollectionSiteSchema, site)],
+      nextSite: 2,
+      founder,
+    });
+  };
+
+  it("is adopted by a member of another site, and goes on from there", async () => {
+    const village = new Village();
+    const group = await village.start(B, 256);
+    const served = { ...ofSite("record of site 0"), generation: 7n };
+    expect(await village.ends(group.adopt(served))).toEqual({ kind: "committed", generation: 7n });
+    await village.bring(B, 7n, { ...served, options: { note: "next" } });
+  });
+
+  it.each([
+    ["its only member", [B]],
+    ["beside another former voter", [B, C, D]],
+  ])("is adopted by a former voter, as %s", async (_what, voters) => {
+    const village = await three();
+    await village.bring(A, 2n, spec([A, B, C], [A]));
+    await village.reached(3n);
+    const isOut = (): boolean => [B, C].every((id) => village.of(id).status === undefined);
+    await village.grid.time.until(isOut, "the two have left");
+    village.kill(A);
+    const { sites, nextSite, founder } = ofSite("record of site 0");
+    const inSites = (plain: CollectionSpec): CollectionSpec => {
+      const members = plain.members.map((one) => ({ ...one, ordinal: 256 + Number(one.id) }));
+      const partitions = spec([B], []).partitions;
+      return { ...plain, members, partitions, sites, nextSite, founder };
+    };
+    const served = { ...inSites(spec([A, B, C], [A])), generation: 3n };
+    expect(await village.ends(village.of(B).adopt(served))).toMatchObject({ kind: "committed" });
+    await village.start(D, 3);
+    await village.bring(B, 3n, inSites(spec([B, C, D], voters)));
+    await village.reached(4n);
+    await village.bring(B, 4n, inSites(spec([B, C, D], voters, "next")));
+    const know = (): boolean => voters.every((id) => village.of(id).generation === 5n);
+    await village.grid.time.until(know, "every voter has the generation");
+  });
+
+  it("is founded only by a store that the first generation names as its founder", async () => {
+    const village = new Village();
+    await village.start(B, 256);
+    await expect(village.propose(B, 0n, ofSite("record of site 2"))).rejects.toMatchObject({
+      code: "NOT_META_VOTER",
+    });
+    await village.bring(B, 0n, ofSite("record of site 1"));
   });
 });

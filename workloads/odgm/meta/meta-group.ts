@@ -13,12 +13,14 @@ import { systemKey } from "#workloads/core/grid/store/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { refuse } from "../base/errors.ts";
-import type { CommandOutcome, Group, WantedGroup } from "../raft/group.ts";
+import { eraseGroup } from "../raft/erase-group.ts";
+import type { CommandOutcome, Group } from "../raft/group.ts";
 import { META_GROUP } from "../raft/group.ts";
 import type { GroupHost } from "../raft/host.ts";
 import { raftStatusOf } from "../raft/raft-status.ts";
 import type { MetaLog, ProposeOutcome } from "./meta-log.ts";
 import { MetaMachine } from "./meta-machine.ts";
+import { wantedGroupOf } from "./replicas.ts";
 import { contentDigest, decodeSpec, encodeSpec, withGeneration } from "./spec.ts";
 
 /** What a meta group runs on. */
@@ -27,11 +29,13 @@ export interface MetaGroupOptions {
   readonly store: Pick<Store, "get" | "commit">;
   readonly collection: string;
   readonly ordinal: number;
+  /** The identity that the store was formatted with. */
+  readonly identity: string;
   /** Generation, leader or members changed. */
   readonly onChange: () => void;
 }
 
-/** Ordinal of the member that founds the group. */
+/** Ordinal of the member that founds the group of a collection without sites. */
 const FOUNDER = 0;
 /** A founder leads within two elections. */
 const LEADING_MS = 5_000;
@@ -41,6 +45,8 @@ const LEADING_MS = 5_000;
  * ordinal 0 founds it alone, with the first generation; a member that a generation names as voter
  * joins when it is told of that generation, and leaves when the group has removed it. What the
  * first releases kept as a record of ordinal 0 is taken over when the group is founded.
+ *
+ * With sites, ordinal 0 may be gone for good, so the member that the proposer asks is the founder.
  */
 export class MetaGroup implements MetaLog {
   readonly #options: MetaGroupOptions;
@@ -50,6 +56,8 @@ export class MetaGroup implements MetaLog {
   #served: CollectionSpec | undefined;
   /** Proposals run one at a time, so that each is checked against the result of the last. */
   readonly #proposals = new SerialQueue();
+  /** Joining, leaving and founding run one at a time, because each has several durable steps. */
+  readonly #moves = new SerialQueue();
 
   constructor(options: MetaGroupOptions) {
     this.#options = options;
@@ -78,19 +86,23 @@ export class MetaGroup implements MetaLog {
   }
 
   /** This member serves `spec` from now on: it joins the group if that says so. */
-  async serve(spec: CollectionSpec): Promise<void> {
-    this.#served = spec;
-    if (this.#group === undefined && votersOf(spec).includes(this.#options.host.self)) {
-      await this.#mark(false);
-      this.#open(false);
-    }
-    await this.#leaveIfOut();
+  serve(spec: CollectionSpec): Promise<void> {
+    return this.#moves.run(async () => {
+      // The group that names this member again may be a new one, which `adopt` has founded.
+      await this.#leaveIfOut();
+      this.#served = spec;
+      if (this.#group === undefined && votersOf(spec).includes(this.#options.host.self)) {
+        await this.#mark(false);
+        this.#open(false);
+      }
+      await this.#leaveIfOut();
+    });
   }
 
   propose(expected: bigint, wanted: CollectionSpec): Promise<ProposeOutcome> {
     return this.#proposals.run(async () => {
       if (this.#group === undefined) {
-        this.#requireFounder();
+        this.#requireFounder(wanted, wanted.founder === this.#options.identity);
         // Only a proposer that expects no earlier generation may found the group.
         if (expected !== 0n) return { kind: "conflict", current: 0n };
         await this.#found();
@@ -113,7 +125,13 @@ export class MetaGroup implements MetaLog {
 
   adopt(spec: CollectionSpec): Promise<ProposeOutcome> {
     return this.#proposals.run(async () => {
-      if (this.#group === undefined) await this.#found();
+      await this.#moves.run(async () => {
+        await this.#leaveIfOut();
+        if (this.#group !== undefined) return;
+        this.#requireFounder(spec, true);
+        await eraseGroup(this.#options.host, META_GROUP);
+        await this.#found();
+      });
       const group = await this.#leading();
       if (group === undefined) return this.#notLeader();
       const current = this.#machine.committed;
@@ -148,14 +166,14 @@ export class MetaGroup implements MetaLog {
     await this.#options.store.commit([{ key: this.#markKey, value, index: 0 }]);
   }
 
-  #requireFounder(): void {
+  /** Throws NOT_META_VOTER unless this member may found a group for `spec`. */
+  #requireFounder(spec: CollectionSpec, mayFoundWithSites: boolean): void {
     const { ordinal } = this.#options;
-    if (ordinal === FOUNDER) return;
+    if (spec.sites.length === 0 ? ordinal === FOUNDER : mayFoundWithSites) return;
     throw refuse("NOT_META_VOTER", `ordinal ${ordinal} has no vote in the meta group`);
   }
 
   async #found(): Promise<void> {
-    this.#requireFounder();
     const { store } = this.#options;
     await this.#mark(true);
     this.#open(true);
@@ -191,7 +209,7 @@ export class MetaGroup implements MetaLog {
     const members = newest === undefined ? [] : votersOf(newest);
     // Before it knows any better, the group is the one that it is.
     if (newest !== undefined && members.length > 0) {
-      this.#group?.setWanted({ generation: newest.generation, members } satisfies WantedGroup);
+      this.#group?.setWanted(wantedGroupOf(newest, members));
     }
     this.#wake();
     this.#options.onChange();
@@ -209,16 +227,20 @@ export class MetaGroup implements MetaLog {
     const { self } = this.#options.host;
     const newest = this.#newest();
     if (newest === undefined || votersOf(newest).includes(self)) return false;
-    const config = this.#group?.view().config;
-    if (config === undefined) return true;
+    if (this.#group?.takesPart !== true) return true;
+    const { config } = this.#group.view();
     return ![...config.voters, ...config.outgoing, ...config.learners].includes(self);
   }
 
-  /** A replica whose group has let go of it ends. */
+  /** Deletes a replica whose group has let go of it, so that its log never meets another group. */
   async #leaveIfOut(): Promise<void> {
-    if (this.#group === undefined || !this.#isOut) return;
-    this.close();
-    await this.#options.store.commit([{ key: this.#markKey, value: undefined, index: 0 }]);
+    const { host, store } = this.#options;
+    const group = this.#group;
+    if (group === undefined || this.#served === undefined || !this.#isOut) return;
+    this.#group = undefined;
+    group.remove();
+    await new Promise<void>((resolve) => host.world.committer.whenDurable(resolve));
+    await store.commit([{ key: this.#markKey, value: undefined, index: 0 }]);
     this.#options.onChange();
   }
 

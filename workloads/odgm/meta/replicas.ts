@@ -4,10 +4,39 @@ import type {
   CollectionSpec,
   PartitionAssignment,
 } from "#api/gen/oaas-admin_pb.ts";
+import { siteFunctionsOf } from "#api/workload/odgm-sites.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+
+import type { WantedGroup } from "../raft/group.ts";
+
+/** Links between sites flap, and every change of leader pauses writes. */
+const SITE_PROBATION_MS = 30_000;
+
+/** What a generation wants of a Raft group with these voters, the preferred leader first. */
+export function wantedGroupOf(
+  { generation, sites }: { readonly generation: bigint; readonly sites: ArrayLike<unknown> },
+  members: readonly MemberId[],
+): WantedGroup {
+  const wanted = { generation, members };
+  return sites.length > 1 ? { ...wanted, probationMs: SITE_PROBATION_MS } : wanted;
+}
 
 /** The members that hold a partition and shall, the primary first. */
 export function replicasOf(spec: CollectionSpec, partition: number): readonly CollectionMember[] {
   return membersOf(spec, assignmentOf(spec, partition)?.members ?? []);
+}
+
+/**
+ * The replicas of a Raft partition in the order in which they shall lead. A site that lacks one of
+ * the class's functions comes last, because only the leader can run exclusive and stored calls.
+ */
+export function leadersInOrder(
+  spec: CollectionSpec,
+  partition: number,
+): readonly CollectionMember[] {
+  const rankOf = ({ ordinal }: CollectionMember): number =>
+    -siteFunctionsOf(spec, ordinal).filter(({ disabled }) => !disabled).length;
+  return replicasOf(spec, partition).toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** Those that are to go and hand over what they have. */

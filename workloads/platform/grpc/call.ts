@@ -51,7 +51,7 @@ export type OnCallEnd = (seen: {
 export interface CallOptions {
   readonly services: GrpcServices;
   readonly maxMessageBytes: number;
-  /** Why no call on this connection is served; undefined = all are. */
+  /** Why the call is not served; undefined = it is. */
   readonly refusal?: GrpcFailure | undefined;
   readonly onEnd?: OnCallEnd | undefined;
 }

@@ -2,6 +2,7 @@
 // is logged. What is refused here was never served, so nothing that holds data can be lost by it.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { siteOf } from "#api/workload/odgm-sites.ts";
 import { makeSlotTable } from "#workloads/core/grid/slots/index.ts";
 
 import { checkGrid, checkGridTransition } from "./grid-rules.ts";
@@ -9,6 +10,7 @@ import { checkConversion, checkConversionSteps } from "./conversion.ts";
 import { checkMoves, checkMoveSteps } from "./moves.ts";
 import type { SpecProblem } from "./problem.ts";
 import { invalid, unsupported } from "./problem.ts";
+import { checkSites, checkSiteSteps } from "./sites.ts";
 
 /** Partitions of one collection; the shard number in the store's keys leaves room for these. */
 export const PARTITIONS_MAX = 1 << 20;
@@ -19,6 +21,8 @@ const SHARD_TYPES: ReadonlySet<string> = new Set(["Basic", "Mst", "Raft"]);
 export function checkSpec(spec: CollectionSpec): SpecProblem | undefined {
   const count = spec.partitions.length;
   if (spec.collection === "") return invalid("collection is empty");
+  const sites = checkSites(spec);
+  if (sites !== undefined) return sites;
   if (spec.grid !== undefined) {
     if (count > 0) return invalid("a grid has no partitions of its own");
     return checkMembers(spec) ?? checkVoters(spec) ?? checkGrid(spec.grid, spec.package, checkSpec);
@@ -51,8 +55,8 @@ export function checkTransition(
     return checkGridTransition(current.grid, wanted.grid, checkTransition);
   }
   if (current.grid !== wanted.grid) return unsupported("changing between a grid and a collection");
-  const conversion = checkConversionSteps(current, wanted);
-  if (conversion !== undefined) return conversion;
+  const step = checkSiteSteps(current, wanted) ?? checkConversionSteps(current, wanted);
+  if (step !== undefined) return step;
   if (wanted.partitioning !== current.partitioning) return unsupported("changing the partitioning");
   // The operator disables a collection and sees that it is empty before it changes the rule.
   if (wanted.objectIds !== current.objectIds && !current.disabled) {
@@ -89,7 +93,9 @@ function lostReplica(current: CollectionSpec, wanted: CollectionSpec): SpecProbl
       const ordinal = ordinalOf(current, id);
       // Another store in its place: the loss of this one was accepted.
       const isReplaced = wanted.members.some((one) => one.ordinal === ordinal && one.id !== id);
-      if (kept.has(id) || isReplaced) continue;
+      // Its whole site has left the generation: an administrator has given the site up.
+      const isGivenUp = wanted.sites.length > 0 && siteOf(wanted, ordinal ?? 0) === undefined;
+      if (kept.has(id) || isReplaced || isGivenUp) continue;
       return unsupported(`taking partition ${partition} from member ${ordinal} at once`);
     }
   }

@@ -1,0 +1,51 @@
+// Which clients the mTLS ports of a member admit. Beside the identities of its pod's environment,
+// these are the programs of the generation's other sites, so adding a site restarts nothing.
+import { siteIdentityOf } from "#api/workload/odgm-sites.ts";
+import { clusterOfIdentity, mayAdminister, mayLink } from "#api/workload/peers.ts";
+import type { GrpcServer } from "#workloads/platform/index.ts";
+
+import type { Member } from "../member/member.ts";
+import type { MemberTls } from "./certificates.ts";
+
+/** Whether a client with this verified URI SAN may call the gRPC method with this path. */
+type Admission = (identity: string, path: string) => boolean;
+
+/** The identities in the pod's environment, and the other clusters as they are known now. */
+interface Trust extends Pick<MemberTls, "adminIdentity" | "linkIdentities"> {
+  readonly folder: Pick<MemberTls["folder"], "peers">;
+}
+
+/** Port 8082: the cluster's own operator may do everything, see `mayAdminister` for the others. */
+export function adminAdmission({ folder, adminIdentity }: Trust): Admission {
+  return (identity, path) => {
+    const method = path.slice(path.lastIndexOf("/") + 1);
+    return identity === adminIdentity || mayAdminister(folder.peers(), identity, method);
+  };
+}
+
+/** Port 8081: the members of all sites, and the gateways of their clusters. */
+export function linkAdmission(
+  { folder, linkIdentities }: Trust,
+  member: Pick<Member, "served">,
+): Admission {
+  const ownCluster = clusterOfIdentity(linkIdentities[0] ?? "");
+  return (identity) => {
+    if (linkIdentities.includes(identity)) return true;
+    const members = (member.served?.sites ?? []).map(siteIdentityOf);
+    if (clusterOfIdentity(identity) === ownCluster) return members.includes(identity);
+    return mayLink(folder.peers(), identity, members);
+  };
+}
+
+/** Closes the open connections of a site as soon as the generation no longer lists it. */
+export function readmitOnNewGenerations(
+  link: Pick<GrpcServer, "readmit">,
+  member: Pick<Member, "served" | "watch">,
+): void {
+  let { served } = member;
+  member.watch(() => {
+    if (member.served === served) return;
+    served = member.served;
+    link.readmit();
+  });
+}
