@@ -355,7 +355,7 @@ spec:
                         minLength: 1
                         maxLength: 63
                       ifLost:
-                        description: What its permanent loss would cost, as the data is placed now.
+                        description: The cost of losing this site for good, as the data is placed now.
                         type: string
                         enum:
                           - Nothing

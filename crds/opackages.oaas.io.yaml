@@ -3760,7 +3760,7 @@ spec:
                               pattern: ^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?):[0-9]{1,5}$
                               maxLength: 260
                             ifLost:
-                              description: What its permanent loss would cost, as the data is placed now.
+                              description: The cost of losing this site for good, as the data is placed now.
                               type: string
                               enum:
                                 - Nothing

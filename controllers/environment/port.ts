@@ -1,3 +1,4 @@
+// The port through which the Environment controller learns about other clusters.
 import type { Environment } from "#api/oaas/v1alpha1/index.ts";
 import type { Source } from "#controllers/runtime/index.ts";
 

@@ -218,7 +218,7 @@ export interface GroupSiteStatus {
    * while all have caught up.
    */
   readonly lagEntries?: Int64;
-  /** What its permanent loss would cost, as the data is placed now. */
+  /** The cost of losing this site for good, as the data is placed now. */
   readonly ifLost?: SiteLoss;
 }
 

@@ -531,7 +531,7 @@ export interface DeploymentSiteStatus {
   readonly replicas?: Int32;
   /** Raft partitions that it leads. */
   readonly leaders?: Int32;
-  /** What its permanent loss would cost, as the data is placed now. */
+  /** The cost of losing this site for good, as the data is placed now. */
   readonly ifLost?: SiteLoss;
   /** The gatewayAddress of its Environment. */
   readonly gatewayAddress?: HostPort;

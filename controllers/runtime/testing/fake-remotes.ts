@@ -1,7 +1,3 @@
-// Other clusters without watches or delays, for tests and simulations of controllers that use a
-// RemotePort. A cluster is a map of objects. For faults of requests, give `Remotes` a cluster whose
-// transport is a FakeApiServer.
-
 import { isDeepStrictEqual } from "node:util";
 
 import { assert } from "#api/base/index.ts";
@@ -14,7 +10,11 @@ import { describeObject, isOfKind, keyOf, keyText } from "../kinds/kind.ts";
 import type { RemoteClusters, RemoteNamespace, RemotePort, RemoteUse } from "../remote/port.ts";
 import { unknownCluster } from "../remote/port.ts";
 
-/** See the head of this file. */
+/**
+ * Other clusters without watches or delays, for tests and simulations of controllers that use a
+ * RemotePort. A cluster is a map of objects. For faults of requests, give `Remotes` a cluster whose
+ * transport is a FakeApiServer.
+ */
 export class FakeRemotes implements RemoteClusters {
   /** Every write that succeeded, in order. */
   readonly writes: RemoteWrite[] = [];

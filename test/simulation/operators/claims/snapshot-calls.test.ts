@@ -10,6 +10,7 @@ import {
 import { VOLUME_FEATURES } from "#api/workload/volume-features.ts";
 import { NO_ROOM, SNAPSHOTS_MAX } from "#api/workload/volume-snapshots.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
+import type { KubeObject } from "#controllers/runtime/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { mapSnapshots } from "#workloads/csi-driver/controller/map-snapshots.ts";
 import { controllerService } from "#workloads/csi-driver/controller/service.ts";
@@ -247,7 +248,7 @@ describe("CreateVolume with a source", () => {
       kind: "RawstorVolume",
       metadata: adopter,
       spec: { size: "1Gi", volumeId: id },
-    });
+    } as KubeObject);
     await world.wait();
     await world.end();
     const copy = { ...COPY, namespace: SHOP };
