@@ -44,13 +44,6 @@ const LOADS: readonly Load[] = [
   { rw: "randwrite", bs: "4k", depth: 32, sync: true },
 ];
 
-/** Not measured. V8 optimizes the code of driver and targets during their first requests. */
-const WARM_UP: readonly Load[] = [
-  { rw: "randwrite", bs: "4k", depth: 32 },
-  { rw: "randread", bs: "4k", depth: 32 },
-];
-const WARM_UP_SECONDS = "5";
-
 /** What is loaded, past the cache of this machine, which would hide what is behind it. */
 interface Place {
   readonly name: PlaceName;
@@ -183,9 +176,6 @@ try {
     console.error(`filling ${name}: ${path}`);
     const what = ["if=/dev/urandom", `of=${path}`, "bs=1M", `count=${SIZE_MIB}`];
     await run("dd", [...what, "conv=notrunc,fsync"]);
-  }
-  for (const place of places) {
-    for (const load of WARM_UP) await measure(place, load, WARM_UP_SECONDS);
   }
   for (const load of LOADS) await compare(places, load, Number(values.rounds), values.seconds);
 } finally {
