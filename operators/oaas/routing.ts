@@ -57,7 +57,7 @@ export class Routing {
   readonly #view: CacheView;
   readonly #written: CacheView;
   readonly #served: ServedGenerations;
-  /** True while `keep` runs. A later update would open connections that nobody closes. */
+  /** True while `keep` runs. A later update would open connections that stay open. */
   #isKeeping = false;
   #scheduled = false;
 

@@ -1,4 +1,4 @@
-# Zenoh does not identify callers: whoever reaches this port can call every class without rules.
+# Zenoh does not identify callers: any client of this port can call every class without rules.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -68,8 +68,8 @@ export type MemberAddress = Pick<MemberTarget, "address" | "identity">;
 /**
  * A connection to one member. `onChange` fires after every change of `view`.
  *
- * A member of another cluster is reached through that cluster's relay. Its absence must delay
- * nobody: `heard` does not wait for it, and calls fail at once while its watch is down.
+ * A member of another cluster is reached through that cluster's relay. Its absence delays no
+ * pass: `heard` does not wait for it, and calls fail at once while its watch is down.
  */
 export class MemberClient {
   readonly target: MemberAddress;

@@ -65,15 +65,15 @@ afterAll(async () => {
 describe("the relay program", () => {
   let relay: RelayProgram;
   let listed: Awaited<ReturnType<typeof member>>;
-  let nobody: string;
+  let unused: string;
 
   const refusals = (reason: Refusal): Promise<number> =>
     relay.metric(`oaas_relay_connections_refused_total{reason="${reason}"}`);
 
   beforeAll(async () => {
     listed = await member();
-    nobody = `127.0.0.1:${await freePort()}`;
-    relay = await startRelayProgram([listed.address, nobody]);
+    unused = `127.0.0.1:${await freePort()}`;
+    relay = await startRelayProgram([listed.address, unused]);
   });
 
   afterAll(() => relay.kill());
@@ -94,12 +94,12 @@ describe("the relay program", () => {
     early.socket.write(other.hello);
     await early.closed;
     expect([other.seen.connections, await refusals("unlisted")]).toEqual([0, 1]);
-    relay.list([listed.address, nobody, other.address]);
+    relay.list([listed.address, unused, other.address]);
     await waitUntil(async () => (await relay.metric("oaas_relay_targets")) === 3, soon("the list"));
     const client = await clientAt(relay.port);
     client.socket.write(other.hello);
     await client.echoed(other.hello);
-    relay.list([listed.address, nobody]);
+    relay.list([listed.address, unused]);
     await client.closed;
     expect(await refusals("unlisted")).toBe(2);
   });
@@ -108,7 +108,7 @@ describe("the relay program", () => {
     ["malformed", () => Promise.resolve(Buffer.from("GET / HTTP/1.1\r\n\r\n"))],
     ["oversized", () => Promise.resolve(Buffer.of(22, 3, 1, 255, 255))],
     ["nameless", () => helloOf("")],
-    ["unreachable", () => helloOf(relayServerName(nobody) ?? "")],
+    ["unreachable", () => helloOf(relayServerName(unused) ?? "")],
   ])("closes and counts a connection as %s", async (reason, bytes) => {
     const first = await bytes();
     const { socket, closed } = await clientAt(relay.port);
