@@ -417,6 +417,14 @@ describe("deletion", () => {
     expect(hub.remotes.list("b", RUNTIMES)).toHaveLength(how === "answers" ? 0 : 1);
   });
 
+  it("with orphans keeps the runtimes of all clusters", async () => {
+    const hub = await deployed(THREE);
+    hub.server.userDelete(PACKAGES, KEY, "Orphan");
+    await hub.settled();
+    expect(hub.server.readAll(PACKAGES)).toEqual([]);
+    expect([hub.sites.length, hub.runtimes]).toEqual([3, ["hub", "a", "b"]]);
+  });
+
   it("of a deployment reaches a site that was away", async () => {
     const hub = await deployed(THREE);
     hub.remotes.setProblem("b", AWAY);

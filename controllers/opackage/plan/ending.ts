@@ -1,7 +1,7 @@
 // The deletion of a package. The garbage collector removes what is in this cluster. The finalizer
 // waits for the packages that depend on it, and deletes what is in other clusters.
 
-import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
+import { ANNOTATIONS, LABELS, REASONS } from "#api/meta/index.ts";
 import { GIVE_UP_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
 
 import type { ObservedPackage } from "./observed.ts";
@@ -38,6 +38,7 @@ export function planEnding(observed: ObservedPackage): Ending {
     const told = `served until these packages no longer depend on it: ${users.join(", ")}`;
     return { kind: "waiting", reason: REASONS.InUse, message, told, calls: [] };
   }
+  if (observed.clusterUid !== undefined && isOrphaning(observed)) return { kind: "done" };
   const calls = planRemote(observed, []);
   const held = remoteRuntimesOf(observed, []).map(({ environment }) => environment);
   const left = [...new Set([...held, ...calls.map(({ cluster }) => cluster)])];
@@ -52,4 +53,18 @@ export function planEnding(observed: ObservedPackage): Ending {
       : `waiting to delete its objects in ${away.join(", ")}; ${WAYS_OUT}`;
   const reason = away.length === 0 ? REASONS.Deleting : REASONS.Unreachable;
   return { kind: "waiting", reason, message, told: message, calls };
+}
+
+/**
+ * True for a deletion with `--cascade=orphan`. The garbage collector releases the children in this
+ * cluster before it removes the finalizer `orphan`, which a pass may never see.
+ */
+function isOrphaning(observed: ObservedPackage): boolean {
+  if (observed.package.metadata.finalizers?.includes("orphan") === true) return true;
+  const local = observed.runtimes.filter(
+    ({ metadata }) => metadata.labels?.[LABELS.remotePackage] === undefined,
+  );
+  return [...(observed.groups ?? []), ...local].some(
+    ({ metadata }) => (metadata.ownerReferences ?? []).length === 0,
+  );
 }
