@@ -363,6 +363,17 @@ describe("a deployment with one site", () => {
     expect(hub.sites).toEqual(["hub Active", "a Draining"]);
   });
 
+  it.each(["a", "a b"])("does not move to %s once its Environment is deleted", async (names) => {
+    const hub = await deployed({ environments: ["hub"], shardType: "Raft" });
+    hub.server.userDelete(ENVIRONMENTS, { namespace: "", name: "hub" });
+    await hub.apply({ environments: names.split(" "), shardType: "Raft" });
+    expect([hub.group, hub.runtimes]).toEqual([undefined, ["hub"]]);
+    expect(hub.condition("Stalled")?.message).toContain("Environment hub, which is gone");
+    hub.server.userApply(ENVIRONMENTS, objectOf("Environment", { name: "hub" }, {}));
+    await hub.settled();
+    expect(hub.sites.at(-1)).toBe("hub Draining");
+  });
+
   it("refuses to move Basic data to another cluster", async () => {
     const hub = await deployed({ environments: ["hub"] });
     await hub.apply({ environments: ["a"] });

@@ -34,7 +34,12 @@ import { RELATED_CLASSES_MAX, relatedClassesOf } from "./related.ts";
 import { resolveClass } from "./resolve.ts";
 import type { Resolution } from "./resolve.ts";
 import { withShardLimit } from "./shards.ts";
-import { displacedProblems, siteProblems, strandedProblems } from "./site-problems.ts";
+import {
+  displacedProblems,
+  siteProblems,
+  strandedProblems,
+  undrainableProblems,
+} from "./site-problems.ts";
 import type { Site, SitesPlan } from "./sites.ts";
 import { planSites, sitesInputOf } from "./sites.ts";
 import { classReference, findFunction, scopeOf } from "./validate.ts";
@@ -147,6 +152,7 @@ function planDeployment(
       ...relatedProblems(related, path),
       ...displacedProblems(observed, existing, path),
       ...strandedProblems({ deployment, path }, existing, placed.places),
+      ...undrainableProblems(observed, { deployment, path }, existing, placed.places),
       ...siteProblems(observed, { deployment, path, data }, placed),
       ...(data?.problems ?? []),
     ],

@@ -98,6 +98,28 @@ export function strandedProblems(
   });
 }
 
+/**
+ * Runtimes that would have to drain, but whose Environment is gone. Without it they cannot join a
+ * group, and would be pruned with their data.
+ */
+export function undrainableProblems(
+  { clusterUid }: ObservedPackage,
+  { deployment, path }: Omit<Subject, "data">,
+  existing: readonly ClassRuntime[],
+  places: readonly Place[],
+): readonly Problem[] {
+  const listed = effectiveMembers(deployment).map(({ environment }) => environment);
+  const isRemote = places.some(({ name, remote }) => remote && listed.includes(name));
+  if (clusterUid === undefined || (listed.length <= 1 && !isRemote)) return [];
+  return existing.flatMap(({ spec: { environment: name = DEFAULT_ENVIRONMENT } }) => {
+    if (listed.includes(name) || places.some((place) => place.name === name)) return [];
+    const message =
+      `the deployment has data in Environment ${name}, which is gone; create it again, and keep ` +
+      "it until the data has moved";
+    return [invalid(path, message)];
+  });
+}
+
 function previewProblems({ deployment, path }: Subject, placed: SitesPlan): readonly Problem[] {
   const list = `${path}.${deployment.members === undefined ? "environments" : "members"}`;
   const found = effectiveMembers(deployment).flatMap(({ environment }, i) => {
