@@ -270,6 +270,22 @@ describe("a deployment with three sites", () => {
     expect(hub.remotes.writes.slice(writes).map(({ cluster }) => cluster)).toEqual(["a"]);
   });
 
+  it.each<Partial<GroupSiteStatus>>([
+    { state: "Draining", ifLost: "Nothing" },
+    { state: "Removed" },
+  ])("keeps a local site that is given up until the group reports %j", async (row) => {
+    const hub = await deployed(THREE);
+    await hub.answer({ hub: { state: "Draining", ifLost: "Nothing" } });
+    const before = hub.server.readAll(RUNTIMES);
+    await hub.giveUp("hub");
+    expect(hub.sites).toEqual(["hub Lost", "a Active", "b Active"]);
+    await hub.answer({ hub: { state: "Draining", message: "the generation is not known" } });
+    await hub.answer({ hub: { state: "Refused", ifLost: "Data", nodes: 2 } });
+    expect(hub.server.readAll(RUNTIMES)).toEqual(before);
+    await hub.answer({ hub: row });
+    expect(hub.runtimes).toEqual(["a", "b"]);
+  });
+
   it("reports the group's refusal at the field of the package", async () => {
     const members = ["a", "b"].map((environment, i) => ({ id: i + 1, environment, maxShards: 1 }));
     const hub = await deployed({ members: members.toReversed(), partitions: 4 });

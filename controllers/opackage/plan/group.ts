@@ -78,17 +78,36 @@ export function planGroup(
   return { name: groupName(key, deployment.name), spec, existing: group };
 }
 
-/** The sites that need a ClassRuntime, each with what its group has decided. */
+/**
+ * The sites that need a ClassRuntime, each with what its group has decided. A site of this cluster
+ * that was given up gets no orders, and keeps its runtime while that may hold the only copy.
+ */
 export function runtimeTargetsOf(
   { sites }: SitesPlan,
   group: GroupPlan | undefined,
 ): readonly (Site & { readonly orders: SiteOrders | undefined })[] {
   return sites
-    .filter(({ state, isRemoved }) => state !== "Lost" && !isRemoved)
+    .filter((site) => !site.isRemoved && (site.state !== "Lost" || isKept(site, group?.existing)))
     .map((site) => {
+      if (site.state === "Lost") return { ...site, orders: undefined };
       const orders = group && siteOrdersOf(group.spec, group.existing?.status, site.place.name);
       return { ...site, orders };
     });
+}
+
+/**
+ * True until the group has found that it can do without this lost site. That is before `Removed`,
+ * because `Adopt` waits for the site's pods to go. A row has `ifLost` once the generation is known.
+ */
+function isKept({ place, existing }: Site, group: OdgmGroup | undefined): boolean {
+  if (place.remote || existing === undefined) return false;
+  if (group === undefined) return true;
+  const told = group.spec.sites.find(({ environment }) => environment === place.name);
+  const row = group.status?.sites?.find(({ environment }) => environment === place.name);
+  const isCurrent =
+    told?.state === "Lost" && group.status?.observedGeneration === group.metadata.generation;
+  const isDispensable = row?.state === "Draining" && (row.ifLost ?? "Data") !== "Data";
+  return !(isCurrent && isDispensable);
 }
 
 /** The sites that suit requirements.locality best; none if it does not tell them apart. */
