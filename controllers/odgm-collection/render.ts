@@ -46,7 +46,7 @@ import type { Observed } from "./plan/observed.ts";
 import { firstOrdinal } from "./plan/ordinals.ts";
 import type { CollectionPlan } from "./plan/plan.ts";
 import { collectionIdentity, gatewayIdentity, operatorIdentity } from "./plan/san.ts";
-import { awaitsOrdinals } from "./plan/site/refusal.ts";
+import { withholdsPods } from "./plan/site/refusal.ts";
 
 /** Settings of the operator. */
 export interface CollectionDefaults {
@@ -354,7 +354,7 @@ function renderStatefulSet(context: Context): Rendered {
     name: names.statefulSet,
     namespace: metadata.namespace,
     labels,
-    replicas: awaitsOrdinals(observed) ? 0 : plan.nodes,
+    replicas: withholdsPods(observed) ? 0 : plan.nodes,
     firstOrdinal: firstOrdinal(observed),
     serviceName: names.peers,
     selector,

@@ -23,12 +23,20 @@ export function siteOfStores(observed: Observed): number | undefined {
   return ordinal === undefined ? undefined : siteNumberOf(ordinal);
 }
 
-/**
- * True until the StatefulSet shows the site's `ordinals.start`, which an API server may drop. It
- * has no replicas meanwhile, so that no pod or claim gets an ordinal of site 0.
- */
+/** True until the StatefulSet shows the site's `ordinals.start`, which an API server may drop. */
 export function awaitsOrdinals(observed: Observed): boolean {
   return ownSite(observed) > 0 && observed.set?.firstOrdinal !== firstOrdinal(observed);
+}
+
+/**
+ * True while the StatefulSet must have no replicas, so that no pod or claim gets an ordinal of site
+ * 0. Pods that have outlived their StatefulSet prove that the API server keeps `ordinals.start`.
+ */
+export function withholdsPods(observed: Observed): boolean {
+  const { set, pods } = observed;
+  const hasOrphans =
+    set === undefined && pods.some(({ ordinal }) => isOwnOrdinal(observed, ordinal));
+  return awaitsOrdinals(observed) && !hasOrphans;
 }
 
 /** Why nothing may be touched, as far as sites are concerned. */

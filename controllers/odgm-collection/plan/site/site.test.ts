@@ -98,6 +98,15 @@ describe("ordinals.start", () => {
     expect(statefulSetOf(kept)).toMatchObject({ spec: { replicas: 1 } });
   });
 
+  it("keeps the pods of a StatefulSet that was deleted without them", () => {
+    const identity = recordOf(256, { kind: "formatted", incarnation: "a" });
+    const pod = { name: "p", uid: "p", ready: true, revision: "1", deleting: false };
+    const setFor = (ordinal: number): unknown =>
+      statefulSetOf(observe({ group: GROUP }, { identity, pods: [{ ...pod, ordinal }] }));
+    expect(setFor(256)).toMatchObject({ spec: { replicas: 1, ordinals: { start: 256 } } });
+    expect(setFor(0)).toMatchObject({ spec: { replicas: 0 } });
+  });
+
   it("is not needed by site 0, so an existing collection keeps its StatefulSet", () => {
     const had = {
       identity: recordOf(0, { kind: "formatted", incarnation: "a" }),
