@@ -82,6 +82,16 @@ describe("a group", () => {
     expect(placement(world)).toEqual(["a b c"]);
   });
 
+  it("makes retained stores site 0, although an empty site is listed first", () => {
+    const world = worldOf("b a");
+    world.startAlone("a", 1);
+    world.site("a").retain();
+    world.rounds(10);
+    expect(row(world, "a")).toMatchObject({ number: 0, members: [0] });
+    expect(row(world, "b")?.message).toMatch(/belong to site 0, which is a/);
+    expect([...world.violations]).toEqual([]);
+  });
+
   it("keeps the pods that a site has for its partitions and not for their replicas", () => {
     const world = worldOf("a b", { replicas: 1, partitions: 6 });
     world.startAlone("a", 1, 2);

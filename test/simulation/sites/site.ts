@@ -71,6 +71,13 @@ export class SimSite {
     this.#replicas = undefined;
   }
 
+  /** Deletes its OdgmCollection, and keeps its claims and its record. */
+  retain(): void {
+    for (const disk of this.#around.fleet.disksOf(this.name)) disk.isRunning = false;
+    this.collection = undefined;
+    this.#replicas = undefined;
+  }
+
   /** Annotates its OdgmCollection. */
   acceptLoss(incarnation: string): void {
     const { collection } = this;

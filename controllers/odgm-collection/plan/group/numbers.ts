@@ -87,10 +87,13 @@ export function claimOf(site: ObservedSite): number | undefined {
   return collection.status?.site?.number ?? collection.spec.group?.site ?? 0;
 }
 
+/** Stores that have served weigh most, then those that an earlier collection has left behind. */
 function weightOf(site: ObservedSite): number {
   const collection = collectionOf(site);
   if (collection === undefined) return 0;
-  return collection.status?.assignmentGeneration === undefined ? 1 : 2;
+  const { status, metadata } = collection;
+  if (status?.assignmentGeneration !== undefined) return 3;
+  return status?.site !== undefined && status.site.identity !== metadata.uid ? 2 : 1;
 }
 
 /** Every site was seen, and none can have served a generation with sites. */
@@ -99,7 +102,8 @@ function hasNoSitesYet({ group, sites }: ObservedSites): boolean {
   return sites.every((site) => {
     const collection = collectionOf(site);
     if (collection === undefined) return site.view.kind === "absent" || site.spec.state === "Lost";
-    return collection.spec.group === undefined || weightOf(site) === 1;
+    const { spec, status } = collection;
+    return spec.group === undefined || status?.assignmentGeneration === undefined;
   });
 }
 
