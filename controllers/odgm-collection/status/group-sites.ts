@@ -150,7 +150,7 @@ function leavingState(plan: GroupPlan, site: PlannedSite): State {
   if (site.number === undefined && isCertain) return { state: "Removed" };
   if (current === undefined) return { state: "Draining", message: "the generation is not known" };
   const count = replicasOf(plan, site).length;
-  const moving = plan.groups.find(({ settled }) => !settled)?.message;
+  const moving = site.roster.objection ?? plan.groups.find(({ settled }) => !settled)?.message;
   const what =
     count === 0 ? "it is leaving the generation" : `it holds ${counted(count, "replica")}`;
   return { state: "Draining", message: moving === undefined ? what : `${what}; ${moving}` };

@@ -212,6 +212,41 @@ describe("a store of another history", () => {
   });
 });
 
+describe("a Raft site whose namespace was deleted", () => {
+  it("gets new stores while every partition keeps a majority", () => {
+    const world = running("a b c");
+    world.site("b").wipe();
+    expect(placement(settled(world))).toEqual(["a b c"]);
+  });
+
+  it.each([
+    ["the only copy", 1],
+    ["the majority", 3],
+  ])("stalls the group if it held %s", (_what, replicas) => {
+    const world = running("a b", { replicas });
+    const before = world.fleet.committed;
+    world.site("a").wipe();
+    const calls = callsDuring(world, () => world.rounds(15));
+    expect(calls.filter((call) => call.startsWith("hub"))).toEqual([]);
+    expect(world.fleet.committed).toBe(before);
+    expect(row(world, "a")?.message).toMatch(/bring its volume back, or .*accept-data-loss=store-/);
+    expect(world.condition("Stalled")).toBe("True");
+  });
+
+  it("starts empty once the loss of the only copy is accepted", () => {
+    const world = running("a b", { replicas: 1 });
+    const incarnation = world.fleet.committed?.members[0]?.incarnation ?? "";
+    world.site("a").wipe();
+    world.rounds(15);
+    world.site("a").acceptLoss(incarnation);
+    world.rounds(10);
+    const members = world.fleet.committed?.members.map((member) => member.incarnation);
+    expect(members).toHaveLength(2);
+    expect(members).not.toContain(incarnation);
+    expect(world.condition("Stalled")).toBeUndefined();
+  });
+});
+
 describe("what returns changes nothing", () => {
   it("a hub that does not list every site", () => {
     const world = running("a b c");

@@ -78,6 +78,16 @@ export class SimSite {
     this.#replicas = undefined;
   }
 
+  /** Its namespace is deleted, with the record and the claims. */
+  wipe(): void {
+    const { fleet } = this.#around;
+    for (const { site, ordinal } of fleet.disksOf(this.name)) {
+      fleet.disks.delete(addressOf(site, ordinal));
+    }
+    this.retain();
+    this.#record = undefined;
+  }
+
   /** Annotates its OdgmCollection. */
   acceptLoss(incarnation: string): void {
     const { collection } = this;

@@ -1,10 +1,11 @@
 // What is lost with sites, as the data is placed now.
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { RaftRole } from "#api/gen/oaas-admin_pb.ts";
 import type { SiteLoss } from "#api/oaas/v1alpha1/index.ts";
 import { siteNumberOf } from "#api/workload/odgm-sites.ts";
 
 import type { Known } from "../meta.ts";
+import type { ObservedGroup } from "./observed.ts";
 
 /**
  * The cost of losing these sites together. A Raft group that is moving counts with the wanted
@@ -31,6 +32,15 @@ export function lossOf(
     partitions.some(({ members }) => losesQuorum(members, goneIds)) ||
     reported.some((voters) => losesQuorum(voters, goneStores));
   return isFatal ? "Data" : "Nothing";
+}
+
+/** True if the member's ordinal answers with an empty store, or with another one. */
+export function hasLostStore(
+  { members }: ObservedGroup,
+  { ordinal, incarnation }: CollectionMember,
+): boolean {
+  const seen = members.get(ordinal);
+  return seen?.kind === "known" && seen.status.incarnation !== incarnation;
 }
 
 /** True if no majority of the voters remains without those that are gone. */

@@ -164,6 +164,10 @@ function planStep(picture: Picture): Step {
     if ("obstacle" in adoption) {
       return waiting(REASONS.WaitingForData, `the generation cannot change: ${adoption.obstacle}`);
     }
+    if (areVotersExpected(sites, current)) {
+      const message = "the generation cannot change until a voter returns or its loss is accepted";
+      return waiting(REASONS.WaitingForData, message);
+    }
     const { target } = adoption;
     const message = `the meta group is being restored at member ${target.ordinal}`;
     return {
@@ -179,6 +183,13 @@ function planStep(picture: Picture): Step {
   const message = `bringing generation ${current.generation} to ${behind.length} members`;
   const applying = behind.length === 0 ? undefined : { reason: REASONS.Progressing, message };
   return { calls: [...step.calls, ...behind], progress: step.progress ?? applying };
+}
+
+/** No voter's store was replaced or given up, so their volumes may return with the meta group. */
+function areVotersExpected(sites: readonly PlannedSite[], served: CollectionSpec): boolean {
+  const kept = sites.flatMap(({ roster }) => roster.members).map(({ incarnation }) => incarnation);
+  const voters = served.members.filter(({ id }) => served.metaVoters.includes(id));
+  return voters.length > 0 && voters.every(({ incarnation }) => kept.includes(incarnation));
 }
 
 /** The first generation has all sites, and is always proposed to the same member. */

@@ -12,6 +12,7 @@ import type { GroupSeen } from "../groups.ts";
 import { memberWord } from "../groups.ts";
 import type { History } from "./history.ts";
 import { founderOf } from "./history.ts";
+import { hasLostStore, losesQuorum } from "./losses.ts";
 import type { NumberedSite } from "./numbers.ts";
 import { claimOf, emptyItAdvice } from "./numbers.ts";
 import type { ObservedGroup } from "./observed.ts";
@@ -67,7 +68,9 @@ export function planRoster(input: RosterInput, site: NumberedSite, nodes: number
   });
   const messageOf = (kind: Verdict["kind"]): string | undefined =>
     entries.flatMap(({ verdict, ordinal }) =>
-      verdict.kind !== "admitted" && verdict.kind === kind && wanted.includes(ordinal)
+      verdict.kind !== "admitted" &&
+      verdict.kind === kind &&
+      (kind === "refused" || wanted.includes(ordinal))
         ? [verdict.message]
         : [],
     )[0];
@@ -119,7 +122,7 @@ interface Place {
 }
 
 function judge(input: RosterInput, site: NumberedSite, { ordinal, before, store }: Place): Verdict {
-  const { observed, history, current } = input;
+  const { observed, history } = input;
   const awaited = (message: string): Verdict => ({ kind: "awaited", message });
   const refused = (message: string): Verdict => ({ kind: "refused", message });
   const { incarnation, state } = store ?? {};
@@ -139,14 +142,35 @@ function judge(input: RosterInput, site: NumberedSite, { ordinal, before, store 
     return refused(`member ${ordinal} serves another history of this class: ${advice}`);
   }
   if (!status.servesSites) return awaited(`member ${ordinal} runs an image without sites`);
-  const isNeeded = before !== undefined && current?.shardType !== "Raft" && holds(input, before);
-  if (isNeeded && !isLossAccepted(input, site, before)) {
+  if (
+    before !== undefined &&
+    isNeeded(input, site, before) &&
+    !isLossAccepted(input, site, before)
+  ) {
     return refused(
       `member ${ordinal} held partitions as incarnation ${before.incarnation}: bring its volume ` +
         `back, or set the annotation ${ACCEPT_DATA_LOSS}=${before.incarnation} on the OdgmGroup`,
     );
   }
   return { kind: "admitted", incarnation };
+}
+
+/**
+ * True if data goes with this member's store. A Raft partition does without it while a majority of
+ * its stores remains; a site that has lost its record has lost all its stores at once.
+ */
+function isNeeded(input: RosterInput, site: NumberedSite, member: CollectionMember): boolean {
+  const { observed, current } = input;
+  if (current?.shardType !== "Raft") return holds(input, member);
+  const recorded = publishedStores(site)?.map(({ incarnation }) => incarnation) ?? [];
+  const gone = [
+    ...membersOf(current, site.number).filter(({ incarnation }) => !recorded.includes(incarnation)),
+    ...current.members.filter((one) => hasLostStore(observed, one)),
+  ];
+  const goneIds = new Set(gone.map(({ id }) => id));
+  return current.partitions.some(
+    ({ members }) => members.includes(member.id) && losesQuorum(members, goneIds),
+  );
 }
 
 /** The annotation counts on the OdgmGroup and on the site's OdgmCollection. */
