@@ -4,7 +4,7 @@ import type { GroupSiteState, GroupSiteStatus } from "#api/oaas/v1alpha1/index.t
 import { siteNumberOf } from "#api/workload/odgm-sites.ts";
 import { counted } from "#controllers/objects/index.ts";
 
-import { lossOf } from "../plan/group/losses.ts";
+import { presentLossOf } from "../plan/group/losses.ts";
 import { isActive } from "../plan/group/observed.ts";
 import type { GroupPlan } from "../plan/group/plan.ts";
 import type { PlannedSite } from "../plan/group/proposal.ts";
@@ -71,7 +71,7 @@ function holdings(plan: GroupPlan, site: PlannedSite): Holdings {
     ...(current.shardType === "Raft" ? { leaders: led.length } : {}),
     voters: members.filter(({ id }) => current.metaVoters.includes(id)).length,
     ...(lagEntries === 0 ? {} : { lagEntries }),
-    ifLost: lossOf(current, history.known, new Set([site.number])),
+    ifLost: presentLossOf(observed, current, history.known, site.number),
   };
 }
 

@@ -1,6 +1,7 @@
 // What the OdgmGroup does, in scripted runs. Many seeds: `npm run sim -- sites`.
 import { describe, expect, it } from "@jest/globals";
 
+import { ShardState } from "#api/gen/oaas-admin_pb.ts";
 import type { GroupSiteStatus, OdgmGroupSpec } from "#api/oaas/v1alpha1/index.ts";
 import { siteOf } from "#api/workload/odgm-sites.ts";
 
@@ -135,6 +136,34 @@ describe("a group", () => {
     world.rounds(6);
     const urls = world.fleet.committed?.sites.map(({ functions }) => functions[0]?.url);
     expect(urls).toEqual(["http://add-1:8080", "http://add-2:8080", "http://add-2:8080"]);
+  });
+});
+
+describe("the cost of losing a site", () => {
+  function costs(world: SitesWorld): string | undefined {
+    world.hub.reconcile();
+    return world.hub.group.status?.sites?.map(({ ifLost }) => ifLost).join(" ");
+  }
+
+  it("does not count on an Mst replica that is still copying", () => {
+    const world = running("a b", { shardType: "Mst", replicas: 2 });
+    const disk = world.fleet.claim("b", 256);
+    const status = world.fleet.status(disk);
+    const shards = status.shards.map((shard) => ({ ...shard, state: ShardState.STARTING }));
+    disk.frozen = { ...status, shards };
+    expect(costs(world)).toBe("Data RecentWrites");
+    expect(world.condition("SurvivesSiteLoss")).toBe("False");
+  });
+
+  it("does not count on a Raft voter that has lost its store, until another one votes", () => {
+    const world = running("a b c");
+    const before = world.fleet.committed;
+    world.fleet.claim("c", 512).store.wipe();
+    expect(costs(world)).toBe("Data Data Nothing");
+    for (let round = 0; round < 10 && world.fleet.committed === before; round += 1) world.rounds(1);
+    expect(world.fleet.committed).not.toBe(before);
+    expect(costs(world)).toBe("Data Data Nothing");
+    expect(costs(settled(world))).toBe("Nothing Nothing Nothing");
   });
 });
 

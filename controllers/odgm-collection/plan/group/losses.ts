@@ -1,6 +1,10 @@
 // What is lost with sites, as the data is placed now.
-import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { RaftRole } from "#api/gen/oaas-admin_pb.ts";
+import type {
+  CollectionMember,
+  CollectionSpec,
+  PartitionAssignment,
+} from "#api/gen/oaas-admin_pb.ts";
+import { RaftRole, ShardState } from "#api/gen/oaas-admin_pb.ts";
 import type { SiteLoss } from "#api/oaas/v1alpha1/index.ts";
 import { siteNumberOf } from "#api/workload/odgm-sites.ts";
 
@@ -25,13 +29,58 @@ export function lossOf(
     const holders = partitions.flatMap(({ members, retiring }) => [...members, ...retiring]);
     return holders.some((id) => goneIds.has(id)) ? "RecentWrites" : "Nothing";
   }
-  const reported = known
-    .flatMap(({ status }) => status.shards)
-    .flatMap(({ raft }) => (raft?.role === RaftRole.LEADER ? [raft.voters, raft.outgoing] : []));
   const isFatal =
     partitions.some(({ members }) => losesQuorum(members, goneIds)) ||
-    reported.some((voters) => losesQuorum(voters, goneStores));
+    reportedVoters(known).some((voters) => losesQuorum(voters, goneStores));
   return isFatal ? "Data" : "Nothing";
+}
+
+/** The cost of losing one site now: replicas that are known to hold no data count as gone. */
+export function presentLossOf(
+  observed: ObservedGroup,
+  generation: CollectionSpec,
+  known: readonly Known[],
+  site: number | undefined,
+): SiteLoss {
+  const { shardType, partitions, members } = generation;
+  const isThere = ({ ordinal }: CollectionMember): boolean => siteNumberOf(ordinal) === site;
+  const withIds = (ids: readonly bigint[]): readonly CollectionMember[] =>
+    members.filter(({ id }) => ids.includes(id));
+  const takesLastCopy = (entry: PartitionAssignment): boolean => {
+    const holders = withIds([...entry.members, ...entry.retiring]);
+    const others = holders.filter((one) => !isThere(one));
+    return holders.some(isThere) && others.every((one) => lacksCopy(observed, one, entry));
+  };
+  const takesQuorum = (voters: readonly string[]): boolean => {
+    // A voter that the generation does not name has been replaced or given up.
+    const named = members.filter(({ incarnation }) => voters.includes(incarnation));
+    const left = named.filter((one) => !isThere(one) && !hasLostStore(observed, one));
+    return named.some(isThere) && 2 * left.length <= voters.length;
+  };
+  const wanted = partitions.map((entry) => withIds(entry.members).map((one) => one.incarnation));
+  const isFatal =
+    shardType === "Raft"
+      ? [...wanted, ...reportedVoters(known)].some(takesQuorum)
+      : partitions.some(takesLastCopy);
+  return isFatal ? "Data" : lossOf(generation, known, new Set([site]));
+}
+
+function reportedVoters(known: readonly Known[]): readonly (readonly string[])[] {
+  return known
+    .flatMap(({ status }) => status.shards)
+    .flatMap(({ raft }) => (raft?.role === RaftRole.LEADER ? [raft.voters, raft.outgoing] : []));
+}
+
+/** The member answers, and does not serve the partition. A silent one may still have its copy. */
+function lacksCopy(
+  { members }: ObservedGroup,
+  { ordinal }: CollectionMember,
+  { partition }: PartitionAssignment,
+): boolean {
+  const seen = members.get(ordinal);
+  if (seen?.kind !== "known") return false;
+  const shard = seen.status.shards.find((one) => one.partition === partition);
+  return shard === undefined || shard.state === ShardState.STARTING;
 }
 
 /** True if the member's ordinal answers with an empty store, or with another one. */
