@@ -45,12 +45,15 @@ function collection(name: string, spec: Partial<OdgmCollection["spec"]> = {}): O
     { name: "train", stateless: true, disabled: true },
     { name: "retired", disabled: true },
   ];
+  const members = SITES.map(({ number, environment, cluster }) => {
+    return { id: number + 1, environment, cluster, collection: environment };
+  });
   return {
     apiVersion: "oaas.io/v1alpha1",
     kind: "OdgmCollection",
     // West is the older one.
     metadata: { namespace: "shop", name, creationTimestamp: name === "west" ? "2029" : "2030" },
-    spec: { collection: "shop.Cart", routes, ...spec },
+    spec: { collection: "shop.Cart", routes, group: { members }, ...spec },
   };
 }
 
@@ -96,6 +99,24 @@ describe("a class with data", () => {
       ["east:1", { identity: identityOf("here", "east"), distance: 1 }],
       ["west:1", { identity: identityOf("here", "west"), distance: 0 }],
     ]);
+  });
+
+  it.each<[string, { cluster: string; namespace?: string; name?: string }]>([
+    ["another namespace", { cluster: "here", namespace: "prod", name: "east" }],
+    ["an unlisted collection", { cluster: "here", name: "other" }],
+    ["an unlisted cluster", { cluster: "elsewhere" }],
+  ])("leaves out a reported site of %s", (_what, place) => {
+    const honest = generation(3n, "Raft");
+    const sites = honest.sites.map((site) => (site.number === 0 ? { ...site, ...place } : site));
+    const route = routeAt("west", { served: { west: { ...honest, sites } } });
+    expect([...route.siteMembers.keys()]).toEqual(["east:1", "west:1"]);
+    expect(route.links).toEqual([route.anyLink]);
+  });
+
+  it("ignores the sites that a collection without a group reports", () => {
+    const alone = { ...collection("west"), spec: { collection: "shop.Cart" } };
+    const { siteMembers, linkIdentity } = routeAt(undefined, { collections: [alone] });
+    expect([siteMembers.size, linkIdentity]).toEqual([0, identityOf("here", "west")]);
   });
 
   it.each(["Raft", "Basic"])("of type %s begins at its primary, however far", (shardType) => {

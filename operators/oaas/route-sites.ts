@@ -7,7 +7,7 @@ import type { ClsRouting, FunctionRoute } from "#api/gen/oprc-route_pb.ts";
 import { ClsRoutingSchema, FunctionRouteSchema, SiteRouteSchema } from "#api/gen/oprc-route_pb.ts";
 import { LABELS } from "#api/meta/index.ts";
 import { DEFAULT_ENVIRONMENT } from "#api/oaas/v1alpha1/index.ts";
-import { siteIdentityOf, siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { siteIdentityOf, siteNumberOf, siteOf } from "#api/workload/odgm-sites.ts";
 
 import { withAccess } from "./route-access.ts";
 import type { RoutedClass, RoutedCollection, RoutedFunctions } from "./routed.ts";
@@ -39,9 +39,11 @@ export function joinSites(
     return { first: oldest, route: joinRuntimes(oldest, others, context.routeOf) };
   }
   const { sites, founder } = oldest.committed;
-  if (sites.length === 0) return { first: oldest, route: context.routeOf(oldest) };
+  const isSite = oldest.collection.spec.group !== undefined;
+  if (!isSite || sites.length === 0) return { first: oldest, route: context.routeOf(oldest) };
   const others = younger
     .filter((one) => one.kind === "collection")
+    .filter(({ collection }) => collection.spec.group !== undefined)
     .filter(({ committed }) => committed.founder === founder);
   return joinCollections(oldest, others, context);
 }
@@ -58,10 +60,11 @@ function joinCollections(
   others: readonly RoutedCollection[],
   { clusterUid, routeOf }: { readonly clusterUid: string; readonly routeOf: RouteOf },
 ): JoinedSites {
-  const committed = others.reduce(
+  const reported = others.reduce(
     (newest, one) => (one.committed.generation > newest.generation ? one.committed : newest),
     oldest.committed,
   );
+  const committed = withListedSites(reported, [oldest, ...others], clusterUid);
   const serving = [oldest, ...others].filter(({ disabled }) => !disabled);
   const here = committed.sites.map(({ cluster, name }) =>
     serving.find(({ collection }) => cluster === clusterUid && collection.metadata.name === name),
@@ -84,6 +87,28 @@ function joinCollections(
   const route = routeOf({ ...first, committed });
   const functions = forwarded(route.functions, committed);
   return { first, route: create(ClsRoutingSchema, { ...route, functions, sites }) };
+}
+
+/**
+ * The generation without the sites that no `spec.group` lists, and without their members. It comes
+ * from a tenant's pod, which could otherwise point gateways at the members of any other class.
+ */
+function withListedSites(
+  reported: CollectionSpec,
+  routed: readonly RoutedCollection[],
+  clusterUid: string,
+): CollectionSpec {
+  const listed = routed.flatMap(({ collection: { metadata, spec } }) =>
+    (spec.group?.members ?? []).map(({ cluster = clusterUid, collection }) => {
+      const name = collection ?? metadata.name ?? "";
+      return siteIdentityOf({ cluster, namespace: metadata.namespace ?? "", name });
+    }),
+  );
+  const sites = reported.sites.filter((site) => listed.includes(siteIdentityOf(site)));
+  const members = reported.members.filter(
+    ({ ordinal }) => siteOf({ sites }, ordinal) !== undefined,
+  );
+  return { ...reported, sites, members };
 }
 
 /** A function that this site has disabled goes to a member, which calls a site that runs it. */

@@ -68,11 +68,15 @@ async function startGateway(committed: CollectionSpec): Promise<GatewayProgram> 
   const routes = ["front", "inner"].map((name) => {
     return { name, url: workload.url, stateless: name === "front" };
   });
+  const members = sites.all.map(({ number, cluster: { uid } }) => {
+    return { id: number + 1, environment: uid, cluster: uid };
+  });
+  const group = { site: own.number, members };
   const collection: OdgmCollection = {
     apiVersion: "oaas.io/v1alpha1",
     kind: "OdgmCollection",
     metadata: COLLECTION_KEY,
-    spec: { collection: COLLECTION, resolvedClass: RESOLVED, routes },
+    spec: { collection: COLLECTION, resolvedClass: RESOLVED, routes, group },
   };
   const routed = { kind: "collection", collection, committed, disabled: false } as const;
   const route = classRoute(routed, own.cluster.uid);
