@@ -45,6 +45,8 @@ export function dial({ address, tls }: DialTarget): Socket {
   const socket = connectTls({
     host,
     port,
+    // All members of a cluster share the name of its relay.
+    ...(relayed === undefined ? {} : { lookup: LOOKUP }),
     // Never a string: for an empty one Node would trust the public CAs.
     ca: relayed === undefined ? ca : Buffer.from(relayed.caBundle),
     cert: certificate,
