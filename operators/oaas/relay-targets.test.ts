@@ -1,7 +1,8 @@
 import { expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
+import { LABELS } from "#api/meta/index.ts";
+import { CLASS_RUNTIME, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 import { RELAY_TARGETS } from "#api/workload/relay.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
@@ -12,13 +13,14 @@ import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
 
 import { RelayTargets } from "./relay-targets.ts";
 
-it("lists the planned and leaving pods of sites, and no others", async () => {
+it("lists the planned and leaving pods of the sites that another cluster needs", async () => {
   const { clock } = fakeWorld();
-  const server = new FakeApiServer({ clock, kinds: [ODGM_COLLECTION] });
+  const server = new FakeApiServer({ clock, kinds: [ODGM_COLLECTION, CLASS_RUNTIME] });
   const logger = memoryLogger();
   const world = { cluster: server, logger, clock, timers: clock, rng: seededRng(1) };
   const manager = new Manager({ name: "oaas-operator", identity: "pod-0", ...world });
-  const targets = new RelayTargets(manager, "oaas-system", logger, clock);
+  const own = { namespace: "oaas-system", clusterUid: "here" };
+  const targets = new RelayTargets(manager, own, logger, clock);
   const run = (signal: AbortSignal) => targets.write(signal, manager.client);
   manager.addRunnable({ name: "relay-targets", leaderOnly: true, run });
   const stopping = new AbortController();
@@ -36,12 +38,32 @@ it("lists the planned and leaving pods of sites, and no others", async () => {
   const { statefulSet, peers } = collectionNames(key.namespace, key.name);
   const site = { number: 1, identity: "i", stores: [{ ordinal: 257, state: "Formatted" }] };
   server.userPatch(ODGM_COLLECTION, key, { status: { site } }, "status");
-  expect((await listed())?.trimEnd().split("\n")).toEqual([
+  const east = { id: 2, environment: "east" };
+  const listWith = (cluster: string): Promise<string | undefined> => {
+    const members = [{ id: 1, environment: "west", cluster }, east];
+    server.userPatch(ODGM_COLLECTION, key, { spec: { group: { site: 1, members } } });
+    return listed();
+  };
+  expect(await listWith("here")).toBeUndefined();
+  const all = await listWith("there");
+  expect(all?.trimEnd().split("\n")).toEqual([
     `${statefulSet}-256.${peers}.shop.svc:8081`,
     `${statefulSet}-256.${peers}.shop.svc:8082`,
     `${statefulSet}-257.${peers}.shop.svc:8081`,
     `${statefulSet}-257.${peers}.shop.svc:8082`,
   ]);
+
+  expect(await listWith("here")).toBe("");
+
+  const runtime = { ...collection, kind: "ClassRuntime", spec: { class: "c" } };
+  server.userApply(CLASS_RUNTIME, runtime as KubeObject);
+  const uid = server.read(CLASS_RUNTIME, key)?.metadata.uid;
+  const { apiVersion, kind } = runtime;
+  const ownerReferences = [{ apiVersion, kind, name: key.name, uid, controller: true }];
+  server.userPatch(ODGM_COLLECTION, key, { metadata: { ownerReferences } });
+  expect(await listed()).toBe("");
+  server.userPatch(CLASS_RUNTIME, key, { metadata: { labels: { [LABELS.remotePackage]: "p" } } });
+  expect(await listed()).toBe(all);
 
   server.userDelete(ODGM_COLLECTION, key);
   expect(await listed()).toBe("");

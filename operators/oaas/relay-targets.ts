@@ -4,11 +4,12 @@
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
-import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { memberAddresses } from "#api/workload/odgm-names.ts";
 import { firstOrdinalOf } from "#api/workload/odgm-sites.ts";
 import { encodeRelayTargets, RELAY_TARGETS } from "#api/workload/relay.ts";
+import { RUNTIMES } from "#controllers/class-runtime/observe.ts";
 import { COLLECTION } from "#controllers/odgm-collection/observe.ts";
 import type { CacheView, Client, Manager, Timers } from "#controllers/runtime/index.ts";
 import { KINDS, sleep, systemTimers, whenAborted } from "#controllers/runtime/index.ts";
@@ -17,7 +18,23 @@ const RETRY_MS = 2_000;
 /** Collections change often, and the list hardly ever. */
 const PAUSE_MS = 100;
 
-/** The addresses of all sites' pods: those that the spec asks for, and those that are leaving. */
+/**
+ * Whether another cluster needs this collection: its group has a site there, which it lists until
+ * that site has drained, or its package is there. The hub may administer every listed pod.
+ */
+function isShared(
+  { metadata, spec }: OdgmCollection,
+  runtimes: readonly ClassRuntime[],
+  clusterUid: string,
+): boolean {
+  const members = spec.group?.members ?? [];
+  if (members.some(({ cluster = clusterUid }) => cluster !== clusterUid)) return true;
+  const owner = metadata.ownerReferences?.find(({ controller }) => controller);
+  const runtime = owner && runtimes.find((one) => one.metadata.uid === owner.uid);
+  return runtime?.metadata.labels?.[LABELS.remotePackage] !== undefined;
+}
+
+/** The addresses of these sites' pods: those that the spec asks for, and those that are leaving. */
 export function relayTargetsOf(collections: readonly OdgmCollection[]): readonly string[] {
   return collections.flatMap(({ metadata: { namespace = "", name = "" }, spec, status }) => {
     const site = status?.site;
@@ -37,16 +54,24 @@ export function relayTargetsOf(collections: readonly OdgmCollection[]): readonly
 export class RelayTargets {
   readonly #view: CacheView;
   readonly #namespace: string;
+  readonly #clusterUid: string;
   readonly #log: Logger;
   readonly #timers: Timers;
 
-  constructor(manager: Manager, namespace: string, log: Logger, timers: Timers = systemTimers) {
+  constructor(
+    manager: Manager,
+    { namespace, clusterUid }: { readonly namespace: string; readonly clusterUid: string },
+    log: Logger,
+    timers: Timers = systemTimers,
+  ) {
     this.#namespace = namespace;
+    this.#clusterUid = clusterUid;
     this.#log = log;
     this.#timers = timers;
     const fieldSelector = `metadata.name=${RELAY_TARGETS.configMap}`;
     this.#view = manager.view([
       { kind: COLLECTION },
+      { kind: RUNTIMES },
       { kind: KINDS.ConfigMap, namespaces: [namespace], fieldSelector },
     ]);
   }
@@ -70,7 +95,10 @@ export class RelayTargets {
   async #writeOnce(client: Client): Promise<boolean> {
     const { reader } = this.#view;
     const key = { namespace: this.#namespace, name: RELAY_TARGETS.configMap };
-    const text = encodeRelayTargets(relayTargetsOf(reader.list(COLLECTION)));
+    const runtimes = reader.list(RUNTIMES);
+    const sites = reader.list(COLLECTION).filter(({ status }) => status?.site !== undefined);
+    const shared = sites.filter((one) => isShared(one, runtimes, this.#clusterUid));
+    const text = encodeRelayTargets(relayTargetsOf(shared));
     if ((reader.get(KINDS.ConfigMap, key)?.data?.[RELAY_TARGETS.key] ?? "") === text) return true;
     const object = {
       apiVersion: "v1",

@@ -16,7 +16,7 @@ export function serveSites(
   const { site, own, version } = given;
   const { namespace } = options;
   const hub = new Hub(site, { manager, namespace, clusterUid });
-  const relayTargets = new RelayTargets(manager, namespace, log);
+  const relayTargets = new RelayTargets(manager, { namespace, clusterUid }, log);
   const setPeers = (): void => own.setPeers({ ownCluster: clusterUid, peers: site.peers ?? [] });
   setPeers();
   site.onChange(setPeers);
