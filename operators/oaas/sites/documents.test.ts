@@ -1,3 +1,5 @@
+import { X509Certificate } from "node:crypto";
+
 import { beforeAll, expect, it } from "@jest/globals";
 
 import {
@@ -5,6 +7,7 @@ import {
   defaultAuthorityPolicy,
   trustBundle,
 } from "#controllers/certificates/authority.ts";
+import { parseAuthorities } from "#workloads/platform/tls/index.ts";
 
 import type { SiteReport } from "./documents.ts";
 import { encodeDocument, parsePeersOffer, parseSiteReport } from "./documents.ts";
@@ -57,4 +60,16 @@ it("refuses text that is no document, and a cluster that is listed twice", () =>
   expect(() => parsePeersOffer(undefined)).toThrow("missing or not JSON");
   const twice = withFields({ peers: [...report.peers, ...report.peers] });
   expect(() => parseSiteReport(twice)).toThrow("listed twice");
+});
+
+it("refuses a CA whose key cannot be read, and programs skip it", () => {
+  const good = new X509Certificate(report.caBundle);
+  const der = Buffer.from(good.raw);
+  const key = good.publicKey.export({ format: "der", type: "spki" });
+  // This byte is part of the identifier of the key's algorithm.
+  der.writeUInt8(0x7f, der.indexOf(key) + 12);
+  const caBundle = new X509Certificate(der).toString();
+  expect(() => parseSiteReport(withFields({ caBundle }))).toThrow("caBundle must consist of PEM");
+  const kept = parseAuthorities(Buffer.from(caBundle + good.toString()));
+  expect(kept.map(({ fingerprint256 }) => fingerprint256)).toEqual([good.fingerprint256]);
 });

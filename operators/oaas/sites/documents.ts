@@ -124,7 +124,8 @@ function parseCluster(fields: Fields): KnownCluster {
 function checkBundle(bundle: string): void {
   try {
     for (const pem of bundle.trim().split(/(?<=-----END CERTIFICATE-----)/)) {
-      new X509Certificate(pem);
+      // The key is decoded only when it is read.
+      new X509Certificate(pem).publicKey.export({ format: "der", type: "spki" });
     }
   } catch (cause) {
     throw new DocumentError("caBundle must consist of PEM certificates", { cause });

@@ -85,7 +85,9 @@ export function parseAuthorities(bundle: Buffer): readonly X509Certificate[] {
     .match(/-----BEGIN CERTIFICATE-----[^-]+-----END[^-]+-----/g);
   return (pems ?? []).flatMap((pem) => {
     try {
-      return [new X509Certificate(pem)];
+      const authority = new X509Certificate(pem);
+      // The key is decoded only when it is read, which throws if it is damaged.
+      return authority.publicKey.type === "public" ? [authority] : [];
     } catch {
       // A damaged authority vouches for no one; the others still count.
       return [];
