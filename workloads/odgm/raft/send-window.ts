@@ -1,19 +1,29 @@
 // Several chunks of a snapshot on their way to another cluster at once. One chunk per round trip
 // would use a sixth of a 10 Mbit/s link at 100 ms, and no more of a faster one.
 //
-// The window grows by one with each quick reply and shrinks by one with each slow reply. It thus
-// fills the link, and overshoots by at most a factor of two: a reply stays well within its timeout.
+// The window grows by a message's weight with each quick reply and shrinks by it with each slow
+// reply. It thus fills the link, and overshoots by at most a factor of two: a reply stays well
+// within its timeout.
 import type { Clock } from "#api/base/index.ts";
 
 /** A slower reply means that chunks queue. Twice the longest supported round trip. */
 const QUICK_MS = 400;
+/** A message of this size weighs one. */
+const UNIT_BYTES = 64 << 10;
+
+/** Not rounded up, because an ordinary chunk ends with the record that exceeds one unit. */
+function weightOf(bytes: number): number {
+  return Math.max(1, Math.round(bytes / UNIT_BYTES));
+}
 
 /** Sends messages whose order does not matter. */
 export class SendWindow {
   private readonly clock: Pick<Clock, "monotonicMs">;
   private readonly sizeMax: number;
   private readonly unanswered = new Set<Promise<void>>();
-  /** How many messages may be unanswered; changed by each reply. */
+  /** The weight of the unanswered messages. */
+  private load = 0;
+  /** How much weight may be unanswered; changed by each reply. */
   private size = 1;
   /** Set by the first message that was refused or lost; never reset. */
   private hasFailed = false;
@@ -24,22 +34,29 @@ export class SendWindow {
   }
 
   /**
-   * Counts a message that was just sent, and resolves when there is room for the next one: with
-   * false if any message so far was not taken. `reply` must not reject.
+   * Resolves when a message of this size may be sent: with false if any message so far was not
+   * taken. An empty window has room for any message.
    */
-  async add(reply: Promise<boolean>): Promise<boolean> {
-    const sentAtMs = this.clock.monotonicMs();
-    const answered = reply.then((isTaken) => {
-      this.unanswered.delete(answered);
-      this.hasFailed ||= !isTaken;
-      const step = this.clock.monotonicMs() - sentAtMs < QUICK_MS ? 1 : -1;
-      this.size = Math.max(1, Math.min(this.sizeMax, this.size + step));
-    });
-    this.unanswered.add(answered);
-    while (!this.hasFailed && this.unanswered.size >= this.size) {
+  async waitForRoom(bytes: number): Promise<boolean> {
+    while (!this.hasFailed && this.load > 0 && this.load + weightOf(bytes) > this.size) {
       await Promise.race(this.unanswered);
     }
     return !this.hasFailed;
+  }
+
+  /** Counts a message that was just sent. `reply` must not reject. */
+  add(reply: Promise<boolean>, bytes: number): void {
+    const weight = weightOf(bytes);
+    const sentAtMs = this.clock.monotonicMs();
+    const answered = reply.then((isTaken) => {
+      this.unanswered.delete(answered);
+      this.load -= weight;
+      this.hasFailed ||= !isTaken;
+      const step = this.clock.monotonicMs() - sentAtMs < QUICK_MS ? weight : -weight;
+      this.size = Math.max(1, Math.min(this.sizeMax, this.size + step));
+    });
+    this.unanswered.add(answered);
+    this.load += weight;
   }
 
   /** Waits for all replies; true if every message was taken. */

@@ -30,7 +30,7 @@ const PORTIONS: SnapshotPortions = {
 };
 /** Rounds after what had changed behind the reader before the last turn comes in any case. */
 const ROUNDS_MAX = 20;
-/** Chunks on their way to another cluster: 2 MiB, or 160 Mbit/s at a round trip of 100 ms. */
+/** Chunks of 64 KiB on their way to another cluster: 2 MiB, or 160 Mbit/s at a round trip of 100 ms. */
 const CHUNKS_MAX = 32;
 
 /** What a sender needs of its host. */
@@ -101,10 +101,13 @@ export class SnapshotSender {
       if (!(await this.host.sendAndWait(request.to, { kind: "begin", ...name }))) return undefined;
       const send = async (parts: Iterable<readonly SnapshotItem[]>): Promise<boolean> => {
         for (const items of parts) {
+          const size = items.reduce((sum, item) => sum + itemBytes(item), 0);
+          if (window !== undefined && !(await window.waitForRoom(size))) return false;
           if (!this.isCurrent(replica, request, state)) return false;
           const reply = this.host.sendAndWait(request.to, { kind: "chunk", ...name, items });
-          if (!(await (window?.add(reply) ?? reply))) return false;
-          bytes += items.reduce((sum, item) => sum + itemBytes(item), 0);
+          if (window !== undefined) window.add(reply, size);
+          else if (!(await reply)) return false;
+          bytes += size;
         }
         // A key occurs once in these parts, but may occur again in the next ones.
         return window?.drain() ?? true;
