@@ -30,7 +30,7 @@ const PORTIONS: SnapshotPortions = {
 };
 /** Rounds after what had changed behind the reader before the last turn comes in any case. */
 const ROUNDS_MAX = 20;
-/** Chunks of 64 KiB on their way to another cluster: 2 MiB, or 160 Mbit/s at a round trip of 100 ms. */
+/** 64 KiB chunks under way to another cluster: 2 MiB, or 160 Mbit/s at a round trip of 100 ms. */
 const CHUNKS_MAX = 32;
 
 /** What a sender needs of its host. */
