@@ -56,7 +56,7 @@ it("lists the planned and leaving pods of the sites that another cluster needs",
   expect(await listWith("here")).toBe("");
 
   const runtime = { ...collection, kind: "ClassRuntime", spec: { class: "c" } };
-  server.userApply(CLASS_RUNTIME, runtime as KubeObject);
+  server.userApply(CLASS_RUNTIME, runtime);
   const uid = server.read(CLASS_RUNTIME, key)?.metadata.uid;
   const { apiVersion, kind } = runtime;
   const ownerReferences = [{ apiVersion, kind, name: key.name, uid, controller: true }];
