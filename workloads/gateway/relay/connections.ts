@@ -1,4 +1,4 @@
-// The connections of the relay. Anybody may open one, so each costs bounded memory and time until
+// The connections of the relay. They are anonymous, so each costs bounded memory and time until
 // it has named a listed member. From then on the member decides: it closes a connection that does
 // not complete mutual TLS in time.
 import type { Socket } from "node:net";

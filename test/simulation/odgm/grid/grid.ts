@@ -49,7 +49,7 @@ export interface GridTuning {
 /** What a story may use of a grid of Raft groups. */
 export interface GridStage extends Stage<Machine> {
   readonly operator: Operator;
-  /** Starts a machine with a plan of its own. The others reach it, but nobody else knows of it. */
+  /** Starts a machine with a plan of its own. The others reach it; no other plan lists it. */
   outsider(member: MemberId, plan: Plan): Machine;
 }
 

@@ -194,7 +194,7 @@ export class Machine {
             peer?.process === undefined ||
             this.isRefusedBy(peer.process)
           ) {
-            // Nobody listens, or not yet, or the link is refused: that is heard soon.
+            // A peer that does not listen or refuses the link fails the call soon.
             network.carry({ from: to, to: this.member }, world.nowMs, () =>
               loop.arrive(() => end(undefined)),
             );

@@ -8,7 +8,7 @@ const ROUND_TRIPS_MS = [20, 100, 200];
 /** A message takes between this share of the longest way and all of it. */
 const FASTEST_SHARE = 0.8;
 
-/** Sites with one round trip between any two. A cut drops messages and tells nobody. */
+/** Sites with one round trip between any two. A cut drops messages silently. */
 export class SiteMap implements Geography {
   readonly count: number;
   readonly roundTripMs: number;
