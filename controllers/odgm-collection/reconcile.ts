@@ -41,6 +41,7 @@ import type { SharedPlan } from "./plan/grid/choose-plan.ts";
 import { planShared } from "./plan/grid/choose-plan.ts";
 import { gridSeen } from "./plan/grid/view.ts";
 import type { ObservedCollection } from "./plan/observed.ts";
+import { planTrustUpdate } from "./plan/plan.ts";
 import type { CollectionPort } from "./port.ts";
 import type { CollectionDefaults } from "./render.ts";
 import { COMPONENT, renderShared } from "./render.ts";
@@ -235,6 +236,8 @@ export function odgmCollectionController(
     plan: (observed, now) => ({ ...planShared(observed, now), collection: observed.collection }),
     render: renderShared,
     calls: ({ calls, collection }) => calls.map((call) => ({ collection, call })),
+    urgentCalls: (observed) =>
+      planTrustUpdate(observed).map((call) => ({ collection: observed.collection, call })),
     act: async (calls, at) => {
       for (const call of calls) await make(call, at, memory);
     },

@@ -8,6 +8,7 @@ import type { OdgmCollectionSpec, ShardType } from "#api/oaas/v1alpha1/index.ts"
 import { KINDS } from "#controllers/runtime/index.ts";
 import { FakeClock } from "#controllers/runtime/testing/fake-clock.ts";
 
+import { CERTIFICATE_ANNOTATIONS } from "./port.ts";
 import { KEY, NAMES, SiteCluster } from "./testing/site-cluster.ts";
 import { SiteMembers } from "./testing/site-members.ts";
 
@@ -335,5 +336,27 @@ describe("turns of Raft sites", () => {
     startOperator(first);
     await pass(5);
     expect(first.isBudgetOpen).toBe(false);
+  });
+});
+
+describe("a revocation", () => {
+  it.each<[string, Partial<OdgmCollectionSpec>, string, RegExp]>([
+    ["suspended", { suspend: true }, "Ready", /Suspended/],
+    ["refused by its plan", { collection: "shop.Order" }, "Stalled", /^True/],
+    ["refused for a field", { assignments: [{ owners: [1] }] }, "Stalled", /^True Unsupported/],
+  ])("reaches the Secret of a site that is %s", async (_how, fields, type, told) => {
+    const [site] = sites;
+    const secret = () => site.server.read(KINDS.Secret, { ...KEY, name: NAMES.tlsSecret });
+    const bundle = () => secret()?.metadata.annotations?.[CERTIFICATE_ANNOTATIONS.bundle];
+    await found("Mst");
+    site.apply(specOf(0, fields));
+    await pass(30, () => told.test(site.told(type)));
+    const calls = [...site.calls];
+    expect(bundle()).toBe("b");
+    site.trust("revoked");
+    await pass(30, () => bundle() === "revoked");
+    expect(bundle()).toBe("revoked");
+    expect(site.told(type)).toMatch(told);
+    expect(site.calls).toEqual(calls);
   });
 });

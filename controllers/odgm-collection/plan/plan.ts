@@ -259,11 +259,21 @@ function unsupportedValue(observed: Observed): Refusal | undefined {
   return accessProblems(observed.collection.spec.resolvedClass)[0] ?? sizeRefusal(observed);
 }
 
+/**
+ * Reissues an existing certificate whose CAs or peers are outdated. Running pods must learn of a
+ * revocation even while the collection is suspended or refused.
+ */
+export function planTrustUpdate(observed: Observed): readonly CollectionCall[] {
+  const { trust, certificate } = observed;
+  if (trust === undefined || certificate === undefined) return [];
+  return certificate.bundle === trust.bundle ? [] : [certificateCall(observed, trust.clusterUid)];
+}
+
 function planCertificate(
   observed: Observed,
   now: Date,
 ): { readonly calls: readonly CollectionCall[]; readonly wakeAtMs?: number } {
-  const { trust, certificate, collection } = observed;
+  const { trust, certificate } = observed;
   if (trust === undefined) return { calls: [] };
   const good =
     certificate !== undefined &&
@@ -271,8 +281,12 @@ function planCertificate(
     certificate.issuer === trust.issuer &&
     now.getTime() < certificate.renewAtMs;
   if (good) return { calls: [], wakeAtMs: certificate.renewAtMs };
+  return { calls: [certificateCall(observed, trust.clusterUid)] };
+}
+
+function certificateCall({ collection }: Observed, clusterUid: string): CollectionCall {
   const { namespace, name } = collection.metadata;
   const secretName = collectionNames(namespace, name).tlsSecret;
-  const identity = collectionIdentity(trust.clusterUid, { namespace, name });
-  return { calls: [{ kind: "issue-certificate", secretName, identity }] };
+  const identity = collectionIdentity(clusterUid, { namespace, name });
+  return { kind: "issue-certificate", secretName, identity };
 }

@@ -36,6 +36,8 @@ export class SiteCluster {
   readonly calls: string[] = [];
   /** The members that the operator watches. */
   watched: readonly string[] = [];
+  /** Fingerprint of the CAs and peers that the operator trusts. Set by {@link trust}. */
+  bundle = "b";
   readonly number: number;
   readonly #members: SiteMembers;
   readonly #clock: FakeClock;
@@ -90,6 +92,12 @@ export class SiteCluster {
   /** Ordinals of its pods. */
   get pods(): readonly number[] {
     return this.server.readAll(KINDS.Pod).map(({ metadata }) => ordinalOf(metadata.name));
+  }
+
+  /** The operator learns of other CAs or peers. */
+  trust(bundle: string): void {
+    this.bundle = bundle;
+    for (const wake of this.#wakes) wake(KEY);
   }
 
   cordon(unschedulable: boolean): void {
@@ -176,7 +184,7 @@ export class SiteCluster {
         return members.status(ordinal);
       },
       forget: () => undefined,
-      trust: () => ({ clusterUid: `cluster-${this.number}`, bundle: "b", issuer: "i" }),
+      trust: () => ({ clusterUid: `cluster-${this.number}`, bundle: this.bundle, issuer: "i" }),
       podRefusal: () => Promise.resolve(undefined),
       start: (wake) => {
         this.#wakes.add(wake);
@@ -212,7 +220,7 @@ export class SiteCluster {
 
   #issue({ namespace, secretName: name, labels }: CertificateRequest): void {
     const annotations = {
-      [CERTIFICATE_ANNOTATIONS.bundle]: "b",
+      [CERTIFICATE_ANNOTATIONS.bundle]: this.bundle,
       [CERTIFICATE_ANNOTATIONS.issuer]: "i",
       [CERTIFICATE_ANNOTATIONS.renewAt]: "2035-06-01T00:00:00Z",
       [ANNOTATIONS.certificateExpiry]: "2035-09-01T00:00:00Z",

@@ -99,6 +99,7 @@ export class Driver {
     if ("refused" in rendered) {
       outcome = { kind: "refused", refusal: rendered.refused };
       const statusWaitMs = await this.#steps.writeStatus(pass, outcome, signal);
+      await this.#callUrgent(pass, signal);
       return { kind: "refused", ...(statusWaitMs > 0 ? { retryAfterMs: statusWaitMs } : {}) };
     }
     if ("held" in rendered) {
@@ -113,6 +114,7 @@ export class Driver {
     }
     await this.#letGo(pass, rendered, signal);
     const statusWaitMs = await this.#steps.writeStatus(pass, outcome, signal);
+    if (outcome.kind !== "applied") await this.#callUrgent(pass, signal);
     const concluded = this.#conclude(pass, outcome, failure);
     if (concluded.kind !== "done") return concluded;
     // Our own writes trigger no pass, so their consequences are handled here.
@@ -121,6 +123,11 @@ export class Driver {
       ...(statusWaitMs > 0 ? [statusWaitMs] : []),
       ...(follows ? [waitMs] : []),
     ]);
+  }
+
+  /** Runs after the status is written, so that a failing call does not hide a refusal. */
+  async #callUrgent(pass: Pass, signal: AbortSignal): Promise<void> {
+    await this.#steps.call(this.#steps.spec.urgentCalls?.(pass.observed) ?? [], signal);
   }
 
   /** True if what the pass has written makes another one do more than this one did. */

@@ -376,6 +376,8 @@ export interface Controller<
   explain?(observed: Observed, plan: Plan, refusal: Refusal): Refusal;
   /** The calls outside Kubernetes that the plan wants now. Pure; none if not given. */
   calls?(plan: Plan): readonly Call[];
+  /** Calls that cannot wait: they are made when a pass is refused, held or has failed. Pure. */
+  urgentCalls?(observed: Observed): readonly Call[];
   /** Makes these calls in order. Each is idempotent; results come back through `observe` only. */
   act?(calls: readonly Call[], port: Port, signal: AbortSignal): Promise<void>;
   /** What was seen, never what was just asked for. Pure. */
