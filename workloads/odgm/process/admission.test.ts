@@ -1,14 +1,19 @@
 import { create } from "@bufbuild/protobuf";
-import { expect, it } from "@jest/globals";
+import { expect, it, jest } from "@jest/globals";
 
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { Peer } from "#api/workload/peers.ts";
 
-import { adminAdmission, linkAdmission } from "./admission.ts";
+import { adminAdmission, linkAdmission, readmitOnNewGenerations } from "./admission.ts";
 
 function peer(cluster: string, more: Partial<Peer> = {}): Peer {
   const plain = { namespace: "system", caBundle: "", relay: "", isHub: false, isRevoked: false };
   return { cluster, ...plain, ...more };
+}
+
+function withSites(...clusters: readonly string[]): CollectionSpec {
+  return create(CollectionSpecSchema, { sites: clusters.map((cluster) => ({ cluster })) });
 }
 
 const PEERS = [
@@ -30,10 +35,14 @@ it.each([
   ["own/ns/system/operator", METHODS],
   ["hub/ns/system/operator", [...READING, "Propose", "Apply", "Adopt"]],
   ["edge/ns/system/operator", READING],
+  ["other/ns/system/operator", []],
   ["lost/ns/system/operator", []],
   ["hub/ns/system/gateway", []],
 ])("the admin port lets %s call %j", (name, want) => {
-  const admits = adminAdmission(TLS);
+  const admits = adminAdmission(TLS, {
+    served: withSites("own", "edge", "lost"),
+    committed: undefined,
+  });
   const allowed = METHODS.filter((one) => admits(`spiffe://${name}`, `/oaas.OdgmAdmin/${one}`));
   expect(allowed).toEqual(want);
 });
@@ -57,4 +66,25 @@ it.each([
   const sites = places.map(([cluster, one]) => ({ cluster, namespace: "shop", name: one }));
   const admits = linkAdmission(TLS, { served: create(CollectionSpecSchema, { sites }) });
   expect(admits(`spiffe://${name}`, "/oaas.Link/Exchange")).toBe(want);
+});
+
+it.each([
+  ["no generation exists", undefined, undefined, true],
+  ["the generation has no sites yet", withSites(), withSites(), true],
+  ["its site is committed but not served yet", withSites("own"), withSites("own", "edge"), true],
+  ["the first generation omits it", undefined, withSites("own"), false],
+  ["its site has left", withSites("own"), withSites("own"), false],
+])("a peer's operator asks for the status while %s", (_when, served, committed, want) => {
+  const admits = adminAdmission(TLS, { served, committed });
+  expect(admits("spiffe://edge/ns/system/operator", "/oaas.OdgmAdmin/WatchStatus")).toBe(want);
+});
+
+it.each(["served", "committed"] as const)("a new %s generation reviews open calls", (which) => {
+  const watch = jest.fn((_changed: () => void) => () => undefined);
+  const member = { served: withSites(), committed: withSites(), watch };
+  const readmit = jest.fn();
+  readmitOnNewGenerations({ readmit }, member);
+  member[which] = withSites("own");
+  for (let change = 0; change < 2; change += 1) watch.mock.calls[0]?.[0]();
+  expect(readmit).toHaveBeenCalledTimes(1);
 });

@@ -1,7 +1,7 @@
 // Which clients the mTLS ports of a member admit. Beside the identities of its pod's environment,
 // these are the programs of the generation's other sites, so adding a site restarts nothing.
 import { siteIdentityOf } from "#api/workload/odgm-sites.ts";
-import { clusterOfIdentity, mayAdminister, mayLink } from "#api/workload/peers.ts";
+import { clusterOfIdentity, mayAdminister, mayLink, trustedPeerOf } from "#api/workload/peers.ts";
 import type { GrpcServer } from "#workloads/platform/index.ts";
 
 import type { Member } from "../member/member.ts";
@@ -15,11 +15,22 @@ interface Trust extends Pick<MemberTls, "adminIdentity" | "linkIdentities"> {
   readonly folder: Pick<MemberTls["folder"], "peers">;
 }
 
-/** Port 8082: the cluster's own operator may do everything, see `mayAdminister` for the others. */
-export function adminAdmission({ folder, adminIdentity }: Trust): Admission {
+type Generations = Pick<Member, "served" | "committed">;
+
+/**
+ * Port 8082: the cluster's own operator may do everything, see `mayAdminister` for the others. A
+ * generation holds rules and digests of API keys, so once it lists sites, only the hub and their
+ * clusters may read it. Until then a member cannot tell which clusters are about to join.
+ */
+export function adminAdmission({ folder, adminIdentity }: Trust, member: Generations): Admission {
   return (identity, path) => {
-    const method = path.slice(path.lastIndexOf("/") + 1);
-    return identity === adminIdentity || mayAdminister(folder.peers(), identity, method);
+    if (identity === adminIdentity) return true;
+    const peers = folder.peers();
+    if (!mayAdminister(peers, identity, path.slice(path.lastIndexOf("/") + 1))) return false;
+    if (trustedPeerOf(peers, identity)?.isHub === true) return true;
+    const sites = [member.served, member.committed].flatMap((spec) => spec?.sites ?? []);
+    const caller = clusterOfIdentity(identity);
+    return sites.length === 0 || sites.some(({ cluster }) => cluster === caller);
   };
 }
 
@@ -39,13 +50,13 @@ export function linkAdmission(
 
 /** Closes the open connections of a site as soon as the generation no longer lists it. */
 export function readmitOnNewGenerations(
-  link: Pick<GrpcServer, "readmit">,
-  member: Pick<Member, "served" | "watch">,
+  server: Pick<GrpcServer, "readmit">,
+  member: Generations & Pick<Member, "watch">,
 ): void {
-  let { served } = member;
+  let { served, committed } = member;
   member.watch(() => {
-    if (member.served === served) return;
-    served = member.served;
-    link.readmit();
+    if (member.served === served && member.committed === committed) return;
+    ({ served, committed } = member);
+    server.readmit();
   });
 }

@@ -60,7 +60,7 @@ export async function startServers(
   const { config, version } = options;
   const { member, context, tls, fixed } = parts;
   const { role } = config;
-  const admit = (admission: typeof linkAdmission) =>
+  const admit = (admission: typeof adminAdmission) =>
     tls === undefined ? {} : { tls: { folder: tls.folder, admit: admission(tls, member) } };
   const admin =
     role.kind === "member"
@@ -76,7 +76,9 @@ export async function startServers(
       addLinkPort(server, member, context);
       fixed?.member.addService(server);
     }));
-  if (link !== undefined) readmitOnNewGenerations(link, member);
+  for (const server of [link, admin]) {
+    if (server !== undefined) readmitOnNewGenerations(server, member);
+  }
   const unread = {
     bytesMax: UNREAD_BYTES_MAX,
     log: options.log,
