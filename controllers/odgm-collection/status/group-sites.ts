@@ -4,7 +4,7 @@ import type { GroupSiteState, GroupSiteStatus } from "#api/oaas/v1alpha1/index.t
 import { siteNumberOf } from "#api/workload/odgm-sites.ts";
 import { counted } from "#controllers/objects/index.ts";
 
-import { presentLossOf } from "../plan/group/losses.ts";
+import { lossOf, presentLossOf } from "../plan/group/losses.ts";
 import { isActive } from "../plan/group/observed.ts";
 import type { GroupPlan } from "../plan/group/plan.ts";
 import type { PlannedSite } from "../plan/group/proposal.ts";
@@ -71,7 +71,7 @@ function holdings(plan: GroupPlan, site: PlannedSite): Holdings {
     ...(current.shardType === "Raft" ? { leaders: led.length } : {}),
     voters: members.filter(({ id }) => current.metaVoters.includes(id)).length,
     ...(lagEntries === 0 ? {} : { lagEntries }),
-    ifLost: presentLossOf(observed, current, history.known, site.number),
+    ifLost: presentLossOf(observed, current, history.known, new Set([site.number])),
   };
 }
 
@@ -134,12 +134,20 @@ function lagOf(plan: GroupPlan, site: PlannedSite): string | undefined {
   return isLeaderless ? "a partition has no leader" : `member ${lame.ordinal} has not caught up`;
 }
 
+function whyIrreplaceable({ current, history, irreplaceable }: GroupPlan): string {
+  const numbers = new Set(irreplaceable.map(({ number }) => number));
+  const hasOtherReplicas =
+    current?.shardType === "Mst" && lossOf(current, history.known, numbers) !== "Data";
+  return hasOtherReplicas
+    ? "it leaves once another site serves each of its partitions. A replica that is loading will " +
+        "do so, but one that is still copying from this site cannot finish"
+    : "it held the only copy or the Raft majority of a partition";
+}
+
 function leavingState(plan: GroupPlan, site: PlannedSite): State {
   const { current, history, irreplaceable, isNew } = plan;
   if (irreplaceable.some(({ index }) => index === site.index)) {
-    const message =
-      "it held the only copy or the Raft majority of a partition: bring it back, or restore a " +
-      "backup into a new class";
+    const message = `${whyIrreplaceable(plan)}: bring it back, or restore a backup into a new class`;
     return { state: "Refused", message };
   }
   // A number that a generation has retired stays retired, so a late report cannot mislead.

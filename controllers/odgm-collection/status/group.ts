@@ -162,7 +162,7 @@ function survivesSiteLoss({ current }: GroupPlan, rows: Rows): ConditionDraft {
   const names = (some: Rows): string => some.map(({ environment }) => environment).join(" or ");
   const fatal = rows.filter(({ ifLost }) => ifLost === "Data");
   if (fatal.length > 0) {
-    const what = current.shardType === "Raft" ? "the Raft quorum" : "the only copy";
+    const what = current.shardType === "Raft" ? "the Raft quorum" : "the only complete copy";
     const message = `losing ${names(fatal)} loses ${what} of a partition; keep backups`;
     return draft(type, false, { reason: REASONS.Degraded, message });
   }

@@ -155,6 +155,26 @@ describe("the cost of losing a site", () => {
     expect(world.condition("SurvivesSiteLoss")).toBe("False");
   });
 
+  it("keeps a site that is given up until another Mst replica has started", () => {
+    const world = running("a b", { shardType: "Mst", replicas: 2 });
+    const before = world.fleet.committed;
+    const disk = world.fleet.claim("a", 0);
+    const status = world.fleet.status(disk);
+    const shards = status.shards.map((shard) => ({ ...shard, state: ShardState.STARTING }));
+    disk.frozen = { ...status, shards };
+    world.setState("b", "Lost");
+    expect(costs(world)).toBe("RecentWrites Data");
+    expect(world.hub.group.status?.sites?.[1]).toMatchObject({
+      state: "Refused",
+      message: expect.stringContaining("leaves once another site serves"),
+    });
+    world.rounds(5);
+    expect(world.fleet.committed?.members).toEqual(before?.members);
+    delete disk.frozen;
+    world.rounds(10);
+    expect(world.fleet.committed?.members.map(({ ordinal }) => ordinal)).not.toContain(256);
+  });
+
   it("does not count on a Raft voter that has lost its store, until another one votes", () => {
     const world = running("a b c");
     const before = world.fleet.committed;

@@ -35,15 +35,15 @@ export function lossOf(
   return isFatal ? "Data" : "Nothing";
 }
 
-/** The cost of losing one site now: replicas that are known to hold no data count as gone. */
+/** The cost of losing these sites now: replicas that are known to hold no data count as gone. */
 export function presentLossOf(
   observed: ObservedGroup,
   generation: CollectionSpec,
   known: readonly Known[],
-  site: number | undefined,
+  sites: ReadonlySet<number | undefined>,
 ): SiteLoss {
   const { shardType, partitions, members } = generation;
-  const isThere = ({ ordinal }: CollectionMember): boolean => siteNumberOf(ordinal) === site;
+  const isThere = ({ ordinal }: CollectionMember): boolean => sites.has(siteNumberOf(ordinal));
   const withIds = (ids: readonly bigint[]): readonly CollectionMember[] =>
     members.filter(({ id }) => ids.includes(id));
   const takesLastCopy = (entry: PartitionAssignment): boolean => {
@@ -62,7 +62,7 @@ export function presentLossOf(
     shardType === "Raft"
       ? [...wanted, ...reportedVoters(known)].some(takesQuorum)
       : partitions.some(takesLastCopy);
-  return isFatal ? "Data" : lossOf(generation, known, new Set([site]));
+  return isFatal ? "Data" : lossOf(generation, known, sites);
 }
 
 function reportedVoters(known: readonly Known[]): readonly (readonly string[])[] {

@@ -17,7 +17,7 @@ import type { History } from "./history.ts";
 import { historyOf } from "./history.ts";
 import type { Layout } from "./layout.ts";
 import { planLayout } from "./layout.ts";
-import { lossOf } from "./losses.ts";
+import { presentLossOf } from "./losses.ts";
 import type { NumberedSite } from "./numbers.ts";
 import { numberSites } from "./numbers.ts";
 import type { ObservedGroup } from "./observed.ts";
@@ -122,13 +122,15 @@ function unlistedSites(
   });
 }
 
+/** Judged as `ifLost` is, so that a site whose row says `Data` never leaves. */
 function irreplaceableSites(
-  { current, history }: RosterInput,
+  { observed, current, history }: RosterInput,
   sites: readonly NumberedSite[],
 ): readonly NumberedSite[] {
   const lost = sites.filter(({ spec, number }) => spec.state === "Lost" && number !== undefined);
   const numbers = new Set(lost.map(({ number }) => number));
-  return current !== undefined && lossOf(current, history.known, numbers) === "Data" ? lost : [];
+  if (current === undefined) return [];
+  return presentLossOf(observed, current, history.known, numbers) === "Data" ? lost : [];
 }
 
 /** Every store that any site has recorded answers, and serves nothing. */
