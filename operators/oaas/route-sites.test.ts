@@ -113,6 +113,16 @@ describe("a class with data", () => {
     expect(route.links).toEqual([route.anyLink]);
   });
 
+  it.each<[string, OdgmCollection["spec"], readonly string[]]>([
+    ["a site of another class", collection("east", { collection: "shop.Till" }).spec, []],
+    ["no site", { collection: "shop.Cart" }, []],
+    ["a silent site of the class", collection("east").spec, ["east:1"]],
+  ])("believes spec.group only if the listed collection agrees: %s", (_what, spec, want) => {
+    const collections = [{ ...collection("east"), spec }, collection("west")];
+    const { siteMembers } = routeAt("west", { collections, served: { west: generation(3n) } });
+    expect([...siteMembers.keys()]).toEqual(["far:1", ...want, "west:1"]);
+  });
+
   it("ignores the sites that a collection without a group reports", () => {
     const alone = { ...collection("west"), spec: { collection: "shop.Cart" } };
     const { siteMembers, linkIdentity } = routeAt(undefined, { collections: [alone] });

@@ -91,16 +91,18 @@ function joinCollections(
 
 /**
  * The generation without the sites that no `spec.group` lists, and without their members. It comes
- * from a tenant's pod, which could otherwise point gateways at the members of any other class.
+ * from a tenant's pod, which could otherwise point gateways at the members of any other class. No
+ * controller may have accepted that list, so a collection of this cluster must also agree to it.
  */
 function withListedSites(
   reported: CollectionSpec,
   routed: readonly RoutedCollection[],
   clusterUid: string,
 ): CollectionSpec {
-  const listed = routed.flatMap(({ collection: { metadata, spec } }) =>
-    (spec.group?.members ?? []).map(({ cluster = clusterUid, collection }) => {
+  const listed = routed.flatMap(({ collection: { metadata, spec }, strangers = [] }) =>
+    (spec.group?.members ?? []).flatMap(({ cluster = clusterUid, collection }) => {
       const name = collection ?? metadata.name ?? "";
+      if (cluster === clusterUid && strangers.includes(name)) return [];
       return siteIdentityOf({ cluster, namespace: metadata.namespace ?? "", name });
     }),
   );

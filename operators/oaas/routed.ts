@@ -20,6 +20,8 @@ export interface RoutedCollection {
   readonly disabled: boolean;
   /** `status.codeRevision` of the ClassRuntimes of its class. */
   readonly codeRevision?: string | undefined;
+  /** For a site: names of the collections in its namespace that are no sites of its class. */
+  readonly strangers?: readonly string[];
 }
 
 /** A class without data: its functions are called directly. */
@@ -118,7 +120,15 @@ export function routedClasses(
     const sites = byClass.get(classKey(collection, spec.collection)) ?? [];
     const revisions = new Set(sites.flatMap(({ status }) => status?.codeRevision ?? []));
     const codeRevision = [...revisions].sort().join();
-    routed.push({ kind: "collection", collection, committed, disabled, codeRevision });
+    const strangers = spec.group && { strangers: strangersOf(collection, collections) };
+    routed.push({
+      kind: "collection",
+      collection,
+      committed,
+      disabled,
+      codeRevision,
+      ...strangers,
+    });
   }
   for (const runtime of runtimes) {
     const disabled = runtime.spec.state === "Disabled";
@@ -130,6 +140,13 @@ export function routedClasses(
     } else unknown.push({ ...place, access: runtimeAccess(runtime) });
   }
   return { routed, unknown };
+}
+
+function strangersOf(site: OdgmCollection, all: readonly OdgmCollection[]): readonly string[] {
+  return all
+    .filter(({ metadata }) => metadata.namespace === site.metadata.namespace)
+    .filter(({ spec }) => spec.group === undefined || spec.collection !== site.spec.collection)
+    .map(({ metadata }) => metadata.name ?? "");
 }
 
 /**
