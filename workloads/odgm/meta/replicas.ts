@@ -34,9 +34,23 @@ export function leadersInOrder(
   spec: CollectionSpec,
   partition: number,
 ): readonly CollectionMember[] {
-  const rankOf = ({ ordinal }: CollectionMember): number =>
-    -siteFunctionsOf(spec, ordinal).filter(({ disabled }) => !disabled).length;
-  return replicasOf(spec, partition).toSorted((a, b) => rankOf(a) - rankOf(b));
+  return replicasOf(spec, partition).toSorted(
+    (a, b) => functionCount(spec, b) - functionCount(spec, a),
+  );
+}
+
+/** The replicas of a partition whose site runs fewer functions than that of another replica. */
+export function replicasLackingFunctions(
+  spec: CollectionSpec,
+  partition: number,
+): readonly CollectionMember[] {
+  const replicas = replicasOf(spec, partition);
+  const most = Math.max(...replicas.map((one) => functionCount(spec, one)));
+  return replicas.filter((one) => functionCount(spec, one) < most);
+}
+
+function functionCount(spec: CollectionSpec, { ordinal }: CollectionMember): number {
+  return siteFunctionsOf(spec, ordinal).filter(({ disabled }) => !disabled).length;
 }
 
 /** Those that are to go and hand over what they have. */

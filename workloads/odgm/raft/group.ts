@@ -129,6 +129,8 @@ export interface WantedGroup {
    * returns to it. Absent: it only has to catch up.
    */
   readonly probationMs?: number;
+  /** Desired voters that lead only while no other one can, like members with a full disk. */
+  readonly lastResort?: readonly MemberId[];
 }
 
 /** The leader's view of another member's replication progress. */

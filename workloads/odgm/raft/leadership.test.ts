@@ -21,6 +21,7 @@ class TestReplica implements LeadershipReplica {
   leader: MemberId | undefined = undefined;
   config = makeConfiguration(ALL);
   standing: GroupStanding = "ready";
+  caughtUp: readonly MemberId[] = [];
   readonly steps: Input[] = [];
   readonly reads: ((outcome: ReadReady) => void)[] = [];
 
@@ -40,7 +41,10 @@ class TestReplica implements LeadershipReplica {
       message: "",
       stateBytes: 0,
       reachedGeneration: 0n,
-      members: [],
+      members: this.caughtUp.map((member) => {
+        const progress = { lagEntries: 0, isActive: true, isCaughtUp: true };
+        return { member, isLearner: false, isInSnapshot: false, ...progress };
+      }),
     };
   }
 
@@ -111,6 +115,31 @@ describe("an election", () => {
     };
     expect(delayOf("b")).toEqual({ kind: "election-delay", ticks: 0 });
     expect(delayOf("c")).toEqual({ kind: "election-delay", ticks: 4 });
+  });
+});
+
+describe("a member that leads as a last resort", () => {
+  const [B, C] = OTHERS as [MemberId, MemberId];
+  const wanted = { generation: 1n, members: [B, C, SELF], lastResort: [SELF] };
+
+  it("campaigns after the others", () => {
+    const { replica, leading: member } = leading();
+    member.wanted = wanted;
+    member.updateElectionDelay();
+    expect(replica.steps).toEqual([{ kind: "election-delay", ticks: 12 }]);
+  });
+
+  it("hands over to any other member as soon as that has caught up", () => {
+    const { replica, leading: member } = leading();
+    member.wanted = wanted;
+    replica.isLeading = true;
+    member.roleChanged();
+    member.isConfigKnown = true;
+    expect(member.reconfigure()).toBe(true);
+    expect(replica.steps).toEqual([]);
+    replica.caughtUp = [C];
+    member.reconfigure();
+    expect(replica.steps).toEqual([{ kind: "transfer", target: C }]);
   });
 });
 

@@ -16,11 +16,11 @@ import { isReached, nextStep } from "./steering.ts";
 
 /** Extra election timeout of a member that is not the leader's preferred successor. */
 const NON_SUCCESSOR_DELAY_TICKS = 4;
-/** Extra election timeout of a member whose disk is full. */
+/** Extra election timeout of a member whose disk is full, or that leads as a last resort. */
 const FULL_DISK_DELAY_TICKS = 12;
 /** Extra election timeout of a member that has resigned. */
 const RESIGNED_DELAY_TICKS = 24;
-/** Minimum time from an election or a transfer to the next transfer, unless the leader resigns. */
+/** Minimum time from an election or a transfer to the next one, unless the leader must give way. */
 const TRANSFER_INTERVAL_MS = 3_000;
 
 /** The part of a replica that {@link Leadership} uses. */
@@ -158,7 +158,7 @@ export class Leadership {
   private get delayTicks(): number {
     const { isResigned, disk, self } = this.host;
     if (isResigned) return RESIGNED_DELAY_TICKS;
-    if (disk !== "room") return FULL_DISK_DELAY_TICKS;
+    if (disk !== "room" || this.isLastResort(self)) return FULL_DISK_DELAY_TICKS;
     return this.successor === self ? 0 : NON_SUCCESSOR_DELAY_TICKS;
   }
 
@@ -197,13 +197,13 @@ export class Leadership {
     const next = nextStep(replica.view(), this.wanted.members, {
       isResigned: (member) =>
         member === host.self ? host.isResigned : host.detector.isResigned(member),
-      isFull: (member) => this.isFull(member),
+      isLastChoice: (member) => this.isFull(member) || this.isLastResort(member),
       isOnProbation: (member) => this.isOnProbation(member),
     });
     switch (next.kind) {
       case "settled":
-        // A leader with a full disk keeps checking, because a member with space may catch up.
-        if (this.isConfigKnown) return host.disk !== "room";
+        // A leader that is the last choice keeps checking, because a better one may catch up.
+        if (this.isConfigKnown) return host.disk !== "room" || this.isLastResort(host.self);
         this.confirmConfig();
         return true;
       case "probation":
@@ -223,6 +223,10 @@ export class Leadership {
     }
   }
 
+  private isLastResort(member: MemberId): boolean {
+    return this.wanted.lastResort?.includes(member) === true;
+  }
+
   private isOnProbation(member: MemberId): boolean {
     const { probationMs } = this.wanted;
     if (probationMs === undefined) return false;
@@ -231,7 +235,8 @@ export class Leadership {
 
   private transfer(target: MemberId): void {
     const nowMs = this.host.nowMs();
-    if (!this.host.isResigned && nowMs - this.transferredAtMs < TRANSFER_INTERVAL_MS) return;
+    const mustGiveWay = this.host.isResigned || this.isLastResort(this.host.self);
+    if (!mustGiveWay && nowMs - this.transferredAtMs < TRANSFER_INTERVAL_MS) return;
     this.transferredAtMs = nowMs;
     this.replica.log.info("hands on leadership", { to: target });
     this.replica.step({ kind: "transfer", target });

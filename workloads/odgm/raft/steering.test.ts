@@ -62,7 +62,7 @@ function next({
   };
   return nextStep(view, wanted, {
     isResigned: (member) => resigned.includes(member),
-    isFull: (member) => full.includes(member),
+    isLastChoice: (member) => full.includes(member),
     isOnProbation: (member) => onProbation.includes(member),
   });
 }

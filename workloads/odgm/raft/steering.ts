@@ -7,8 +7,8 @@ import type { GroupView } from "./group.ts";
 export interface OtherMembers {
   /** Members that take no leadership now. */
   isResigned(member: MemberId): boolean;
-  /** Members whose disk is full: they lead only if no other member can. */
-  isFull(member: MemberId): boolean;
+  /** Members that lead only if no other can, such as those whose disk is full. */
+  isLastChoice(member: MemberId): boolean;
   /** Members that were unreachable too recently for leadership to return to them. */
   isOnProbation(member: MemberId): boolean;
 }
@@ -79,18 +79,19 @@ function nextChange(view: GroupView, wanted: readonly MemberId[]): Step | undefi
 function nextLeader(view: GroupView, wanted: readonly MemberId[], around: OtherMembers): Step {
   const canLead = (member: MemberId): boolean =>
     member !== view.self && isReady(view, member) && !around.isResigned(member);
-  const withRoom = wanted.filter((member) => canLead(member) && !around.isFull(member));
-  const roomy = withRoom.find((member) => !around.isOnProbation(member)) ?? withRoom[0];
+  const fit = wanted.filter((member) => canLead(member) && !around.isLastChoice(member));
+  const best = fit.find((member) => !around.isOnProbation(member)) ?? fit[0];
   if (around.isResigned(view.self)) {
-    const heir = roomy ?? wanted.find(canLead);
+    const heir = best ?? wanted.find(canLead);
     if (heir !== undefined) return { kind: "transfer", target: heir };
     return { kind: "wait", why: "no member can take the lead" };
   }
-  if (around.isFull(view.self)) {
-    return roomy === undefined ? { kind: "settled" } : { kind: "transfer", target: roomy };
+  if (around.isLastChoice(view.self)) {
+    return best === undefined ? { kind: "settled" } : { kind: "transfer", target: best };
   }
   const [first] = wanted;
-  const isOut = (member: MemberId): boolean => around.isResigned(member) || around.isFull(member);
+  const isOut = (member: MemberId): boolean =>
+    around.isResigned(member) || around.isLastChoice(member);
   if (first === undefined || first === view.self || isOut(first)) return { kind: "settled" };
   if (around.isOnProbation(first)) return { kind: "probation" };
   if (canLead(first)) return { kind: "transfer", target: first };

@@ -5,7 +5,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { historyAt } from "#api/workload/grid.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
-import { leadersInOrder, wantedGroupOf } from "../../meta/replicas.ts";
+import { leadersInOrder, replicasLackingFunctions, wantedGroupOf } from "../../meta/replicas.ts";
 import { DEFAULT_GROUP_SETTINGS } from "../../raft/group.ts";
 import type { GroupHost } from "../../raft/host.ts";
 import type { RaftShardSettings } from "./raft-shard.ts";
@@ -37,9 +37,11 @@ export function raftSettings(
   const members = alone === undefined ? incarnations : [alone];
   const founders = alone === undefined ? assigned.founders : [alone];
   const entries = Number(spec.options[RAFT_OPTIONS.logEntriesMax] ?? "");
+  // Incarnations name members.
+  const wanted = wantedGroupOf(spec, members as MemberId[]);
+  const lacking = replicasLackingFunctions(spec, partition).map(({ incarnation }) => incarnation);
   return {
-    // Incarnations name members.
-    wanted: wantedGroupOf(spec, members as MemberId[]),
+    wanted: lacking.length === 0 ? wanted : { ...wanted, lastResort: lacking as MemberId[] },
     founders: founders as MemberId[],
     leaseReads: spec.options[RAFT_OPTIONS.leaseReads] === "true",
     logEntriesMax: entries > 0 ? entries : DEFAULT_GROUP_SETTINGS.logEntriesMax,
