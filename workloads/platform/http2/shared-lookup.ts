@@ -1,6 +1,7 @@
 // One DNS lookup at a time per name. Node runs lookups on a few threads and cannot cancel them:
 // with one for each new connection, a burst of calls builds a queue in which every connection times
 // out and is retried, so that the queue never drains and no name of the process resolves.
+// libuv gives lookups at most half of its four threads, so they cannot stall file I/O.
 import dns from "node:dns";
 import type { LookupFunction } from "node:net";
 
@@ -27,7 +28,42 @@ export function sharedLookup(lookup: LookupFunction): LookupFunction {
   };
 }
 
+/** The most names that are remembered as timed out; the oldest is forgotten first. */
+const TIMED_OUT_MAX = 1_024;
+
+/**
+ * A lookup in which names whose last lookup timed out take turns. Otherwise two such names, like the
+ * relays of two clusters that are cut off, would keep both threads and delay every other name.
+ * Under {@link sharedLookup}, each name waits at most once per set of options.
+ */
+export function isolatingTimeouts(lookup: LookupFunction): LookupFunction {
+  const timedOut = new Set<string>();
+  /** The first one is running. */
+  const turns: (() => void)[] = [];
+  const ask: LookupFunction = (hostname, options, callback) => {
+    lookup(hostname, options, (error, ...answer) => {
+      timedOut.delete(hostname);
+      if (error?.code === "EAI_AGAIN") timedOut.add(hostname);
+      const [oldest] = timedOut;
+      if (oldest !== undefined && timedOut.size > TIMED_OUT_MAX) timedOut.delete(oldest);
+      callback(error, ...answer);
+    });
+  };
+  return (hostname, options, callback) => {
+    if (!timedOut.has(hostname)) return ask(hostname, options, callback);
+    const turn = (): void =>
+      ask(hostname, options, (...answer) => {
+        turns.shift();
+        turns[0]?.();
+        callback(...answer);
+      });
+    if (turns.push(turn) === 1) turn();
+  };
+}
+
 /** The shared lookup of this process. Like `net`, it honors a replaced `dns.lookup`. */
-export const LOOKUP = sharedLookup((hostname, options, callback) => {
-  dns.lookup(hostname, options, callback);
-});
+export const LOOKUP = sharedLookup(
+  isolatingTimeouts((hostname, options, callback) => {
+    dns.lookup(hostname, options, callback);
+  }),
+);
