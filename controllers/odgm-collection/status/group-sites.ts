@@ -147,7 +147,8 @@ function whyIrreplaceable({ current, history, irreplaceable }: GroupPlan): strin
 function leavingState(plan: GroupPlan, site: PlannedSite): State {
   const { current, history, irreplaceable, isNew } = plan;
   if (irreplaceable.some(({ index }) => index === site.index)) {
-    const message = `${whyIrreplaceable(plan)}: bring it back, or restore a backup into a new class`;
+    const fix = "bring it back, or restore a backup into a new class";
+    const message = `${whyIrreplaceable(plan)}: ${fix}`;
     return { state: "Refused", message };
   }
   // A number that a generation has retired stays retired, so a late report cannot mislead.

@@ -32,8 +32,8 @@ export function sharedLookup(lookup: LookupFunction): LookupFunction {
 const TIMED_OUT_MAX = 1_024;
 
 /**
- * A lookup in which names whose last lookup timed out take turns. Otherwise two such names, like the
- * relays of two clusters that are cut off, would keep both threads and delay every other name.
+ * A lookup in which names whose last lookup timed out take turns. Otherwise two such names, like
+ * the relays of two clusters that are cut off, would keep both threads and delay every other name.
  * Under {@link sharedLookup}, each name waits at most once per set of options.
  */
 export function isolatingTimeouts(lookup: LookupFunction): LookupFunction {
