@@ -12,8 +12,9 @@ import { defineKind, KINDS, watch } from "#controllers/runtime/index.ts";
 import { PACKAGES, RUNTIMES } from "./observe.ts";
 import { withCode } from "./plan/code.ts";
 import type { PackageKey } from "./plan/names.ts";
-import { packageKeyOf, runtimeName } from "./plan/names.ts";
+import { anchorName, packageKeyOf, runtimeName } from "./plan/names.ts";
 import type { ObservedPackage, ObservedRemote, SourceVersion } from "./plan/observed.ts";
+import { usesRemotes } from "./plan/observed.ts";
 import { sourcesOf } from "./plan/remote.ts";
 import type { SitePort } from "./port.ts";
 
@@ -71,6 +72,27 @@ export function withSites(
   ];
   const sources = remotes.size === 0 ? new Map() : sourceVersions(observed, reader);
   return { ...observed, runtimes, groups, clusterUid: settings.clusterUid, remotes, sources };
+}
+
+/**
+ * `observed` with the state of its anchor. That comes from the API server, because a cache may
+ * still show the owner that the garbage collector has removed.
+ */
+export async function withAnchor(
+  observed: ObservedPackage,
+  { signal }: Reader,
+  { settings }: SitePort,
+): Promise<ObservedPackage> {
+  const { uid, deletionTimestamp } = observed.package.metadata;
+  if (settings === undefined || deletionTimestamp === undefined || !usesRemotes(observed)) {
+    return observed;
+  }
+  const key = packageKeyOf(observed);
+  const at = { namespace: key.namespace, name: anchorName(key) };
+  const found = await settings.client.get(KINDS.ConfigMap, at, { signal });
+  if (found === undefined) return { ...observed, anchor: "Missing" };
+  const isOwned = (found.metadata.ownerReferences ?? []).some((owner) => owner.uid === uid);
+  return { ...observed, anchor: isOwned ? "Owned" : "Released" };
 }
 
 /** The environments in other clusters that the package names or that its groups have. */

@@ -24,7 +24,7 @@ export interface SiteSettings {
   /** UID of this cluster. */
   readonly clusterUid: string;
   readonly remotes: RemoteClusters;
-  /** Reads the ConfigMaps that are copied. */
+  /** Reads the ConfigMaps that are copied, and the anchor. */
   readonly client: Pick<Client, "get">;
 }
 

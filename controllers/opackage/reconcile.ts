@@ -3,7 +3,7 @@
 import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
 import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
-import { defineController, index, watch } from "#controllers/runtime/index.ts";
+import { defineController, index, KINDS, watch } from "#controllers/runtime/index.ts";
 
 import { OPACKAGE_SERVED, OPACKAGE_UNSERVED } from "./fields.ts";
 import {
@@ -20,7 +20,7 @@ import {
   relatedPackages,
   RUNTIMES,
 } from "./observe.ts";
-import { GROUPS, SOURCE_WATCHES, withSites } from "./observe-sites.ts";
+import { GROUPS, SOURCE_WATCHES, withAnchor, withSites } from "./observe-sites.ts";
 import { plan } from "./plan.ts";
 import type { PackagePlan } from "./plan.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
@@ -54,7 +54,7 @@ export function opackageController(sites?: SiteSettings): AnyController {
     children: [
       { kind: RUNTIMES, dryRun: true },
       { kind: COLLECTIONS, dryRun: true },
-      ...(sites === undefined ? [] : [{ kind: GROUPS, dryRun: true }]),
+      ...(sites === undefined ? [] : [{ kind: GROUPS, dryRun: true }, { kind: KINDS.ConfigMap }]),
     ],
     watches: [
       watch({ kind: ENVIRONMENTS, wakes: allPackages }),
@@ -74,7 +74,7 @@ export function opackageController(sites?: SiteSettings): AnyController {
     defaults: undefined,
     observe: (key, reader) => {
       const observed = observe(key, reader);
-      return observed && withSites(observed, reader, port);
+      return observed && withAnchor(withSites(observed, reader, port), reader, port);
     },
     plan,
     render: renderChildren,

@@ -1,5 +1,6 @@
 // What a package has in this cluster: one ClassRuntime per deployment and environment, one
-// OdgmGroup per deployment with several sites, and one OdgmCollection per grid.
+// OdgmGroup per deployment with several sites, and one OdgmCollection per grid. A package that uses
+// other clusters also has an anchor: an empty ConfigMap that shows whether a deletion orphans.
 
 import { ANNOTATIONS, apiVersionOf, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
 import type { OdgmCollectionSpec, OdgmGroupSpec, OPackage } from "#api/oaas/v1alpha1/index.ts";
@@ -10,7 +11,9 @@ import { metadataOf, present, renderHalt, sortObjects } from "#controllers/objec
 import type { PackagePlan } from "./plan.ts";
 import type { DeploymentPlan } from "./plan/deployments.ts";
 import type { GridPlan } from "./plan/grids.ts";
+import { anchorName, packageKeyOf } from "./plan/names.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
+import { usesRemotes } from "./plan/observed.ts";
 import { renderRuntime } from "./render/runtime.ts";
 
 type Child =
@@ -30,6 +33,7 @@ export function render(observed: ObservedPackage, plan: PackagePlan): RenderResu
     ),
     ...plan.deployments.flatMap((deployment) => renderGroup(observed.package, deployment) ?? []),
     ...plan.grids.map((grid) => renderGrid(observed.package, grid)),
+    ...(usesRemotes(observed) ? [renderAnchor(observed)] : []),
   ]);
 }
 
@@ -60,6 +64,17 @@ export function renderChildren(
     .filter(({ kind }) => kind !== ODGM_COLLECTION.kind)
     .map((object): Child => (isInherited(object) ? { object, adopt: true } : object));
   return [...grids, ...others];
+}
+
+function renderAnchor(observed: ObservedPackage): Rendered {
+  const key = packageKeyOf(observed);
+  const labels = {
+    [LABELS.managedBy]: MANAGED_BY.oaas,
+    [LABELS.partOf]: labelValue(key.package),
+    [LABELS.package]: labelValue(key.package),
+  };
+  const metadata = metadataOf({ name: anchorName(key), namespace: key.namespace, labels });
+  return { apiVersion: "v1", kind: "ConfigMap", metadata };
 }
 
 function renderGroup(

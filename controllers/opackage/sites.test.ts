@@ -452,6 +452,47 @@ describe("deletion", () => {
     expect([hub.sites.length, hub.runtimes]).toEqual([3, ["hub", "a", "b"]]);
   });
 
+  it.each([
+    ["Orphan", ["a"]],
+    ["Background", []],
+    ["Foreground", []],
+  ] as const)("%s of a package whose only site is remote leaves %j", async (policy, left) => {
+    const hub = await deployed({ environments: ["a"], deletionPolicy: "Delete" });
+    hub.server.userDelete(PACKAGES, KEY, policy);
+    await hub.settled();
+    expect([hub.server.readAll(PACKAGES), hub.runtimes]).toEqual([[], left]);
+  });
+
+  it("with orphans keeps the runtimes while the caches of the children lag", async () => {
+    const hub = await deployed(THREE);
+    for (const kind of [RUNTIMES, GROUPS, KINDS.ConfigMap]) hub.server.holdWatches(kind);
+    hub.server.userDelete(PACKAGES, KEY, "Orphan");
+    await hub.settled();
+    expect([hub.server.readAll(PACKAGES), hub.runtimes]).toEqual([[], ["hub", "a", "b"]]);
+  });
+
+  it("takes orphans back when the package returns, and then deletes them", async () => {
+    const hub = await deployed({ environments: ["a"] });
+    const before = hub.remotes.list("a", RUNTIMES);
+    hub.server.userDelete(PACKAGES, KEY, "Orphan");
+    await hub.settled();
+    await hub.apply({ environments: ["a"] });
+    expect(hub.remotes.list("a", RUNTIMES)).toEqual(before);
+    hub.server.userDelete(PACKAGES, KEY);
+    await hub.settled();
+    expect([hub.runtimes, hub.server.readAll(KINDS.ConfigMap)]).toEqual([[], []]);
+  });
+
+  it("of a package that a new hub has never applied keeps the runtimes", async () => {
+    const old = await deployed({ environments: ["a"] });
+    await stops.pop()?.();
+    const hub = await new Hub(old.remotes, "new").start();
+    await hub.apply({ environments: ["a"] }, { suspend: true });
+    hub.server.userDelete(PACKAGES, KEY, "Orphan");
+    await hub.settled();
+    expect([hub.server.readAll(PACKAGES), hub.runtimes]).toEqual([[], ["a"]]);
+  });
+
   it("of a deployment reaches a site that was away", async () => {
     const hub = await deployed(THREE);
     hub.remotes.setProblem("b", AWAY);

@@ -5,7 +5,7 @@ import { ANNOTATIONS, LABELS, REASONS } from "#api/meta/index.ts";
 import { GIVE_UP_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
 
 import type { ObservedPackage } from "./observed.ts";
-import { dependentsOf } from "./observed.ts";
+import { dependentsOf, usesRemotes } from "./observed.ts";
 import type { RemoteCall } from "./remote.ts";
 import { planRemote, remoteRuntimesOf } from "./remote.ts";
 
@@ -27,7 +27,7 @@ export type Ending =
 
 /** True if others depend on the package, or if it may have objects in other clusters. */
 export function needsFinalizer(observed: ObservedPackage): boolean {
-  return dependentsOf(observed).length > 0 || (observed.remotes?.size ?? 0) > 0;
+  return dependentsOf(observed).length > 0 || usesRemotes(observed);
 }
 
 /** The next step for a package that is being deleted. */
@@ -57,10 +57,14 @@ export function planEnding(observed: ObservedPackage): Ending {
 
 /**
  * True for a deletion with `--cascade=orphan`. The garbage collector releases the children in this
- * cluster before it removes the finalizer `orphan`, which a pass may never see.
+ * cluster before it removes the finalizer `orphan`, which a pass may never see. The anchor is a
+ * child that exists before any write to another cluster. A package that was never applied has none,
+ * so it leaves the objects of an earlier package alone.
  */
 function isOrphaning(observed: ObservedPackage): boolean {
-  if (observed.package.metadata.finalizers?.includes("orphan") === true) return true;
+  const { anchor, package: found } = observed;
+  if (anchor === "Released" || found.metadata.finalizers?.includes("orphan") === true) return true;
+  if (anchor === "Missing" && found.status?.acceptedGeneration === undefined) return true;
   const local = observed.runtimes.filter(
     ({ metadata }) => metadata.labels?.[LABELS.remotePackage] === undefined,
   );

@@ -31,6 +31,11 @@ export function copyName(key: PackageKey, source: string, environment: string): 
   return nameOf(key, "ConfigMap", `${source}/${environment}`);
 }
 
+/** Name of the ConfigMap that stands for the package's objects in other clusters. */
+export function anchorName(key: PackageKey): string {
+  return nameOf(key, "ConfigMap", "remote-objects");
+}
+
 function nameOf(key: PackageKey, childKind: string, childKey: string): string {
   const { namespace, package: parentName } = key;
   return childName({ childKind, namespace, parentKind: "OPackage", parentName, childKey });

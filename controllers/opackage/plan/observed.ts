@@ -38,6 +38,8 @@ export interface ObservedPackage {
   readonly remotes?: ReadonlyMap<string, ObservedRemote>;
   /** ConfigMaps with sources and bundle parts, by name. Read only if there are `remotes`. */
   readonly sources?: ReadonlyMap<string, SourceVersion>;
+  /** The state of its anchor. Read only if there are `remotes` and the package is being deleted. */
+  readonly anchor?: "Owned" | "Released" | "Missing";
 }
 
 /** The package's namespace in another cluster. With a problem, both lists are empty. */
@@ -73,6 +75,11 @@ export interface ForeignRuntime {
 /** Name of the observed package. */
 export function packageName(observed: ObservedPackage): string {
   return observed.package.metadata.name ?? "";
+}
+
+/** True if the package may have objects in other clusters. */
+export function usesRemotes({ remotes }: ObservedPackage): boolean {
+  return (remotes?.size ?? 0) > 0;
 }
 
 /** The packages that can be referred to from the observed one, itself included. */
