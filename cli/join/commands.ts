@@ -1,4 +1,4 @@
-// The command `oaas join`. It changes no cluster: it reads the hub's UID and writes manifests.
+// The command `oaas join`. It changes no cluster: it reads both clusters' UIDs and writes manifests.
 import { mkdir, writeFile } from "node:fs/promises";
 import { join as joinPath } from "node:path";
 
@@ -20,6 +20,8 @@ interface JoinFlags {
   readonly gatewayAddress?: string;
   readonly hub?: string;
   readonly context?: string;
+  readonly site?: string;
+  readonly siteContext?: string;
   readonly out?: string;
   readonly print?: (typeof PARTS)[number];
 }
@@ -39,6 +41,12 @@ export function addJoinCommand(program: Command): void {
         .argParser(uidOf)
         .conflicts("context"),
     )
+    .option("--site-context <name>", "context of the joining cluster in the kubeconfig")
+    .addOption(
+      new Option("--site <uid>", "UID of that cluster's kube-system, instead of reading it")
+        .argParser(uidOf)
+        .conflicts("siteContext"),
+    )
     .option("--out <folder>", "write site.yaml and hub.yaml into this folder")
     .addOption(
       new Option("--print <part>", "print the manifests for one of the two clusters")
@@ -57,7 +65,7 @@ async function runJoin(name: string, flags: JoinFlags): Promise<void> {
   const { manifestText } = await import("./manifests.ts");
   const join: Join = {
     name,
-    hub: flags.hub ?? (await readHubUid(flags.context)),
+    ...(await clustersOf(flags)),
     namespaces: flags.namespace,
     addresses: {
       ...(peerAddress === undefined ? {} : { peerAddress }),
@@ -82,7 +90,19 @@ async function runJoin(name: string, flags: JoinFlags): Promise<void> {
   }
 }
 
-async function readHubUid(context: string | undefined): Promise<string> {
+async function clustersOf(flags: JoinFlags): Promise<Pick<Join, "hub" | "site">> {
+  if (flags.site === undefined && flags.siteContext === undefined) {
+    const advice = "add --site-context NAME, or --site UID";
+    throw new Problem("the hub must know the UID of the cluster that joins", advice);
+  }
+  const hub = flags.hub ?? (await readClusterUid(flags.context));
+  const site = flags.site ?? (await readClusterUid(flags.siteContext));
+  if (site !== hub) return { hub, site };
+  const advice = "name the hub with --context, and the other cluster with --site-context";
+  throw new Problem("the site and the hub are the same cluster", advice);
+}
+
+async function readClusterUid(context: string | undefined): Promise<string> {
   const [{ CoreV1Api }, { openCluster }, { clusterProblem }] = await Promise.all([
     import("@kubernetes/client-node"),
     import("../cluster/kubeconfig.ts"),
@@ -96,7 +116,7 @@ async function readHubUid(context: string | undefined): Promise<string> {
       throw clusterProblem(config, cause);
     });
   if (metadata?.uid !== undefined) return metadata.uid;
-  throw new Problem("the namespace kube-system has no UID", "name the hub with --hub");
+  throw new Problem("the namespace kube-system has no UID", "give the UIDs with --hub and --site");
 }
 
 function nameOf(text: string): string {
@@ -121,5 +141,5 @@ function addressOf(text: string): string {
 function uidOf(text: string): string {
   if (/^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/.test(text)) return text;
   const source = "kubectl get namespace kube-system -o jsonpath={.metadata.uid}";
-  throw new InvalidArgumentError(`write what this prints at the hub: ${source}`);
+  throw new InvalidArgumentError(`write what this prints in that cluster: ${source}`);
 }

@@ -6,6 +6,7 @@ import { apiVersionOf, OAAS_GROUP, OAAS_SYSTEM_NAMESPACE } from "#api/meta/index
 import type { EnvironmentSpec } from "#api/oaas/v1alpha1/index.ts";
 import {
   CLASS_RUNTIME,
+  CLUSTER_UID_ANNOTATION,
   ENVIRONMENT,
   HUB_KEY,
   ODGM_COLLECTION,
@@ -16,6 +17,8 @@ import {
 export interface Join {
   /** Name of its Environment, in both clusters. */
   readonly name: string;
+  /** UID of its own cluster. */
+  readonly site: string;
   /** UID of the hub's cluster. */
   readonly hub: string;
   /** Where the hub may deploy. */
@@ -50,7 +53,7 @@ export function siteObjects({ name, hub, namespaces, addresses }: Join): readonl
   const account = accountOf(hub);
   const annotations = { "kubernetes.io/service-account.name": account };
   return [
-    environment(name, addresses),
+    environment({ name }, addresses),
     {
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -75,8 +78,9 @@ export function siteObjects({ name, hub, namespaces, addresses }: Join): readonl
 }
 
 /** What the hub's administrator applies. */
-export function hubObjects({ name, addresses }: Join): readonly object[] {
-  return [environment(name, { kubeconfigSecretRef: { name: secretOf(name) }, ...addresses })];
+export function hubObjects({ name, site, addresses }: Join): readonly object[] {
+  const metadata = { name, annotations: { [CLUSTER_UID_ANNOTATION]: site } };
+  return [environment(metadata, { kubeconfigSecretRef: { name: secretOf(name) }, ...addresses })];
 }
 
 /** The file for one of the two clusters, with what its reader must know. */
@@ -108,11 +112,11 @@ function secretOf(name: string): string {
   return `${name}-kubeconfig`;
 }
 
-function environment(name: string, spec: EnvironmentSpec): object {
+function environment(metadata: object, spec: EnvironmentSpec): object {
   return {
     apiVersion: apiVersionOf(ENVIRONMENT),
     kind: ENVIRONMENT.kind,
-    metadata: { name },
+    metadata,
     spec,
   };
 }

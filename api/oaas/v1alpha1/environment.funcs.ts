@@ -65,6 +65,9 @@ export function isGivenUp({ metadata }: Pick<Environment, "metadata">): boolean 
 /** On an Environment, with the UID of a revoked cluster as the value: trust that cluster again. */
 export const RESTORE_TRUST_ANNOTATION = "oaas.io/restore-trust";
 
+/** On an Environment with a kubeconfig: the UID of the only cluster that it may join. */
+export const CLUSTER_UID_ANNOTATION = "oaas.io/cluster-uid";
+
 /** Why a field for several sites is refused by an operator that runs without `--sites`. */
 export const SITES_PREVIEW =
   "not served yet: sites are a preview; start the operator with --sites (chart: sites.enabled)";

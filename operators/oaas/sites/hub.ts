@@ -46,6 +46,7 @@ export class Hub implements SitesPort {
       namespace,
       clusterUid,
       obeyedHub: () => own.hub,
+      joined: () => [...this.#links.values()],
       known: () => own.known,
       offer: () => this.#offer,
       onChange: () => this.#spread(),

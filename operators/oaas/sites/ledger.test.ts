@@ -1,11 +1,15 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { Environment, EnvironmentSpec } from "#api/oaas/v1alpha1/index.ts";
-import { GIVE_UP_ANNOTATION, RESTORE_TRUST_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
+import {
+  CLUSTER_UID_ANNOTATION,
+  GIVE_UP_ANNOTATION,
+  RESTORE_TRUST_ANNOTATION,
+} from "#api/oaas/v1alpha1/index.ts";
 
 import type { KnownCluster, SiteReport } from "./documents.ts";
 import type { Joined } from "./ledger.ts";
-import { acceptOffer, computeOffer, peersOf, stillTrusting } from "./ledger.ts";
+import { acceptOffer, claimProblem, computeOffer, peersOf, stillTrusting } from "./ledger.ts";
 
 function identity(cluster: string) {
   return { cluster, namespace: "oaas-system", caBundle: `CA of ${cluster}` };
@@ -35,6 +39,11 @@ function joined(name: string, parts: Partial<Joined> & { givenUp?: string } = {}
     report: report(uid),
     ...parts,
   };
+}
+
+function pinned(site: Joined, uid: string): Joined {
+  const metadata = { ...site.environment.metadata, annotations: { [CLUSTER_UID_ANNOTATION]: uid } };
+  return { ...site, environment: { ...site.environment, metadata } };
 }
 
 function offerOf(sites: readonly Joined[], before: readonly KnownCluster[] = []) {
@@ -120,4 +129,36 @@ it("a revocation waits for the sites that are silent, behind, or in the same clu
     joined("silent", { report: undefined }),
   ];
   expect(stillTrusting(lost, sites)).toEqual(["behind", "same", "silent"]);
+});
+
+describe("the UID that a cluster reports", () => {
+  const fresh = (name: string): Joined => joined(name, { uid: undefined, report: undefined });
+  const judge = (site: Joined, claimed: string, others: readonly Joined[]) =>
+    claimProblem(site, claimed, { cluster: "H", joined: [site, ...others], known: [known("K")] });
+
+  it.each([
+    ["the hub itself", pinned(fresh("a"), "H"), "H", []],
+    ["the Environment has joined A", pinned(joined("a"), "B"), "B", []],
+    ['oaas.io/cluster-uid is "A"', pinned(fresh("a"), "A"), "B", []],
+    ["the UID of Environment b", fresh("a"), "B", [joined("b")]],
+    ["the UID of Environment c", fresh("a"), "C", [pinned(fresh("c"), "C")]],
+    ["the UID of Environment d", joined("a", { uid: "D" }), "D", [pinned(fresh("d"), "D")]],
+    ["the UID of a known peer", fresh("a"), "K", []],
+  ])("is refused with: %s", (want, site, claimed, others) => {
+    expect(judge(site, claimed, others)).toContain(want);
+  });
+
+  it.each([
+    ["no other Environment has it", fresh("a"), "A", [joined("b")]],
+    ["it has joined that peer", joined("k"), "K", []],
+    ["it is pinned to a shared cluster", pinned(fresh("a"), "K"), "K", [joined("k")]],
+  ])("is accepted if %s", (_what, site, claimed, others) => {
+    expect(judge(site, claimed, others)).toBeUndefined();
+  });
+
+  it("gets the CA and relay of a pinned Environment, not of an older one", () => {
+    const claim = joined("a", { uid: "B", report: { ...report("B"), caBundle: "another CA" } });
+    const [entry] = offerOf([claim, pinned(joined("b"), "B")]).clusters;
+    expect(entry).toMatchObject({ ...identity("B"), relay: "b:8444" });
+  });
 });

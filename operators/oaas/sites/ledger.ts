@@ -2,6 +2,7 @@
 // unreachable, whose Environment was deleted, or that a new hub has not met yet stays a peer.
 import type { Environment } from "#api/oaas/v1alpha1/index.ts";
 import {
+  CLUSTER_UID_ANNOTATION,
   DEFAULT_ENVIRONMENT,
   isGivenUp,
   RESTORE_TRUST_ANNOTATION,
@@ -68,11 +69,56 @@ function entryOf(
   const environments = sharing.map(({ environment }) => nameOf(environment));
   const living = sharing.filter((one) => !isGivenUp(one.environment) && !staysRevoked(one, known));
   if (living.length === 0) return revoked({ cluster, namespace, environments });
-  // Only the oldest Environment supplies the CA, so that a cluster cannot claim another's UID.
-  const identity = living[0]?.report;
+  // One Environment supplies the CA, so that a cluster cannot claim another's UID.
+  const pinned = living.filter(({ environment }) => pinOf(environment) === cluster);
+  const speakers = pinned.length > 0 ? pinned : living;
+  const identity = speakers[0]?.report;
   if (identity === undefined) return undefined;
-  const relay = relayOf(living.map(({ environment }) => environment));
+  const relay = relayOf([...speakers, ...living].map(({ environment }) => environment));
   return { ...identityOf(identity), relay, isRevoked: false, environments };
+}
+
+/**
+ * Why an Environment may not lead to the cluster that reports the UID `claimed`; undefined if it
+ * may. A site can report any UID, so only the hub's administrator can let an Environment have one
+ * that belongs to another Environment or to a known peer.
+ */
+export function claimProblem(
+  { environment, uid }: Pick<Joined, "environment" | "uid">,
+  claimed: string,
+  hub: {
+    readonly cluster: string;
+    readonly joined: readonly Joined[];
+    readonly known: readonly KnownCluster[];
+  },
+): string | undefined {
+  const leads = "spec.kubeconfigSecretRef leads to";
+  if (claimed === hub.cluster) {
+    return `${leads} the hub itself; an Environment of this cluster needs no kubeconfig`;
+  }
+  if (uid !== undefined && claimed !== uid) {
+    const fix = "restore the kubeconfig, or make an Environment with a new name";
+    return `${leads} cluster ${claimed}, but the Environment has joined ${uid}; ${fix}`;
+  }
+  const pin = pinOf(environment);
+  if (pin === claimed) return undefined;
+  if (pin !== undefined) {
+    const fix = 'correct the kubeconfig, or run "oaas join" for that cluster';
+    return `${leads} cluster ${claimed}, but ${CLUSTER_UID_ANNOTATION} is "${pin}"; ${fix}`;
+  }
+  const isNew = uid === undefined;
+  const rival = hub.joined
+    .filter((one) => nameOf(one.environment) !== nameOf(environment))
+    .find((one) => pinOf(one.environment) === claimed || (isNew && one.uid === claimed));
+  const isPeer = isNew && hub.known.some(({ cluster }) => cluster === claimed);
+  if (rival === undefined && !isPeer) return undefined;
+  const owner = rival === undefined ? "a known peer" : `Environment ${nameOf(rival.environment)}`;
+  const fix = `if it is the same cluster, annotate with ${CLUSTER_UID_ANNOTATION}=${claimed}`;
+  return `${leads} a cluster that reports the UID of ${owner}; ${fix}`;
+}
+
+function pinOf({ metadata }: Environment): string | undefined {
+  return metadata.annotations?.[CLUSTER_UID_ANNOTATION];
 }
 
 /**

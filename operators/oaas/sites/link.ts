@@ -25,7 +25,8 @@ import { Alarm } from "./alarm.ts";
 import { writeConfigMap } from "./config-maps.ts";
 import type { KnownCluster, PeersOffer, SiteReport } from "./documents.ts";
 import { DOCUMENT_KEY, DocumentError, encodeDocument, parseSiteReport } from "./documents.ts";
-import { staysRevoked } from "./ledger.ts";
+import type { Joined } from "./ledger.ts";
+import { claimProblem, staysRevoked } from "./ledger.ts";
 import { HEARTBEAT_MS } from "./own-site.ts";
 
 const PROBE_PAUSE_MS = 3_000;
@@ -45,6 +46,8 @@ export interface LinkOptions {
   readonly clusterUid: string;
   /** The hub that this cluster obeys. */
   readonly obeyedHub: () => string;
+  /** All links of the hub. */
+  readonly joined: () => readonly Joined[];
   /** The other clusters that this one trusts or has revoked. */
   readonly known: () => readonly KnownCluster[];
   /** Undefined until this cluster's CA is known. */
@@ -72,7 +75,7 @@ export class Link {
   environment: Environment;
   /** UID of the cluster that the Environment has joined. Once set, it never changes. */
   uid: string | undefined;
-  /** From the last probe that found the cluster obeying this hub; outlasts an outage. */
+  /** From the last probe that found the cluster obeying this hub. Only a refusal ends it. */
   report: SiteReport | undefined;
   /** Whether the API server answered the last probe, also with a refusal. */
   hasAnswered = false;
@@ -191,16 +194,12 @@ export class Link {
 
   /** Throws unless the report is from the joined cluster, and that obeys this hub. */
   #accept(report: SiteReport): void {
-    const { clusterUid } = this.#options;
-    const leads = "spec.kubeconfigSecretRef leads to";
-    if (report.cluster === clusterUid) {
-      const fix = "an Environment of this cluster needs no kubeconfig";
-      throw new Objection(REASONS.ConfigError, `${leads} the hub itself; ${fix}`);
-    }
-    if (this.uid !== undefined && report.cluster !== this.uid) {
-      const which = `cluster ${report.cluster}, but the Environment has joined ${this.uid}`;
-      const fix = "restore the kubeconfig, or make an Environment with a new name";
-      throw new Objection(REASONS.ConfigError, `${leads} ${which}; ${fix}`);
+    const { clusterUid, joined, known } = this.#options;
+    const hub = { cluster: clusterUid, joined: joined(), known: known() };
+    const problem = claimProblem(this, report.cluster, hub);
+    if (problem !== undefined) {
+      this.report = undefined;
+      throw new Objection(REASONS.ConfigError, problem);
     }
     if (report.hub !== clusterUid) {
       const obeys = report.hub === report.cluster ? "no hub" : `the hub "${report.hub}"`;

@@ -97,7 +97,8 @@ function oaasJoin(...flags: readonly string[]): ReturnType<typeof runProgram> {
 
 /** Runs `oaas join` and applies the site's part. */
 async function joinEdge(...flags: readonly string[]): Promise<void> {
-  const run = await oaasJoin("-n", "shop", "--peer-address=edge.test:8444", "--out=.", ...flags);
+  const site = [`--site=${await uidOf(edge)}`, "--peer-address=edge.test:8444"];
+  const run = await oaasJoin("-n", "shop", ...site, "--out=.", ...flags);
   expect(run).toMatchObject({ code: 0, stderr: "" });
   await edge.cluster.kubectl(["apply", "--server-side", "-f", join(folder, "site.yaml")]);
 }
