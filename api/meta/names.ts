@@ -55,6 +55,8 @@ export const LABELS = {
   concurrency: "oaas.io/concurrency",
   /** On what a hub has written into another cluster: the name of its OPackage. */
   remotePackage: "oaas.io/remote-package",
+  /** On a hub's account and rights at a site: a digest of that hub and its namespaces. */
+  join: "oaas.io/join",
 } as const;
 
 /** Inventory label of a group: `<group>/owner-uid`. */

@@ -46,3 +46,33 @@ it.each([
 ])("refuses %s", async (flags, want) => {
   await expect(join(`-n shop --print=hub ${flags}`)).rejects.toThrow(want);
 });
+
+it.each([
+  ["the same join", `-n team -n shop --hub=${HUB}`, []],
+  ["fewer namespaces", `-n shop --hub=${HUB}`, ["Role team/oaas-hub", "RoleBinding team/oaas-hub"]],
+  [
+    "another hub",
+    `-n shop --hub=${HUB.replaceAll("1", "3")}`,
+    [
+      "ServiceAccount oaas-system/oaas-hub-11111111",
+      "Secret oaas-system/oaas-hub-11111111",
+      "Role team/oaas-hub",
+      "RoleBinding team/oaas-hub",
+    ],
+  ],
+])(
+  "after %s, the printed command selects exactly what is left over",
+  async (_what, flags, want) => {
+    const first = await join(`-n shop -n team --hub=${HUB} --site=${SITE} --print=site`);
+    const second = await join(`${flags} --site=${SITE} --print=site`);
+    const applied = new Map(
+      [...objectsOf(first), ...objectsOf(second)].map(({ kind, metadata }) => [
+        `${kind} ${metadata.namespace ?? ""}/${metadata.name}`,
+        metadata.labels?.["oaas.io/join"],
+      ]),
+    );
+    const [, kept] = /-l 'oaas.io\/join,oaas.io\/join!=(\w+)'/.exec(second) ?? [];
+    const pruned = [...applied].filter(([, label]) => label !== undefined && label !== kept);
+    expect(pruned.map(([name]) => name)).toEqual(want);
+  },
+);

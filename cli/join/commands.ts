@@ -62,7 +62,7 @@ async function runJoin(name: string, flags: JoinFlags): Promise<void> {
     const advice = "add --out FOLDER, or --print site or --print hub";
     throw new Problem("the site and the hub get different manifests", advice);
   }
-  const { manifestText } = await import("./manifests.ts");
+  const { manifestText, pruneCommand } = await import("./manifests.ts");
   const join: Join = {
     name,
     ...(await clustersOf(flags)),
@@ -88,6 +88,8 @@ async function runJoin(name: string, flags: JoinFlags): Promise<void> {
     }
     process.stdout.write(`wrote ${path}, to be applied in the ${part}\n`);
   }
+  const when = "after applying site.yaml, end the rights of earlier joins in the site with";
+  process.stdout.write(`${when}:\n  ${pruneCommand(join)}\n`);
 }
 
 async function clustersOf(flags: JoinFlags): Promise<Pick<Join, "hub" | "site">> {

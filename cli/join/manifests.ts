@@ -1,8 +1,10 @@
 // The objects that join a cluster to a hub. They hold no credential: Kubernetes fills the token
 // Secret at the site, and the administrator stores that token at the hub.
+import { createHash } from "node:crypto";
+
 import { stringify } from "yaml";
 
-import { apiVersionOf, OAAS_GROUP, OAAS_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
+import { apiVersionOf, LABELS, OAAS_GROUP, OAAS_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
 import type { EnvironmentSpec } from "#api/oaas/v1alpha1/index.ts";
 import {
   CLASS_RUNTIME,
@@ -46,9 +48,12 @@ const PACKAGE_RULES = [
 
 /**
  * What the site's administrator applies. Each hub has its own account while the RoleBindings keep
- * their name, so that applying the objects for a new hub takes all rights from the old one.
+ * their name, so that applying the objects for a new hub takes these rights from the old one.
+ * {@link pruneCommand} removes those in the namespaces that are no longer listed.
  */
-export function siteObjects({ name, hub, namespaces, addresses }: Join): readonly object[] {
+export function siteObjects(join: Join): readonly object[] {
+  const { name, hub, namespaces, addresses } = join;
+  const labels = { [LABELS.join]: digestOf(join) };
   const namespace = OAAS_SYSTEM_NAMESPACE;
   const account = accountOf(hub);
   const annotations = { "kubernetes.io/service-account.name": account };
@@ -63,18 +68,29 @@ export function siteObjects({ name, hub, namespaces, addresses }: Join): readonl
     {
       apiVersion: "v1",
       kind: "ServiceAccount",
-      metadata: { name: account, namespace },
+      metadata: { name: account, namespace, labels },
       automountServiceAccountToken: false,
     },
     {
       apiVersion: "v1",
       kind: "Secret",
-      metadata: { name: account, namespace, annotations },
+      metadata: { name: account, namespace, labels, annotations },
       type: "kubernetes.io/service-account-token",
     },
-    ...grant(account, namespace, SYSTEM_RULES),
-    ...namespaces.flatMap((one) => grant(account, one, PACKAGE_RULES)),
+    ...grant(account, { namespace, labels }, SYSTEM_RULES),
+    ...namespaces.flatMap((one) => grant(account, { namespace: one, labels }, PACKAGE_RULES)),
   ];
+}
+
+/** Deletes the accounts, tokens and rights that earlier joins have left at the site. */
+export function pruneCommand(join: Join): string {
+  const selector = `${LABELS.join},${LABELS.join}!=${digestOf(join)}`;
+  return `kubectl delete rolebindings,roles,secrets,serviceaccounts -A -l '${selector}'`;
+}
+
+function digestOf({ hub, namespaces }: Join): string {
+  const text = [hub, ...namespaces.toSorted()].join(" ");
+  return createHash("sha256").update(text).digest("hex").slice(0, 16);
 }
 
 /** What the hub's administrator applies. */
@@ -91,6 +107,8 @@ export function manifestText(join: Join, part: "site" | "hub"): string {
       `Apply in the cluster ${join.name}, whose operator must run with --sites.`,
       `The hub can then run any image and read every Secret in: ${join.namespaces.join(", ")}.`,
       "This Environment inherits no setting, such as requireRules, from the one named default.",
+      "Afterwards end the rights of earlier hubs, and those in other namespaces, with:",
+      `  ${pruneCommand(join)}`,
     ],
     hub: [
       `Apply in the hub. It needs the Secret ${OAAS_SYSTEM_NAMESPACE}/${secretOf(join.name)},`,
@@ -121,8 +139,12 @@ function environment(metadata: object, spec: EnvironmentSpec): object {
   };
 }
 
-function grant(account: string, namespace: string, rules: readonly object[]): readonly object[] {
-  const metadata = { name: ROLE, namespace };
+function grant(
+  account: string,
+  { namespace, labels }: { readonly namespace: string; readonly labels: object },
+  rules: readonly object[],
+): readonly object[] {
+  const metadata = { name: ROLE, namespace, labels };
   return [
     { apiVersion: `${RBAC}/v1`, kind: "Role", metadata, rules },
     {
