@@ -83,6 +83,12 @@ const OTHERS: readonly E2eSuite[] = [
   { name: "goals", minutes: 5, about: ["operators/oaas/goals", "controllers/class-runtime"] },
   { name: "release", minutes: 2, about: ["hack/release", "hack/images/push"], cluster: "own" },
   { name: "argocd", minutes: 6, about: ["config/argocd", "docs/guides/argocd.md"], cluster: "own" },
+  {
+    name: "sites",
+    minutes: 15,
+    about: [...OPERATOR, ...GRID, "config/optional/relay", "docs/guides/sites.md"],
+    cluster: "own",
+  },
   { name: "stock-kernel", minutes: 10, about: [DRIVER], cluster: "none" },
 ];
 

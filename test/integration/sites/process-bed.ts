@@ -1,20 +1,25 @@
 // Clusters without kubelets, 100 ms apart: real control planes, and the pods of each as processes
 // (node/). A cluster reaches another only through two delaying proxies, which it knows as
 // relay.NAME.test and api.NAME.test.
-import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-
-import { parse } from "yaml";
 
 import { GATEWAY_PORTS } from "#api/workload/gateway.ts";
 import { RELAY_PORTS } from "#api/workload/relay.ts";
 import { API_PORT } from "#hack/cluster/engines/local/layout.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
 import { installKinds } from "#hack/doors/deploy.ts";
 import { FAILURE_LOGS } from "#hack/doors/e2e-cluster.ts";
 import { GatewayClient } from "#test/e2e/support/gateway.ts";
 import { Kube } from "#test/e2e/support/kube.ts";
+import type { Bed, Plane, Site } from "#test/e2e/support/sites/bed.ts";
+import {
+  NAMESPACE,
+  ONE_WAY_MS,
+  readPlane,
+  SYSTEM,
+  writeContexts,
+} from "#test/e2e/support/sites/bed.ts";
 import { SlowLink } from "#test/support/slow-link.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
@@ -23,51 +28,19 @@ import type { Programs } from "./node/programs.ts";
 import { writePrograms } from "./node/programs.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
-const SYSTEM = join(import.meta.dirname, "testdata");
 const IMAGES = ["operator-oaas", "gateway", "odgm", "runner"];
-const ONE_WAY_MS = 50;
 
-/** The namespace of the packages, in every cluster. */
-export const NAMESPACE = "shop";
-
-/** One cluster of the bed. */
-export interface Site {
-  /** Also its context in {@link Bed.kubeconfigPath}. */
-  readonly name: string;
-  /** In {@link NAMESPACE}. */
-  readonly kube: Kube;
-  readonly node: ProcessNode;
-  /** `host:port` of its gateway, which a power failure does not change. */
-  readonly address: string;
-  readonly gateway: GatewayClient;
-  /** Its relay, as other clusters reach it. */
-  readonly peerAddress: string;
-  /** Its API server, as other clusters reach it; the certificate is for `kubernetes`. */
-  readonly server: string;
-}
-
-interface Kubeconfig {
-  readonly clusters: readonly [{ readonly cluster: { readonly server: string } }];
-  readonly users: readonly [{ readonly user: object }];
-}
-
-interface Plane {
-  readonly name: string;
-  readonly cluster: Cluster;
-  readonly admin: Kubeconfig;
-  readonly apiHost: string;
+interface ProcessPlane extends Plane {
   /** Of its loopback addresses. It follows from the cluster's slot, so no other test has it. */
   readonly prefix: string;
 }
 
-/** The clusters, and the links between them. Call {@link Bed.close} even if `open` has failed. */
-export class Bed {
-  /** Has the administrator of every cluster as a context. */
+/** A bed that needs no root. */
+export class ProcessBed implements Bed {
   readonly kubeconfigPath: string;
-  /** Deleted with the bed. */
   readonly folder: string;
   readonly #logs: string;
-  readonly #planes: Plane[] = [];
+  readonly #planes: ProcessPlane[] = [];
   readonly #nodes = new Map<string, ProcessNode>();
   readonly #links: { readonly ends: readonly string[]; readonly link: SlowLink }[] = [];
   readonly #name: string;
@@ -80,7 +53,6 @@ export class Bed {
     this.#logs = join(ROOT, FAILURE_LOGS, name);
   }
 
-  /** Starts clusters of these names, and returns when their gateways are ready. */
   async open(names: readonly string[]): Promise<readonly Site[]> {
     for (const path of [this.folder, this.#logs]) {
       await rm(path, { recursive: true, force: true });
@@ -88,19 +60,32 @@ export class Bed {
     }
     const programs = await writePrograms(IMAGES, join(this.folder, "programs"));
     for (const name of names) await this.#openPlane(name);
-    await writeFile(this.kubeconfigPath, JSON.stringify(mergedKubeconfig(this.#planes)));
+    await writeContexts(this.kubeconfigPath, this.#planes);
     for (const plane of this.#planes) await this.#install(plane, programs);
     return await Promise.all(this.#planes.map((plane) => this.#siteOf(plane)));
   }
 
-  /** Silently stops all traffic between this cluster and the others. Its clients still reach it. */
-  cut({ name }: Site): void {
+  cut({ name }: Site): Promise<void> {
     for (const { ends, link } of this.#links) if (ends.includes(name)) link.cut();
+    return Promise.resolve();
   }
 
-  /** Ends the cuts of this cluster. */
-  heal({ name }: Site): void {
+  heal({ name }: Site): Promise<void> {
     for (const { ends, link } of this.#links) if (ends.includes(name)) link.heal();
+    return Promise.resolve();
+  }
+
+  async powerOff({ name }: Site): Promise<void> {
+    await this.#nodeOf(name).powerOff();
+  }
+
+  powerOn({ name }: Site): Promise<void> {
+    this.#nodeOf(name).powerOn();
+    return Promise.resolve();
+  }
+
+  crashed(): Promise<readonly string[]> {
+    return Promise.resolve([...this.#nodes.values()].flatMap(({ crashed }) => [...crashed]));
   }
 
   /** Writes the objects of every cluster beside the logs, and removes everything else. */
@@ -123,13 +108,18 @@ export class Bed {
 
   async #openPlane(name: string): Promise<void> {
     const cluster = await openControlPlane(`${this.#name}-${name}`);
-    const admin = parse(await readFile(cluster.kubeconfigPath, "utf8")) as Kubeconfig;
-    const apiHost = new URL(admin.clusters[0].cluster.server).hostname;
-    const prefix = `127.${100 + Number(apiHost.split(".")[2])}.`;
-    this.#planes.push({ name, cluster, admin, apiHost, prefix });
+    const plane = await readPlane(name, cluster);
+    const prefix = `127.${100 + Number(plane.apiHost.split(".")[2])}.`;
+    this.#planes.push({ ...plane, prefix });
   }
 
-  async #install(plane: Plane, programs: Programs): Promise<void> {
+  #nodeOf(name: string): ProcessNode {
+    const node = this.#nodes.get(name);
+    if (node === undefined) throw new Error(`${name} has no node`);
+    return node;
+  }
+
+  async #install(plane: ProcessPlane, programs: Programs): Promise<void> {
     const { name, cluster, admin, apiHost, prefix } = plane;
     await installKinds(cluster);
     await cluster.kubectl(["apply", "--server-side", "-k", SYSTEM]);
@@ -152,7 +142,7 @@ export class Bed {
   }
 
   /** The proxies that lead from this cluster to the others; returns their addresses by name. */
-  async #openProxies(from: Plane): Promise<Readonly<Record<string, string>>> {
+  async #openProxies(from: ProcessPlane): Promise<Readonly<Record<string, string>>> {
     const names: Record<string, string> = {};
     for (const [at, to] of this.#planes.entries()) {
       if (to === from) continue;
@@ -176,30 +166,17 @@ export class Bed {
   }
 
   async #siteOf({ name, cluster }: Plane): Promise<Site> {
-    const node = this.#nodes.get(name);
-    if (node === undefined) throw new Error(`${name} has no node`);
+    const node = this.#nodeOf(name);
     const what = `the gateway of ${name}; see ${this.#logs}`;
     const host = await waitUntil(() => node.addressOf("gateway"), { what, deadlineMs: 240_000 });
     const address = `${host}:${GATEWAY_PORTS.api}`;
     return {
       name,
       kube: new Kube(cluster, NAMESPACE),
-      node,
       address,
       gateway: new GatewayClient(`http://${address}`, NAMESPACE, 5_000),
       peerAddress: `relay.${name}.test:${RELAY_PORTS.peer}`,
       server: `https://api.${name}.test:${API_PORT}`,
     };
   }
-}
-
-function mergedKubeconfig(planes: readonly Plane[]): object {
-  return {
-    apiVersion: "v1",
-    kind: "Config",
-    "current-context": planes[0]?.name,
-    clusters: planes.map(({ name, admin }) => ({ name, cluster: admin.clusters[0].cluster })),
-    users: planes.map(({ name, admin }) => ({ name, user: admin.users[0].user })),
-    contexts: planes.map(({ name }) => ({ name, context: { cluster: name, user: name } })),
-  };
 }

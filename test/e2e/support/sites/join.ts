@@ -1,6 +1,6 @@
 // The steps of docs/guides/sites.md and of its runbooks, run as they are written there.
-import type { Runbook } from "#test/e2e/support/runbook.ts";
-import { openGuide, openRunbook } from "#test/e2e/support/runbook.ts";
+import type { Runbook } from "../runbook.ts";
+import { openGuide, openRunbook } from "../runbook.ts";
 
 import type { Bed, Site } from "./bed.ts";
 import { NAMESPACE } from "./bed.ts";

@@ -3,11 +3,11 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import type { GroupSiteStatus, OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
-import { condition, eventually, waitCondition } from "#test/e2e/support/kube.ts";
+import { condition, eventually, waitCondition } from "../kube.ts";
 
 import type { Site } from "./bed.ts";
 
-const SAMPLE = join(import.meta.dirname, "../../../config/samples/sites/package.yaml");
+const SAMPLE = join(import.meta.dirname, "../../../../config/samples/sites/package.yaml");
 
 /** The environments of the sample. */
 export const NAMES: readonly string[] = ["cloud", "edge-a", "edge-b"];

@@ -2,8 +2,8 @@
 // acknowledged send arrived exactly once. The class is Mailbox of the sample (package.ts).
 import { setTimeout as delay } from "node:timers/promises";
 
-import { GatewayClient } from "#test/e2e/support/gateway.ts";
-import { eventually } from "#test/e2e/support/kube.ts";
+import { GatewayClient } from "../gateway.ts";
+import { eventually } from "../kube.ts";
 
 const CLASS = "sites.Mailbox";
 const PAUSE_MS = 500;

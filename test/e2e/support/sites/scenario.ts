@@ -1,0 +1,228 @@
+// One package over three clusters, by the commands of the guide and the runbooks. Clients write
+// through every gateway from the first step to the last; one history must explain all answers, and
+// every acknowledged send must arrive once.
+import { isDeepStrictEqual } from "node:util";
+
+import { expect } from "@jest/globals";
+
+import { eventually } from "../kube.ts";
+import { Traffic } from "../traffic.ts";
+import type { Bed, Site } from "./bed.ts";
+import { NAMESPACE } from "./bed.ts";
+import { joinSite, openSitesPage, prepareHub } from "./join.ts";
+import { Letters } from "./letters.ts";
+import {
+  applySample,
+  DEADLINE_MS,
+  MAILBOX,
+  NAMES,
+  packageReady,
+  READING,
+  rowsAre,
+} from "./package.ts";
+
+const WHOLE = { cloud: "Ready", "edge-a": "Ready", "edge-b": "Ready" } as const;
+const ODGM = "app.kubernetes.io/component=odgm";
+
+/** Writes through this gateway until it succeeds. */
+export async function write(at: Site, cls: string, id: string, value: string): Promise<void> {
+  await eventually(`a write of ${cls} at ${at.name}`, DEADLINE_MS, async () => {
+    const { status, text } = await at.gateway.put(cls, id, { value });
+    if (status !== 200) throw new Error(`${status} ${text}`);
+    return true;
+  });
+}
+
+/** Waits until this gateway reads the value. */
+export async function reads(at: Site, cls: string, id: string, value: string): Promise<void> {
+  await eventually(`${id} of ${cls} at ${at.name}`, DEADLINE_MS, async () =>
+    isDeepStrictEqual(await at.gateway.entries(cls, id), { value }) ? true : undefined,
+  );
+}
+
+/** The steps, in the order in which a test file takes them. */
+export class Scenario {
+  readonly #bed: Bed;
+  /** The gateways of `#traffic`, which reads this list for every call. */
+  readonly #addresses: string[] = [];
+  #traffic: Traffic | undefined;
+  #letters: Letters | undefined;
+  /** Set by {@link open}. */
+  sites: readonly Site[] = [];
+
+  constructor(bed: Bed) {
+    this.#bed = bed;
+  }
+
+  /** Starts the clusters. Call {@link close} even if this fails. */
+  async open(): Promise<void> {
+    this.sites = await this.#bed.open(NAMES);
+  }
+
+  /** Joins the clusters, deploys the package at the hub alone, and starts the clients. */
+  async deploy(): Promise<void> {
+    const hub = this.site("cloud");
+    await prepareHub(this.#bed, hub);
+    await applySample(hub, [hub.name]);
+    for (const name of ["edge-a", "edge-b"]) await joinSite(this.#bed, hub, this.site(name));
+    await packageReady(hub);
+    const addresses = this.#addresses;
+    addresses.push(...this.sites.map(({ address }) => address));
+    this.#traffic = new Traffic({ cls: MAILBOX, partitions: 2, addresses });
+    this.#letters = new Letters(addresses);
+  }
+
+  /** The package gains two sites under writes, and keeps its data pods. */
+  async addSites(): Promise<void> {
+    const hub = this.site("cloud");
+    await write(hub, READING, "early", "cloud");
+    await this.writesGoOn("one site");
+    const before = await this.#dataPods();
+    await applySample(hub, NAMES);
+    const rows = await rowsAre(hub, WHOLE);
+    await packageReady(hub);
+    await this.writesGoOn("two sites added");
+    expect(rows).toMatchObject(NAMES.map(() => ({ replicas: 2, voters: 1, ifLost: "Nothing" })));
+    expect(await this.#dataPods()).toEqual(expect.arrayContaining([...before]));
+    for (const one of this.sites) await reads(one, READING, "early", "cloud");
+  }
+
+  /** The others serve while this site is cut off, and Mst converges afterwards. */
+  async cutOff(name: string): Promise<void> {
+    const [away, other] = [this.site(name), this.site(name === "cloud" ? "edge-a" : "cloud")];
+    await this.#bed.cut(away);
+    try {
+      await this.writesGoOn(`${name} cut off`);
+      expect((await away.gateway.put(MAILBOX, "minority", { value: name })).status).not.toBe(200);
+      await write(away, READING, `inside-${name}`, name);
+      await write(other, READING, `outside-${name}`, name);
+      await reads(away, READING, `inside-${name}`, name);
+      expect(await other.gateway.entries(READING, `inside-${name}`)).toBeUndefined();
+      if (name !== "cloud") await rowsAre(other, { ...WHOLE, [name]: "Unreachable" });
+    } finally {
+      await this.#bed.heal(away);
+    }
+    await reads(other, READING, `inside-${name}`, name);
+    await reads(away, READING, `outside-${name}`, name);
+    await write(away, MAILBOX, "returned", name);
+    await rowsAre(this.site("cloud"), WHOLE);
+    await this.writesGoOn(`${name} back`);
+  }
+
+  /** The others serve while this site has no power, and take it back. */
+  async stop(name: string): Promise<void> {
+    const away = this.site(name);
+    await this.#bed.cut(away);
+    await this.#bed.powerOff(away);
+    try {
+      await this.writesGoOn(`${name} stopped`);
+      // Its pods and its operator start while it is still cut off.
+      await this.#bed.powerOn(away);
+      await write(away, READING, `restarted-${name}`, name);
+    } finally {
+      await this.#bed.powerOn(away);
+      await this.#bed.heal(away);
+    }
+    for (const one of this.sites) await reads(one, READING, `restarted-${name}`, name);
+    await write(away, MAILBOX, "returned", name);
+    await rowsAre(this.site("cloud"), WHOLE);
+    await this.writesGoOn(`${name} back`);
+  }
+
+  /** An edit replaces the Raft pods of every site. */
+  async rollDataPods(): Promise<void> {
+    const hub = this.site("cloud");
+    const pods = async (): Promise<readonly string[]> => {
+      const selector = `${ODGM},oaas.io/collection=${MAILBOX}`;
+      const found = await Promise.all(this.sites.map(({ kube }) => kube.list("pods", selector)));
+      return found.flat().map(({ metadata }) => metadata.uid);
+    };
+    const before = await pods();
+    const edit = { op: "add", path: "/spec/deployments/0/telemetry", value: { logLevel: "Info" } };
+    await hub.kube.run("patch", "opackage", "sites", "--type=json", "-p", JSON.stringify([edit]));
+    await eventually("other pods", 2 * DEADLINE_MS, async () => {
+      const others = (await pods()).filter((uid) => !before.includes(uid));
+      return others.length === 3 ? true : undefined;
+    });
+    await rowsAre(hub, WHOLE);
+    await this.writesGoOn("rolled");
+  }
+
+  /** The hub is lost: edge-a replaces it and gives up its site, by the runbooks. */
+  async replaceHub(): Promise<void> {
+    const [lost, hub] = [this.site("cloud"), this.site("edge-a")];
+    await this.#bed.cut(lost);
+    await this.#bed.powerOff(lost);
+    const lostHub = await openSitesPage(this.#bed, hub, "lost-hub");
+    await lostHub.run("kubectl --context HUB delete", { HUB: hub.name });
+    await joinSite(this.#bed, hub, this.site("edge-b"));
+    await lostHub.run("kubectl --context HUB apply", { HUB: hub.name, OLD: lost.name });
+    await applySample(hub, NAMES);
+    await rowsAre(hub, { ...WHOLE, cloud: "Unreachable" });
+    await this.writesGoOn("hub replaced");
+    const lostSite = await openSitesPage(this.#bed, hub, "lost-site");
+    const names = { HUB: hub.name, SITE: lost.name };
+    const costs = await lostSite.run("kubectl --context HUB get", { ...names, NS: NAMESPACE });
+    expect(costs).toBe(`${MAILBOX}: Nothing\n${READING}: RecentWrites\n`);
+    await lostSite.run("uid=", names);
+    await applySample(hub, ["edge-a", "edge-b"]);
+    await rowsAre(hub, { "edge-a": "Ready", "edge-b": "Ready" });
+    await packageReady(hub);
+    await this.writesGoOn("site given up");
+  }
+
+  /** After {@link replaceHub}: edge-b is no longer listed, and is drained. */
+  async drain(): Promise<void> {
+    const [hub, drained] = [this.site("edge-a"), this.site("edge-b")];
+    this.#addresses.fill(hub.address);
+    await applySample(hub, [hub.name]);
+    await eventually("an empty site", DEADLINE_MS, async () => {
+      const left = await drained.kube.list("classruntimes,odgmcollections,pods");
+      return left.length === 0 ? true : undefined;
+    });
+    await packageReady(hub);
+    await this.writesGoOn("site drained");
+    await reads(hub, READING, "inside-edge-b", "edge-b");
+  }
+
+  /** Stops the clients: there is one history, and every acknowledged send has arrived once. */
+  async checkHistory(): Promise<void> {
+    await Promise.all([this.#traffic?.stop(), this.#letters?.stop()]);
+    await this.#traffic?.check();
+    const sends = await this.#letters?.check(this.site("edge-a").gateway);
+    process.stderr.write(`sites: ${this.#traffic?.summary()}; ${sends} acknowledged sends\n`);
+    expect(sends).toBeGreaterThan(10);
+    expect(await this.#bed.crashed()).toEqual([]);
+  }
+
+  async close(): Promise<void> {
+    try {
+      await Promise.all([this.#traffic?.stop(), this.#letters?.stop()]);
+    } finally {
+      await this.#bed.close();
+    }
+  }
+
+  site(name: string): Site {
+    const found = this.sites.find((one) => one.name === name);
+    if (found === undefined) throw new Error(`${name} is not up`);
+    return found;
+  }
+
+  /** Waits for writes to every partition, and prints how long they had paused. */
+  async writesGoOn(what: string): Promise<void> {
+    const traffic = this.#traffic;
+    if (traffic === undefined) throw new Error("the clients have not started");
+    await traffic.everywhere();
+    const silences = traffic.takeSilences().join(", ");
+    const codes = traffic.takeCodes().join(", ") || "none";
+    process.stderr.write(
+      `sites: ${what}: ${silences} ms without a write; other answers: ${codes}\n`,
+    );
+  }
+
+  async #dataPods(): Promise<readonly string[]> {
+    const pods = await Promise.all(this.sites.map(({ kube }) => kube.list("pods", ODGM)));
+    return pods.flat().map(({ metadata }) => metadata.uid);
+  }
+}
