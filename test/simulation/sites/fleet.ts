@@ -139,6 +139,10 @@ export class SiteFleet {
     const meta = this.groups.get("meta");
     const { committed } = this;
     for (const group of this.groups.values()) group.look();
+    // A former voter deletes its log, also if the group has no leader afterwards.
+    for (const { store } of this.disks.values()) {
+      if (meta?.holds(store.format?.incarnation ?? "") === false) store.committed = undefined;
+    }
     if (meta?.leader === undefined || committed === undefined) return;
     const members = incarnationsOf(committed, committed.metaVoters);
     for (const { store, frozen } of this.disks.values()) {

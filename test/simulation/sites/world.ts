@@ -2,7 +2,7 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { conditions } from "#api/meta/index.ts";
 import type { GroupSite, OdgmGroupSpec } from "#api/oaas/v1alpha1/index.ts";
-import { siteOf } from "#api/workload/odgm-sites.ts";
+import { siteNumberOf, siteOf } from "#api/workload/odgm-sites.ts";
 import { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
 
 import type { Disk } from "./fleet.ts";
@@ -166,6 +166,8 @@ export class SitesWorld {
       [...fleet.disks.values()].find(({ store }) => store.format?.incarnation === incarnation);
     const names = ({ members }: CollectionSpec): readonly string[] =>
       members.map(({ incarnation }) => incarnation);
+    const hasLearned = (site: string, number: number): boolean =>
+      fleet.disksOf(site).some(({ ordinal }) => siteNumberOf(ordinal) === number);
     const before = fleet.committed === undefined ? [] : names(fleet.committed);
     note(`generation ${next.generation}: ${describe(next)}`);
     for (const incarnation of before.filter((one) => !names(next).includes(one))) {
@@ -178,7 +180,9 @@ export class SitesWorld {
     for (const { number, environment } of fleet.committed?.sites ?? []) {
       const entry = this.hub.group.spec.sites.find((one) => one.environment === environment);
       const isLeaving = entry?.state === "Draining" || entry?.state === "Lost";
-      if (isLeaving || next.sites.some((site) => site.number === number)) continue;
+      // A site that left the spec before it learned its number leaves only a reservation behind.
+      const isReservation = entry === undefined && !hasLearned(environment, number);
+      if (isLeaving || isReservation || next.sites.some((site) => site.number === number)) continue;
       violate(`nothing-removed: ${environment} left without being drained or given up`);
     }
     for (const { incarnation, ordinal } of next.members) {

@@ -222,6 +222,11 @@ function handoverObstacle(
   if (home === undefined || publishedStores(home) === undefined) {
     return "waiting for the existing OdgmCollection to become a site";
   }
+  // An earlier hub may have given it a number, which a generation without it would retire.
+  const unread = sites.find(
+    (site) => isActive(site) && site.number === undefined && site.view.kind === "unknown",
+  );
+  if (unread !== undefined) return `waiting until ${unread.spec.environment} can be read`;
   const unfit = current.members.find(
     ({ ordinal }) =>
       history.known.find((one) => one.ordinal === ordinal)?.status.servesSites !== true,
