@@ -120,6 +120,26 @@ describe("a map", () => {
     expect(after([{ kind: "grow", toBytes: 99 }])).toBe("Smaller");
   });
 
+  it("records a new size in a new epoch, once", () => {
+    const wanted: MapChange[] = [...start, { kind: "grow", toBytes: 300 }];
+    const grown: MapChange = { kind: "grown", holder: "h", sizeBytes: 200 };
+    const { epoch } = after(wanted) as RawstorMapSpec;
+    const expected = { sizeBytes: 200, growToBytes: 300, epoch: epoch + 1 };
+    expect(after([...wanted, grown])).toMatchObject(expected);
+    expect(after([...wanted, grown, grown])).toMatchObject(expected);
+  });
+
+  it("ends a growth that the targets have finished since the backup", () => {
+    const wanted: MapChange[] = [...start, { kind: "grow", toBytes: 200 }];
+    const { epoch, copies } = after(wanted) as RawstorMapSpec;
+    const corrected = after([
+      ...wanted,
+      { kind: "correct", holder: "h", epoch: epoch + 1, sizeBytes: 200, copies },
+    ]);
+    expect(corrected).toMatchObject({ sizeBytes: 200 });
+    expect(corrected).not.toHaveProperty("growToBytes");
+  });
+
   it("belongs to one volume at a time", () => {
     const other = { namespace: "n", name: "w", uid: "x" };
     expect(after([{ kind: "own", volume: other }])).toBe("Owned");

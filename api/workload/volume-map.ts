@@ -14,6 +14,7 @@ import { changeAccess, withKey } from "./volume-access.ts";
 import type { AttachmentChange, AttachRequest } from "./volume-attachment.ts";
 import { attachmentOf, changeAttachment, refuseClient, withClient } from "./volume-attachment.ts";
 import { refuseOlderClient } from "./volume-features.ts";
+import { recordSize, requestSize, withSize } from "./volume-size.ts";
 import type { PendingFailure, SnapshotChange, SnapshotHolderChange } from "./volume-snapshots.ts";
 import {
   changeHeldSnapshots,
@@ -104,7 +105,7 @@ type LeaseChange =
   | { readonly kind: "join"; readonly holder: string; readonly target: string }
   /** The copy has everything. */
   | { readonly kind: "synced"; readonly holder: string; readonly target: string }
-  /** Every copy that takes writes has this size. */
+  /** Every copy that takes writes has this size. Begins another epoch. */
   | { readonly kind: "grown"; readonly holder: string; readonly sizeBytes: number }
   /** Begins another epoch, with which the targets store anew what they know of the copies. */
   | { readonly kind: "renew"; readonly holder: string }
@@ -223,7 +224,7 @@ function changeWanted(spec: RawstorMapSpec, change: WantedChange): MapOutcome {
     case "policy":
       return unlessEqual(spec, { policy: change.policy });
     case "grow":
-      return grow(spec, change.toBytes);
+      return requestSize(spec, change.toBytes);
     case "add": {
       if (find(spec, change.copy.target) !== undefined) return same;
       return changed({ ...spec, copies: [...spec.copies, { ...change.copy, state: "Out" }] });
@@ -272,13 +273,8 @@ function changeHeld(spec: RawstorMapSpec, change: HolderChange): MapOutcome {
       if (find(spec, change.target)?.state === "Syncing" && isStale(spec, change))
         return stale(spec);
       return nextEpoch(moveState(spec, change.target, ["Syncing", "Current"]));
-    case "grown": {
-      const { growToBytes, ...rest } = spec;
-      if (change.sizeBytes < spec.sizeBytes) return refused("Smaller", "volumes only grow");
-      const isDone = growToBytes === undefined || growToBytes <= change.sizeBytes;
-      const next = { ...rest, sizeBytes: change.sizeBytes };
-      return changed(isDone ? next : { ...next, growToBytes });
-    }
+    case "grown":
+      return recordSize(spec, change.sizeBytes);
     case "key":
       return sameUnless(withKey(spec, change.wrappedKey));
     case "renew":
@@ -375,14 +371,6 @@ function own(spec: RawstorMapSpec, volume: MapVolume): MapOutcome {
   return unlessEqual(rest, { volume });
 }
 
-function grow(spec: RawstorMapSpec, toBytes: number): MapOutcome {
-  if (toBytes < spec.sizeBytes) return refused("Smaller", "volumes only grow");
-  if (toBytes === (spec.growToBytes ?? spec.sizeBytes)) return same;
-  // Objects that do not exist yet are made as large as that.
-  if (spec.epoch === 0) return changed({ ...spec, sizeBytes: toBytes });
-  return changed({ ...spec, growToBytes: toBytes });
-}
-
 function open(spec: RawstorMapSpec, change: Extract<HolderChange, { kind: "open" }>): MapOutcome {
   const { holder, node, isBackground = false, attach } = change;
   if (spec.epoch === 0) return refused("NotMade", "its objects are being made");
@@ -459,8 +447,7 @@ function correct(spec: RawstorMapSpec, newer: NewerMap): MapOutcome {
   const wrappedKey = newer.encryption?.wrappedKey;
   const keyed = (wrappedKey === undefined ? undefined : withKey(spec, wrappedKey)) ?? spec;
   return changed({
-    ...withNewerSnapshots(keyed, newer),
-    sizeBytes,
+    ...withSize(withNewerSnapshots(keyed, newer), sizeBytes),
     epoch: newer.epoch + 1,
     copies,
   });

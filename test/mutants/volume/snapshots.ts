@@ -22,6 +22,14 @@ const noLeak = inSimulation(
 /** All of them. */
 export const SNAPSHOT_MUTANTS: readonly Mutant[] = [
   {
+    id: "growth-not-stored",
+    breaks: "a map from a backup keeps its old size, and snapshots lack the added space",
+    file: "api/workload/volume-size.ts",
+    find: "epoch: spec.epoch + 1",
+    replace: "epoch: spec.epoch",
+    killers: [inSimulation("a map from before a growth gets the size from the targets")],
+  },
+  {
     id: "deleting-layer-overlooked",
     breaks: "a write during a deletion puts new data into the older snapshot",
     file: CHAIN,

@@ -255,3 +255,21 @@ it("a flush makes the writes to all stripes survive a loss of power", async () =
   await script.snapshot("s");
   expect(await script.faults()).toEqual([]);
 });
+
+it("a map from before a growth gets the size from the targets", async () => {
+  const script = new Script(1, 2);
+  const { world, first } = script;
+  await script.open();
+  const backup = first.maps.spec;
+  world.sizeBytes += 4096;
+  world.growStripes();
+  await script.pass(5_000);
+  await world.resizeUsers();
+  await script.write(backup.sizeBytes / 4096);
+  world.loseAllClients();
+  first.maps.spec = backup;
+  await script.open();
+  expect(first.maps.spec.sizeBytes).toBe(world.sizeBytes);
+  await script.snapshot("s");
+  expect(await script.faults()).toEqual([]);
+});
