@@ -3837,6 +3837,12 @@ spec:
                     description: A ClassRuntime in another cluster.
                     type: object
                     properties:
+                      deletionPolicy:
+                        description: The last policy of its deployment; Retain if absent.
+                        type: string
+                        enum:
+                          - Retain
+                          - Delete
                       deployment:
                         description: Name of its deployment.
                         type: string

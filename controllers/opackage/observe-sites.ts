@@ -5,11 +5,11 @@ import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS, LABELS, labelValue } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmGroup, OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveMembers, ODGM_GROUP } from "#api/oaas/v1alpha1/index.ts";
+import { collectionNameOf, effectiveMembers, ODGM_GROUP } from "#api/oaas/v1alpha1/index.ts";
 import type { Live, ObjectKey, Reader, RemoteNamespace } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS, watch } from "#controllers/runtime/index.ts";
 
-import { PACKAGES, RUNTIMES } from "./observe.ts";
+import { COLLECTIONS, PACKAGES, RUNTIMES } from "./observe.ts";
 import { withCode } from "./plan/code.ts";
 import type { PackageKey } from "./plan/names.ts";
 import { anchorName, packageKeyOf, runtimeName } from "./plan/names.ts";
@@ -133,7 +133,12 @@ function remoteOf(key: PackageKey, environment: string, found: RemoteNamespace):
     const { name, uid, annotations } = metadata;
     return { name, uid, digest: annotations?.[ANNOTATIONS.remoteDigest] };
   });
-  return { problem: undefined, writeFailure, runtimes: reader.list(RUNTIMES, filter), copies };
+  const runtimes = reader.list(RUNTIMES, filter);
+  const collections = runtimes.flatMap(({ metadata }) => {
+    const name = collectionNameOf(key.namespace, metadata.name);
+    return reader.get(COLLECTIONS, { namespace: key.namespace, name }) ?? [];
+  });
+  return { problem: undefined, writeFailure, runtimes, copies, collections };
 }
 
 /** The runtimes that a former hub has written to this cluster, for environments that are named. */

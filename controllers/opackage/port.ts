@@ -16,7 +16,7 @@ import type {
 import { KINDS, NO_REMOTES } from "#controllers/runtime/index.ts";
 import { present } from "#controllers/objects/index.ts";
 
-import { RUNTIMES } from "./observe.ts";
+import { COLLECTIONS, RUNTIMES } from "./observe.ts";
 import type { RemoteCall } from "./plan/remote.ts";
 
 /** What the controller needs to serve sites. */
@@ -48,7 +48,7 @@ export const READS_SOURCES: PermissionRule = {
   reason: "sources and bundle parts are copied to other clusters",
 };
 
-/** Opens the port. It sees only objects with the label of remote objects. */
+/** Opens the port. It sees OdgmCollections, and the objects with the label of remote objects. */
 export function openSitePort(settings: SiteSettings | undefined): SitePort {
   const labelSelector = LABELS.remotePackage;
   const remote = (settings?.remotes ?? NO_REMOTES).open({
@@ -56,6 +56,7 @@ export function openSitePort(settings: SiteSettings | undefined): SitePort {
     watches: [
       { kind: RUNTIMES, labelSelector },
       { kind: KINDS.ConfigMap, labelSelector, metadataOnly: true },
+      { kind: COLLECTIONS },
     ],
   });
   return { settings, remote };

@@ -11,7 +11,7 @@ import type {
   OPackageDeployment,
   OPackageSpec,
 } from "#api/oaas/v1alpha1/index.ts";
-import { GIVE_UP_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
+import { collectionNameOf, GIVE_UP_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
 import { renderBundlePart } from "#api/workload/bundle.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { keyOf, KINDS, Manager } from "#controllers/runtime/index.ts";
@@ -442,6 +442,44 @@ describe("deletion", () => {
     await hub.settled();
     expect(hub.server.readAll(PACKAGES)).toEqual([]);
     expect(hub.remotes.list("b", RUNTIMES)).toHaveLength(how === "answers" ? 0 : 1);
+  });
+
+  it.each(["package", "deployment"])("of a %s waits until a site has Retain", async (what) => {
+    const hub = await deployed({ ...THREE, deletionPolicy: "Delete" });
+    const policies = () => hub.remotes.list("b", RUNTIMES).map(({ spec }) => spec.deletionPolicy);
+    const name = collectionNameOf("shop", hub.remotes.list("b", RUNTIMES)[0]?.metadata.name ?? "");
+    const report = async (deletionPolicy: string, observedGeneration: number): Promise<void> => {
+      const collection = objectOf("OdgmCollection", { ...KEY, name }, { deletionPolicy });
+      hub.remotes.put("b", { ...collection, status: { observedGeneration } });
+      await hub.settled();
+    };
+    await report("Delete", 1);
+    hub.remotes.setProblem("b", AWAY);
+    await hub.apply({ ...THREE, deletionPolicy: "Retain" });
+    if (what === "package") hub.server.userDelete(PACKAGES, KEY);
+    else await hub.apply(THREE, { deployments: [] });
+    await hub.start();
+    hub.remotes.setProblem("b", undefined);
+    await hub.settled();
+    expect(policies()).toEqual(["Retain"]);
+    await report("Retain", 1);
+    expect(policies()).toEqual(["Retain"]);
+    expect(hub.condition("Ready")?.message).toContain(
+      what === "package" ? "b (its operator has not confirmed" : "removed from the package",
+    );
+    await report("Retain", 2);
+    expect(policies()).toEqual([]);
+  });
+
+  it("of a deployment keeps its policy Delete for a site that was away", async () => {
+    const hub = await deployed({ ...THREE, deletionPolicy: "Delete" });
+    hub.remotes.setProblem("b", AWAY);
+    await hub.apply(THREE, { deployments: [] });
+    await hub.start();
+    const writes = hub.remotes.writes.length;
+    hub.remotes.setProblem("b", undefined);
+    await hub.settled();
+    expect(hub.remotes.writes.slice(writes).map(({ op }) => op)).toEqual(["Delete"]);
   });
 
   it("with orphans keeps the runtimes of all clusters", async () => {

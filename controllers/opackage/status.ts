@@ -21,7 +21,7 @@ import type { DeploymentPlan } from "./plan/deployments.ts";
 import type { ObservedPackage } from "./plan/observed.ts";
 import { planEnding } from "./plan/ending.ts";
 import type { RemoteCall } from "./plan/remote.ts";
-import { remoteRuntimesOf } from "./plan/remote.ts";
+import { remoteRuntimesOf } from "./plan/remote-record.ts";
 import { servedMigrationsOf } from "./status/migrations.ts";
 import { telemetryConditions } from "./status/telemetry.ts";
 import { protectionOf } from "./status/protection.ts";

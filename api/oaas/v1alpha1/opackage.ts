@@ -414,6 +414,8 @@ export interface RemoteRuntimeRef {
   readonly deployment: DnsLabel;
   /** Its environment. */
   readonly environment: DnsLabel;
+  /** The last policy of its deployment; Retain if absent. */
+  readonly deletionPolicy?: DeletionPolicy;
 }
 
 /** A class as resolved. */

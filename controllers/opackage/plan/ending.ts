@@ -7,7 +7,9 @@ import { GIVE_UP_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
 import type { ObservedPackage } from "./observed.ts";
 import { dependentsOf, usesRemotes } from "./observed.ts";
 import type { RemoteCall } from "./remote.ts";
-import { planRemote, remoteRuntimesOf } from "./remote.ts";
+import { planRemote } from "./remote.ts";
+import { remoteRuntimesOf } from "./remote-record.ts";
+import { awaitsRetain } from "./retention.ts";
 
 const WAYS_OUT =
   `annotate an Environment that is lost with ${GIVE_UP_ANNOTATION}, ` +
@@ -44,8 +46,10 @@ export function planEnding(observed: ObservedPackage): Ending {
   const left = [...new Set([...held, ...calls.map(({ cluster }) => cluster)])];
   if (left.length === 0) return { kind: "done" };
   const away = left.flatMap((name) => {
-    const problem = observed.remotes?.get(name)?.problem;
-    return problem === undefined ? [] : [`${name} (${problem.message})`];
+    const { problem, runtimes = [] } = observed.remotes?.get(name) ?? {};
+    if (problem !== undefined) return [`${name} (${problem.message})`];
+    const isHeld = runtimes.some((one) => awaitsRetain(observed, name, one));
+    return isHeld ? [`${name} (its operator has not confirmed deletionPolicy Retain yet)`] : [];
   });
   const message =
     away.length === 0

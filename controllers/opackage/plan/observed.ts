@@ -42,13 +42,15 @@ export interface ObservedPackage {
   readonly anchor?: "Owned" | "Released" | "Missing";
 }
 
-/** The package's namespace in another cluster. With a problem, both lists are empty. */
+/** The package's namespace in another cluster. With a problem, the lists are empty. */
 export interface ObservedRemote {
   readonly problem: RemoteProblem | undefined;
   /** Why the last write there failed. */
   readonly writeFailure: RemoteProblem | undefined;
   readonly runtimes: readonly ClassRuntime[];
   readonly copies: readonly SourceCopy[];
+  /** The OdgmCollections of those runtimes. */
+  readonly collections?: readonly OdgmCollection[];
 }
 
 /** Identifies the content of a ConfigMap with code. */

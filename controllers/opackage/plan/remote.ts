@@ -4,13 +4,7 @@
 
 import type { RemoteWrite } from "#api/meta/index.ts";
 import { ANNOTATIONS, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
-import type {
-  ClassRuntime,
-  ClassRuntimeSpec,
-  FunctionSpec,
-  RemoteRuntimeRef,
-} from "#api/oaas/v1alpha1/index.ts";
-import { isGivenUp } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassRuntime, ClassRuntimeSpec, FunctionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { metadataOf, present } from "#controllers/objects/index.ts";
 
 import type { RenderedRuntime } from "../render/runtime.ts";
@@ -20,6 +14,8 @@ import { hashOf } from "./digest.ts";
 import { copyName, packageKeyOf } from "./names.ts";
 import type { ObservedPackage, ObservedRemote, SourceCopy } from "./observed.ts";
 import { packageName } from "./observed.ts";
+import { isAbandoned } from "./remote-record.ts";
+import { awaitsRetain } from "./retention.ts";
 
 interface Write extends RemoteWrite {
   /** For a copy: the ConfigMap whose content is read when the write is made. */
@@ -51,34 +47,14 @@ export function planRemote(
   return [...(observed.remotes ?? [])].flatMap(([environment, remote]) => {
     if (remote.problem !== undefined || isAbandoned(observed, environment)) return [];
     const to = { observed, environment, remote };
-    const doomed = remote.runtimes.filter((one) => isDoomed(one, environment, deployments));
-    return writesTo(to, wantedRuntimes(to, deployments), doomed).map((one) => ({ ...one, owner }));
+    const leaving = remote.runtimes.filter((one) => isDoomed(one, environment, deployments));
+    const held = leaving.filter((one) => awaitsRetain(observed, environment, one));
+    const doomed = leaving.filter((one) => !held.includes(one));
+    return [
+      ...held.flatMap((one) => retainWrite(to, one) ?? []),
+      ...writesTo(to, wantedRuntimes(to, deployments), doomed),
+    ].map((one) => ({ ...one, owner }));
   });
-}
-
-/**
- * The value of status.remoteRuntimes: those that are seen or about to be written, and those last
- * recorded for a cluster that cannot be read.
- */
-export function remoteRuntimesOf(
-  observed: ObservedPackage,
-  calls: readonly RemoteCall[],
-): readonly RemoteRuntimeRef[] {
-  const recorded = observed.package.status?.remoteRuntimes ?? [];
-  return [...(observed.remotes ?? [])].flatMap(([environment, { problem, runtimes }]) => {
-    if (isAbandoned(observed, environment)) return [];
-    if (problem !== undefined) return recorded.filter((ref) => ref.environment === environment);
-    const written = calls.filter(({ cluster }) => cluster === environment);
-    const names = [...runtimes, ...written.map(({ object }) => object)].flatMap(
-      ({ metadata }) => metadata.labels?.[LABELS.instance] ?? [],
-    );
-    return [...new Set(names)].sort().map((deployment) => ({ deployment, environment }));
-  });
-}
-
-function isAbandoned({ environments }: ObservedPackage, environment: string): boolean {
-  const declared = environments.get(environment);
-  return declared !== undefined && isGivenUp(declared);
 }
 
 /** Names of the ConfigMaps that hold the code of these functions. */
@@ -190,6 +166,16 @@ function runtimeWrite(to: Destination, local: RenderedRuntime): Write | undefine
   const there = remote.runtimes.find((one) => one.metadata.name === metadata.name);
   if (there?.metadata.deletionTimestamp !== undefined || covers(there, object)) return undefined;
   return { op: "Apply", cluster: environment, uid: there?.metadata.uid, object };
+}
+
+/** Changes only the policy, because the package may no longer describe this runtime. */
+function retainWrite({ environment }: Destination, runtime: ClassRuntime): Write | undefined {
+  if (runtime.spec.deletionPolicy !== "Delete") return undefined;
+  const { apiVersion, kind, spec } = runtime;
+  const { name = "", namespace, labels = {}, annotations = {}, uid } = runtime.metadata;
+  const metadata = metadataOf({ name, namespace, labels, annotations });
+  const object = { apiVersion, kind, metadata, spec: { ...spec, deletionPolicy: "Retain" } };
+  return { op: "Apply", cluster: environment, uid, object };
 }
 
 /** The spec with the names that its ConfigMaps have in the other cluster. */

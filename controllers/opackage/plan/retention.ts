@@ -1,0 +1,29 @@
+// A site may have missed the change of deletionPolicy to Retain, and would delete its volumes with
+// its ClassRuntime. The hub therefore deletes a runtime only once the site has applied Retain.
+
+import { LABELS } from "#api/meta/index.ts";
+import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import { collectionNameOf } from "#api/oaas/v1alpha1/index.ts";
+
+import type { ObservedPackage } from "./observed.ts";
+import { lastPolicyOf } from "./remote-record.ts";
+
+/** True if deleting this runtime of another cluster now could delete data that shall be retained. */
+export function awaitsRetain(
+  observed: ObservedPackage,
+  environment: string,
+  { metadata, spec }: ClassRuntime,
+): boolean {
+  const deployment = metadata.labels?.[LABELS.instance] ?? "";
+  if (metadata.deletionTimestamp !== undefined) return false;
+  if (lastPolicyOf(observed, { deployment, environment }) === "Delete") return false;
+  if (spec.deletionPolicy === "Delete") return true;
+  const name = collectionNameOf(metadata.namespace ?? "", metadata.name ?? "");
+  const collections = observed.remotes?.get(environment)?.collections ?? [];
+  const collection = collections.find((one) => one.metadata.name === name);
+  if (collection === undefined) return false;
+  // A collection that was never edited has had no other policy.
+  const isApplied =
+    (collection.status?.observedGeneration ?? 1) >= (collection.metadata.generation ?? 1);
+  return collection.spec.deletionPolicy === "Delete" || !isApplied;
+}
