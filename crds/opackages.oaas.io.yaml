@@ -3855,6 +3855,11 @@ spec:
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         minLength: 1
                         maxLength: 63
+                      uid:
+                        description: Its UID, if it holds the only copy of the data. If it disappears, the package is
+                          refused until its annotation oaas.io/accept-data-loss has this value.
+                        type: string
+                        maxLength: 64
                     required:
                       - deployment
                       - environment

@@ -4,8 +4,8 @@
 import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS, LABELS, labelValue } from "#api/meta/index.ts";
-import type { ClassRuntime, OdgmGroup, OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
-import { collectionNameOf, effectiveMembers, ODGM_GROUP } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassRuntime, OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
+import { collectionNameOf, ODGM_GROUP } from "#api/oaas/v1alpha1/index.ts";
 import type { Live, ObjectKey, Reader, RemoteNamespace } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS, watch } from "#controllers/runtime/index.ts";
 
@@ -15,6 +15,7 @@ import type { PackageKey } from "./plan/names.ts";
 import { anchorName, packageKeyOf, runtimeName } from "./plan/names.ts";
 import type { ObservedPackage, ObservedRemote, SourceVersion } from "./plan/observed.ts";
 import { usesRemotes } from "./plan/observed.ts";
+import { namedEnvironments } from "./plan/placement.ts";
 import { sourcesOf } from "./plan/remote.ts";
 import type { SitePort } from "./port.ts";
 
@@ -107,11 +108,6 @@ function remoteEnvironments(
     .flatMap((group) => group.spec.sites)
     .filter(({ cluster }) => cluster !== undefined);
   return [...named, ...joined.map(({ environment }) => environment)];
-}
-
-function namedEnvironments(deployment: OPackageDeployment): readonly string[] {
-  const members = effectiveMembers(deployment).map(({ environment }) => environment);
-  return [...members, ...(deployment.availableEnvironments ?? [])];
 }
 
 function isVacated({ problem, runtimes, copies }: ObservedRemote): boolean {

@@ -17,6 +17,7 @@ import type { ObservedPackage } from "./plan/observed.ts";
 import { knownPackages, packageName } from "./plan/observed.ts";
 import type { RemoteCall } from "./plan/remote.ts";
 import { planRemote } from "./plan/remote.ts";
+import { vanishedProblems } from "./plan/remote-record.ts";
 import { resolveClass } from "./plan/resolve.ts";
 import type { Resolution } from "./plan/resolve.ts";
 import { packageRuleProblems } from "./plan/rules.ts";
@@ -57,6 +58,7 @@ export function plan(seen: ObservedPackage): PackagePlan {
     ...gridProblems(observed, deployments),
     ...renameProblems(observed),
     ...abandonedSiteProblems(observed),
+    ...vanishedProblems(observed),
     ...packageRuleProblems(observed, classes, deployments),
     ...unsupportedValues(spec),
   ].map((problem) => ({ ...problem, path: pathOf(problem.path) }));

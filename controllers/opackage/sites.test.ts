@@ -379,6 +379,72 @@ describe("a deployment with one site", () => {
     expect(hub.sites).toEqual(["hub Active", "a Draining"]);
   });
 
+  it.each([
+    ["a", "comes back as a local one"],
+    ["default", "is deleted"],
+  ])("in another cluster does not begin anew here when Environment %s %s", async (name) => {
+    const hub = await new Hub(new FakeRemotes([name]), "hub", [name]).start();
+    await hub.apply({ environments: [name] });
+    hub.remotes.setProblem(name, AWAY);
+    hub.server.userDelete(ENVIRONMENTS, { namespace: "", name });
+    if (name === "a") hub.server.userApply(ENVIRONMENTS, objectOf("Environment", { name }, {}));
+    await hub.start();
+    expect(hub.server.readAll(RUNTIMES)).toEqual([]);
+    expect(hub.condition("Ready")).toMatchObject({
+      status: "False",
+      message: expect.stringContaining(`give Environment ${name} its kubeconfigSecretRef again`),
+    });
+  });
+
+  describe("whose runtime in another cluster has data", () => {
+    const ONLY = { environments: ["a"] };
+    async function withData(): Promise<Hub> {
+      const hub = await deployed(ONLY);
+      for (const one of hub.remotes.list("a", RUNTIMES)) {
+        hub.remotes.put("a", { ...one, status: { ...one.status, collection: { name: "cart" } } });
+      }
+      await hub.settled();
+      return hub;
+    }
+
+    it("is refused when that vanishes, until the loss is accepted by its UID", async () => {
+      const hub = await withData();
+      const annotate = async (value: string): Promise<void> => {
+        const annotations = { [GIVE_UP_ANNOTATION]: value };
+        hub.server.userPatch(PACKAGES, KEY, { metadata: { annotations } });
+        await hub.settled();
+      };
+      const before = hub.remotes.list("a", RUNTIMES);
+      const uid = before[0]?.metadata.uid ?? "";
+      hub.remotes.setProblem("a", AWAY);
+      await hub.settled();
+      for (const one of before) hub.remotes.remove("a", one);
+      hub.remotes.setProblem("a", undefined);
+      await hub.start();
+      await annotate("true");
+      expect(hub.runtimes).toEqual([]);
+      expect(hub.condition("Stalled")?.message).toContain(`${GIVE_UP_ANNOTATION}=${uid}`);
+      await annotate(uid);
+      expect([hub.runtimes, hub.condition("Stalled")]).toEqual([["a"], undefined]);
+    });
+
+    it("can be deleted after that has vanished", async () => {
+      const hub = await withData();
+      for (const one of hub.remotes.list("a", RUNTIMES)) hub.remotes.remove("a", one);
+      await hub.settled();
+      hub.server.userDelete(PACKAGES, KEY);
+      await hub.settled();
+      expect(hub.server.readAll(PACKAGES)).toEqual([]);
+    });
+
+    it("can be removed from the package and added again", async () => {
+      const hub = await withData();
+      await hub.apply(ONLY, { deployments: [] });
+      await hub.apply(ONLY);
+      expect([hub.runtimes, hub.condition("Stalled")]).toEqual([["a"], undefined]);
+    });
+  });
+
   it.each(["a", "a b"])("does not move to %s once its Environment is deleted", async (names) => {
     const hub = await deployed({ environments: ["hub"], shardType: "Raft" });
     hub.server.userDelete(ENVIRONMENTS, { namespace: "", name: "hub" });

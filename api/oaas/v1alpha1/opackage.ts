@@ -416,6 +416,13 @@ export interface RemoteRuntimeRef {
   readonly environment: DnsLabel;
   /** The last policy of its deployment; Retain if absent. */
   readonly deletionPolicy?: DeletionPolicy;
+  /**
+   * Its UID, if it holds the only copy of the data. If it disappears, the package is refused until
+   * its annotation oaas.io/accept-data-loss has this value.
+   *
+   * @maxLength 64
+   */
+  readonly uid?: string;
 }
 
 /** A class as resolved. */

@@ -146,6 +146,12 @@ function sitesNeeded(
   return best.count;
 }
 
+/** The environments that a deployment lists or may choose from. */
+export function namedEnvironments(deployment: OPackageDeployment): readonly string[] {
+  const members = effectiveMembers(deployment).map(({ environment }) => environment);
+  return [...members, ...(deployment.availableEnvironments ?? [])];
+}
+
 /** The places that planning may choose from. Another cluster is used only if it is named. */
 export function candidatesOf(
   deployment: OPackageDeployment,

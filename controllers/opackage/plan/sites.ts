@@ -51,6 +51,8 @@ interface KnownSite {
   /** Undefined if it was not recorded. */
   readonly cluster: string | undefined;
   readonly state: SiteState;
+  /** Only the status knows it, as a site in another cluster that cannot be read. */
+  readonly isUnseen?: true;
 }
 
 interface Situation {
@@ -159,7 +161,7 @@ function knownSites(
     }),
     ...inheritedSites(observed, deployment, existing, group),
     ...existing.map(({ spec }) => active(spec.environment ?? DEFAULT_ENVIRONMENT)),
-    ...unseen.map(({ environment }) => active(environment)),
+    ...unseen.map(({ environment }): KnownSite => ({ ...active(environment), isUnseen: true })),
   ];
   return all.filter((one, i) => all.findIndex((it) => it.environment === one.environment) === i);
 }
@@ -197,7 +199,7 @@ function withKnownSites(observed: ObservedPackage, known: readonly KnownSite[]):
 
 function placeOfSite(
   observed: ObservedPackage,
-  { environment: name, cluster, state }: KnownSite,
+  { environment: name, cluster, state, isUnseen }: KnownSite,
   place: Place | undefined,
 ): Place | undefined {
   if (place === undefined) {
@@ -207,6 +209,10 @@ function placeOfSite(
     const isHere = !isRemote && cluster === observed.clusterUid;
     const local = isHere ? { remote: false, problem: undefined } : {};
     return { ...absent, ...local, isGivenUp: state === "Lost" };
+  }
+  if (isUnseen === true && !place.remote && place.isGivenUp !== true) {
+    const fix = `give Environment ${name} its kubeconfigSecretRef again`;
+    return absentPlace(name, undefined, `its data is in another cluster; ${fix}`);
   }
   if (cluster === undefined || (place.cluster ?? cluster) === cluster) {
     return { ...place, cluster: place.cluster ?? cluster };
