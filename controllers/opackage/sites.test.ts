@@ -243,6 +243,24 @@ describe("a deployment with three sites", () => {
     });
   });
 
+  it("is not Ready while the operator of a site is silent", async () => {
+    const hub = await deployed(THREE);
+    const report = async (status: string): Promise<void> => {
+      const condition = { type: "OperatorReady", status, reason: "OperatorMissing", message: "x" };
+      const patch = { status: { conditions: [condition] } };
+      hub.server.userPatch(ENVIRONMENTS, { namespace: "", name: "b" }, patch, "status");
+      await hub.settled();
+    };
+    await report("False");
+    expect(hub.condition("Ready")).toMatchObject({
+      status: "False",
+      reason: "OperatorMissing",
+      message: expect.stringContaining("cart in b: x, so its state is unknown"),
+    });
+    await report("True");
+    expect(hub.condition("Ready")?.status).toBe("True");
+  });
+
   it("drains an unlisted site, and deletes it only when the group has removed it", async () => {
     const hub = await deployed(THREE);
     await hub.apply({ ...THREE, environments: ["hub", "a"] });

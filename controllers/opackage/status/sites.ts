@@ -67,6 +67,11 @@ function judgeSite(
     const condition = row?.state === "Unreachable" ? "Down" : "Pending";
     return troubled(condition, { reason, message: `${message}; ${waits}` });
   }
+  const silence = operatorSilenceOf(observed, site);
+  if (silence !== undefined) {
+    const message = `${silence.message}, so its state is unknown and it gets no edits`;
+    return troubled(row?.state === "Unreachable" ? "Down" : "Pending", { ...silence, message });
+  }
   const unwritten = calls.filter(({ cluster }) => cluster === place.name);
   const failure = observed.remotes?.get(place.name)?.writeFailure;
   if (unwritten.length > 0 && failure !== undefined) {
@@ -94,6 +99,14 @@ function judgeSite(
   if (site.state === "Active" || judged.trouble !== undefined) return judged;
   const message = row?.message ?? "its replicas move to the other sites";
   return troubled("Deploying", { reason: REASONS.Moving, message });
+}
+
+/** Set while the operator of another cluster is dead, whose runtimes keep their last status. */
+function operatorSilenceOf({ environments }: ObservedPackage, { place }: Site): Told | undefined {
+  const conditions = place.remote ? environments.get(place.name)?.status?.conditions : undefined;
+  return conditions?.find(
+    ({ type, status }) => type === types.OPERATOR_READY && status === "False",
+  );
 }
 
 function judgeGroup(plan: DeploymentPlan): readonly JudgedRuntime[] {
