@@ -69,6 +69,16 @@ describe("a hub's offer", () => {
     expect(states(acceptOffer("A", [known("B"), known("C")], offer))).toEqual(["B", "C", "H"]);
   });
 
+  it("keeps the relay and the name of a hub whose Environment is deleted", () => {
+    const pruned = computeOffer({ own: identity("H"), environments: [], joined: [], known: [] });
+    const after = acceptOffer("A", acceptOffer("A", [], offerOf([])), pruned);
+    expect(after).toMatchObject([{ relay: "h:8444", environments: ["default", "h"] }]);
+    expect(acceptOffer("A", after, pruned)).toEqual(after);
+    const environments = [environment("moved", { peerAddress: "moved:8444" })];
+    const moved = computeOffer({ own: identity("H"), environments, joined: [], known: [] });
+    expect(acceptOffer("A", after, moved)).toEqual(moved.clusters);
+  });
+
   it("revokes a cluster that is given up, also after its Environment is deleted", () => {
     const first = offerOf([joined("b", { givenUp: "uid-b" })], [known("B")]);
     const later = offerOf([joined("a")], acceptOffer("H", [known("B")], first));

@@ -142,7 +142,26 @@ export function acceptOffer(
   const unmentioned = known
     .filter(({ cluster }) => offer.clusters.every((one) => one.cluster !== cluster))
     .map((one) => (isNamed(one, offer.lostEnvironments) ? revoked(one) : one));
-  return sorted([...offer.clusters, ...unmentioned].filter(({ cluster }) => cluster !== own));
+  const offered = offer.clusters.map((one) => withLastRelay(one, known, offer));
+  return sorted([...offered, ...unmentioned].filter(({ cluster }) => cluster !== own));
+}
+
+/**
+ * A hub whose own Environment is deleted offers itself without a relay and without that name. The
+ * address then stays until another one is set. So do the names that no other cluster has taken,
+ * because a new hub revokes the old one by its name.
+ */
+function withLastRelay(
+  offered: KnownCluster,
+  known: readonly KnownCluster[],
+  { clusters }: PeersOffer,
+): KnownCluster {
+  const last = known.find(({ cluster }) => cluster === offered.cluster);
+  if (offered.isRevoked || offered.relay !== "" || last === undefined || last.relay === "") {
+    return offered;
+  }
+  const kept = last.environments.filter((name) => !clusters.some((one) => isNamed(one, [name])));
+  return { ...offered, relay: last.relay, environments: [...offered.environments, ...kept] };
 }
 
 /** The peers as programs get them. `hub` is the choice of this cluster's administrator. */
