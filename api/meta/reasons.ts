@@ -84,6 +84,7 @@ export const REASONS = {
   UnknownOption: "UnknownOption",
   NoEffect: "NoEffect",
   DifferentSites: "DifferentSites",
+  ImplicitShardType: "ImplicitShardType",
   // Measurements.
   NoData: "NoData",
   NoCollector: "NoCollector",

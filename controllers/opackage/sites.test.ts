@@ -318,6 +318,17 @@ describe("a deployment with three sites", () => {
     );
   });
 
+  it("says how to reach retained data of another shard type", async () => {
+    const hub = await deployed({ environments: THREE.environments });
+    const problems = [{ reason: "Unsupported", path: "spec.shardType", message: "it is Basic" }];
+    const status = { problems, conditions: [{ ...READY, type: "Stalled", reason: "Unsupported" }] };
+    for (const one of hub.server.readAll(GROUPS)) {
+      hub.server.userPatch(GROUPS, keyOf(one), { status }, "status");
+    }
+    await hub.settled();
+    expect(hub.condition("Stalled")?.message).toContain("it is Basic; delete the package with");
+  });
+
   it("is left as it is by an operator without the flag", async () => {
     const hub = await deployed(THREE);
     await hub.start(false);
@@ -384,6 +395,15 @@ describe("a deployment with one site", () => {
     await hub.answer();
     expect(hub.runtimes).toEqual(["hub", "a"]);
     expect(hub.server.readAll(RUNTIMES)[0]?.metadata.uid).toBe(before[0]?.metadata.uid);
+  });
+
+  it("is told to name its shard type once new data would get another", async () => {
+    const hub = await deployed({ environments: ["hub"] });
+    expect(hub.condition("SpecWarning")).toBeUndefined();
+    await hub.deploy({ environments: ["hub", "a"] });
+    expect(hub.condition("SpecWarning")?.message).toMatch(/shardType: .*set shardType Basic$/);
+    await hub.deploy({ environments: ["hub", "a"], shardType: "Basic" });
+    expect(hub.condition("SpecWarning")).toBeUndefined();
   });
 
   it("in another cluster does not begin anew elsewhere while that is away", async () => {

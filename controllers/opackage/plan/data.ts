@@ -67,6 +67,8 @@ export interface DataPlan {
   readonly partitions: number;
   readonly replicas: number;
   readonly shardType: ShardType;
+  /** The type that the deployment would get without its existing data. */
+  readonly freshShardType: ShardType;
   /** The counts in force: the planned ones, or more if goals have raised them. */
   readonly running: { readonly partitions: number; readonly replicas: number };
   /** Probability that a majority of the running replicas is up. */
@@ -88,6 +90,7 @@ export function planData(input: DataInput): DataPlan {
   const shard = shardTypeOf(input, wanted);
   const replicas = shard.value === "Basic" ? basicReplicas(input, wanted) : wanted;
   const partitions = partitionsOf(input);
+  const fresh = { ...input, memory: undefined };
   const running = {
     partitions: withRaised(input, "Partitions", partitions),
     replicas: withRaised(input, "DataReplicas", replicas),
@@ -105,6 +108,7 @@ export function planData(input: DataInput): DataPlan {
     partitions: partitions.value,
     replicas: replicas.value,
     shardType: shard.value,
+    freshShardType: shardTypeOf(fresh, wantedReplicas(fresh)).value,
     running: { partitions: running.partitions.value, replicas: running.replicas.value },
     achieved,
     why: [running.partitions.why, running.replicas.why, shard.why, ...missed],

@@ -20,6 +20,10 @@ import { conditionOf, judgeRuntime, whyStalled } from "./runtime.ts";
 /** What a site does while it gets no edits. */
 export const KEEPS_RULES = "keeps the code, rules and API keys that it last received";
 
+/** The way out for a group that was created with another type than its retained data has. */
+const RECREATE =
+  "delete the package with deletionPolicy Retain, and apply it with that type as shardType";
+
 /** Bounds of the schema. */
 const MESSAGE_MAX = 1024;
 const ROWS_MAX = 32;
@@ -119,7 +123,9 @@ function judgeGroup(plan: DeploymentPlan): readonly JudgedRuntime[] {
   const isDown = group !== undefined && conditionOf(group, types.DATA_READY)?.status === "False";
   if (stalled?.status === "True") {
     const problems = atOrigins(group?.status?.problems ?? [], groupOrigins(plan));
-    const told = tell(REASONS.ChildStalled, whyStalled(stalled, problems));
+    const isMistyped = group?.status?.problems?.some(({ path }) => path === "spec.shardType");
+    const fix = isMistyped === true ? `; ${RECREATE}` : "";
+    const told = tell(REASONS.ChildStalled, whyStalled(stalled, problems) + fix);
     return [{ condition: isDown ? "Down" : "Pending", trouble: { ...told, stalled: told } }];
   }
   const ready = group && conditionOf(group, types.READY);

@@ -7,8 +7,8 @@ import type { PackagePlan } from "../plan.ts";
 import type { DeploymentPlan } from "../plan/deployments.ts";
 
 /**
- * The condition, if deployments have options without effect on their planned shard type, or if
- * classes cannot call each other in every cluster.
+ * The condition, if deployments have options without effect on their planned shard type, if
+ * classes cannot call each other in every cluster, or if sites hide the type of the data.
  */
 export function packageWarning({ deployments }: PackagePlan): readonly ConditionDraft[] {
   return specWarning([
@@ -18,7 +18,18 @@ export function packageWarning({ deployments }: PackagePlan): readonly Condition
         : optionWarnings(deployment.options, `${path}.options`, data.shardType),
     ),
     ...deployments.flatMap((plan) => missingSiteWarning(plan, deployments)),
+    ...deployments.flatMap(implicitTypeWarning),
   ]);
+}
+
+/** A package that is created again does not know the type of its retained data. */
+function implicitTypeWarning({ group, data, path }: DeploymentPlan): readonly FieldProblem[] {
+  if (group === undefined || data === undefined || data.shardType === data.freshShardType)
+    return [];
+  const message =
+    `the data is ${data.shardType}, but a package that is created again would plan ` +
+    `${data.freshShardType} and could not use it; set shardType ${data.shardType}`;
+  return [{ reason: REASONS.ImplicitShardType, path: `${path}.shardType`, message }];
 }
 
 /** A gateway knows only the classes that have a site in its cluster. */
