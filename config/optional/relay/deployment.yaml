@@ -9,6 +9,8 @@ metadata:
     app.kubernetes.io/component: relay
 spec:
   replicas: 2
+  # A cloud load balancer needs this long to register a new pod before an old one ends.
+  minReadySeconds: 30
   selector:
     matchLabels:
       app.kubernetes.io/name: relay

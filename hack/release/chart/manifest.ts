@@ -29,6 +29,7 @@ export interface ContainerPart {
 export interface Workload extends Manifest {
   readonly spec: {
     readonly replicas?: number;
+    readonly minReadySeconds?: number;
     readonly template: {
       readonly metadata: { readonly labels: Readonly<Record<string, string>> };
       readonly spec: {

@@ -90,6 +90,9 @@ function markService(text: TemplateText, manifest: Manifest, spec: Spec): Manife
 function markRelayService(text: TemplateText, manifest: Manifest, spec: Spec): Manifest {
   const at = "($.Values.relay.service)";
   const nodePort = text.unlessNull("nodePort", `${at}.nodePort`);
+  const texts = ["externalTrafficPolicy", "ipFamilyPolicy", "loadBalancerClass"].flatMap((key) =>
+    Object.entries(text.optionalText(key, `${at}.${key}`)),
+  );
   return {
     ...manifest,
     metadata: { ...manifest.metadata, ...text.optional("annotations", `${at}.annotations`) },
@@ -97,6 +100,7 @@ function markRelayService(text: TemplateText, manifest: Manifest, spec: Spec): M
       ...spec,
       type: text.value(`${at}.type | default "LoadBalancer"`),
       ports: (spec["ports"] as readonly object[]).map((port) => ({ ...port, ...nodePort })),
+      ...Object.fromEntries(texts),
       ...text.optional("loadBalancerSourceRanges", `${at}.loadBalancerSourceRanges`),
     },
   };

@@ -199,7 +199,14 @@ function relay(pods: PodValues): Group {
     ...pods("relay"),
     service: group("Its Service, whose address is the peerAddress of this cluster.", {
       type: value("How it is reached.", oneOf(...SERVICE_TYPES), "LoadBalancer"),
+      loadBalancerClass: value("Class of a LoadBalancer.", TEXT, ""),
       loadBalancerSourceRanges: value("CIDRs that may reach a LoadBalancer.", listOf(TEXT), []),
+      externalTrafficPolicy: value(
+        "Local keeps the client's address; for NodePort and LoadBalancer.",
+        oneOf("", "Cluster", "Local"),
+        "",
+      ),
+      ipFamilyPolicy: value("The cluster's default if empty.", oneOf(...IP_FAMILY_POLICIES), ""),
       nodePort: value("Node port of port 8444; any if null.", PORT_OR_NULL, null),
       annotations: value("Annotations of the Service.", TEXT_MAP, {}),
     }),
@@ -301,6 +308,15 @@ function podValues({ spec }: Workload): Readonly<Record<string, Value>> {
             "Number of pods; null leaves it to an autoscaler.",
             { type: "integer", minimum: 0 },
             spec.replicas,
+          ),
+        }),
+    ...(spec.minReadySeconds === undefined
+      ? {}
+      : {
+          minReadySeconds: value(
+            "Seconds for a load balancer to register a new pod before an old one ends.",
+            { type: "integer", minimum: 0, maximum: 599 },
+            spec.minReadySeconds,
           ),
         }),
     resources: value("Resources of each pod.", RESOURCES, containers[0]?.resources),

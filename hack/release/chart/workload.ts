@@ -67,7 +67,9 @@ export function markWorkload(
 ): Workload {
   const workload = withKubeletDir(text, plain);
   const { at } = values;
-  const { replicas, ...spec } = workload.spec;
+  const { replicas, minReadySeconds, ...spec } = workload.spec;
+  const wait = `${at}.minReadySeconds`;
+  const seconds = `ternary ${minReadySeconds ?? 0} ${wait} (kindIs "invalid" ${wait}) | int`;
   const { labels } = spec.template.metadata;
   const { containers, nodeSelector: _, tolerations: __, ...rest } = spec.template.spec;
   const { priorityClassName = "", securityContext = {}, ...pod } = rest;
@@ -86,6 +88,7 @@ export function markWorkload(
     ...workload,
     spec: {
       ...(replicas === undefined ? {} : text.unlessNull("replicas", `${at}.replicas`)),
+      ...(minReadySeconds === undefined ? {} : text.always("minReadySeconds", `(${seconds})`)),
       ...spec,
       template: {
         metadata: {

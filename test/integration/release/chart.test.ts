@@ -278,6 +278,22 @@ describe("settings of pods and clusters", () => {
     await expect(render({ relay })).rejects.toThrow("relay.enabled needs sites.enabled");
   });
 
+  it("fit the relay to a cloud load balancer", async () => {
+    const withRelay = (relay: object) =>
+      render({ sites: { enabled: true }, relay: { enabled: true, ...relay } });
+    const service = {
+      loadBalancerClass: "example.com/nlb",
+      externalTrafficPolicy: "Local",
+      ipFamilyPolicy: "PreferDualStack",
+    };
+    const given = await withRelay({ minReadySeconds: 0, service });
+    expect(given.find("Service", "relay")).toMatchObject({ spec: service });
+    expect(given.find("Deployment", "relay")).toHaveProperty("spec.minReadySeconds", 0);
+    const older = await withRelay({ minReadySeconds: null, service: null });
+    expect(older.find("Deployment", "relay")).toHaveProperty("spec.minReadySeconds", 30);
+    expect(older.text).toEqual((await withRelay({})).text);
+  });
+
   it("move every path of the driver to the kubelet's folder", async () => {
     const { pod } = await render({ csi: { enabled: true, kubeletDir: "/var/lib/k0s/kubelet/" } });
     for (const name of ["csi-node", "csi-keeper"]) {

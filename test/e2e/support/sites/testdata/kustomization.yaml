@@ -23,3 +23,9 @@ patches:
       - op: add
         path: /spec/template/spec/containers/0/args/-
         value: --runner-image=oaas-operator.local/runner:dev
+  # No load balancer has to register its pods.
+  - target: { kind: Deployment, name: relay }
+    patch: |
+      - op: replace
+        path: /spec/minReadySeconds
+        value: 0
