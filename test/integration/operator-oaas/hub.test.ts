@@ -5,10 +5,11 @@ import { afterAll, afterEach, beforeAll, expect, it, jest } from "@jest/globals"
 
 import { LABELS } from "#api/meta/index.ts";
 import type { OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
+import { collectionNameOf } from "#api/oaas/v1alpha1/index.ts";
 import type { GroupPort } from "#controllers/odgm-collection/group-port.ts";
 import { odgmGroupController } from "#controllers/odgm-collection/group-reconcile.ts";
 import { GROUPS } from "#controllers/opackage/observe-sites.ts";
-import { ENVIRONMENTS, PACKAGES, RUNTIMES } from "#controllers/opackage/observe.ts";
+import { COLLECTIONS, ENVIRONMENTS, PACKAGES, RUNTIMES } from "#controllers/opackage/observe.ts";
 import { runtimeName } from "#controllers/opackage/plan/names.ts";
 import { opackageController } from "#controllers/opackage/reconcile.ts";
 import type { Client, Cluster, Kind, KubeObject } from "#controllers/runtime/index.ts";
@@ -184,4 +185,26 @@ it("neither overwrites nor deletes a runtime of the site's own", async () => {
   await atHub.delete(PACKAGES, { namespace: NAMESPACE, name: "bar" });
   await eventually("the package is gone", async () => !(await read(atHub, PACKAGES, "bar")));
   expect(await read(atEdge, RUNTIMES, name)).toEqual(own);
+});
+
+it("gives a site that has missed it the policy Retain before it deletes there", async () => {
+  const { remotes, edge } = startHub();
+  const name = runtimeOf("kept", "edge");
+  const policy = async () => (await read(atEdge, RUNTIMES, name))?.spec.deletionPolicy;
+  const metadata = { namespace: NAMESPACE, name: collectionNameOf(NAMESPACE, name) };
+  const spec = { collection: "kept.Cart", deletionPolicy: "Delete" };
+  await userApply(atEdge, COLLECTIONS, objectOf("OdgmCollection", metadata, spec));
+  await applyPackage("kept", { environments: ["edge"], deletionPolicy: "Delete" });
+  await untilReadySays("kept", "its runtime has not reported yet");
+  remotes.set("edge", { reason: "Unreachable", message: "no answer" });
+  await applyPackage("kept", { environments: ["edge"], deletionPolicy: "Retain" });
+  await atHub.delete(PACKAGES, { namespace: NAMESPACE, name: "kept" });
+  await untilReadySays("kept", "its objects in edge (no answer)");
+  expect(await policy()).toBe("Delete");
+  remotes.set("edge", edge);
+  await eventually("the site has Retain", async () => (await policy()) === "Retain");
+  await untilReadySays("kept", "has not confirmed deletionPolicy Retain");
+  await atEdge.delete(COLLECTIONS, metadata);
+  await eventually("the package is gone", async () => !(await read(atHub, PACKAGES, "kept")));
+  expect(await policy()).toBeUndefined();
 });
