@@ -8,7 +8,7 @@ import { collectionNameOf } from "#api/oaas/v1alpha1/index.ts";
 import type { ObservedPackage } from "./observed.ts";
 import { lastPolicyOf } from "./remote-record.ts";
 
-/** True if deleting this runtime of another cluster now could delete data that shall be retained. */
+/** True if deleting this runtime of another cluster now could delete data that must stay. */
 export function awaitsRetain(
   observed: ObservedPackage,
   environment: string,
