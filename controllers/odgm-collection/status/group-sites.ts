@@ -87,7 +87,10 @@ function activeState(plan: GroupPlan, site: PlannedSite): State {
   if (objection !== undefined) return { state: "Refused", message: objection };
   const unread = view.kind === "unknown" ? view.message : undefined;
   if (number === undefined) {
-    return { state: "Joining", message: unread ?? "it gets a number once the generation is known" };
+    return {
+      state: "Joining",
+      message: unread ?? "it gets a number once the numbers in use are known",
+    };
   }
   const members = membersOf(current, number);
   const remembered = holdings(plan, site).members ?? [];

@@ -139,6 +139,41 @@ describe("a group", () => {
   });
 });
 
+describe("a new hub", () => {
+  it("gives no site the number that an unread site has from the old hub", () => {
+    const world = worldOf("a b");
+    world.startAlone("a", 1);
+    world.hub.reconcile();
+    world.hub.deploy();
+    expect(world.site("b").collection?.spec.group?.site).toBe(1);
+    world.site("b").isDown = true;
+    world.replaceHub();
+    add(world, "c");
+    world.rounds(5);
+    expect(world.site("c").collection).toBeUndefined();
+    world.site("b").isDown = false;
+    expect([row(settled(world), "b")?.number, row(world, "c")?.number]).toEqual([1, 2]);
+  });
+
+  it("gives no site a retired number, although no site's status shows a generation", () => {
+    const world = worldOf("a b", { shardType: "Basic" });
+    const a = world.site("a");
+    for (let round = 0; round < 20 && !world.fleet.committed; round += 1) {
+      for (const step of world.steps()) if (!world.fleet.committed) step();
+    }
+    a.isDown = true;
+    world.setState("b", "Draining");
+    world.rounds(10);
+    expect(world.fleet.committed).toMatchObject({ nextSite: 2, sites: [{ number: 0 }] });
+    expect(a.collection?.status?.assignmentGeneration).toBeUndefined();
+    world.fleet.claim("a", 0).isRunning = false;
+    a.isDown = false;
+    world.replaceHub();
+    add(world, "c");
+    expect(row(settled(world), "c")?.number).toBe(2);
+  });
+});
+
 describe("the cost of losing a site", () => {
   function costs(world: SitesWorld): string | undefined {
     world.hub.reconcile();

@@ -3,7 +3,8 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 
-import type { ObservedSite, ObservedSites } from "./observed.ts";
+import type { MemberSeen } from "../observed.ts";
+import type { ObservedGroup, ObservedSite, ObservedSites } from "./observed.ts";
 import { collectionOf, isActive } from "./observed.ts";
 
 /** A site with its place in the group. */
@@ -29,11 +30,11 @@ interface Taken {
   readonly nextSite: number;
 }
 
+/** The sites, and their members once those were asked. */
+type Seen = ObservedSites & Partial<Pick<ObservedGroup, "members">>;
+
 /** Numbers the sites. `generation` is the newest one that is known. */
-export function numberSites(
-  observed: ObservedSites,
-  generation: CollectionSpec | undefined,
-): Numbering {
+export function numberSites(observed: Seen, generation: CollectionSpec | undefined): Numbering {
   const told = new Map(
     observed.group.status?.sites?.flatMap(({ environment, number }) =>
       number === undefined ? [] : [[environment, number] as const],
@@ -58,7 +59,7 @@ export function numberSites(
     }
   }
   let nextSite = Math.max(taken.nextSite, ...[...owners.keys()].map((number) => number + 1));
-  const mayAllocate = generation !== undefined || hasNoSitesYet(observed);
+  const mayAllocate = areNumbersKnown(observed, generation, told);
   const sites = observed.sites.map((site, index): NumberedSite => {
     const isDue = mayAllocate && isActive(site) && site.view.kind === "absent";
     return { ...site, index, ...(claimed.get(site) ?? { number: isDue ? nextSite++ : undefined }) };
@@ -96,15 +97,41 @@ function weightOf(site: ObservedSite): number {
   return status?.site !== undefined && status.site.identity !== metadata.uid ? 2 : 1;
 }
 
+/** Until a generation reserves numbers, an unread site may have one from an earlier hub. */
+function areNumbersKnown(
+  observed: Seen,
+  generation: CollectionSpec | undefined,
+  told: ReadonlyMap<string, number>,
+): boolean {
+  if (generation === undefined) return hasNoSitesYet(observed);
+  if (generation.sites.length > 0) return true;
+  return observed.sites.every(
+    ({ spec, view }) =>
+      view.kind !== "unknown" || spec.state === "Lost" || told.has(spec.environment),
+  );
+}
+
 /** Every site was seen, and none can have served a generation with sites. */
-function hasNoSitesYet({ group, sites }: ObservedSites): boolean {
+function hasNoSitesYet({ group, sites, members }: Seen): boolean {
   if ((group.status?.nextSite ?? 0) > 0) return false;
   return sites.every((site) => {
     const collection = collectionOf(site);
     if (collection === undefined) return site.view.kind === "absent" || site.spec.state === "Lost";
     const { spec, status } = collection;
-    return spec.group === undefined || status?.assignmentGeneration === undefined;
+    if (spec.group === undefined) return true;
+    if (status?.assignmentGeneration !== undefined) return false;
+    // The status may be older than the first generation, so the stores must confirm it.
+    const stores = site.spec.state === "Lost" ? [] : (status?.site?.stores ?? []);
+    return stores.every(
+      (store) => store.state !== "Formatted" || isBlank(members?.get(store.ordinal)),
+    );
   });
+}
+
+function isBlank(seen: MemberSeen | undefined): boolean {
+  return (
+    seen?.kind === "known" && seen.status.generation === 0n && seen.status.metaGeneration === 0n
+  );
 }
 
 function objection(
