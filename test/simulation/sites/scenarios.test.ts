@@ -266,6 +266,23 @@ describe("an unreachable site", () => {
   });
 });
 
+describe("the lost store of the only voter", () => {
+  it("is replaced although the generation names a member whose pod was removed", () => {
+    const world = running("a b", { shardType: "Mst", replicas: 4 });
+    const { fleet } = world;
+    const isReleased = (): boolean =>
+      world.site("a").collection?.status?.site?.stores?.[1]?.state === "Evacuated";
+    world.hub.edit({ replicas: 2 });
+    for (let round = 0; round < 20 && !isReleased(); round += 1) world.rounds(1);
+    const { store } = fleet.claim("a", 0);
+    expect(fleet.claim("a", 1).isRunning).toBe(false);
+    expect(row(world, "a")).toMatchObject({ members: [0, 1], voters: 1 });
+    world.site("a").acceptLoss(store.format?.incarnation ?? "");
+    store.wipe();
+    expect(row(settled(world), "a")?.members).toEqual([0]);
+  });
+});
+
 describe("a store of another history", () => {
   it("never joins as a second site 0", () => {
     const world = running("a b");

@@ -24,7 +24,10 @@ export function planAdoption(
   const siteOf = (ordinal: number): NumberedSite | undefined =>
     sites.find(({ number }) => number === siteNumberOf(ordinal));
   const remaining = served.members.filter(({ ordinal }) => siteOf(ordinal)?.spec.state !== "Lost");
-  const silent = remaining.find((member) => !isAccountedFor(member, known, siteOf(member.ordinal)));
+  const silent = remaining.find((member) => {
+    const site = siteOf(member.ordinal);
+    return !isAccountedFor(member, known, site) && !isReleased(member, served, site);
+  });
   if (silent !== undefined) {
     const { ordinal, environment } = silent;
     const state = memberWord(observed.members.get(ordinal));
@@ -65,4 +68,14 @@ function isAccountedFor(
   if (running === undefined || site === undefined) return false;
   const recorded = publishedStores(site)?.find((store) => store.ordinal === ordinal)?.incarnation;
   return running === incarnation || running === recorded;
+}
+
+/** Its site has removed its pod, so it never answers, and only a new generation can drop it. */
+function isReleased(
+  { id, ordinal }: CollectionMember,
+  { metaVoters }: CollectionSpec,
+  site: NumberedSite | undefined,
+): boolean {
+  const store = site && publishedStores(site)?.find((one) => one.ordinal === ordinal);
+  return store?.state === "Evacuated" && !metaVoters.includes(id);
 }
