@@ -142,7 +142,7 @@ function whyIrreplaceable({ current, history, irreplaceable }: GroupPlan): strin
   const hasOtherReplicas =
     current?.shardType === "Mst" && lossOf(current, history.known, numbers) !== "Data";
   return hasOtherReplicas
-    ? "it leaves once another site serves each of its partitions. A replica that is loading will " +
+    ? "it leaves once another site serves each of its partitions. A replica that restarts will " +
         "do so, but one that is still copying from this site cannot finish"
     : "it held the only copy or the Raft majority of a partition";
 }

@@ -210,6 +210,32 @@ describe("the cost of losing a site", () => {
     expect(world.fleet.committed?.members.map(({ ordinal }) => ordinal)).not.toContain(256);
   });
 
+  it.each(["silent", "failed"])("keeps a site that is given up beside a %s Mst replica", (how) => {
+    const sites = [
+      { ...siteSpec("a"), id: 1 },
+      { ...siteSpec("b"), id: 2 },
+      { ...siteSpec("c"), id: 3 },
+    ];
+    const assignments = [{ owners: [2, 3] }];
+    const world = running("a b c", { sites, shardType: "Mst", replicas: 2, assignments });
+    expect(placement(world)).toEqual(["b c"]);
+    const before = world.fleet.committed;
+    const disk = world.fleet.claim("c", 512);
+    const status = world.fleet.status(disk);
+    const shards = status.shards.map((shard) => ({ ...shard, state: ShardState.FAILED }));
+    if (how === "silent") world.fleet.cut.add("c");
+    else disk.frozen = { ...status, shards };
+    world.setState("b", "Lost");
+    world.hub.edit({ assignments: [{ owners: [1, 3] }] });
+    world.hub.reconcile();
+    expect(row(world, "b")?.state).toBe("Refused");
+    expect(world.fleet.committed?.members).toEqual(before?.members);
+    world.fleet.cut.clear();
+    delete disk.frozen;
+    world.giveUp("b");
+    expect(placement(settled(world))).toEqual(["a c"]);
+  });
+
   it("does not count on a Raft voter that has lost its store, until another one votes", () => {
     const world = running("a b c");
     const before = world.fleet.committed;

@@ -65,6 +65,27 @@ export function presentLossOf(
   return isFatal ? "Data" : lossOf(generation, known, sites);
 }
 
+/** True if these sites hold a Basic or Mst partition that no other member is seen to serve. */
+export function mayHoldLastCopy(
+  { members: seen }: ObservedGroup,
+  { shardType, partitions, members }: CollectionSpec,
+  sites: ReadonlySet<number | undefined>,
+): boolean {
+  if (shardType === "Raft") return false;
+  const isThere = ({ ordinal }: CollectionMember): boolean => sites.has(siteNumberOf(ordinal));
+  const serves = ({ ordinal, incarnation }: CollectionMember, partition: number): boolean => {
+    const view = seen.get(ordinal);
+    if (view?.kind !== "known" || view.status.incarnation !== incarnation) return false;
+    const state = view.status.shards.find((one) => one.partition === partition)?.state;
+    return state === ShardState.READY || state === ShardState.STORAGE_FULL;
+  };
+  return partitions.some((entry) => {
+    const holders = members.filter(({ id }) => [...entry.members, ...entry.retiring].includes(id));
+    const isServed = holders.some((one) => !isThere(one) && serves(one, entry.partition));
+    return holders.some(isThere) && !isServed;
+  });
+}
+
 function reportedVoters(known: readonly Known[]): readonly (readonly string[])[] {
   return known
     .flatMap(({ status }) => status.shards)

@@ -17,7 +17,7 @@ import type { History } from "./history.ts";
 import { historyOf } from "./history.ts";
 import type { Layout } from "./layout.ts";
 import { planLayout } from "./layout.ts";
-import { presentLossOf } from "./losses.ts";
+import { mayHoldLastCopy, presentLossOf } from "./losses.ts";
 import type { NumberedSite } from "./numbers.ts";
 import { numberSites } from "./numbers.ts";
 import type { ObservedGroup } from "./observed.ts";
@@ -122,7 +122,10 @@ function unlistedSites(
   });
 }
 
-/** Judged as `ifLost` is, so that a site whose row says `Data` never leaves. */
+/**
+ * A site whose row says `Data` never leaves. Leaving cannot be undone, so unlike `ifLost` this does
+ * not count on a silent Mst replica, which may have been copying when it stopped.
+ */
 function irreplaceableSites(
   { observed, current, history }: RosterInput,
   sites: readonly NumberedSite[],
@@ -130,7 +133,10 @@ function irreplaceableSites(
   const lost = sites.filter(({ spec, number }) => spec.state === "Lost" && number !== undefined);
   const numbers = new Set(lost.map(({ number }) => number));
   if (current === undefined) return [];
-  return presentLossOf(observed, current, history.known, numbers) === "Data" ? lost : [];
+  const isNeeded =
+    presentLossOf(observed, current, history.known, numbers) === "Data" ||
+    mayHoldLastCopy(observed, current, numbers);
+  return isNeeded ? lost : [];
 }
 
 /** Every store that any site has recorded answers, and serves nothing. */
