@@ -361,6 +361,17 @@ spec:
                           - Nothing
                           - RecentWrites
                           - Data
+                      knownSites:
+                        description: Numbers of the sites that its OdgmCollection listed when it was last read. Its gateways
+                          route only to these.
+                        type: array
+                        items:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                        maxItems: 256
+                        x-kubernetes-list-type: set
                       lagEntries:
                         description: "Raft: committed entries that its slowest replica lacks, rounded down to a power of
                           ten. Unset while all have caught up."
@@ -407,10 +418,11 @@ spec:
                         minimum: 0
                         maximum: 2147483647
                       state:
-                        description: "Joining: it serves no generation yet. Behind: a replica lacks writes, or a pod serves
-                          an older class with older rules. Unreachable: none of its data pods
-                          answers. Refused: its stores cannot join. Removed: the generation names
-                          nothing there, so its ClassRuntime may be deleted."
+                        description: "Joining: it serves no generation yet. Behind: a replica lacks writes, a pod serves an
+                          older class with older rules, or its gateways cannot route to a new site.
+                          Unreachable: none of its data pods answers. Refused: its stores cannot
+                          join. Removed: the generation names nothing there, so its ClassRuntime may
+                          be deleted."
                         type: string
                         enum:
                           - Joining

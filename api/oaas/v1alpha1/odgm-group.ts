@@ -196,9 +196,18 @@ export interface GroupSiteStatus {
    */
   readonly members?: readonly Int32[];
   /**
-   * Joining: it serves no generation yet. Behind: a replica lacks writes, or a pod serves an older
-   * class with older rules. Unreachable: none of its data pods answers. Refused: its stores cannot
-   * join. Removed: the generation names nothing there, so its ClassRuntime may be deleted.
+   * Numbers of the sites that its OdgmCollection listed when it was last read. Its gateways route
+   * only to these.
+   *
+   * @maxItems 256
+   * @x-kubernetes-list-type set
+   */
+  readonly knownSites?: readonly Int32[];
+  /**
+   * Joining: it serves no generation yet. Behind: a replica lacks writes, a pod serves an older
+   * class with older rules, or its gateways cannot route to a new site. Unreachable: none of its
+   * data pods answers. Refused: its stores cannot join. Removed: the generation names nothing
+   * there, so its ClassRuntime may be deleted.
    */
   readonly state: GroupSiteState;
   /**

@@ -2,8 +2,9 @@
 import { cutText } from "#api/base/index.ts";
 import type { GroupSiteState, GroupSiteStatus } from "#api/oaas/v1alpha1/index.ts";
 import { siteNumberOf } from "#api/workload/odgm-sites.ts";
-import { counted } from "#controllers/objects/index.ts";
+import { counted, present } from "#controllers/objects/index.ts";
 
+import { knownSitesOf, overlooks } from "../plan/group/known-sites.ts";
 import { lossOf, presentLossOf } from "../plan/group/losses.ts";
 import { isActive } from "../plan/group/observed.ts";
 import type { GroupPlan } from "../plan/group/plan.ts";
@@ -30,7 +31,8 @@ export function siteRow(plan: GroupPlan, site: PlannedSite): GroupSiteStatus {
   };
   const { number, cluster, nodes } = site;
   if (number === undefined || !mayTell(plan, site)) return row;
-  return { ...row, number, cluster, nodes, ...holdings(plan, site) };
+  const known = present({ knownSites: knownSitesOf(plan.observed, site) });
+  return { ...row, number, cluster, nodes, ...known, ...holdings(plan, site) };
 }
 
 /** A generation with sites reserves a number before the site learns it; a new hub then finds it. */
@@ -104,8 +106,24 @@ function activeState(plan: GroupPlan, site: PlannedSite): State {
     return { state: "Unreachable", message: `${silence}; ${absenceCost(plan)}` };
   }
   const lag = members.length === 0 ? "no member reports the generation" : lagOf(plan, site);
-  if (lag !== undefined) return { state: "Behind", message: lag };
+  const lack = lag ?? missingRoutes(plan, site);
+  if (lack !== undefined) return { state: "Behind", message: lack };
   return { state: "Ready", ...(unread === undefined ? {} : { message: unread }) };
+}
+
+/** Names the sites with members that this site's gateways ignore; undefined if there are none. */
+function missingRoutes(
+  { observed, current, sites }: GroupPlan,
+  site: PlannedSite,
+): string | undefined {
+  const names = sites
+    .filter(
+      ({ number }) => membersOf(current, number).length > 0 && overlooks(observed, site, number),
+    )
+    .map(({ spec }) => spec.environment);
+  if (names.length === 0) return undefined;
+  const why = site.view.kind === "unknown" ? site.view.message : "see the status of the package";
+  return `its gateways cannot route to ${names.join(" or ")} until its spec is updated: ${why}`;
 }
 
 function absenceCost({ current }: GroupPlan): string {

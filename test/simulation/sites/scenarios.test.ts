@@ -1,5 +1,5 @@
 // What the OdgmGroup does, in scripted runs. Many seeds: `npm run sim -- sites`.
-import { describe, expect, it } from "@jest/globals";
+import { describe, expect, it, jest } from "@jest/globals";
 
 import { ShardState } from "#api/gen/oaas-admin_pb.ts";
 import type { GroupSiteStatus, OdgmGroupSpec } from "#api/oaas/v1alpha1/index.ts";
@@ -136,6 +136,31 @@ describe("a group", () => {
     world.rounds(6);
     const urls = world.fleet.committed?.sites.map(({ functions }) => functions[0]?.url);
     expect(urls).toEqual(["http://add-1:8080", "http://add-2:8080", "http://add-2:8080"]);
+  });
+});
+
+describe("a site whose spec cannot be updated", () => {
+  it.each([
+    ["refuses the write", false, "see the status of the package"],
+    ["cannot be read", true, "its API server does not answer"],
+  ])("is behind, and keeps a new site from leading, if it %s", (_how, isDown, why) => {
+    const world = running("a b", { replicas: 3 });
+    const b = world.site("b");
+    const refusal = jest.spyOn(b, "apply").mockReturnValue();
+    b.isDown = isDown;
+    world.hub.edit({
+      sites: [...world.hub.group.spec.sites, { ...siteSpec("c"), preferred: true }],
+    });
+    world.rounds(30);
+    expect(placement(world)).toEqual(["a b c"]);
+    expect(row(world, "a")?.state).toBe("Ready");
+    expect(row(world, "b")).toMatchObject({
+      state: "Behind",
+      message: `its gateways cannot route to c until its spec is updated: ${why}`,
+    });
+    refusal.mockRestore();
+    b.isDown = false;
+    expect(placement(settled(world))[0]).toMatch(/^c /);
   });
 });
 

@@ -12,6 +12,7 @@ import { handoversSeen } from "../handover.ts";
 import { slotsSeen } from "../slots.ts";
 import type { Definition } from "./definition.ts";
 import { describeSites } from "./definition.ts";
+import { overlooks } from "./known-sites.ts";
 import type { Layout, LayoutSite } from "./layout.ts";
 import type { NumberedSite } from "./numbers.ts";
 import { collectionOf, isActive } from "./observed.ts";
@@ -111,10 +112,14 @@ function wantedSites(
     current?.shardType === "Raft" &&
     current.functions.length > 0 &&
     !current.sites.some((site) => site.number === number && site.functions.length > 0);
+  // Writes go to the leader, so the gateways of every site must be able to route to it.
+  const isOverlooked = ({ number }: LayoutSite): boolean =>
+    current?.shardType === "Raft" &&
+    listed.some((site) => isActive(site) && overlooks(observed, site, number));
+  const byFitness = (a: LayoutSite, b: LayoutSite): number =>
+    Number(isIdle(a)) - Number(isIdle(b)) || Number(isOverlooked(a)) - Number(isOverlooked(b));
   return {
-    layout: layout.map((owners) =>
-      owners.toSorted((a, b) => Number(isIdle(a)) - Number(isIdle(b))).map(({ number }) => number),
-    ),
+    layout: layout.map((owners) => owners.toSorted(byFitness).map(({ number }) => number)),
     answering: state.answering,
     fieldsFor: (members) => {
       const described = describeSites(observed, ordered, current, members);

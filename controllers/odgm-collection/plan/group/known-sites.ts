@@ -1,0 +1,25 @@
+// Which sites each site can route to. Its gateways ignore a site that its OdgmCollection does not
+// list, and that list stays behind while the hub cannot update the site's spec.
+import type { NumberedSite } from "./numbers.ts";
+import type { ObservedSites } from "./observed.ts";
+import { collectionOf } from "./observed.ts";
+
+/** The numbers that the site lists, or listed when it was last read; undefined if never read. */
+export function knownSitesOf(
+  { group }: ObservedSites,
+  site: NumberedSite,
+): readonly number[] | undefined {
+  if (site.view.kind !== "unknown") {
+    return collectionOf(site)?.spec.group?.members.map(({ id }) => id - 1);
+  }
+  return group.status?.sites?.find((row) => row.environment === site.spec.environment)?.knownSites;
+}
+
+/** True if the gateways of `site` are known not to route to the site with this number. */
+export function overlooks(
+  observed: ObservedSites,
+  site: NumberedSite,
+  number: number | undefined,
+): boolean {
+  return number !== undefined && knownSitesOf(observed, site)?.includes(number) === false;
+}
