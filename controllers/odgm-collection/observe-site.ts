@@ -99,7 +99,15 @@ export function sitesBeside(
   return collections.filter(({ spec }) => spec.group?.members.some(isOfPod) === true);
 }
 
+/** Karpenter and the Cluster Autoscaler taint a node that they drain, and may not cordon it. */
+const DRAIN_TAINTS: readonly string[] = [
+  "karpenter.sh/disrupted",
+  "karpenter.sh/disruption",
+  "ToBeDeletedByClusterAutoscaler",
+];
+
 /** Whether the node takes no new pods, as while it is drained. */
 export function isCordoned(node: Node | undefined): boolean {
-  return node?.spec?.unschedulable === true;
+  const { unschedulable, taints = [] } = node?.spec ?? {};
+  return unschedulable === true || taints.some(({ key }) => DRAIN_TAINTS.includes(key));
 }

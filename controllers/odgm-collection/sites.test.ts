@@ -309,6 +309,19 @@ describe("turns of Raft sites", () => {
     expect(mostMissing).toBe(1);
   });
 
+  it.each([
+    ["karpenter.sh/disrupted", true],
+    ["karpenter.sh/disruption", true],
+    ["ToBeDeletedByClusterAutoscaler", true],
+    ["example.com/dedicated", false],
+  ])("open the budget for a node with the taint %s: %s", async (key, isOpen) => {
+    await found("Raft");
+    const [first] = sites;
+    first.taint(key);
+    await pass(10, () => first.isBudgetOpen);
+    expect(first.isBudgetOpen).toBe(isOpen);
+  });
+
   it("close an unused budget before the resignation ends, and let the others go on", async () => {
     await found("Raft");
     const [first, edge] = sites;

@@ -105,6 +105,12 @@ export class SiteCluster {
     this.server.userApply(KINDS.Node, { ...node, spec: { unschedulable } } as KubeObject);
   }
 
+  taint(key: string): void {
+    const node = { apiVersion: "v1", kind: "Node", metadata: { name: "node" } };
+    const taints = [{ key, effect: "NoSchedule" }];
+    this.server.userApply(KINDS.Node, { ...node, spec: { taints } } as KubeObject);
+  }
+
   /** Deletes a pod, and ends its member. */
   stop(ordinal: number): void {
     const name = `${NAMES.statefulSet}-${ordinal}`;
