@@ -397,6 +397,21 @@ describe("a deployment with one site", () => {
     expect(hub.server.readAll(RUNTIMES)[0]?.metadata.uid).toBe(before[0]?.metadata.uid);
   });
 
+  it.each([
+    { environments: ["hub"], replicas: 1 },
+    { environments: ["hub", "a"], replicas: 3 },
+  ])("keeps $replicas replicas in $environments until a new site answers", async (given) => {
+    const hub = await deployed({ ...THREE, ...given });
+    const replicas = () => hub.server.readAll(RUNTIMES)[0]?.spec.collection?.replicas;
+    hub.remotes.setProblem("b", AWAY);
+    await hub.apply({ ...THREE, replicas: 5 });
+    expect(replicas()).toBe(given.replicas);
+    hub.remotes.setProblem("b", undefined);
+    await hub.settled();
+    await hub.answer();
+    expect([replicas(), hub.group?.spec.replicas]).toEqual([5, 5]);
+  });
+
   it("is told to name its shard type once new data would get another", async () => {
     const hub = await deployed({ environments: ["hub"] });
     expect(hub.condition("SpecWarning")).toBeUndefined();

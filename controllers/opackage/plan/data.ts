@@ -50,6 +50,8 @@ export interface DataInput {
   readonly isExplicit?: boolean;
   /** Set if the data is spread over several sites, or has been. */
   readonly sites?: SitesInput | undefined;
+  /** True while a listed site cannot join yet. */
+  readonly awaitsSite?: boolean;
 }
 
 /** The sites that hold data, for {@link planData}. */
@@ -88,7 +90,8 @@ interface Decision<T> {
 export function planData(input: DataInput): DataPlan {
   const wanted = wantedReplicas(input);
   const shard = shardTypeOf(input, wanted);
-  const replicas = shard.value === "Basic" ? basicReplicas(input, wanted) : wanted;
+  const asked = shard.value === "Basic" ? basicReplicas(input, wanted) : wanted;
+  const replicas = untilSitesJoin(input, asked);
   const partitions = partitionsOf(input);
   const fresh = { ...input, memory: undefined };
   const running = {
@@ -112,8 +115,19 @@ export function planData(input: DataInput): DataPlan {
     running: { partitions: running.partitions.value, replicas: running.replicas.value },
     achieved,
     why: [running.partitions.why, running.replicas.why, shard.why, ...missed],
-    problems: problemsOf(input, replicas.value, shard),
+    problems: problemsOf(input, asked.value, shard),
   };
+}
+
+/** Replicas that are meant for new sites would otherwise start pods in the existing ones. */
+function untilSitesJoin(
+  { awaitsSite, memory }: DataInput,
+  asked: Decision<number>,
+): Decision<number> {
+  const value = memory?.replicas ?? 1;
+  if (awaitsSite !== true || memory === undefined || asked.value <= value) return asked;
+  const why = `replicas ${value}: the current count until the new sites join; then ${asked.why}`;
+  return { ...asked, value, why };
 }
 
 function achievedBy(input: DataInput, replicas: number, shardType: ShardType): number {

@@ -323,6 +323,7 @@ function dataOf(
     plannedRps: runtime?.spec.requirements?.throughputRps,
     applied: runtime?.status?.nfr?.applied,
     sites: sites.isGrouped ? sitesInputOf(sites) : undefined,
+    awaitsSite: sites.awaitsSite,
   });
 }
 

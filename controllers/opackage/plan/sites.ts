@@ -42,6 +42,8 @@ export interface SitesPlan {
   readonly places: readonly Place[];
   /** Why nothing new is placed; existing sites go on. */
   readonly pending: string | undefined;
+  /** A listed site cannot join yet. */
+  readonly awaitsSite: boolean;
   readonly why: readonly string[];
 }
 
@@ -95,7 +97,7 @@ export function planSites(
   const wasGrouped = group !== undefined || existing.some(({ spec }) => spec.collection?.group);
   const situation = { deployment, places, known, all: [...listed, ...unlisted], wasGrouped };
   if (!isServed || isPlain(situation, listed.length)) {
-    return { sites: listed, isGrouped: false, group, places, pending, why };
+    return { sites: listed, isGrouped: false, group, places, pending, awaitsSite: false, why };
   }
   const waiting = pending ?? awaited(situation);
   const inState = (site: Site, state: SiteState): Site =>
@@ -109,7 +111,10 @@ export function planSites(
       .filter((site) => !isGone(site, existing) && (wasGrouped || site.state !== "Lost")),
   ];
   const isGrouped = wasGrouped || sites.length > 1;
-  return { sites, isGrouped, group, places, pending: waiting ?? lossOf(sites), why };
+  const isNew = ({ environment }: EffectiveMember): boolean =>
+    !sites.some(({ place }) => place.name === environment);
+  const awaitsSite = waiting !== undefined && effectiveMembers(deployment).some(isNew);
+  return { sites, isGrouped, group, places, pending: waiting ?? lossOf(sites), awaitsSite, why };
 }
 
 /** True for a deployment in one environment of this cluster, which needs nothing of this file. */
