@@ -151,6 +151,7 @@ export class Traffic {
   readonly #cls: string;
   readonly #partitions: number;
   readonly #addresses: readonly string[];
+  readonly #pauseMs: number;
   readonly #history: Asked[] = [];
   /** Written at least once, by acknowledgement. */
   readonly #objects = new Set<string>();
@@ -172,8 +173,11 @@ export class Traffic {
     readonly partitions: number;
     /** `host:port` of gateways; a client turns to the next one when a request gets no answer. */
     readonly addresses: readonly string[];
+    /** Between two operations of one client. */
+    readonly pauseMs?: number;
   }) {
-    const { cls, partitions, addresses } = options;
+    const { cls, partitions, addresses, pauseMs = PAUSE_MS } = options;
+    this.#pauseMs = pauseMs;
     this.#cls = cls;
     this.#partitions = partitions;
     this.#addresses = addresses;
@@ -294,7 +298,7 @@ export class Traffic {
       const outcome = await this.#operate(connection, client, id, this.#inputFor(id, client, turn));
       const isSpent = live.count >= OPERATIONS_PER_OBJECT || outcome.kind === "unknown";
       if (isSpent && live.id === id) this.#renew(live);
-      await delay(PAUSE_MS);
+      await delay(this.#pauseMs);
     }
     connection.close();
   }

@@ -18,15 +18,24 @@ export const MAILBOX = "sites.Mailbox";
 /** The Mst class. */
 export const READING = "sites.Reading";
 
-/** Applies the sample with these environments; a single one gets one Raft replica. */
-export async function applySample(hub: Site, environments: readonly string[]): Promise<void> {
+/**
+ * Applies the sample with these environments; a single one gets one Raft replica. `fields` are
+ * added to the Raft deployment.
+ */
+export async function applySample(
+  hub: Site,
+  environments: readonly string[],
+  fields: Readonly<Record<string, unknown>> = {},
+): Promise<void> {
   // The template Dev has one pod of each function, and no spare data pods.
   const members = environments.map((environment) => {
     return { id: NAMES.indexOf(environment) + 1, environment, template: "Dev" };
   });
+  const raft = Object.entries({ ...fields, replicas: environments.length === 1 ? 1 : 3 });
+  const lines = raft.map(([name, value]) => `      ${name}: ${JSON.stringify(value)}\n`);
   const text = (await readFile(SAMPLE, "utf8"))
     .replaceAll(`environments: [${NAMES.join(", ")}]`, `members: ${JSON.stringify(members)}`)
-    .replace("replicas: 3", `replicas: ${environments.length === 1 ? 1 : 3}`);
+    .replace("      replicas: 3\n", lines.join(""));
   await hub.kube.apply(text);
 }
 

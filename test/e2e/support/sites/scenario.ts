@@ -23,6 +23,10 @@ import {
 
 const WHOLE = { cloud: "Ready", "edge-a": "Ready", "edge-b": "Ready" } as const;
 const ODGM = "app.kubernetes.io/component=odgm";
+/** Of each client. Three clusters share the machine, and busier clients would starve them. */
+const PAUSE_MS = 150;
+/** Replaces the Raft pods. Later steps keep it, or they would replace the pods again. */
+const EDIT = { telemetry: { logLevel: "Info" } };
 
 /** Writes through this gateway until it succeeds. */
 export async function write(at: Site, cls: string, id: string, value: string): Promise<void> {
@@ -68,7 +72,7 @@ export class Scenario {
     await packageReady(hub);
     const addresses = this.#addresses;
     addresses.push(...this.sites.map(({ address }) => address));
-    this.#traffic = new Traffic({ cls: MAILBOX, partitions: 2, addresses });
+    this.#traffic = new Traffic({ cls: MAILBOX, partitions: 2, addresses, pauseMs: PAUSE_MS });
     this.#letters = new Letters(addresses);
   }
 
@@ -138,8 +142,7 @@ export class Scenario {
       return found.flat().map(({ metadata }) => metadata.uid);
     };
     const before = await pods();
-    const edit = { op: "add", path: "/spec/deployments/0/telemetry", value: { logLevel: "Info" } };
-    await hub.kube.run("patch", "opackage", "sites", "--type=json", "-p", JSON.stringify([edit]));
+    await applySample(hub, NAMES, EDIT);
     await eventually("other pods", 2 * DEADLINE_MS, async () => {
       const others = (await pods()).filter((uid) => !before.includes(uid));
       return others.length === 3 ? true : undefined;
@@ -148,7 +151,7 @@ export class Scenario {
     await this.writesGoOn("rolled");
   }
 
-  /** The hub is lost: edge-a replaces it and gives up its site, by the runbooks. */
+  /** After {@link rollDataPods}: by the runbooks, edge-a replaces the hub and gives it up. */
   async replaceHub(): Promise<void> {
     const [lost, hub] = [this.site("cloud"), this.site("edge-a")];
     await this.#bed.cut(lost);
@@ -157,7 +160,7 @@ export class Scenario {
     await lostHub.run("kubectl --context HUB delete", { HUB: hub.name });
     await joinSite(this.#bed, hub, this.site("edge-b"));
     await lostHub.run("kubectl --context HUB apply", { HUB: hub.name, OLD: lost.name });
-    await applySample(hub, NAMES);
+    await applySample(hub, NAMES, EDIT);
     await rowsAre(hub, { ...WHOLE, cloud: "Unreachable" });
     await this.writesGoOn("hub replaced");
     const lostSite = await openSitesPage(this.#bed, hub, "lost-site");
@@ -165,7 +168,7 @@ export class Scenario {
     const costs = await lostSite.run("kubectl --context HUB get", { ...names, NS: NAMESPACE });
     expect(costs).toBe(`${MAILBOX}: Nothing\n${READING}: RecentWrites\n`);
     await lostSite.run("uid=", names);
-    await applySample(hub, ["edge-a", "edge-b"]);
+    await applySample(hub, ["edge-a", "edge-b"], EDIT);
     await rowsAre(hub, { "edge-a": "Ready", "edge-b": "Ready" });
     await packageReady(hub);
     await this.writesGoOn("site given up");
@@ -175,7 +178,7 @@ export class Scenario {
   async drain(): Promise<void> {
     const [hub, drained] = [this.site("edge-a"), this.site("edge-b")];
     this.#addresses.fill(hub.address);
-    await applySample(hub, [hub.name]);
+    await applySample(hub, [hub.name], EDIT);
     await eventually("an empty site", DEADLINE_MS, async () => {
       const left = await drained.kube.list("classruntimes,odgmcollections,pods");
       return left.length === 0 ? true : undefined;
