@@ -85,7 +85,7 @@ const OTHERS: readonly E2eSuite[] = [
   { name: "argocd", minutes: 6, about: ["config/argocd", "docs/guides/argocd.md"], cluster: "own" },
   {
     name: "sites",
-    minutes: 15,
+    minutes: 12,
     about: [...OPERATOR, ...GRID, "config/optional/relay", "docs/guides/sites.md"],
     cluster: "own",
   },

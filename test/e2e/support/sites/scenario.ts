@@ -86,7 +86,8 @@ export class Scenario {
     const rows = await rowsAre(hub, WHOLE);
     await packageReady(hub);
     await this.writesGoOn("two sites added");
-    expect(rows).toMatchObject(NAMES.map(() => ({ replicas: 2, voters: 1, ifLost: "Nothing" })));
+    const row = { nodes: 1, replicas: 2, voters: 1, ifLost: "Nothing" };
+    expect(rows).toMatchObject(NAMES.map(() => row));
     expect(await this.#dataPods()).toEqual(expect.arrayContaining([...before]));
     for (const one of this.sites) await reads(one, READING, "early", "cloud");
   }
