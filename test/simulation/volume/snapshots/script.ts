@@ -49,6 +49,13 @@ export class Script {
     await this.#finish(this.workload.write(block, count), () => client?.isDead === true);
   }
 
+  /** Grows the volume, and lets its users see the new size. */
+  async grow(moreBytes: number): Promise<void> {
+    this.world.sizeBytes += moreBytes;
+    this.world.growStripes();
+    await this.#finish(this.world.resizeUsers());
+  }
+
   async snapshot(id: string): Promise<void> {
     this.world.requestSnapshot(id);
     await this.until(() => this.stateOf(id) === "Ready");

@@ -261,10 +261,7 @@ it("a map from before a growth gets the size from the targets", async () => {
   const { world, first } = script;
   await script.open();
   const backup = first.maps.spec;
-  world.sizeBytes += 4096;
-  world.growStripes();
-  await script.pass(5_000);
-  await world.resizeUsers();
+  await script.grow(4096);
   await script.write(backup.sizeBytes / 4096);
   world.loseAllClients();
   first.maps.spec = backup;
