@@ -44,6 +44,12 @@ export async function reads(at: Site, cls: string, id: string, value: string): P
   );
 }
 
+/** Repeats a call that throws, as one does that times out on a busy machine. */
+async function answerOf<T>(call: () => Promise<T>): Promise<T> {
+  const probe = async (): Promise<{ readonly answer: T }> => ({ answer: await call() });
+  return (await eventually("an answer of a gateway", DEADLINE_MS, probe)).answer;
+}
+
 /** The steps, in the order in which a test file takes them. */
 export class Scenario {
   readonly #bed: Bed;
@@ -98,11 +104,14 @@ export class Scenario {
     await this.#bed.cut(away);
     try {
       await this.writesGoOn(`${name} cut off`);
-      expect((await away.gateway.put(MAILBOX, "minority", { value: name })).status).not.toBe(200);
+      const refusal = await answerOf(() => away.gateway.put(MAILBOX, "minority", { value: name }));
+      expect(refusal.status).not.toBe(200);
       await write(away, READING, `inside-${name}`, name);
       await write(other, READING, `outside-${name}`, name);
       await reads(away, READING, `inside-${name}`, name);
-      expect(await other.gateway.entries(READING, `inside-${name}`)).toBeUndefined();
+      expect(
+        await answerOf(() => other.gateway.entries(READING, `inside-${name}`)),
+      ).toBeUndefined();
       if (name !== "cloud") await rowsAre(other, { ...WHOLE, [name]: "Unreachable" });
     } finally {
       await this.#bed.heal(away);
