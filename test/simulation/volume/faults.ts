@@ -110,6 +110,8 @@ export const FAULTS: readonly Fault[] = [
   {
     name: "lost-disk",
     strike(world, dice) {
+      // The disk could be that of the only copy which stays current, and that needs a promotion.
+      if (world.maps.leaveOutsInFlight > 0) return false;
       const target = spare(world, dice);
       if (target === undefined) return false;
       target.disk.wipe();

@@ -20,6 +20,8 @@ export class SimMaps {
   /** A new watch reports once at its start, as the stream of mds does. */
   reportsAtOnce = false;
   readonly cut = new Set<string>();
+  /** The number of requests to leave out a copy that are on their way to the service. */
+  leaveOutsInFlight = 0;
   /** Called after each change of the map. */
   onChange: (before: RawstorMapSpec) => void = () => undefined;
   /** Called with each error that a client reports for the status. */
@@ -67,8 +69,10 @@ export class SimMaps {
 
   /** The service as one client has it. */
   serviceFor(client: SimClient): MapService {
-    const call = async <T>(act: () => T): Promise<T> => {
+    const call = async <T>(act: () => T, isLeaveOut = false): Promise<T> => {
+      if (isLeaveOut) this.leaveOutsInFlight += 1;
       await this.#time.sleep(this.#dice.int(1, 5));
+      if (isLeaveOut) this.leaveOutsInFlight -= 1;
       this.#assertHeard(client);
       const answer = act();
       await this.#time.sleep(this.#dice.int(1, 5));
@@ -80,7 +84,7 @@ export class SimMaps {
     };
     return {
       get: () => call(() => this.#view()),
-      change: (change) => call(() => this.#answer(change)),
+      change: (change) => call(() => this.#answer(change), change.kind === "leave-out"),
       report: (work) =>
         call(() => {
           if (work?.trouble !== undefined) this.onTrouble(work.trouble);
