@@ -567,9 +567,9 @@ describe("deletion", () => {
     const hub = await deployed({ ...THREE, deletionPolicy: "Delete" });
     const policies = () => hub.remotes.list("b", RUNTIMES).map(({ spec }) => spec.deletionPolicy);
     const name = collectionNameOf("shop", hub.remotes.list("b", RUNTIMES)[0]?.metadata.name ?? "");
-    const report = async (deletionPolicy: string, observedGeneration: number): Promise<void> => {
+    const report = async (deletionPolicy: string, observedGeneration: number, more = {}) => {
       const collection = objectOf("OdgmCollection", { ...KEY, name }, { deletionPolicy });
-      hub.remotes.put("b", { ...collection, status: { observedGeneration } });
+      hub.remotes.put("b", { ...collection, status: { observedGeneration, ...more } });
       await hub.settled();
     };
     await report("Delete", 1);
@@ -586,6 +586,9 @@ describe("deletion", () => {
     expect(hub.condition("Ready")?.message).toContain(
       what === "package" ? "b (its operator has not confirmed" : "removed from the package",
     );
+    await report("Retain", 2, { problems: [{ path: "spec.storage.size", message: "no growth" }] });
+    await report("Retain", 2, { conditions: [{ type: "Reconciling", reason: "ApplyFailed" }] });
+    expect(policies()).toEqual(["Retain"]);
     await report("Retain", 2);
     expect(policies()).toEqual([]);
   });

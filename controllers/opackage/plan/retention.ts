@@ -1,8 +1,8 @@
 // A site may have missed the change of deletionPolicy to Retain, and would delete its volumes with
 // its ClassRuntime. The hub therefore deletes a runtime only once the site has applied Retain.
 
-import { LABELS } from "#api/meta/index.ts";
-import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import { LABELS, REASONS } from "#api/meta/index.ts";
+import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNameOf } from "#api/oaas/v1alpha1/index.ts";
 
 import type { ObservedPackage } from "./observed.ts";
@@ -22,8 +22,16 @@ export function awaitsRetain(
   const collections = observed.remotes?.get(environment)?.collections ?? [];
   const collection = collections.find((one) => one.metadata.name === name);
   if (collection === undefined) return false;
+  return collection.spec.deletionPolicy === "Delete" || !hasAppliedPolicy(collection);
+}
+
+/** `observedGeneration` alone is no proof: a refused, suspended or failed pass raises it too. */
+function hasAppliedPolicy({ metadata, spec, status }: OdgmCollection): boolean {
+  const { generation = 1 } = metadata;
   // A collection that was never edited has had no other policy.
-  const isApplied =
-    (collection.status?.observedGeneration ?? 1) >= (collection.metadata.generation ?? 1);
-  return collection.spec.deletionPolicy === "Delete" || !isApplied;
+  if (generation === 1) return true;
+  const { observedGeneration, problems = [], conditions = [] } = status ?? {};
+  const hasFailed = conditions.some(({ reason }) => reason === REASONS.ApplyFailed);
+  const isServed = problems.length === 0 && spec.suspend !== true;
+  return observedGeneration === generation && isServed && !hasFailed;
 }
