@@ -1,4 +1,4 @@
-// The command `oaas join`. It changes no cluster: it reads both clusters' UIDs and writes manifests.
+// The command `oaas join`. It reads the UIDs of both clusters and writes manifests to files.
 import { mkdir, writeFile } from "node:fs/promises";
 import { join as joinPath } from "node:path";
 
