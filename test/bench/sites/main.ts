@@ -67,14 +67,17 @@ async function withSites(
   }
 }
 
-/** The round trip is measured too, by an echo over the same uplinks, in turn with the writes. */
+/**
+ * The round trip is measured too, by an echo over two of the equal uplinks, in turn with the
+ * writes. The leader is looked up for each write, because the winner of the first election hands
+ * over to the preferred member.
+ */
 async function raftWrite(sites: Sites): Promise<void> {
-  const leader = await sites.leader();
-  const other = sites.site((leader.number + 1) % sites.all.length);
+  const [one, other] = [sites.site(0), sites.site(1)];
   const echo = createServer({ noDelay: true }, (socket) => socket.pipe(socket));
   await once(echo.listen(0, "127.0.0.1"), "listening");
   const target = { host: "127.0.0.1", port: (echo.address() as AddressInfo).port };
-  const way = await leader.uplink.proxy(await other.uplink.proxy(target, { from: "far" }));
+  const way = await one.uplink.proxy(await other.uplink.proxy(target, { from: "far" }));
   const socket = connect({ ...way, noDelay: true });
   const ping = (): Promise<unknown> => {
     socket.write("?");
@@ -83,6 +86,7 @@ async function raftWrite(sites: Sites): Promise<void> {
   const samples = { of: [] as number[], to: [] as number[] };
   for (let call = 0; call < options.calls; call += 1) {
     samples.to.push(await timed(ping));
+    const leader = await sites.leader();
     samples.of.push(await timed(() => leader.data.set(`key-${call}`, VALUE)));
   }
   socket.end();
