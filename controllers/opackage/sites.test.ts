@@ -586,10 +586,10 @@ describe("deletion", () => {
     expect(hub.condition("Ready")?.message).toContain(
       what === "package" ? "b (its operator has not confirmed" : "removed from the package",
     );
-    await report("Retain", 2, { problems: [{ path: "spec.storage.size", message: "no growth" }] });
-    await report("Retain", 2, { conditions: [{ type: "Reconciling", reason: "ApplyFailed" }] });
+    // A refused or failed pass raises only observedGeneration.
+    await report("Retain", 2, { acceptedGeneration: 1 });
     expect(policies()).toEqual(["Retain"]);
-    await report("Retain", 2);
+    await report("Retain", 2, { acceptedGeneration: 2 });
     expect(policies()).toEqual([]);
   });
 

@@ -43,12 +43,16 @@ export function computeSharedStatus(
       conditions: computed.conditions.filter(({ type }) => !OF_CLASSES.includes(type)),
     };
   }
-  if (observed.inGrid === undefined) return computed;
+  // A grid follows only an accepted spec of its class, and a hub deletes a site's runtime only once
+  // deletionPolicy Retain is accepted.
+  const acceptedGeneration =
+    outcome?.kind === "applied" ? metadata.generation : status?.acceptedGeneration;
+  if (observed.inGrid === undefined) {
+    return { ...computed, fields: present({ ...computed.fields, acceptedGeneration }) };
+  }
   const fields = present({
     ...computed.fields,
-    // The grid follows only a spec that has passed this controller's checks.
-    acceptedGeneration:
-      outcome?.kind === "applied" ? metadata.generation : status?.acceptedGeneration,
+    acceptedGeneration,
     // A class has no identity record: only its generation tells the rule.
     objectIds: plan.committed === undefined ? status?.objectIds : computed.fields.objectIds,
   });

@@ -1,7 +1,7 @@
 // A site may have missed the change of deletionPolicy to Retain, and would delete its volumes with
 // its ClassRuntime. The hub therefore deletes a runtime only once the site has applied Retain.
 
-import { LABELS, REASONS } from "#api/meta/index.ts";
+import { LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNameOf } from "#api/oaas/v1alpha1/index.ts";
 
@@ -30,8 +30,5 @@ function hasAppliedPolicy({ metadata, spec, status }: OdgmCollection): boolean {
   const { generation = 1 } = metadata;
   // A collection that was never edited has had no other policy.
   if (generation === 1) return true;
-  const { observedGeneration, problems = [], conditions = [] } = status ?? {};
-  const hasFailed = conditions.some(({ reason }) => reason === REASONS.ApplyFailed);
-  const isServed = problems.length === 0 && spec.suspend !== true;
-  return observedGeneration === generation && isServed && !hasFailed;
+  return status?.acceptedGeneration === generation && spec.suspend !== true;
 }
