@@ -229,8 +229,9 @@ export class Clients {
 
   private target(client: Client, group: GroupId): Machine | undefined {
     const all = this.around.machines();
-    // Last reads are of what is there: not of dice that find lost machines twelve times.
-    const machines = client.isOnce ? all.filter(({ isLost }) => !isLost) : all;
+    // A last read must be answered, so it spends no attempt on a machine without a replica.
+    const hasReplica = (machine: Machine): boolean => this.shardOf(machine, group) !== undefined;
+    const machines = client.isOnce ? all.filter(hasReplica) : all;
     const leader = client.leaders.get(group);
     const known = machines.find(({ member }) => member === leader);
     if (known !== undefined && this.around.rng.next() < 0.95) return known;

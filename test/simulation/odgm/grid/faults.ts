@@ -111,7 +111,7 @@ export class Faults {
     return this.isWhole ? machine : undefined;
   }
 
-  /** Nobody lacks anything that was acknowledged. */
+  /** Every group can lose one more replica without losing its quorum or an acknowledged write. */
   private get isWhole(): boolean {
     const { operator } = this.around;
     const { members } = operator;
@@ -121,7 +121,7 @@ export class Faults {
       return machine.isHurt || (members.has(member) && process?.isUnwell === true);
     });
     const isSmall = operator.plan.groups.some((group) => group.members.length < 3);
-    return !isUnwell && !isSmall && operator.isThere;
+    return !isUnwell && !isSmall && operator.isThere && !operator.isJoint;
   }
 
   /** A number up to this. */

@@ -1,6 +1,7 @@
 import type { Rng } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
+import { isJoint } from "#workloads/core/grid/raft/index.ts";
 import { isReached } from "#workloads/odgm/raft/steering.ts";
 
 import type { Machine } from "./machine.ts";
@@ -76,7 +77,20 @@ export class Operator {
     );
   }
 
-  /** Who is to hold any group. */
+  /**
+   * True if a planned member still has a joint configuration, although its leader may have ended
+   * it. That member needs a majority of the former voters to elect a leader.
+   */
+  get isJoint(): boolean {
+    return this.plan.groups.some(({ number, members }) =>
+      this.around.machines().some(({ member, process }) => {
+        const config = process?.groups.get(number)?.view().config;
+        return members.includes(member) && config !== undefined && isJoint(config);
+      }),
+    );
+  }
+
+  /** The members of all planned groups. */
   get members(): ReadonlySet<MemberId> {
     return new Set(this.plan.groups.flatMap(({ members }) => members));
   }
