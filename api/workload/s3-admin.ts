@@ -1,0 +1,123 @@
+// The admin API of an S3 gateway: JSON over HTTPS with mutual TLS. Any gateway of a store answers
+// for all of them, and every call is idempotent.
+//
+//   GET    /v1/status                  200 S3StoreReport, also while the index is empty or down
+//   POST   /v1/initialize              204; 409 if the index is empty although segments exist
+//   PUT    /v1/backups                 S3BackupRecord -> 204
+//   GET    /v1/buckets/NAME            200 S3BucketReport, 404
+//   PUT    /v1/buckets/NAME            S3BucketSettings -> 204; 409 if it has another owner
+//   DELETE /v1/buckets/NAME?owner=NS   204, also if it is absent; 409 if it has another owner
+//   GET    /v1/keys                    200 S3KeyList
+//   GET    /v1/keys/ID                 200 S3KeyReport, 404
+//   PUT    /v1/keys/ID                 S3KeySettings -> 204
+//   DELETE /v1/keys/ID                 204, also if it is absent
+//
+// An error has the body S3AdminError. Calls that need the index answer 503 while it is empty or
+// down, never 404. Deleting a bucket deletes its objects.
+
+/** The paths. A bucket's name or an access key id follows `buckets` or `keys` after a slash. */
+export const s3AdminPaths = {
+  status: "/v1/status",
+  initialize: "/v1/initialize",
+  backups: "/v1/backups",
+  buckets: "/v1/buckets",
+  keys: "/v1/keys",
+} as const;
+
+/** Body of every answer with a status of 400 or above. */
+export interface S3AdminError {
+  readonly message: string;
+}
+
+/** The state of a store. Times are milliseconds since the epoch. */
+export interface S3StoreReport {
+  /** Empty: the index answers but has no store marker, and the gateway writes nothing to it. */
+  readonly index: "Ready" | "Empty" | "Unavailable";
+  /** Why the index is unavailable. */
+  readonly message?: string;
+  /** Why this gateway cannot store data now, such as no room for a segment; absent if it can. */
+  readonly writeProblem?: string;
+  /** What was last recorded; absent if nothing was. */
+  readonly backups?: S3BackupRecord;
+  /** The sweeper's last complete scan; absent before the first. */
+  readonly scan?: S3ScanReport;
+}
+
+/** What a scan of the whole index found. */
+export interface S3ScanReport extends S3Usage {
+  readonly finishedMs: number;
+  /** Segments that the index records, and the sum of their sizes. */
+  readonly segments: number;
+  readonly segmentBytes: number;
+  /** Volumes of this store that the index does not record. They are never deleted. */
+  readonly unknownSegments: number;
+}
+
+/** Objects and the sum of their sizes. */
+export interface S3Usage {
+  readonly objects: number;
+  readonly bytes: number;
+}
+
+/** What the sweeper must know about backups of the index before it deletes a segment. */
+export interface S3BackupRecord {
+  /** Whether the index has backups. */
+  readonly required: boolean;
+  /** When the last good backup began. */
+  readonly lastGoodStartMs?: number;
+}
+
+/** A rule of CORS, as S3 defines it. */
+export interface S3CorsSettings {
+  readonly allowedOrigins: readonly string[];
+  readonly allowedMethods: readonly string[];
+  readonly allowedHeaders: readonly string[];
+  readonly exposeHeaders: readonly string[];
+  readonly maxAgeSeconds?: number;
+}
+
+/** What the operator decides about a bucket. */
+export interface S3BucketSettings {
+  /** The namespace that owns the name. */
+  readonly owner: string;
+  readonly cors: readonly S3CorsSettings[];
+  readonly quotaBytes?: number;
+  readonly expiryDays?: number;
+}
+
+/** A recorded bucket. */
+export interface S3BucketReport {
+  /** Drawn when the bucket is created, and never reused. */
+  readonly id: string;
+  /** Exactly as they were last put. */
+  readonly settings: S3BucketSettings;
+  /** As of the last scan; absent before the first. */
+  readonly usage?: S3Usage;
+}
+
+/** What a key may do with one bucket. It does not hold for a later bucket of the same name. */
+export interface S3Grant {
+  readonly bucket: string;
+  readonly bucketId: string;
+  readonly access: "Read" | "ReadWrite";
+}
+
+/** What the operator decides about a key. */
+export interface S3KeySettings {
+  /** The namespace of the S3Key. */
+  readonly owner: string;
+  readonly grants: readonly S3Grant[];
+}
+
+/** A recorded key. */
+export interface S3KeyReport {
+  /** Exactly as they were last put. */
+  readonly settings: S3KeySettings;
+  /** Derived from the master key; the index does not hold it. */
+  readonly secretAccessKey: string;
+}
+
+/** All recorded keys. */
+export interface S3KeyList {
+  readonly accessKeyIds: readonly string[];
+}
