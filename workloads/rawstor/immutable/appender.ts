@@ -1,0 +1,104 @@
+// Packs chunks into a device one after the other. Every write is a sync write of whole blocks: a
+// flush would report lost writes to only one of several callers, and a write into a block of an
+// earlier chunk could tear that chunk.
+import { assert } from "#api/base/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+
+import { RawstorError } from "../errors.ts";
+import type { ChunkCodec, StoredChunk } from "./chunk-codec.ts";
+import { alignedBytes } from "./chunk-codec.ts";
+
+/** An empty range of bytes with one writer. */
+export interface AppendDevice {
+  readonly sizeBytes: number;
+  /** True once no write can succeed any more. */
+  hasFailed(): boolean;
+  /** Durable when it resolves. */
+  write(offset: number, blocks: Uint8Array): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** The writer of an immutable volume. Appends may run concurrently. */
+export class Appender {
+  readonly #device: AppendDevice;
+  readonly #codec: ChunkCodec;
+  readonly #running = new Set<Promise<unknown>>();
+  /** The end of the last chunk that has an offset. */
+  #tailBytes = 0;
+  /** The most that the chunks which are still being encoded will add to `#tailBytes`. */
+  #promisedBytes = 0;
+  /** Set by the first append that fails. Never reset. */
+  #hasFailed = false;
+  #closing: Promise<void> | undefined;
+
+  constructor(device: AppendDevice, codec: ChunkCodec) {
+    this.#device = device;
+    this.#codec = codec;
+  }
+
+  get sizeBytes(): number {
+    return this.#device.sizeBytes;
+  }
+
+  /** Space that appends have taken or may still take. */
+  get usedBytes(): number {
+    return this.#tailBytes + this.#promisedBytes;
+  }
+
+  /** Whether a chunk of this length fits now. False for good after a failure or `close`. */
+  roomFor(bytes: number): boolean {
+    const isOver = this.#hasFailed || this.#closing !== undefined || this.#device.hasFailed();
+    return !isOver && this.#fits(bytes);
+  }
+
+  /**
+   * Stores a chunk durably; it must not change until the call has settled. Rejects with
+   * RAWSTOR_CLOSED, RAWSTOR_NO_SPACE, or as the device does.
+   */
+  async append(chunk: Uint8Array): Promise<StoredChunk> {
+    assert(chunk.byteLength > 0, "a chunk is not empty");
+    if (this.#closing !== undefined) {
+      throw new RawstorError("RAWSTOR_CLOSED", "the writer is closed");
+    }
+    if (!this.#fits(chunk.byteLength)) {
+      throw new RawstorError("RAWSTOR_NO_SPACE", `no room for ${String(chunk.byteLength)} bytes`);
+    }
+    const storing = this.#store(chunk);
+    this.#running.add(storing);
+    try {
+      return await storing;
+    } catch (cause: unknown) {
+      this.#hasFailed = true;
+      throw cause;
+    } finally {
+      this.#running.delete(storing);
+    }
+  }
+
+  /** Waits for running appends and closes the device. Idempotent. */
+  close(): Promise<void> {
+    return (this.#closing ??= Promise.allSettled(this.#running).then(() => this.#device.close()));
+  }
+
+  #fits(bytes: number): boolean {
+    return this.usedBytes + this.#codec.spaceFor(bytes) <= this.sizeBytes;
+  }
+
+  async #store(chunk: Uint8Array): Promise<StoredChunk> {
+    const bytes = chunk.byteLength;
+    this.#promisedBytes += this.#codec.spaceFor(bytes);
+    const { stored, encoding } = await this.#codec.encode(chunk);
+    const blocks = padded(stored);
+    const offset = this.#tailBytes;
+    this.#promisedBytes -= this.#codec.spaceFor(bytes);
+    this.#tailBytes += blocks.byteLength;
+    const hash = xxh3(stored);
+    await this.#device.write(offset, blocks);
+    return { offset, storedBytes: stored.byteLength, bytes, hash, encoding };
+  }
+}
+
+function padded(stored: Uint8Array): Uint8Array {
+  const lengthBytes = alignedBytes(stored.byteLength);
+  return lengthBytes === stored.byteLength ? stored : Buffer.concat([stored], lengthBytes);
+}

@@ -1,0 +1,164 @@
+// The stored form of a chunk of an immutable volume: optionally a zstd frame, then optionally
+// encrypted as salt (16 bytes), ciphertext and tag (16 bytes) of AES-256-GCM. A plain chunk has no
+// header, so that it fills whole blocks; its place names the encoding and holds its XXH3.
+//
+// Each chunk has its own key, HMAC-SHA256 of a random salt under the root key. The nonce can
+// therefore be constant, and GCM's limit on messages per key does not apply.
+import { createCipheriv, createDecipheriv, createHmac, randomBytes, scrypt } from "node:crypto";
+// Node 20 runs the command line and lacks zstd, so a named import would fail there.
+import zlib from "node:zlib";
+
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+
+import { RawstorError } from "../errors.ts";
+
+/** Chunks begin at multiples of this, so that no two of them share a block of a target. */
+export const BLOCK_BYTES = 4096;
+
+/** Bits of `encoding`. A new format takes a new bit, which older releases refuse. */
+const ZSTD = 1;
+const AES_GCM = 2;
+
+const SALT_BYTES = 16;
+const TAG_BYTES = 16;
+const NONCE = new Uint8Array(12);
+const ROOT_SALT = "rawstor-chunks/1";
+const SCRYPT = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 << 20 };
+
+/** Where a chunk lies and how it is read. The user of the volume stores it. */
+export interface StoredChunk {
+  readonly offset: number;
+  /** Without padding. */
+  readonly storedBytes: number;
+  /** Before compression and encryption. */
+  readonly bytes: number;
+  /** XXH3-64 of the stored bytes. */
+  readonly hash: bigint;
+  readonly encoding: number;
+}
+
+/** What is done to new chunks. Reading needs only the passphrase. */
+export interface ChunkCodecOptions {
+  /** A chunk is stored compressed if that saves a block. */
+  readonly compress?: boolean | undefined;
+  /** Encrypts new chunks and decrypts stored ones. It can never change. */
+  readonly passphrase?: Uint8Array | undefined;
+}
+
+/** `bytes` rounded up to whole blocks. */
+export function alignedBytes(bytes: number): number {
+  return Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
+}
+
+/** Whether these are the bytes that were stored at a place. */
+export function isIntact(stored: Uint8Array, place: StoredChunk): boolean {
+  return stored.byteLength === place.storedBytes && xxh3(stored) === place.hash;
+}
+
+/** Encodes and decodes chunks. Compression runs in the thread pool. */
+export class ChunkCodec {
+  readonly compresses: boolean;
+  readonly #rootKey: Uint8Array | undefined;
+
+  private constructor(compresses: boolean, rootKey: Uint8Array | undefined) {
+    this.compresses = compresses;
+    this.#rootKey = rootKey;
+  }
+
+  /** Derives the root key with scrypt, once. Throws RAWSTOR_KEY for an empty passphrase. */
+  static async open({ compress = false, passphrase }: ChunkCodecOptions): Promise<ChunkCodec> {
+    if (passphrase === undefined) return new ChunkCodec(compress, undefined);
+    if (passphrase.byteLength === 0) {
+      throw new RawstorError("RAWSTOR_KEY", "the passphrase is empty: put one into its Secret");
+    }
+    const rootKey = await resultOf((done) => scrypt(passphrase, ROOT_SALT, 32, SCRYPT, done));
+    return new ChunkCodec(compress, rootKey);
+  }
+
+  get encrypts(): boolean {
+    return this.#rootKey !== undefined;
+  }
+
+  /** The most space that a chunk of this length takes, with padding. */
+  spaceFor(bytes: number): number {
+    return alignedBytes(bytes + (this.encrypts ? SALT_BYTES + TAG_BYTES : 0));
+  }
+
+  /** The bytes to store, which may be `chunk` itself. */
+  async encode(chunk: Uint8Array): Promise<{ stored: Uint8Array; encoding: number }> {
+    const frame = this.compresses ? await this.#compress(chunk) : undefined;
+    const [plain, encoding] = frame === undefined ? [chunk, 0] : [frame, ZSTD];
+    if (this.#rootKey === undefined) return { stored: plain, encoding };
+    return { stored: encrypt(this.#rootKey, plain), encoding: encoding | AES_GCM };
+  }
+
+  /**
+   * The chunk of bytes that {@link isIntact} has accepted; it may be `stored` itself. Throws
+   * RAWSTOR_KEY for a missing or wrong passphrase and for an unknown encoding.
+   */
+  async decode(stored: Uint8Array, { encoding, bytes }: StoredChunk): Promise<Uint8Array> {
+    if ((encoding & ~(ZSTD | AES_GCM)) !== 0) {
+      const message = `the chunk has encoding ${String(encoding)} of a newer release: upgrade`;
+      throw new RawstorError("RAWSTOR_KEY", message);
+    }
+    const plain = (encoding & AES_GCM) === 0 ? stored : decrypt(this.#rootKey, stored);
+    const chunk = (encoding & ZSTD) === 0 ? plain : await decompress(plain, bytes);
+    if (chunk.byteLength === bytes) return chunk;
+    const message = `the chunk has ${String(chunk.byteLength)} bytes, not ${String(bytes)}`;
+    throw new RawstorError("RAWSTOR_DAMAGED", message);
+  }
+
+  async #compress(chunk: Uint8Array): Promise<Uint8Array | undefined> {
+    const plainSpace = this.spaceFor(chunk.byteLength);
+    if (plainSpace === BLOCK_BYTES) return undefined;
+    // An output buffer that holds the whole frame needs one trip to the thread pool.
+    const options = { chunkSize: plainSpace + BLOCK_BYTES };
+    const frame = await resultOf((done) => zlib.zstdCompress(chunk, options, done));
+    return this.spaceFor(frame.byteLength) < plainSpace ? frame : undefined;
+  }
+}
+
+async function decompress(frame: Uint8Array, bytes: number): Promise<Uint8Array> {
+  const options = { chunkSize: bytes + BLOCK_BYTES, maxOutputLength: bytes };
+  try {
+    return await resultOf((done) => zlib.zstdDecompress(frame, options, done));
+  } catch (cause: unknown) {
+    const message = `the chunk is no zstd frame of ${String(bytes)} bytes`;
+    throw new RawstorError("RAWSTOR_DAMAGED", message, { cause });
+  }
+}
+
+function encrypt(rootKey: Uint8Array, plain: Uint8Array): Uint8Array {
+  const salt = randomBytes(SALT_BYTES);
+  const cipher = createCipheriv("aes-256-gcm", chunkKeyOf(rootKey, salt), NONCE);
+  return Buffer.concat([salt, cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
+}
+
+function decrypt(rootKey: Uint8Array | undefined, stored: Uint8Array): Uint8Array {
+  if (rootKey === undefined) {
+    throw new RawstorError("RAWSTOR_KEY", "the chunk is encrypted, and no passphrase is set");
+  }
+  try {
+    const key = chunkKeyOf(rootKey, stored.subarray(0, SALT_BYTES));
+    const decipher = createDecipheriv("aes-256-gcm", key, NONCE, { authTagLength: TAG_BYTES });
+    decipher.setAuthTag(stored.subarray(-TAG_BYTES));
+    const plain = decipher.update(stored.subarray(SALT_BYTES, -TAG_BYTES));
+    decipher.final();
+    return plain;
+  } catch (cause: unknown) {
+    const message = "the chunk was encrypted with another passphrase: restore that one";
+    throw new RawstorError("RAWSTOR_KEY", message, { cause });
+  }
+}
+
+function chunkKeyOf(rootKey: Uint8Array, salt: Uint8Array): Uint8Array {
+  return createHmac("sha256", rootKey).update(salt).digest();
+}
+
+function resultOf(
+  call: (done: (cause: Error | null, result: Uint8Array) => void) => void,
+): Promise<Uint8Array> {
+  return new Promise((resolve, reject) => {
+    call((cause, result) => (cause === null ? resolve(result) : reject(cause)));
+  });
+}
