@@ -1,0 +1,6 @@
+// The keys and values of all entries of a store's index. See docs/design/s3-store.md.
+export * from "./codec.ts";
+export * from "./keys.ts";
+export * from "./objects.ts";
+export * from "./records.ts";
+export * from "./sweeping.ts";

@@ -1,0 +1,102 @@
+// The keys of the index. A letter names the kind of entry, so one scan reads one kind. Objects and
+// uploads lie under their bucket's id, so a bucket whose name is reused shows nothing old.
+
+/** What the keys of each kind start with. */
+export const PREFIX = {
+  bucket: "b/",
+  gateway: "g/",
+  accessKey: "k/",
+  liveBucket: "l/",
+  usage: "n/",
+  object: "o/",
+  part: "p/",
+  receipt: "r/",
+  segment: "s/",
+  uploadToken: "t/",
+  upload: "u/",
+} as const;
+
+/** The marker of an initialized index. */
+export const STORE_KEY = "m/store";
+/** The gateway that sweeps. */
+export const ELECTION_KEY = "m/sweeper";
+/** The result of the last complete scan. */
+export const SCAN_KEY = "m/scan";
+/** The last good backup of the index. */
+export const BACKUP_KEY = "m/backup";
+
+/** Hexadecimal digits in a bucket's id. */
+export const BUCKET_ID_LENGTH = 16;
+/** Hexadecimal digits in an upload's id, and in that of any other set of parts. */
+export const UPLOAD_ID_LENGTH = 32;
+
+const PART_NUMBER_LENGTH = 5;
+const NAME_START = PREFIX.object.length + BUCKET_ID_LENGTH + 1;
+
+/** A bucket's settings. */
+export const bucketKey = (name: string): string => PREFIX.bucket + name;
+/** Exists as long as the bucket does and never changes, so commits are conditional on it. */
+export const liveBucketKey = (bucketId: string): string => PREFIX.liveBucket + bucketId;
+/** A bucket's usage. */
+export const usageKey = (bucketId: string): string => PREFIX.usage + bucketId;
+/** What an access key may do. */
+export const accessKeyKey = (accessKeyId: string): string => PREFIX.accessKey + accessKeyId;
+/** A segment's state. */
+export const segmentKey = (name: string): string => PREFIX.segment + name;
+/** A gateway's heartbeat. */
+export const gatewayKey = (gatewayId: string): string => PREFIX.gateway + gatewayId;
+/** Starts the keys of a gateway's receipts. Removing a receipt is always safe. */
+export const receiptPrefix = (gatewayId: string): string => `${PREFIX.receipt}${gatewayId}/`;
+
+/** Starts the keys of a bucket's objects. */
+export const objectPrefix = (bucketId: string): string => `${PREFIX.object}${bucketId}/`;
+/** An object. */
+export const objectKey = (bucketId: string, key: string): string => objectPrefix(bucketId) + key;
+
+/** The inverse of {@link objectKey}. */
+export function parseObjectKey(indexKey: string): { bucketId: string; key: string } {
+  return {
+    bucketId: indexKey.slice(PREFIX.object.length, NAME_START - 1),
+    key: indexKey.slice(NAME_START),
+  };
+}
+
+/** Starts the keys of a bucket's open uploads. */
+export const uploadPrefix = (bucketId: string): string => `${PREFIX.upload}${bucketId}/`;
+
+/** An open upload. No object's key contains NUL, so uploads sort by key and then by id. */
+export function uploadKey(bucketId: string, key: string, uploadId: string): string {
+  return `${uploadPrefix(bucketId)}${key}\0${uploadId}`;
+}
+
+/** The inverse of {@link uploadKey}. */
+export function parseUploadKey(indexKey: string): {
+  bucketId: string;
+  key: string;
+  uploadId: string;
+} {
+  return {
+    bucketId: indexKey.slice(PREFIX.upload.length, NAME_START - 1),
+    key: indexKey.slice(NAME_START, -UPLOAD_ID_LENGTH - 1),
+    uploadId: indexKey.slice(-UPLOAD_ID_LENGTH),
+  };
+}
+
+/** The token that every part of an upload rewrites. It is set and removed with the upload. */
+export const uploadTokenKey = (uploadId: string): string => PREFIX.uploadToken + uploadId;
+
+/** Starts the keys of a set of parts. */
+export const partPrefix = (uploadId: string): string => `${PREFIX.part}${uploadId}/`;
+
+/** A part. The keys of one set sort by number. */
+export function partKey(uploadId: string, number: number): string {
+  return partPrefix(uploadId) + String(number).padStart(PART_NUMBER_LENGTH, "0");
+}
+
+/** The inverse of {@link partKey}. */
+export function parsePartKey(indexKey: string): { uploadId: string; number: number } {
+  return {
+    uploadId: indexKey.slice(PREFIX.part.length, -PART_NUMBER_LENGTH - 1),
+    number: Number(indexKey.slice(-PART_NUMBER_LENGTH)),
+  };
+}

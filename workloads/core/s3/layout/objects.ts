@@ -1,0 +1,209 @@
+// The entries of objects, uploads and parts. Objects and parts are many, so they are stored as
+// arrays without field names, and each names a segment once however many chunks lie there.
+import { assert } from "#api/base/index.ts";
+import { type Codec, packedCodec, plainCodec } from "./codec.ts";
+
+/** A piece of a body and where it lies. It serves as the `ChunkPlace` of the segments' port. */
+export interface Chunk {
+  readonly segment: { readonly name: string; readonly id: string };
+  readonly offset: number;
+  readonly storedBytes: number;
+  /** Length within the body. */
+  readonly bytes: number;
+  readonly hash: bigint;
+  readonly encoding: number;
+}
+
+/** Headers that are stored with an object and returned with it, such as content-type. */
+export type ObjectHeaders = readonly (readonly [name: string, value: string])[];
+
+/** Whether a checksum covers an object's bytes or the checksums of its parts. */
+export type ChecksumType = "FULL_OBJECT" | "COMPOSITE";
+
+/** A checksum as the protocol writes it. The store does not interpret it. */
+export interface StoredChecksum {
+  readonly algorithm: string;
+  readonly type: ChecksumType;
+  readonly value: string;
+}
+
+/** `count` parts with consecutive numbers from `first`, each of `sizeBytes`. */
+export type PartRun = readonly [first: number, count: number, sizeBytes: number];
+
+/** Where an object's chunks are listed. */
+export type Content =
+  | { readonly kind: "chunks"; readonly chunks: readonly Chunk[] }
+  | {
+      readonly kind: "parts";
+      /** The id in the keys of the part entries. */
+      readonly uploadId: string;
+      /** False for a single PUT whose list of chunks is too long for the object's entry. */
+      readonly multipart: boolean;
+      /** The parts that the object consists of, in order. Other parts of that id are garbage. */
+      readonly runs: readonly PartRun[];
+    };
+
+/** An object. */
+export interface ObjectEntry {
+  /** Random, and new whenever the bytes are. Compaction and new headers keep it. */
+  readonly version: string;
+  readonly sizeBytes: number;
+  readonly modifiedMs: number;
+  readonly etag: string;
+  readonly checksum?: StoredChecksum | undefined;
+  readonly headers: ObjectHeaders;
+  readonly content: Content;
+}
+
+/** A part of an open upload or of an object. It names the key, so that its owner can be found. */
+export interface PartEntry {
+  readonly bucketId: string;
+  readonly key: string;
+  readonly sizeBytes: number;
+  readonly modifiedMs: number;
+  readonly etag: string;
+  readonly checksum?: StoredChecksum | undefined;
+  readonly chunks: readonly Chunk[];
+}
+
+/** An open upload. It never changes. */
+export interface UploadEntry {
+  readonly createdMs: number;
+  readonly headers: ObjectHeaders;
+  readonly checksum?: { readonly algorithm: string; readonly type: ChecksumType } | undefined;
+}
+
+type PackedChecksum = readonly [algorithm: string, type: ChecksumType, value: string] | null;
+type PackedChunks = readonly [
+  segments: readonly (readonly [name: string, id: string])[],
+  chunks: readonly (readonly [
+    segment: number,
+    offset: number,
+    storedBytes: number,
+    bytes: number,
+    hash: string,
+    encoding: number,
+  ])[],
+];
+type PackedContent =
+  | readonly ["c", PackedChunks]
+  | readonly ["p", uploadId: string, multipart: boolean, runs: readonly PartRun[]];
+type PackedObject = readonly [
+  version: string,
+  sizeBytes: number,
+  modifiedMs: number,
+  etag: string,
+  checksum: PackedChecksum,
+  headers: ObjectHeaders,
+  content: PackedContent,
+];
+type PackedPart = readonly [
+  bucketId: string,
+  key: string,
+  sizeBytes: number,
+  modifiedMs: number,
+  etag: string,
+  checksum: PackedChecksum,
+  chunks: PackedChunks,
+];
+
+/** The value under `objectKey`. */
+export const OBJECT: Codec<ObjectEntry> = packedCodec<ObjectEntry, PackedObject>(
+  "object",
+  ({ version, sizeBytes, modifiedMs, etag, checksum, headers, content }) => [
+    version,
+    sizeBytes,
+    modifiedMs,
+    etag,
+    packChecksum(checksum),
+    headers,
+    content.kind === "chunks"
+      ? ["c", packChunks(content.chunks)]
+      : ["p", content.uploadId, content.multipart, content.runs],
+  ],
+  ([version, sizeBytes, modifiedMs, etag, checksum, headers, content]) => ({
+    version,
+    sizeBytes,
+    modifiedMs,
+    etag,
+    checksum: unpackChecksum(checksum),
+    headers,
+    content:
+      content[0] === "c"
+        ? { kind: "chunks", chunks: unpackChunks(content[1]) }
+        : { kind: "parts", uploadId: content[1], multipart: content[2], runs: content[3] },
+  }),
+);
+
+/** The value under `partKey`. */
+export const PART: Codec<PartEntry> = packedCodec<PartEntry, PackedPart>(
+  "part",
+  ({ bucketId, key, sizeBytes, modifiedMs, etag, checksum, chunks }) => [
+    bucketId,
+    key,
+    sizeBytes,
+    modifiedMs,
+    etag,
+    packChecksum(checksum),
+    packChunks(chunks),
+  ],
+  ([bucketId, key, sizeBytes, modifiedMs, etag, checksum, chunks]) => ({
+    bucketId,
+    key,
+    sizeBytes,
+    modifiedMs,
+    etag,
+    checksum: unpackChecksum(checksum),
+    chunks: unpackChunks(chunks),
+  }),
+);
+
+/** The value under `uploadKey`. */
+export const UPLOAD: Codec<UploadEntry> = plainCodec("upload");
+
+/** The same object with other chunks, for compaction. */
+export function objectWithChunks(object: ObjectEntry, chunks: readonly Chunk[]): ObjectEntry {
+  const { version, sizeBytes, modifiedMs, etag, checksum, headers } = object;
+  const content: Content = { kind: "chunks", chunks };
+  return { version, sizeBytes, modifiedMs, etag, checksum, headers, content };
+}
+
+/** The same part with other chunks, for compaction. */
+export function partWithChunks(part: PartEntry, chunks: readonly Chunk[]): PartEntry {
+  const { bucketId, key, sizeBytes, modifiedMs, etag, checksum } = part;
+  return { bucketId, key, sizeBytes, modifiedMs, etag, checksum, chunks };
+}
+
+/** Whether the object consists of this part, among others. */
+export function needsPart(object: ObjectEntry, uploadId: string, number: number): boolean {
+  const { content } = object;
+  if (content.kind !== "parts" || content.uploadId !== uploadId) return false;
+  return content.runs.some(([first, count]) => number >= first && number < first + count);
+}
+
+function packChecksum(checksum: StoredChecksum | undefined): PackedChecksum {
+  return checksum === undefined ? null : [checksum.algorithm, checksum.type, checksum.value];
+}
+
+function unpackChecksum(packed: PackedChecksum): StoredChecksum | undefined {
+  return packed === null ? undefined : { algorithm: packed[0], type: packed[1], value: packed[2] };
+}
+
+function packChunks(chunks: readonly Chunk[]): PackedChunks {
+  const segments: (readonly [string, string])[] = [];
+  const packed = chunks.map(({ segment, offset, storedBytes, bytes, hash, encoding }) => {
+    let at = segments.findLastIndex(([name]) => name === segment.name);
+    if (at < 0) at = segments.push([segment.name, segment.id]) - 1;
+    return [at, offset, storedBytes, bytes, hash.toString(16), encoding] as const;
+  });
+  return [segments, packed];
+}
+
+function unpackChunks([names, chunks]: PackedChunks): Chunk[] {
+  const segments = names.map(([name, id]) => ({ name, id }));
+  return chunks.map(([at, offset, storedBytes, bytes, hash, encoding]) => {
+    const segment = segments[at];
+    assert(segment !== undefined, "a chunk names a segment of its entry");
+    return { segment, offset, storedBytes, bytes, hash: BigInt(`0x${hash}`), encoding };
+  });
+}

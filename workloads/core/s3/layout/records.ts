@@ -1,0 +1,93 @@
+// The entries that describe the store itself: marker, buckets, keys, segments and gateways. They
+// are few, so their fields are stored by name, and a new optional field needs no new version.
+import { type Codec, plainCodec } from "./codec.ts";
+
+/** Marks an index as initialized. It never changes. */
+export interface StoreEntry {
+  readonly id: string;
+  readonly createdMs: number;
+}
+
+/** A rule for cross-origin requests. The store does not interpret it. */
+export interface StoredCorsRule {
+  readonly allowedOrigins: readonly string[];
+  readonly allowedMethods: readonly string[];
+  readonly allowedHeaders?: readonly string[] | undefined;
+  readonly exposeHeaders?: readonly string[] | undefined;
+  readonly maxAgeSeconds?: number | undefined;
+}
+
+/** What the owner of a bucket decides. */
+export interface BucketSettings {
+  /** The namespace that owns the name. */
+  readonly owner: string;
+  readonly cors: readonly StoredCorsRule[];
+  readonly quotaBytes?: number | undefined;
+  readonly quotaObjects?: number | undefined;
+  /** Objects are removed so many days after their last change. */
+  readonly expiryDays?: number | undefined;
+}
+
+/**
+ * A bucket. It is set and removed together with its `liveBucketKey`, whose value is {@link LIVE}.
+ * Objects, uploads, parts and usage of an id without that entry are garbage.
+ */
+export interface BucketEntry {
+  readonly id: string;
+  readonly createdMs: number;
+  readonly settings: BucketSettings;
+}
+
+/** What an access key may do. It reaches only buckets of its owner. */
+export interface AccessKeyEntry {
+  readonly owner: string;
+  readonly grants: readonly { readonly bucket: string; readonly access: "Read" | "ReadWrite" }[];
+}
+
+/**
+ * A segment. It is `creating` from before its volume exists, `open` once its id is known, and
+ * `sealed` when no commit may refer to it anew. Commits are conditional on the exact value of the
+ * open entry, so any change of that entry seals the segment. `removing` precedes its destruction.
+ */
+export interface SegmentEntry {
+  readonly state: "creating" | "open" | "sealed" | "removing";
+  /** The gateway that created it. Its heartbeat was set before this entry. */
+  readonly gateway: string;
+  readonly sizeBytes: number;
+  readonly createdMs: number;
+  /** Absent if the segment was never open. */
+  readonly id?: string | undefined;
+  readonly sealedMs?: number | undefined;
+  /** When the first complete scan ended that began after sealing and found no reference. */
+  readonly unreferencedMs?: number | undefined;
+}
+
+/** A gateway's heartbeat. A gateway that finds it removed continues under a new id. */
+export interface GatewayEntry {
+  /** Grows with every heartbeat, so silence can be observed without comparing clocks. */
+  readonly beat: number;
+  readonly beatMs: number;
+  /** When a write of this gateway last found no room, which asks the sweeper for a scan. */
+  readonly shortOfSpaceMs?: number | undefined;
+}
+
+/** The value under `STORE_KEY`. */
+export const STORE: Codec<StoreEntry> = plainCodec("store");
+/** The value under `bucketKey`. */
+export const BUCKET: Codec<BucketEntry> = plainCodec("bucket");
+/** The value under `accessKeyKey`. */
+export const ACCESS_KEY: Codec<AccessKeyEntry> = plainCodec("key");
+/** The value under `segmentKey`. */
+export const SEGMENT: Codec<SegmentEntry> = plainCodec("segment");
+/** The value under `gatewayKey`. */
+export const GATEWAY: Codec<GatewayEntry> = plainCodec("gateway");
+/** The value under `uploadTokenKey` and of a receipt: random text. */
+export const TOKEN: Codec<string> = plainCodec("token");
+/** The value under `liveBucketKey`. */
+export const LIVE: Uint8Array = TOKEN.encode("live");
+
+/** The entry of a segment after sealing. */
+export function sealedSegment(segment: SegmentEntry, nowMs: number): SegmentEntry {
+  const { gateway, sizeBytes, createdMs, id } = segment;
+  return { state: "sealed", gateway, sizeBytes, createdMs, id, sealedMs: nowMs };
+}

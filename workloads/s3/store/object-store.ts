@@ -1,0 +1,245 @@
+// What the HTTP front calls. Operations on one key are linearizable across gateways. What a client
+// can cause is a returned `Refusal`; failures of the store are thrown as `StoreError`.
+import { PlatformError } from "#api/base/index.ts";
+import type {
+  AccessKeyEntry,
+  BucketSettings,
+  ChecksumType,
+  ObjectHeaders,
+  StoredChecksum,
+} from "#workloads/core/s3/layout/entries.ts";
+
+/** Input past one of these limits is refused. */
+export const STORE_LIMITS = {
+  /** A key is 1 to this many bytes of UTF-8, without NUL. */
+  keyBytes: 1024,
+  /** One PUT or one part. */
+  bodyBytes: 5 * 2 ** 30,
+  /** Every part of a completed upload but the last. */
+  partBytesMin: 5 * 2 ** 20,
+  parts: 10_000,
+  /** Names and values of an object's stored headers together. */
+  headerBytes: 8192,
+  /** Items in one page of a listing. A greater limit counts as this one. */
+  pageItems: 1000,
+} as const;
+
+/** A request that changed nothing. `refused` is the code of S3's error. */
+export interface Refusal {
+  readonly refused:
+    | "NoSuchBucket"
+    | "NoSuchKey"
+    | "NoSuchUpload"
+    | "PreconditionFailed"
+    | "InvalidArgument"
+    | "KeyTooLongError"
+    | "MetadataTooLarge"
+    | "EntityTooLarge"
+    | "EntityTooSmall"
+    | "InvalidPart"
+    | "InvalidPartOrder"
+    | "QuotaExceeded";
+  readonly message: string;
+}
+
+/**
+ * - UNINITIALIZED: the index is empty and waits to be initialized or restored.
+ * - UNAVAILABLE: the index or the disks do not answer, or the request lost too many races.
+ * - OUTCOME_UNKNOWN: as UNAVAILABLE, but the write may have taken effect or may still do so.
+ * - FULL: the disks or the index have no room.
+ * - GONE: the version that was being read has been replaced or deleted, and its bytes with it.
+ * - DAMAGED: no copy of a chunk can be read, or an entry cannot be decoded.
+ */
+export type StoreErrorCode =
+  "UNINITIALIZED" | "UNAVAILABLE" | "OUTCOME_UNKNOWN" | "FULL" | "GONE" | "DAMAGED";
+
+/** A failure of the store. */
+export class StoreError extends PlatformError {
+  override readonly name = "StoreError";
+  readonly code: StoreErrorCode;
+
+  constructor(code: StoreErrorCode, message: string, cause?: unknown) {
+    super(message, { cause, retry: { kind: code === "DAMAGED" ? "never" : "backoff" } });
+    this.code = code;
+  }
+}
+
+/** A bucket as `getBucket` found it. */
+export interface Bucket {
+  readonly name: string;
+  readonly id: string;
+  readonly createdMs: number;
+  readonly settings: BucketSettings;
+}
+
+/** What the front computes from a body. The store compares ETags as text. */
+export interface Digests {
+  readonly etag: string;
+  readonly checksum?: StoredChecksum | undefined;
+}
+
+/** The bytes of an object or a part. */
+export interface Body {
+  /**
+   * Pieces of any length, which must not change once yielded. If it throws, the store commits
+   * nothing and rethrows that error. After a refusal it may be unread or partly read.
+   */
+  readonly bytes: AsyncIterable<Uint8Array>;
+  /** The announced length, if any. It lets the store refuse before it reads. */
+  readonly sizeBytes?: number | undefined;
+  /** Called once, after the last piece and before the commit. It may throw, like `bytes`. */
+  readonly digests: () => Digests;
+}
+
+/** Conditions of a write, checked atomically with it. Each is an ETag or `*`. */
+export interface WriteConditions {
+  /** Refuses with NoSuchKey if there is no object, except in a delete. */
+  readonly ifMatch?: string | undefined;
+  readonly ifNoneMatch?: string | undefined;
+}
+
+/** One version of an object. */
+export interface ObjectInfo extends Digests {
+  readonly key: string;
+  readonly sizeBytes: number;
+  readonly modifiedMs: number;
+  readonly headers: ObjectHeaders;
+}
+
+/** A version that can be read. It holds no resources. */
+export interface OpenObject {
+  readonly info: ObjectInfo;
+  /** Tells this version's bytes from all others. */
+  readonly version: string;
+  /** The parts in order, or undefined if the object was not made by a multipart upload. */
+  parts(): readonly { readonly number: number; readonly sizeBytes: number }[] | undefined;
+  /** This version's bytes from `start` up to, not including, `end`; both are within its size. */
+  read(start: number, end: number): AsyncIterable<Uint8Array>;
+}
+
+/** Asks for a page of keys. Empty texts mean "none". */
+export interface ListRequest {
+  readonly prefix: string;
+  readonly delimiter: string;
+  /** Only keys and common prefixes above this text. */
+  readonly after: string;
+  /** Items and common prefixes together; may be 0. */
+  readonly limit: number;
+}
+
+/** A page in the order of UTF-8 bytes. */
+export interface Listing<Item> {
+  readonly items: readonly Item[];
+  readonly prefixes: readonly string[];
+  /** Present if more follows: the last key or prefix, and the id if that is an upload. */
+  readonly next?: { readonly after: string; readonly uploadId?: string | undefined } | undefined;
+}
+
+/** Names an upload. */
+export interface UploadRef {
+  readonly key: string;
+  readonly uploadId: string;
+}
+
+/** What the start of an upload decides. */
+export interface UploadSettings {
+  readonly headers: ObjectHeaders;
+  readonly checksum?: { readonly algorithm: string; readonly type: ChecksumType } | undefined;
+}
+
+/** An open upload. */
+export interface UploadInfo extends UploadRef, UploadSettings {
+  readonly createdMs: number;
+}
+
+/** A part of an open upload. */
+export interface PartInfo extends Digests {
+  readonly number: number;
+  readonly sizeBytes: number;
+  readonly modifiedMs: number;
+}
+
+/** Ends an upload. */
+export interface CompleteRequest {
+  /** In ascending order of numbers. */
+  readonly parts: readonly { readonly number: number; readonly etag: string }[];
+  readonly conditions?: WriteConditions | undefined;
+  /**
+   * The object's digests, from exactly the parts that it will consist of. It is called again if a
+   * part changes meanwhile. If it throws, the store commits nothing and rethrows that error.
+   */
+  readonly finish: (parts: readonly PartInfo[], upload: UploadInfo) => Digests;
+}
+
+/** The objects of a store. Every method may throw {@link StoreError}. */
+export interface ObjectStore {
+  /** Sees a revocation after at most `lookupTtlMs`, and a new key at once. */
+  getKey(accessKeyId: string): Promise<AccessKeyEntry | undefined>;
+  /** As fresh as {@link getKey}. A write to a bucket that is deleted meanwhile is refused. */
+  getBucket(name: string): Promise<Bucket | undefined>;
+
+  /** Resolves when the chunks are durable and the index has committed. */
+  put(
+    bucket: Bucket,
+    key: string,
+    body: Body,
+    options: { readonly headers: ObjectHeaders; readonly conditions?: WriteConditions | undefined },
+  ): Promise<ObjectInfo | Refusal>;
+  /** The current version, for GET, HEAD and the source of a copy. */
+  open(bucket: Bucket, key: string): Promise<OpenObject | undefined>;
+  /**
+   * A copy onto itself: new headers and a new time, the same bytes. If `source` has been replaced
+   * or deleted meanwhile, the copy counts as having happened just before that.
+   */
+  replaceHeaders(
+    bucket: Bucket,
+    source: OpenObject,
+    headers: ObjectHeaders,
+    conditions?: WriteConditions,
+  ): Promise<ObjectInfo | Refusal>;
+  /** Deleting an absent key succeeds, also with `ifMatch`. It works in a full store. */
+  delete(bucket: Bucket, key: string, conditions?: WriteConditions): Promise<Refusal | undefined>;
+  /** One result for each key, in order. The keys are not deleted at one instant. */
+  deleteMany(
+    bucket: Bucket,
+    keys: readonly { readonly key: string; readonly ifMatch?: string | undefined }[],
+  ): Promise<readonly (Refusal | undefined)[]>;
+  /** Its pages contain every key that existed throughout the listing, once. */
+  list(bucket: Bucket, request: ListRequest): Promise<Listing<ObjectInfo>>;
+
+  createUpload(
+    bucket: Bucket,
+    key: string,
+    settings: UploadSettings,
+  ): Promise<UploadInfo | Refusal>;
+  getUpload(bucket: Bucket, upload: UploadRef): Promise<UploadInfo | undefined>;
+  /** Replaces a part of the same number. */
+  putPart(
+    bucket: Bucket,
+    upload: UploadRef,
+    number: number,
+    body: Body,
+  ): Promise<PartInfo | Refusal>;
+  /** Repeating it succeeds as long as the object that it made exists. */
+  complete(
+    bucket: Bucket,
+    upload: UploadRef,
+    request: CompleteRequest,
+  ): Promise<ObjectInfo | Refusal>;
+  abort(bucket: Bucket, upload: UploadRef): Promise<Refusal | undefined>;
+  /** The parts with numbers above `after`. */
+  listParts(
+    bucket: Bucket,
+    upload: UploadRef,
+    page: { readonly after: number; readonly limit: number },
+  ): Promise<
+    | { readonly upload: UploadInfo; readonly parts: readonly PartInfo[]; readonly more: boolean }
+    | Refusal
+  >;
+  /** By key, then by age. With `afterUploadId`, later uploads of the key `after` are included. */
+  listUploads(
+    bucket: Bucket,
+    request: ListRequest,
+    afterUploadId?: string,
+  ): Promise<Listing<UploadInfo>>;
+}
