@@ -3,4 +3,4 @@ export * from "./codec.ts";
 export * from "./keys.ts";
 export * from "./objects.ts";
 export * from "./records.ts";
-export * from "./sweeping.ts";
+export * from "./segment-size.ts";

@@ -18,12 +18,8 @@ export const PREFIX = {
 
 /** The marker of an initialized index. */
 export const STORE_KEY = "m/store";
-/** The gateway that sweeps. */
-export const ELECTION_KEY = "m/sweeper";
-/** The result of the last complete scan. */
-export const SCAN_KEY = "m/scan";
-/** The last good backup of the index. */
-export const BACKUP_KEY = "m/backup";
+/** Set while compaction finds no room for a segment. No other segment is created meanwhile. */
+export const RESERVE_WANTED_KEY = "sweeper/reserve-wanted";
 
 /** Hexadecimal digits in a bucket's id. */
 export const BUCKET_ID_LENGTH = 16;

@@ -12,9 +12,9 @@ export interface StoreEntry {
 export interface StoredCorsRule {
   readonly allowedOrigins: readonly string[];
   readonly allowedMethods: readonly string[];
-  readonly allowedHeaders?: readonly string[] | undefined;
-  readonly exposeHeaders?: readonly string[] | undefined;
-  readonly maxAgeSeconds?: number | undefined;
+  readonly allowedHeaders: readonly string[];
+  readonly exposeHeaders: readonly string[];
+  readonly maxAgeSeconds?: number;
 }
 
 /** What the owner of a bucket decides. */
@@ -22,10 +22,9 @@ export interface BucketSettings {
   /** The namespace that owns the name. */
   readonly owner: string;
   readonly cors: readonly StoredCorsRule[];
-  readonly quotaBytes?: number | undefined;
-  readonly quotaObjects?: number | undefined;
+  readonly quotaBytes?: number;
   /** Objects are removed so many days after their last change. */
-  readonly expiryDays?: number | undefined;
+  readonly expiryDays?: number;
 }
 
 /**
@@ -38,10 +37,17 @@ export interface BucketEntry {
   readonly settings: BucketSettings;
 }
 
-/** What an access key may do. It reaches only buckets of its owner. */
+/** What a key may do with one bucket. It does not hold for a later bucket of the same name. */
+export interface StoredGrant {
+  readonly bucket: string;
+  readonly bucketId: string;
+  readonly access: "Read" | "ReadWrite";
+}
+
+/** What an access key may do. */
 export interface AccessKeyEntry {
   readonly owner: string;
-  readonly grants: readonly { readonly bucket: string; readonly access: "Read" | "ReadWrite" }[];
+  readonly grants: readonly StoredGrant[];
 }
 
 /**
@@ -66,9 +72,23 @@ export interface SegmentEntry {
 export interface GatewayEntry {
   /** Grows with every heartbeat, so silence can be observed without comparing clocks. */
   readonly beat: number;
-  readonly beatMs: number;
-  /** When a write of this gateway last found no room, which asks the sweeper for a scan. */
-  readonly shortOfSpaceMs?: number | undefined;
+  /**
+   * The segments that it holds. A name is added in the batch that records the segment, so any other
+   * segment of this gateway has been given up.
+   */
+  readonly segments: readonly string[];
+  /** Its last attempt to create a segment found no room, which asks the sweeper for a scan. */
+  readonly short: boolean;
+}
+
+/** What a bucket held during the sweeper's last scan. */
+export interface UsageEntry {
+  readonly objects: number;
+  readonly bytes: number;
+  /** The sizes of the parts of its open uploads. */
+  readonly uploadBytes: number;
+  /** When the scan began. For the quota, a gateway adds what it has written since. */
+  readonly scannedMs: number;
 }
 
 /** The value under `STORE_KEY`. */
@@ -81,6 +101,8 @@ export const ACCESS_KEY: Codec<AccessKeyEntry> = plainCodec("key");
 export const SEGMENT: Codec<SegmentEntry> = plainCodec("segment");
 /** The value under `gatewayKey`. */
 export const GATEWAY: Codec<GatewayEntry> = plainCodec("gateway");
+/** The value under `usageKey`. */
+export const USAGE: Codec<UsageEntry> = plainCodec("usage");
 /** The value under `uploadTokenKey` and of a receipt: random text. */
 export const TOKEN: Codec<string> = plainCodec("token");
 /** The value under `liveBucketKey`. */
