@@ -513,6 +513,61 @@ spec:
                             format: int32
                             minimum: 1
                             maximum: 3600000
+                      files:
+                        description: The bucket for the contents of File keys, which need it. Changing it moves no files.
+                        type: object
+                        properties:
+                          addressing:
+                            description: Whether the bucket is part of the path or of the host name. Default Path.
+                            type: string
+                            enum:
+                              - Path
+                              - VirtualHosted
+                          bucket:
+                            description: Name of the bucket; it must exist.
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            minLength: 1
+                            maxLength: 253
+                          endpoint:
+                            description: "Address of the server, as clients reach it. Default: that of AWS for the region."
+                            type: string
+                            pattern: ^https?://([a-z0-9._-]+|\[[0-9a-f:.]+\])(:[0-9]{1,5})?$
+                            maxLength: 253
+                          folder:
+                            description: "Prefix of all keys, before the name of the class. Default: none."
+                            type: string
+                            pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
+                            maxLength: 253
+                          maxSize:
+                            description: Size of the largest file, at most 5Gi. Default 100Mi.
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            x-kubernetes-int-or-string: true
+                            pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                            maxLength: 32
+                          region:
+                            description: Region of the bucket. Default us-east-1.
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            minLength: 1
+                            maxLength: 63
+                          secretRef:
+                            description: Access keys. The data pods mount the Secret, so naming a new one restarts them.
+                            type: object
+                            properties:
+                              name:
+                                description: Name of the Secret.
+                                type: string
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                minLength: 1
+                                maxLength: 253
+                            required:
+                              - name
+                        required:
+                          - bucket
+                          - secretRef
                       functions:
                         description: Functions that can be called on the class and its objects.
                         type: array
@@ -641,9 +696,9 @@ spec:
                             type:
                               description: "Type of the value; writes of another type are refused. A String is stored as plain
                                 text; Integer, Double, Boolean and Json as JSON. Counter, Map and
-                                CrdtMap merge and need Mst shards. Default Bytes: any value. File is
-                                not served yet: data pods have no store for large objects, so keep a
-                                URL in a String."
+                                CrdtMap merge and need Mst shards. A File holds the name of a blob
+                                in the bucket of `files`, as a JSON string, or null; Mst shards
+                                refuse it. Default Bytes: any value."
                               type: string
                               enum:
                                 - String

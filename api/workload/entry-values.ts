@@ -4,10 +4,13 @@
 //
 //   String   the text itself          Integer, Double, Boolean, Json   as JSON writes them
 //   Bytes    anything                 Counter, Map                     as an Integer, a JSON object
+//   File     the name of a blob as a JSON string, or null (files.ts)
 import { base64Decode } from "@bufbuild/protobuf/wire";
 
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { KeyType } from "#api/oaas/v1alpha1/index.ts";
+
+import { blobNameIn } from "./files.ts";
 
 /** What a value of the type looks like, in words. */
 export const ENTRY_WANTED: Readonly<Record<KeyType, string>> = {
@@ -20,7 +23,7 @@ export const ENTRY_WANTED: Readonly<Record<KeyType, string>> = {
   Counter: "a whole number between -(2^53-1) and 2^53-1",
   Map: "a JSON object",
   CrdtMap: "an Automerge document",
-  File: "a file",
+  File: "the name from an upload as JSON, with the quotes, or null",
 };
 
 const INTEGER = /^(0|-?[1-9][0-9]{0,18})$/;
@@ -41,7 +44,7 @@ export function isEntryValue(type: KeyType, data: Uint8Array): boolean {
  */
 export function entryValueOfJson(type: KeyType, json: string): Uint8Array | undefined {
   const text = json.trim();
-  if (type === "CrdtMap" || type === "File") return undefined;
+  if (type === "CrdtMap") return undefined;
   if (type !== "String" && type !== "Bytes")
     return isText(type, text) ? utf8Encode(text) : undefined;
   const value = parsed(text);
@@ -71,8 +74,9 @@ function isText(type: KeyType, text: string): boolean {
       const value = parsed(text);
       return typeof value === "object" && value !== null && !Array.isArray(value);
     }
-    case "CrdtMap":
     case "File":
+      return text === "null" || blobNameIn(text) !== undefined;
+    case "CrdtMap":
       return false;
   }
 }

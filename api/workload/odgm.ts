@@ -30,7 +30,7 @@ export const ODGM_PORT_NAMES = {
 export const ODGM_PROBES = { live: "/healthz", ready: "/readyz", metrics: "/metrics" } as const;
 
 /** Paths inside the container. The program writes below `data` only. */
-export const ODGM_PATHS = { data: "/data", tls: "/tls" } as const;
+export const ODGM_PATHS = { data: "/data", tls: "/tls", fileSecrets: "/file-secrets" } as const;
 
 /** How ids of a hashed collection become slots: XXH3-64 (id bytes, seed 0) modulo the count. */
 export const ODGM_SLOTS = { count: 4096, hashVersion: 1 } as const;
@@ -45,6 +45,7 @@ export const ODGM_ENV = {
   ordinal: "ODGM_ORDINAL",
   dataDir: "ODGM_DATA_DIR",
   tlsDir: "ODGM_TLS_DIR",
+  fileSecretsDir: "ODGM_FILE_SECRETS_DIR",
   adminIdentity: "ODGM_ADMIN_IDENTITY",
   linkIdentities: "ODGM_LINK_IDENTITIES",
   httpPort: "ODGM_HTTP_PORT",
@@ -123,6 +124,8 @@ export interface OdgmPodConfig {
   readonly gateway: string;
   /** host:port of the Zenoh routers in whose network it serves, too. */
   readonly zenohRouters?: readonly string[];
+  /** One of its classes has File keys. */
+  readonly hasFiles?: boolean;
   readonly reflection?: boolean;
   readonly logLevel?: string;
 }
@@ -148,6 +151,9 @@ export function renderOdgmEnv(config: OdgmPodConfig): readonly OdgmEnvVar[] {
     { name: ODGM_ENV.linkIdentities, value: config.linkIdentities.join(",") },
     { name: ODGM_ENV.gateway, value: config.gateway },
     ...(peers === "" ? [] : [{ name: ODGM_ENV.zenohPeers, value: peers }]),
+    ...(config.hasFiles === true
+      ? [{ name: ODGM_ENV.fileSecretsDir, value: ODGM_PATHS.fileSecrets }]
+      : []),
     ...(config.reflection === undefined
       ? []
       : [{ name: ODGM_ENV.reflection, value: String(config.reflection) }]),
@@ -210,6 +216,8 @@ export interface OdgmConfig {
   /** undefined = no health server (standalone without --health-listen). */
   readonly healthListen: HostPort | undefined;
   readonly dataDir: string;
+  /** Has a folder for the Secret of each class with File keys. */
+  readonly fileSecretsDir: string | undefined;
   readonly reflection: boolean;
   /** At most 160, which the key layout of the store allows. */
   readonly idLengthMax: number;
@@ -284,6 +292,7 @@ export function parseOdgmEnv(env: Env): OdgmEnvResult {
         otherwise: 30_000,
       }),
     },
+    fileSecretsDir: reader.text(ODGM_ENV.fileSecretsDir),
     storageLimit: reader.ratio(ODGM_ENV.storageLimit, 0.85),
     storageCapacityBytes: reader.optionalInteger(ODGM_ENV.storageCapacityBytes),
     zenohRouters: parseZenohPeers(reader),

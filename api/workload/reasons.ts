@@ -155,6 +155,8 @@ export const REASON_ROWS = {
   OVERLOADED: { code: resourceExhausted, http: 503, later: true },
   /** Too many unanswered writes of one session, or too many idempotency keys are remembered. */
   WINDOW_FULL: { code: resourceExhausted, http: 503, later: true },
+  /** The Secret with the keys of the class's bucket is not mounted, or lacks a key. */
+  FILES_UNAVAILABLE: { code: failedPrecondition, http: 503, later: true },
   STORAGE_FULL: { code: resourceExhausted, http: 507 },
   /** A commit has failed: what was on its way to the disk may be there or not. */
   STORE_SUSPECT: { code: unavailable, http: 503, later: true },

@@ -63,6 +63,15 @@ spec:
           type: Counter
           default: "0"
           access: Public
+      files:
+        bucket: videos
+        folder: media/originals
+        endpoint: https://s3.example.com
+        region: rawstor
+        addressing: Path
+        secretRef:
+          name: videos-key
+        maxSize: 2Gi
       references:
         - name: owner
           class: sample-base.User

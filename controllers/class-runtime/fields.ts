@@ -4,6 +4,7 @@
 
 import type { ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import { fileStoreOf } from "#api/workload/files.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import {
   RAFT_PERSISTENT,
@@ -13,6 +14,7 @@ import {
   unsupported,
   unsupportedFunctionValues,
   bindingProblems,
+  fileProblems,
   keyProblems,
 } from "#controllers/objects/index.ts";
 
@@ -86,6 +88,13 @@ export function unsupportedValues(spec: ClassRuntimeSpec): readonly Problem[] {
     const name = triggers.length > 0 ? "triggers" : "timers";
     const message = "events are stored in data pods, and this class has none; add odgm";
     found.push(unsupported(`spec.resolvedClass.${name}`, message));
+  }
+  found.push(
+    ...fileProblems(spec.resolvedClass, (at, below) => `spec.resolvedClass.${at}${below}`),
+  );
+  if (fileStoreOf(spec.resolvedClass) !== undefined && !hasData) {
+    const message = "data pods sign the URLs of files, and this class has none; add odgm";
+    found.push(unsupported("spec.resolvedClass.files", message));
   }
   if ((spec.standbyFunctions ?? []).length > 0 && !hasData) {
     const message = "standby functions are called by data pods, and this class has none; add odgm";

@@ -20,6 +20,7 @@ export {
 export type { AutoscalerInput, DisruptionInput } from "./policy.ts";
 export { compareText, nonEmpty, nonEmptyMap, present } from "./present.ts";
 export type { Present } from "./present.ts";
+export { fileProblems } from "./files.ts";
 export { LIVENESS_PACE, probe } from "./probes.ts";
 export type { ProbePace, ProbeTarget } from "./probes.ts";
 export {

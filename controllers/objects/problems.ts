@@ -106,8 +106,7 @@ function addressProblem({ provision }: FunctionSpec): string | undefined {
   return "gRPC is called at http://host:port; a path or TLS needs provision.staticProtocol Http";
 }
 
-const FILE_UNSUPPORTED =
-  "File is not served yet: data pods have no store for large objects; keep a URL in a String";
+const FILE_ON_MST = "File needs one writer, and Mst shards have several; use shardType Raft";
 
 /** Entry types that replicas merge. */
 const MERGING: ReadonlySet<string> = new Set(["Counter", "Map", "CrdtMap"]);
@@ -117,8 +116,8 @@ export const RAFT_PERSISTENT =
   "shardType Raft keeps term, vote and log on disk; leave it out or set true";
 
 /**
- * What is wrong with the declared entries below `path`: types that are not served, those that merge
- * unless `shardType` is Mst or not known yet, and defaults that are not of their type.
+ * What is wrong with the declared entries below `path`: types that do not fit `shardType`, if that
+ * is known yet, and defaults that are not of their type.
  */
 export function keyProblems(
   keys: readonly KeySpec[],
@@ -128,7 +127,10 @@ export function keyProblems(
   return keys.flatMap((key, index) => {
     const field = `${path}.keys[${index}]`;
     const { type } = effectiveKey(key);
-    if (type === "File") return [unsupported(`${field}.type`, FILE_UNSUPPORTED)];
+    if (type === "File" && shardType === "Mst") return [unsupported(`${field}.type`, FILE_ON_MST)];
+    if (type === "File" && key.default !== undefined) {
+      return [invalid(`${field}.default`, "a File cannot have a default; leave it out")];
+    }
     if (MERGING.has(type) && shardType !== undefined && shardType !== "Mst") {
       const message = `type ${type} merges on Mst shards only; here use Integer, Json or Bytes`;
       return [unsupported(`${field}.type`, message)];

@@ -6,6 +6,7 @@ const CLASS_FIELDS: readonly string[] = [
   "consistency",
   "description",
   "events",
+  "files",
   "functions[].access",
   "functions[].allow",
   "functions[].concurrency",

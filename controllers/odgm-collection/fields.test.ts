@@ -174,8 +174,19 @@ const TELEMETRY = {
   logLevel: "Debug",
 } as const;
 
+const FILES = {
+  bucket: "pictures",
+  folder: "shop",
+  endpoint: "https://s3.example.com",
+  region: "rawstor",
+  addressing: "VirtualHosted",
+  secretRef: { name: "pictures" },
+  maxSize: "1Mi",
+} as const;
+
 describe("every served field", () => {
-  const fullSpec = { ...full.spec, telemetry: TELEMETRY };
+  const resolvedClass = { ...full.spec.resolvedClass, files: FILES };
+  const fullSpec = { ...full.spec, resolvedClass, telemetry: TELEMETRY };
   const whole = effect(fullSpec);
   const changes = withoutEachLeaf(fullSpec);
   /** A field that is required cannot be taken away without breaking something: that shows too. */

@@ -38,7 +38,8 @@ import {
   sumQuantities,
 } from "#controllers/objects/index.ts";
 
-import type { ObservedShared } from "./plan/grid/observed.ts";
+import { fileSecretsOf, renderFileMounts, renderFileVolumes } from "./render/files.ts";
+import type { ObservedClass, ObservedShared } from "./plan/grid/observed.ts";
 import { ownerOf } from "./plan/grid/observed.ts";
 import type { SharedPlan } from "./plan/grid/choose-plan.ts";
 import { encodeClassIdentity, encodeIdentity } from "./plan/identity.ts";
@@ -93,6 +94,7 @@ interface Context {
   readonly selector: Readonly<Record<string, string>>;
   readonly labels: Readonly<Record<string, string>>;
   readonly clusterUid: string;
+  readonly fileSecrets: readonly string[];
 }
 
 /** Labels that select the data pods of one collection and nothing else; immutable. */
@@ -105,12 +107,12 @@ export function podSelector(collectionName: string): Readonly<Record<string, str
 
 /** Renders any OdgmCollection. A class of a grid has only its identity record. */
 export function renderShared(
-  { inGrid, collection }: ObservedShared,
+  { inGrid, collection, classes = [] }: ObservedShared,
   plan: SharedPlan,
   defaults: CollectionDefaults,
 ): RenderedCollection {
   if (inGrid === undefined || plan.refusal !== undefined || plan.suspended) {
-    return render(plan.view, plan, defaults);
+    return render(plan.view, plan, defaults, classes);
   }
   const { namespace, name, labels = {} } = collection.metadata;
   const object = configMap({
@@ -127,6 +129,7 @@ export function render(
   observed: Observed,
   plan: CollectionPlan,
   defaults: CollectionDefaults,
+  classes: readonly ObservedClass[] = [],
 ): RenderedCollection {
   if (plan.refusal !== undefined) return { refused: plan.refusal };
   if (plan.suspended) return { held: { reason: "Suspended", message: "spec.suspend is true" } };
@@ -152,6 +155,7 @@ export function render(
       [LABELS.collection]: labelValue(collection.spec.collection),
     },
     clusterUid: trust.clusterUid,
+    fileSecrets: fileSecretsOf([collection, ...classes.map((one) => one.collection)]),
   };
   return [
     ...renderIdentity(context),
@@ -322,6 +326,7 @@ function renderContainer(context: Context): Container {
           gatewayIdentity(clusterUid, defaults.systemNamespace),
         ],
         gateway: gatewayAddress(defaults.systemNamespace),
+        hasFiles: context.fileSecrets.length > 0,
         // Its keys have no room for a namespace.
         zenohRouters: observed.isAddressElsewhere === true ? [] : (spec.zenohRouters ?? []),
         ...present({ logLevel: spec.telemetry?.logLevel?.toLowerCase() }),
@@ -333,6 +338,7 @@ function renderContainer(context: Context): Container {
     volumeMounts: [
       { name: "data", mountPath: ODGM_PATHS.data },
       { name: "tls", mountPath: ODGM_PATHS.tls, readOnly: true },
+      ...renderFileMounts(context.fileSecrets),
     ],
     startupProbe: probe(probePath(ODGM_PROBES.live), {
       periodSeconds: 1,
@@ -366,6 +372,7 @@ function renderStatefulSet(context: Context): Rendered {
       containers: [renderContainer(context)],
       volumes: [
         { name: "tls", secret: { secretName: names.tlsSecret } },
+        ...renderFileVolumes(context.fileSecrets),
         ...(effective.inMemory
           ? [{ name: "data", emptyDir: { medium: "Memory", sizeLimit: size } }]
           : []),

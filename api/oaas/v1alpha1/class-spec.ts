@@ -5,6 +5,7 @@
 import type { DnsLabel, Int32, NamedValue, Quantity } from "../../meta/index.ts";
 
 import type { CallerSettings, ClassRules, Rule } from "./callers.ts";
+import type { FileStore } from "./file-store.ts";
 import type { ClassRef } from "./function-spec.ts";
 
 /** Fields of a class of a package and of a resolved class. */
@@ -64,6 +65,8 @@ export interface ClassBody {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly keys?: readonly KeySpec[];
+  /** The bucket for the contents of File keys, which need it. Changing it moves no files. */
+  readonly files?: FileStore;
   /**
    * Entries that name another object, as the JSON string "package.Class/partition/id", or hold
    * null. Writes of another class are refused; the object need not exist. In a Collection, the
@@ -160,8 +163,8 @@ export interface KeySpec {
   /**
    * Type of the value; writes of another type are refused. A String is stored as plain text;
    * Integer, Double, Boolean and Json as JSON. Counter, Map and CrdtMap merge and need Mst shards.
-   * Default Bytes: any value. File is not served yet: data pods have no store for large objects, so
-   * keep a URL in a String.
+   * A File holds the name of a blob in the bucket of `files`, as a JSON string, or null; Mst shards
+   * refuse it. Default Bytes: any value.
    */
   readonly type?: KeyType;
   /** Whether the entry must be set at creation and cannot be deleted alone. Default false. */

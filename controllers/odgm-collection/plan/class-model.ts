@@ -6,6 +6,7 @@ import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { isMemberBuiltin } from "#api/workload/collections.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import {
+  fileProblems,
   invalid,
   NEEDS_COLLECTION,
   outputProblems,
@@ -65,7 +66,7 @@ function featuresOf(of: {
   return Object.entries(uses).flatMap(([feature, isUsed]) => (isUsed ? [feature] : []));
 }
 
-/** What is wrong with the references, output classes and collection functions of a spec. */
+/** What is wrong with the references, files, output classes and collection functions of a spec. */
 export function classModelProblems(spec: OdgmCollectionSpec): readonly Problem[] {
   const { collection, resolvedClass: cls, routes = [] } = spec;
   const misplaced = routes.flatMap(({ builtin }, index) =>
@@ -75,6 +76,7 @@ export function classModelProblems(spec: OdgmCollectionSpec): readonly Problem[]
   );
   return [
     ...referenceProblems(cls, "spec.resolvedClass"),
+    ...fileProblems(cls, (field, below) => `spec.resolvedClass.${field}${below}`),
     ...outputProblems(collection, cls, cls?.functions, "spec.resolvedClass.functions"),
     ...misplaced,
   ];

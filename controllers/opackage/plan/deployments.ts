@@ -18,7 +18,7 @@ import {
 } from "#api/oaas/v1alpha1/index.ts";
 import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
-import { defaultRoutes, invalid, present } from "#controllers/objects/index.ts";
+import { defaultRoutes, fileProblems, invalid, present } from "#controllers/objects/index.ts";
 
 import { codeFunctionName } from "./code.ts";
 import { planData, shardTypeFor } from "./data.ts";
@@ -148,6 +148,7 @@ function planDeployment(
       ...classReference(scopeOf(observed), member, `${path}.class`),
       ...(declared === undefined ? [] : lineageProblems(packages, declared, path)),
       ...(resolution === undefined ? [] : resolvedProblems(resolution, path, declared)),
+      ...(resolution === undefined ? [] : resolvedFileProblems(resolution, path)),
       ...functionProblems(packages, deployment, functions, resolution, path),
       ...relatedProblems(related, path),
       ...displacedProblems(observed, existing, path),
@@ -222,6 +223,14 @@ function resolvedProblems(
 }
 
 const BINDINGS_MAX = 64;
+
+/** A class may inherit its File keys, its bucket, or both. */
+function resolvedFileProblems({ resolved, paths }: Resolution, path: string): readonly Problem[] {
+  return fileProblems(resolved, (field, below) => {
+    const at = new Map(paths).get(field) ?? `${path}.class`;
+    return at.endsWith(".parents") || at.endsWith(".class") ? at : at + below;
+  });
+}
 
 function relatedProblems({ length }: readonly RelatedClass[], path: string): readonly Problem[] {
   if (length <= RELATED_CLASSES_MAX) return [];

@@ -41,6 +41,7 @@ const settings = [
   "persistent",
   "ttlSeconds",
   "storage",
+  "files",
   "partitioning",
   "objectIds",
   "events",

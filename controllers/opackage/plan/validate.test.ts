@@ -315,7 +315,9 @@ describe("validation refuses", () => {
     const { halt } = plan(
       observe({
         spec: {
-          classes: [{ name: "A", keys: [{ name: "k", type: "File" }], functions: [{ name: "f" }] }],
+          classes: [
+            { name: "A", persistent: false, consistency: "Strong", functions: [{ name: "f" }] },
+          ],
           deployments: [{ name: "d", class: "Nope" }],
         },
       }),
@@ -326,8 +328,8 @@ describe("validation refuses", () => {
       message:
         "spec.classes[0].functions[0].name: there is no function f in spec.functions; " +
         "spec.deployments[0].class: there is no class p.Nope; " +
-        "spec.classes[0].keys[0].type: File is not served yet: " +
-        "data pods have no store for large objects; keep a URL in a String",
+        "spec.classes[0].persistent: " +
+        "shardType Raft keeps term, vote and log on disk; leave it out or set true",
     });
   });
 });

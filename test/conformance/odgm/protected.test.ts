@@ -70,6 +70,8 @@ const DATA_PORT = {
   "/oaas.Invocations/GetInvocation": "credential",
   "/oaas.Steps/RecordStep": "credential",
   "/oaas.Steps/ListSteps": "credential",
+  "/oaas.Files/SignUpload": "credential",
+  "/oaas.Files/SignDownload": "credential",
   "/oaas.DataStream/Exchange": "credential on each call",
   "/grpc.health.v1.Health/Check": "nothing",
   "/grpc.health.v1.Health/Watch": "nothing",

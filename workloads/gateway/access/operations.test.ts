@@ -54,7 +54,9 @@ function restRequests(): readonly (readonly [string, string])[] {
     }
     if (depth > 0) for (const word of words) visit(`${path}/${word}`, depth - 1);
   };
-  for (const base of ["/api/class/p.C", "/api/namespaces/n/class/p.C/0"]) visit(base, 6);
+  const bases = ["/api/class/p.C", "/api/namespaces/n/class/p.C/0"];
+  for (const base of bases) visit(base, 6);
+  for (const base of bases) visit(`${base}/objects/x/files`, 2);
   for (const path of ["/health", "/healthz", "/readyz"]) visit(path, 0);
   return [...found.values()];
 }
@@ -68,7 +70,7 @@ function serve(method: string, path: string, isRefusing: boolean): readonly stri
     headers: { "content-type": "application/x-protobuf" },
     readBody: (_bytesMax, done) => {
       if (isRefusing) caller.seen.push("body");
-      done({ kind: "body", bytes: Buffer.alloc(0) });
+      done({ kind: "body", bytes: Buffer.from(path.includes("/files/") ? '{"size":1}' : "") });
     },
     respond: () => undefined,
     openStream: () => undefined,
@@ -86,8 +88,8 @@ function serve(method: string, path: string, isRefusing: boolean): readonly stri
 describe("REST", () => {
   const requests = restRequests();
 
-  it("the search finds the 18 routes under both bases, and the three of health", () => {
-    expect(requests).toHaveLength(2 * 18 + 3);
+  it("the search finds the 20 routes under both bases, and the three of health", () => {
+    expect(requests).toHaveLength(2 * 20 + 3);
   });
 
   it.each(requests)("%s %s", (method, path) => {

@@ -50,6 +50,8 @@ const READS: ReadonlySet<number> = new Set([
   Method.STATS,
   Method.CAPABILITIES,
   Method.GET_INVOCATION,
+  Method.SIGN_UPLOAD,
+  Method.SIGN_DOWNLOAD,
 ]);
 
 /** These go to the leader and can be repeated: opening a session that is open keeps it. */

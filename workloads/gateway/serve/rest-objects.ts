@@ -52,6 +52,7 @@ import {
 } from "#workloads/core/net/rest/index.ts";
 
 import { base64 } from "./base64.ts";
+import { serveFile } from "./rest-files.ts";
 import { objectIdsAt, withCheckedId } from "./rest-ids.ts";
 import { serveInvoke, serveResult } from "./rest-invocations.ts";
 import { serveWatch } from "./rest-watches.ts";
@@ -92,6 +93,9 @@ function serveAdmitted(call: RestCall, route: ApiRoute): void {
       if (route.verb === "get") getEntry(call, route);
       else if (route.verb === "put") putEntry(call, route);
       else deleteEntry(call, route);
+      return;
+    case "file":
+      serveFile(call, route);
       return;
     case "batch-set":
       batchSet(call, route);

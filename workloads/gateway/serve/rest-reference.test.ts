@@ -25,6 +25,7 @@ const BASES: Readonly<Record<RestRoute["kind"], string>> = {
   object: BASE,
   entries: BASE,
   entry: BASE,
+  file: BASE,
   "batch-set": BASE,
   "invoke-class": BASE,
   "invoke-object": BASE,

@@ -2,6 +2,7 @@
 import type { Logger } from "#api/base/index.ts";
 import { file_grpc_health } from "#api/gen/grpc-health_pb.ts";
 import { file_oaas_events } from "#api/gen/oaas-events_pb.ts";
+import { file_oaas_files } from "#api/gen/oaas-files_pb.ts";
 import { file_oaas_invocation, Invocations } from "#api/gen/oaas-invocation_pb.ts";
 import { file_oaas_steps } from "#api/gen/oaas-steps_pb.ts";
 import { DataStream, file_oaas_stream } from "#api/gen/oaas-stream_pb.ts";
@@ -115,6 +116,7 @@ export function addDataPort(
     file_oprc_data,
     file_oprc_invoke,
     file_oaas_events,
+    file_oaas_files,
     file_oaas_invocation,
     file_oaas_steps,
     file_oaas_stream,

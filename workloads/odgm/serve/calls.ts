@@ -38,6 +38,9 @@ import { withClassRules, hiddenFromCaller } from "./class-state.ts";
 import type { DecodeSettings, ObjectRead } from "./decode.ts";
 import { decodeObjectList, decodeRead, decodeWrite } from "./decode.ts";
 import { admit, checkOutsideWrite } from "./door.ts";
+import { FileSecrets } from "./file-secrets.ts";
+import type { FileHost } from "./files.ts";
+import { answerFile, checkFileWrite } from "./files.ts";
 import { answerLookup } from "./invocation-lookup.ts";
 import { answerEverywhere } from "./list-everywhere.ts";
 import { answerObjectList, answerStats } from "./listings.ts";
@@ -62,13 +65,14 @@ export class Calls {
   readonly #invocations: Invocations;
   readonly #callers: Callers | undefined;
   readonly #polls: VersionPolls;
+  readonly #files: FileHost;
   readonly #waits = new RetryWaits();
   /** For calls that this member makes by itself. */
   readonly invoker: Invoker;
 
   constructor(
     member: Member,
-    settings: InvokeSettings,
+    settings: InvokeSettings & { readonly fileSecretsDir: string | undefined },
     { log, ...parts }: Omit<CallingHost, "member" | "data"> & { readonly log: Logger },
   ) {
     this.#member = member;
@@ -78,6 +82,8 @@ export class Calls {
     const data: CallingHost["data"] = (call, respond) => this.handle(call, respond);
     this.#invocations = new Invocations({ ...parts, member, data }, settings, log);
     this.#polls = new VersionPolls(member, settings, nodeTime);
+    const secrets = new FileSecrets(settings.fileSecretsDir);
+    this.#files = { member, settings, secrets, callers: parts.callers, read: this.#read };
     this.invoker = new Invoker(
       data,
       (cls) => member.collections.find(({ name }) => name === cls)?.spec.shardType !== "Mst",
@@ -153,6 +159,9 @@ export class Calls {
         return this.#withRetries(call, respond, (now, answer) =>
           answerSteps(this.#staging, now, this.#settings, answer),
         );
+      case Method.SIGN_UPLOAD:
+      case Method.SIGN_DOWNLOAD:
+        return this.#withRetries(call, respond, (...one) => answerFile(this.#files, ...one));
       case Method.OPEN_SESSION:
       case Method.CLOSE_SESSION:
         return this.#session(this.#admit(call), respond);
@@ -220,6 +229,7 @@ export class Calls {
       respond.fail(elsewhere);
       return undefined;
     }
+    checkFileWrite(collection, shard, write);
     this.#member.requireRoom();
     const identity = identityOf(call, write);
     // The identity leaves the trace out, because a retry has another span.

@@ -56,6 +56,8 @@ export const LINK_REQUIREMENTS: Readonly<Record<Method, LinkRequirement>> = {
   [Method.LIST_DEAD_LETTERS]: "principal",
   [Method.RECORD_STEP]: "principal",
   [Method.LIST_STEPS]: "principal",
+  [Method.SIGN_UPLOAD]: "principal",
+  [Method.SIGN_DOWNLOAD]: "principal",
   [Method.STATS]: "filtered",
   [Method.CAPABILITIES]: "certificate",
   [Method.CANCEL]: "certificate",

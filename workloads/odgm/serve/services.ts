@@ -4,6 +4,7 @@
 import type { DescMethod } from "@bufbuild/protobuf";
 
 import { Events } from "#api/gen/oaas-events_pb.ts";
+import { Files } from "#api/gen/oaas-files_pb.ts";
 import { Invocations } from "#api/gen/oaas-invocation_pb.ts";
 import { Steps } from "#api/gen/oaas-steps_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -77,6 +78,8 @@ const METHODS: readonly (readonly [DescMethod, Method])[] = [
   [Invocations.method.getInvocation, Method.GET_INVOCATION],
   [Steps.method.recordStep, Method.RECORD_STEP],
   [Steps.method.listSteps, Method.LIST_STEPS],
+  [Files.method.signUpload, Method.SIGN_UPLOAD],
+  [Files.method.signDownload, Method.SIGN_DOWNLOAD],
 ];
 
 /** Any other answers exactly one message. */

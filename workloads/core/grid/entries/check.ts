@@ -97,7 +97,10 @@ const SHOWN = 40;
 const NAME_SHOWN = 200;
 
 /** The fields of an encoded oprc.ValData. */
-function partsOf(value: Uint8Array): { readonly data: Uint8Array; readonly valueType: number } {
+export function partsOf(value: Uint8Array): {
+  readonly data: Uint8Array;
+  readonly valueType: number;
+} {
   let data: Uint8Array = new Uint8Array(0);
   let valueType = 0;
   scanFields(value, (number, varint, bytes) => {

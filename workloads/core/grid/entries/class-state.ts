@@ -1,6 +1,7 @@
 import { assert } from "#api/base/index.ts";
 import type {
   Access,
+  FileStore,
   KeyType,
   ReferenceSpec,
   RelatedClass,
@@ -38,6 +39,8 @@ export interface ClassState {
   readonly entryTtls: ReadonlyMap<string, number>;
   /** Entries that are not Public. */
   readonly access: ReadonlyMap<string, Access>;
+  /** The bucket of its File entries; undefined if it has none. */
+  readonly files: FileStore | undefined;
   /** Its code can have tables. */
   readonly hasTables: boolean;
   /** The entries that are references, with the wire id of their class. */
@@ -51,6 +54,7 @@ export interface ClassState {
 interface ClassPart {
   readonly stateType?: StateType;
   readonly ttlSeconds?: number;
+  readonly files?: FileStore;
   readonly hasTables?: boolean;
   readonly references?: readonly ReferenceSpec[];
   readonly relatedClasses?: readonly RelatedClass[];
@@ -112,6 +116,7 @@ export function classStateOf(cls: string, json: string): ClassState | undefined 
     ttlMs,
     entryTtls,
     access: closed,
+    files: [...types.values()].includes("File") ? part.files : undefined,
     hasTables,
     references,
     members,

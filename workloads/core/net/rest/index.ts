@@ -40,6 +40,7 @@ export {
   parsePrecondition,
   parseQuery,
   parseRangeQuery,
+  parseRedirect,
   parseWithoutRows,
 } from "./query.ts";
 export type { EntityTag, ListQuery, Parsed, Precondition } from "./query.ts";
@@ -47,6 +48,7 @@ export type { FoundObject } from "./object-json.ts";
 export { readObjectResponse, renderObject, withMetadata } from "./object-json.ts";
 export { encodeJsonSetRequest, encodeObjectRequest, encodeSetRequest } from "./requests.ts";
 export type { ObjectPlace } from "./place.ts";
+export { parseUploadWish } from "./upload.ts";
 export { matchRoute, UNKNOWN_TEMPLATE } from "./routes.ts";
 export type { RestRoute, RestScope, RestVerb, RouteMatch } from "./routes.ts";
 export {

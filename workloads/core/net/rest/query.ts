@@ -115,6 +115,13 @@ export function parseWithoutRows(query: string): Parsed<boolean> {
   return rows.kind === "fault" ? rows : { kind: "ok", value: rows.value === false };
 }
 
+/** Whether the URL of a file is answered as a redirection, which `redirect=false` turns off. */
+export function parseRedirect(query: string): Parsed<boolean> {
+  const parsed = parseQuery(query);
+  const redirect = parsed.kind === "fault" ? parsed : parseFlag(parsed.value, "redirect");
+  return redirect.kind === "fault" ? redirect : { kind: "ok", value: redirect.value !== false };
+}
+
 function parseFlag(values: ReadonlyMap<string, string>, name: string): Parsed<boolean | undefined> {
   const text = values.get(name);
   if (text === undefined) return { kind: "ok", value: undefined };

@@ -14,6 +14,7 @@
 //   /api/class/{cls}[/{pid}]/objects/{oid}/entries             GET
 //   /api/class/{cls}[/{pid}]/objects/{oid}/entries/{key}       GET PUT DELETE
 //   /api/class/{cls}[/{pid}]/objects/{oid}/batch-set           POST
+//   /api/class/{cls}[/{pid}]/objects/{oid}/files/{key}         GET POST
 //   /api/namespaces/{ns}/class/...                             the same, of that namespace
 //   /health /healthz /readyz                                   GET
 import { isNamespace } from "#api/workload/class-address.ts";
@@ -75,6 +76,12 @@ export type RestRoute = { readonly template: string; readonly verb: RestVerb } &
       readonly object: string;
       readonly key: string;
     }
+  | {
+      readonly kind: "file";
+      readonly scope: RestScope;
+      readonly object: string;
+      readonly key: string;
+    }
   | { readonly kind: "batch-set"; readonly scope: RestScope; readonly object: string }
 );
 
@@ -91,6 +98,7 @@ const ALLOWED = {
   write: "GET, HEAD, PUT, DELETE",
   post: "POST",
   put: "PUT",
+  file: "GET, HEAD, POST",
 } as const;
 
 function unknownPath(): RouteMatch {
@@ -124,13 +132,7 @@ function verbOf(
   allow: keyof typeof ALLOWED,
 ): { readonly verb: RestVerb } | { readonly fault: RestFault } {
   const verb = parseVerb(method);
-  const allowed =
-    allow === "read"
-      ? verb === "get"
-      : allow === "post" || allow === "put"
-        ? verb === allow
-        : verb === "get" || verb === "put" || verb === "delete";
-  if (verb !== undefined && allowed) return { verb };
+  if (verb !== undefined && ALLOWED[allow].includes(method)) return { verb };
   const message = `${method} is not allowed here`;
   return { fault: restFault(405, "METHOD_NOT_ALLOWED", message, { allow: ALLOWED[allow] }) };
 }
@@ -211,6 +213,7 @@ function matchObjectPath({ method, scope, base, rest }: ClassPath): RouteMatch {
   if (part === "batch-set") return route({ kind: "batch-set", template, verb, scope, object });
   if (name === undefined) return route({ kind: "entries", template, verb, scope, object });
   if (part === "watches") return route({ kind: "watch", template, verb, scope, object, fn: name });
+  if (part === "files") return route({ kind: "file", template, verb, scope, object, key: name });
   return route({ kind: "entry", template, verb, scope, object, key: name });
 }
 
@@ -238,6 +241,7 @@ function objectShape(rest: readonly string[]): ObjectShape | undefined {
   }
   if (rest.length !== 3 || name === "") return undefined;
   if (part === "entries") return { suffix: "/entries/{key}", allow: "write" };
+  if (part === "files") return { suffix: "/files/{key}", allow: "file" };
   if (part === "watches") return { suffix: "/watches/{fn}", allow: "post" };
   return undefined;
 }

@@ -47,6 +47,8 @@ const LAYOUTS: Readonly<Record<number, Layout>> = {
   [Method.INVOKE_FN]: { cls: 3, partition: 1, object: NONE, objectNumber: NONE, fn: 4 },
   [Method.INVOKE_OBJ]: { cls: 3, partition: 1, object: 7, objectNumber: 2, fn: 4 },
   [Method.AWAIT_VERSION]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
+  [Method.SIGN_UPLOAD]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
+  [Method.SIGN_DOWNLOAD]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
   [Method.RECORD_STEP]: { cls: 1, partition: 2, object: 3, objectNumber: NONE, fn: NONE },
   [Method.LIST_STEPS]: { cls: 1, partition: 2, object: 3, objectNumber: NONE, fn: NONE },
   [Method.GET_INVOCATION]: { cls: 1, partition: 2, object: 3, objectNumber: NONE, fn: NONE },

@@ -1,0 +1,209 @@
+// Entries of type File (api/proto/oaas-files.proto). Data pods sign the URLs, because they are the
+// only programs of a class that mount its Secret. Every member signs for every partition, and none
+// of them contacts the bucket for it.
+import { randomBytes } from "node:crypto";
+
+import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+
+import { errorMessage, utf8Decode } from "#api/base/index.ts";
+import type { SignDownloadRequest, SignUploadRequest } from "#api/gen/oaas-files_pb.ts";
+import {
+  SignDownloadRequestSchema,
+  SignedRequestSchema,
+  SignUploadRequestSchema,
+} from "#api/gen/oaas-files_pb.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { SingleKeyRequestSchema, ValueResponseSchema } from "#api/gen/oprc-data_pb.ts";
+import type { FileStore } from "#api/oaas/v1alpha1/index.ts";
+import {
+  BLOB_DIGITS,
+  blobNameIn,
+  blobPrefixOf,
+  FILE_URL_SECONDS,
+  fileBytesMaxOf,
+} from "#api/workload/files.ts";
+import type { FileEntry } from "#workloads/core/grid/entries/index.ts";
+import {
+  blobNameOf,
+  blobOwnerOf,
+  commitProblem,
+  hiddenAccess,
+  isBlobOf,
+  issueBlobName,
+} from "#workloads/core/grid/entries/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import type { Responder } from "#workloads/platform/index.ts";
+
+import type { Cancel, DataCall } from "../base/call.ts";
+import { refuse, toFailure } from "../base/errors.ts";
+import type { NameSettings } from "../base/request-checks.ts";
+import { checkedId } from "../base/request-checks.ts";
+import type { Callers } from "../invoke/function-call.ts";
+import { calledCollection } from "../member/called-collection.ts";
+import type { ServedCollection } from "../member/collection.ts";
+import type { Member } from "../member/member.ts";
+import type { ObjectView } from "../shards/shard.ts";
+import { classState, hiddenFromCaller, refuseHidden } from "./class-state.ts";
+import type { FileSecrets } from "./file-secrets.ts";
+import { signedUrlOf } from "./file-urls.ts";
+
+/** What signing needs of its member. */
+export interface FileHost {
+  readonly member: Member;
+  readonly settings: NameSettings;
+  readonly secrets: FileSecrets;
+  readonly callers: Callers | undefined;
+  /** Answers a call of GET_VALUE that has passed the door. */
+  readonly read: (call: DataCall, respond: Responder) => Cancel;
+}
+
+/** A File entry that the caller may use, with the bucket of its class. */
+interface Located {
+  readonly entry: FileEntry;
+  readonly store: FileStore;
+}
+
+const CONTENT_TYPE = /^[\w!#$&^.+-]+\/[\w!#$&^.+-]+(;[ -~]*[!-~])?$/;
+const CONTENT_TYPE_MAX = 255;
+
+/** Answers SIGN_UPLOAD or SIGN_DOWNLOAD. Throws the refusal. */
+export function answerFile(host: FileHost, call: DataCall, respond: Responder): Cancel {
+  if (call.method === Method.SIGN_DOWNLOAD) {
+    return answerDownload(host, call, decoded(SignDownloadRequestSchema, call), respond);
+  }
+  const request = decoded(SignUploadRequestSchema, call);
+  const located = locate(host, call, request);
+  const headers = uploadHeadersOf(located, request);
+  const name = issueBlobName(located.entry, {
+    owner: blobOwnerOf(host.member.founder),
+    nowMs: Date.now(),
+    random: randomBytes(BLOB_DIGITS.random / 2).toString("hex"),
+  });
+  respond.ok([signed(host, located, name, { headers, size: request.size })]);
+  return undefined;
+}
+
+/** Throws INVALID_ENTRY if the write gives a File entry a name that it must not have. */
+export function checkFileWrite(
+  collection: ServedCollection,
+  shard: ObjectView,
+  write: ObjectWrite,
+): void {
+  const state = classState(collection.spec);
+  if (state?.files === undefined || write.kind !== "mutate") return;
+  const { id } = write;
+  const partition = collection.isHashed ? 0 : shard.partition;
+  for (const { key, value } of write.sets) {
+    const name = state.types.get(key) === "File" ? blobNameOf(value) : undefined;
+    if (name === undefined) continue;
+    const stored = (): string | undefined => blobNameOf(shard.getValue(id, key).value);
+    const entry = { cls: collection.name, partition, id, key };
+    const problem = commitProblem(entry, name, { nowMs: Date.now(), stored });
+    if (problem === undefined) continue;
+    throw refuse("INVALID_ENTRY", `class ${collection.name}, entry "${key}": ${problem}`);
+  }
+}
+
+function decoded<Schema extends DescMessage>(schema: Schema, call: DataCall): MessageShape<Schema> {
+  try {
+    return fromBinary(schema, call.request);
+  } catch (cause: unknown) {
+    throw refuse("INVALID_REQUEST", `the request is malformed: ${errorMessage(cause)}`, { cause });
+  }
+}
+
+function locate(
+  { member, settings, callers }: FileHost,
+  call: DataCall,
+  { clsId, partitionId, objectId, key }: SignUploadRequest | SignDownloadRequest,
+): Located {
+  const collection = calledCollection(member, call, clsId);
+  const id = checkedId(objectId, collection.objectIds, settings);
+  const partition = collection.partitionOf(id, partitionId);
+  const { name: cls, spec } = collection;
+  const hidden = hiddenFromCaller(spec, callers, call);
+  if (hiddenAccess(key, hidden) !== undefined) throw refuseHidden(cls, key, hidden);
+  const state = classState(spec);
+  if (state?.files === undefined || state.types.get(key) !== "File") {
+    const text = `class ${cls} declares no key ${JSON.stringify(key.slice(0, 160))} of type File`;
+    throw refuse("INVALID_KEY", text);
+  }
+  const entry = { cls, partition: collection.isHashed ? 0 : partition, id, key };
+  return { entry, store: state.files };
+}
+
+/** `If-None-Match` keeps the holder of the URL from replacing a file that an entry names. */
+function uploadHeadersOf(
+  { entry, store }: Located,
+  { size, contentType }: SignUploadRequest,
+): Readonly<Record<string, string>> {
+  const bytesMax = fileBytesMaxOf(store);
+  if (size > bytesMax) {
+    const text = `class ${entry.cls} takes files of at most ${bytesMax} bytes (files.maxSize)`;
+    throw refuse("INVALID_REQUEST", `size ${size}: ${text}`);
+  }
+  const type = contentType === "" ? "application/octet-stream" : contentType;
+  if (type.length > CONTENT_TYPE_MAX || !CONTENT_TYPE.test(type)) {
+    const text = `a media type such as image/png, of at most ${CONTENT_TYPE_MAX} characters`;
+    throw refuse("INVALID_REQUEST", `the content type must be ${text}`);
+  }
+  return { "content-type": type, "if-none-match": "*" };
+}
+
+function answerDownload(
+  host: FileHost,
+  call: DataCall,
+  request: SignDownloadRequest,
+  respond: Responder,
+): Cancel {
+  const located = locate(host, call, request);
+  const { id, key } = located.entry;
+  const answer = (name: string | undefined): void => {
+    // The entry may be older than its declaration as a File, and then no write has checked it.
+    if (name === undefined || !isBlobOf(located.entry, name)) {
+      respond.fail(refuse("NO_ENTRY", `object "${id}" has no file "${key}"`));
+      return;
+    }
+    try {
+      respond.ok([signed(host, located, name)]);
+    } catch (cause: unknown) {
+      respond.fail(toFailure(cause));
+    }
+  };
+  if (request.name !== "") {
+    answer(request.name);
+    return undefined;
+  }
+  const { clsId, partitionId } = request;
+  const read = create(SingleKeyRequestSchema, { clsId, partitionId, objectId: id, key });
+  return host.read(
+    { ...call, method: Method.GET_VALUE, request: toBinary(SingleKeyRequestSchema, read) },
+    {
+      ok: ([response]) => {
+        const data = response && fromBinary(ValueResponseSchema, response).value?.data;
+        answer(data && blobNameIn(utf8Decode(data) ?? ""));
+      },
+      fail: (failure) => respond.fail(failure),
+    },
+  );
+}
+
+/** The encoded SignedRequest that reads the blob, or with `upload` creates it. */
+function signed(
+  { secrets }: FileHost,
+  { entry, store }: Located,
+  name: string,
+  upload?: { readonly headers: Readonly<Record<string, string>>; readonly size: bigint },
+): Uint8Array {
+  const nowMs = Date.now();
+  const url = signedUrlOf(store, secrets.keysOf(store.secretRef.name), {
+    method: upload === undefined ? "GET" : "PUT",
+    key: blobPrefixOf(store, entry.cls) + name,
+    headers: upload ? { ...upload.headers, "content-length": String(upload.size) } : {},
+    nowMs,
+  });
+  const expiresAtMs = BigInt((Math.floor(nowMs / 1000) + FILE_URL_SECONDS) * 1000);
+  const answer = { name, url, headers: { ...upload?.headers }, expiresAtMs };
+  return toBinary(SignedRequestSchema, create(SignedRequestSchema, answer));
+}
