@@ -2640,6 +2640,13 @@ spec:
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                           minLength: 1
                           maxLength: 253
+                        deleteUnusedAfterDays:
+                          description: "A blob is deleted when no entry has named it for so many days. Choose more days than
+                            backups of the class are kept. Default: blobs are never deleted."
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 3650
                         endpoint:
                           description: "Address of the server, as clients reach it. Default: that of AWS for the region."
                           type: string

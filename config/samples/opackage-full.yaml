@@ -72,6 +72,7 @@ spec:
         secretRef:
           name: videos-key
         maxSize: 2Gi
+        deleteUnusedAfterDays: 30
       references:
         - name: owner
           class: sample-base.User

@@ -182,6 +182,7 @@ const FILES = {
   addressing: "VirtualHosted",
   secretRef: { name: "pictures" },
   maxSize: "1Mi",
+  deleteUnusedAfterDays: 30,
 } as const;
 
 describe("every served field", () => {

@@ -244,3 +244,46 @@ describe("what the operator was told", () => {
     expect(setWith(own)?.volumeClaimTemplates?.[0]?.spec?.storageClassName).toBe("mine");
   });
 });
+
+describe("File keys", () => {
+  const classOf = (secret: string, type: "File" | "String") => ({
+    keys: [{ name: "picture", type }],
+    files: { bucket: "pictures", secretRef: { name: secret } },
+  });
+  const podOf = (found: readonly CollectionChild[]) =>
+    childOf<StatefulSet>(found, "StatefulSet").spec?.template.spec;
+
+  it("a bucket without such a key changes no pod", () => {
+    const unused = observe("minimal.yaml", { resolvedClass: classOf("one", "String") });
+    expect(podOf(children(unused))).toEqual(podOf(children(observe("minimal.yaml"))));
+  });
+
+  it("pods mount the Secret of each of their classes once, and start without it", () => {
+    const observed = observe("minimal.yaml", { resolvedClass: classOf("two", "File") });
+    const classes = ["one", "two"].map((secret) => ({
+      collection: observe("minimal.yaml", { resolvedClass: classOf(secret, "File") }).collection,
+      owner: undefined,
+      isAddressElsewhere: false,
+    }));
+    const pod = podOf(
+      render(observed, plan(observed, now), defaults, classes) as CollectionChild[],
+    );
+    expect(pod?.volumes?.slice(0, 2)).toMatchObject([
+      { name: "files-0", secret: { secretName: "one", optional: true } },
+      { name: "files-1", secret: { secretName: "two", optional: true } },
+    ]);
+    expect(
+      pod?.containers[0]?.volumeMounts?.filter(({ name }) => name.startsWith("files")),
+    ).toEqual([
+      { name: "files-0", mountPath: "/file-secrets/one", readOnly: true },
+      { name: "files-1", mountPath: "/file-secrets/two", readOnly: true },
+    ]);
+    const folder = { name: "ODGM_FILE_SECRETS_DIR", value: "/file-secrets" };
+    expect(pod?.containers[0]?.env).toContainEqual(folder);
+  });
+
+  it("Mst shards refuse them", () => {
+    const spec = { resolvedClass: classOf("one", "File"), shardType: "Mst" } as const;
+    expect(() => children(observe("minimal.yaml", spec))).toThrow("File needs one writer");
+  });
+});

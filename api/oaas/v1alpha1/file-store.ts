@@ -1,6 +1,6 @@
 // The bucket that holds the contents of a class's File keys.
 
-import type { DnsLabel, DnsName, Quantity } from "../../meta/index.ts";
+import type { DnsLabel, DnsName, Int32, Quantity } from "../../meta/index.ts";
 
 import type { BackupFolder, S3SecretRef } from "./odgm-backup.ts";
 
@@ -25,4 +25,12 @@ export interface FileStore {
   readonly secretRef: S3SecretRef;
   /** Size of the largest file, at most 5Gi. Default 100Mi. */
   readonly maxSize?: Quantity;
+  /**
+   * A blob is deleted when no entry has named it for so many days. Choose more days than backups of
+   * the class are kept. Default: blobs are never deleted.
+   *
+   * @minimum 1
+   * @maximum 3650
+   */
+  readonly deleteUnusedAfterDays?: Int32;
 }

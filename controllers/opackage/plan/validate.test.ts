@@ -58,6 +58,28 @@ const cases: readonly (Given & { readonly name: string; readonly want: readonly 
     ],
   },
   {
+    name: "File keys without a bucket, or with a default or a size that S3 does not take",
+    spec: {
+      classes: [
+        { name: "A", keys: [{ name: "k", type: "File" }] },
+        { name: "B", parents: ["A"], files: { bucket: "b", secretRef: { name: "s" } } },
+        {
+          name: "C",
+          parents: ["A"],
+          files: { bucket: "b", secretRef: { name: "s" }, maxSize: "6Gi" },
+        },
+        { name: "D", keys: [{ name: "k", type: "File", default: "null" }] },
+      ],
+      deployments: ["A", "B", "C"].map((name) => ({ name: name.toLowerCase(), class: name })),
+    },
+    want: [
+      "spec.classes[0].keys[0].type: type File needs a bucket: " +
+        "set files.bucket and files.secretRef in the class",
+      "spec.classes[2].files.maxSize: must be from 1 to 5Gi, the limit of one PUT in S3",
+      "spec.classes[3].keys[0].default: a File cannot have a default; leave it out",
+    ],
+  },
+  {
     name: "members of a class that are named twice",
     spec: {
       classes: [

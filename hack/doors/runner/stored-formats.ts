@@ -28,6 +28,8 @@ export const STORED_FORMATS: readonly string[] = [
   ...inFolder("workloads/odgm", "convert/records", "raft/state-digest", "shards/raft/raft-records"),
   ...inFolder("workloads/odgm", "member/grid-classes", "member/fixed-member", "meta/fixed-layout"),
   "workloads/odgm/meta/stored-trace.ts",
+  "api/workload/files.ts",
+  ...inFolder("workloads", "core/grid/entries/files", "odgm/files/unused-blobs"),
   "controllers/class-runtime/plan/goals/raised.ts",
   ...inFolder("controllers/odgm-collection/plan", "grid/entries", "identity"),
   "controllers/ost-target/plan/record.ts",

@@ -88,6 +88,7 @@ const FOLDER_ORDERS: readonly FolderOrder[] = [
         "backup",
         "events",
         "invoke",
+        "files",
         "serve",
         "serve/zenoh",
         "process",

@@ -10,6 +10,7 @@ import { FunctionPool } from "#workloads/platform/functions/index.ts";
 import type { ShutdownStep } from "#workloads/platform/index.ts";
 import { exposeExpiry } from "#workloads/platform/tls/index.ts";
 
+import type { Time } from "../base/timers.ts";
 import { nodeTime, nodeTimers } from "../base/timers.ts";
 import type { DeliveryRoutes } from "../events/deliver.ts";
 import { gatewayInvoker } from "../events/deliver.ts";
@@ -51,6 +52,8 @@ export interface OdgmOptions {
   readonly callers?: Callers;
   /** Standalone: also serves the link, without TLS on a free port of loopback. */
   readonly hasLoopbackLink?: boolean;
+  /** Replaces the time by which unused files are deleted, which takes days. */
+  readonly cleanupTime?: Time;
   /** A commit or sync failed: end the process at once, nothing more may be answered. */
   readonly onStoreFailure: (cause: unknown) => void;
 }
@@ -82,7 +85,7 @@ const DRAIN_MS = 5000;
 
 /** Starts everything or throws; then nothing is left running but what the process' end clears. */
 export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
-  const { config, log } = options;
+  const { config, log, cleanupTime = nodeTime } = options;
   for (const name of config.notServed) log.warn("setting without effect", { name });
   const { member, metrics, tls, fixed } = await startMember(options);
   observeMember(metrics, member);
@@ -104,7 +107,8 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
     specOf: (cls) => member.collections.find(({ name }) => name === cls)?.spec,
     call: (...one) => context.calls.handle(...one),
   });
-  const calls: Calls = new Calls(member, config, { functions, inner, events, callers, log });
+  const host = { functions, inner, events, callers, log, cleanupTime };
+  const calls: Calls = new Calls(member, config, host);
   const context = { calls, metrics, callers };
   const servers = await startServers(options, { member, context, tls, fixed });
   fixed?.member.start();

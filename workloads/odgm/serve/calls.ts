@@ -13,10 +13,12 @@ import { isTracing } from "#workloads/platform/tracing/index.ts";
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
 import { decodeSessionRequest, identityOf, tokenOf } from "../base/request-identity.ts";
+import type { Time } from "../base/timers.ts";
 import { nodeTime } from "../base/timers.ts";
 import { answerDeadLetters } from "../events/dead-letters.ts";
 import { answerEvent } from "../events/function-ends.ts";
 import { Invoker } from "../events/invoker.ts";
+import { FileSecrets } from "../files/secrets.ts";
 import type { Callers, CallingHost } from "../invoke/function-call.ts";
 import { callerIn } from "../invoke/function-call.ts";
 import type { InvokeSettings } from "../invoke/invocations.ts";
@@ -38,7 +40,7 @@ import { withClassRules, hiddenFromCaller } from "./class-state.ts";
 import type { DecodeSettings, ObjectRead } from "./decode.ts";
 import { decodeObjectList, decodeRead, decodeWrite } from "./decode.ts";
 import { admit, checkOutsideWrite } from "./door.ts";
-import { FileSecrets } from "./file-secrets.ts";
+import { cleanUpFiles } from "./file-cleanup.ts";
 import type { FileHost } from "./files.ts";
 import { answerFile, checkFileWrite } from "./files.ts";
 import { answerLookup } from "./invocation-lookup.ts";
@@ -57,6 +59,12 @@ interface LocalWork {
   readonly shard: Shard;
 }
 
+interface CallParts extends Omit<CallingHost, "member" | "data"> {
+  readonly log: Logger;
+  /** The time by which unused files are deleted. */
+  readonly cleanupTime: Time;
+}
+
 /** Answers calls for one member. */
 export class Calls {
   readonly #member: Member;
@@ -66,6 +74,7 @@ export class Calls {
   readonly #callers: Callers | undefined;
   readonly #polls: VersionPolls;
   readonly #files: FileHost;
+  readonly #stopCleanup: () => void;
   readonly #waits = new RetryWaits();
   /** For calls that this member makes by itself. */
   readonly invoker: Invoker;
@@ -73,7 +82,7 @@ export class Calls {
   constructor(
     member: Member,
     settings: InvokeSettings & { readonly fileSecretsDir: string | undefined },
-    { log, ...parts }: Omit<CallingHost, "member" | "data"> & { readonly log: Logger },
+    { log, cleanupTime, ...parts }: CallParts,
   ) {
     this.#member = member;
     this.#settings = settings;
@@ -84,6 +93,7 @@ export class Calls {
     this.#polls = new VersionPolls(member, settings, nodeTime);
     const secrets = new FileSecrets(settings.fileSecretsDir);
     this.#files = { member, settings, secrets, callers: parts.callers, read: this.#read };
+    this.#stopCleanup = cleanUpFiles({ ...this.#files, data, log, time: cleanupTime });
     this.invoker = new Invoker(
       data,
       (cls) => member.collections.find(({ name }) => name === cls)?.spec.shardType !== "Mst",
@@ -94,6 +104,7 @@ export class Calls {
   close(): void {
     this.#waits.close();
     this.#polls.close();
+    this.#stopCleanup();
     this.#invocations.close();
   }
 

@@ -39,14 +39,14 @@ import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
 import type { NameSettings } from "../base/request-checks.ts";
 import { checkedId } from "../base/request-checks.ts";
+import type { FileSecrets } from "../files/secrets.ts";
+import { signedUrlOf } from "../files/urls.ts";
 import type { Callers } from "../invoke/function-call.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
 import type { ObjectView } from "../shards/shard.ts";
 import { classState, hiddenFromCaller, refuseHidden } from "./class-state.ts";
-import type { FileSecrets } from "./file-secrets.ts";
-import { signedUrlOf } from "./file-urls.ts";
 
 /** What signing needs of its member. */
 export interface FileHost {

@@ -5,12 +5,14 @@ import { FILE_URL_SECONDS } from "#api/workload/files.ts";
 import { presign } from "#workloads/core/s3/protocol/index.ts";
 import { signingHashes } from "#workloads/platform/hash/signing.ts";
 
-import type { AccessKeys } from "./file-secrets.ts";
+import type { AccessKeys } from "./secrets.ts";
 
 /** One request to the bucket. */
 export interface BucketRequest {
-  readonly method: "GET" | "PUT";
+  readonly method: "GET" | "PUT" | "DELETE";
+  /** Empty for the bucket itself. */
   readonly key: string;
+  readonly query?: Readonly<Record<string, string>>;
   /** They are signed, so the request must have them. */
   readonly headers: Readonly<Record<string, string>>;
   readonly nowMs: number;
@@ -19,7 +21,7 @@ export interface BucketRequest {
 /** The URL with which anyone can make this request for {@link FILE_URL_SECONDS}. */
 export function signedUrlOf(store: FileStore, keys: AccessKeys, request: BucketRequest): string {
   const { bucket, region = DEFAULT_S3_REGION } = store;
-  const { method, key, headers, nowMs } = request;
+  const { method, key, query = {}, headers, nowMs } = request;
   // The parser drops a default port, as every client does in its Host header.
   const { protocol, host } = new URL(store.endpoint ?? `https://s3.${region}.amazonaws.com`);
   const place =
@@ -28,7 +30,7 @@ export function signedUrlOf(store: FileStore, keys: AccessKeys, request: BucketR
       : { origin: `${protocol}//${host}`, path: `/${bucket}/${key}` };
   const expiresSeconds = FILE_URL_SECONDS;
   return presign(
-    { method, ...place, headers, region, ...keys, nowMs, expiresSeconds },
+    { method, ...place, query, headers, region, ...keys, nowMs, expiresSeconds },
     signingHashes,
   );
 }

@@ -1,0 +1,79 @@
+// The three requests with which unused blobs are cleared away. They are sent to presigned URLs, so
+// a data pod needs no S3 client for them.
+import type { FileStore } from "#api/oaas/v1alpha1/index.ts";
+
+import type { AccessKeys } from "./secrets.ts";
+import type { BucketRequest } from "./urls.ts";
+import { signedUrlOf } from "./urls.ts";
+
+/** The keys of a bucket below one prefix, which they are named without. All methods may throw. */
+export interface BlobFolder {
+  /** The keys that begin with `start`, in byte order. */
+  list(start: string): AsyncIterable<string>;
+  /** Creates an empty object. */
+  touch(key: string): Promise<void>;
+  /** Succeeds also if there is no such object. */
+  remove(key: string): Promise<void>;
+}
+
+/** Where the folder is, and what ends its requests early. */
+export interface FolderPlace {
+  readonly store: FileStore;
+  readonly prefix: string;
+  readonly keys: () => AccessKeys;
+  readonly signal: AbortSignal;
+}
+
+const REQUEST_MS = 60_000;
+/** A page has 1,000 keys of at most 1,024 bytes. */
+const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
+
+/** The folder in the bucket of a class. */
+export function blobFolderOf(place: FolderPlace): BlobFolder {
+  const { prefix } = place;
+  return {
+    async *list(start) {
+      for (let token: string | undefined = ""; token !== undefined;) {
+        const query: Record<string, string> = { "list-type": "2", prefix: prefix + start };
+        if (token !== "") query["continuation-token"] = token;
+        const page = await send(place, { method: "GET", key: "", query });
+        if (!page.includes("<ListBucketResult")) throw new Error("the bucket has sent no listing");
+        for (const key of textsOf(page, "Key")) {
+          if (key.startsWith(prefix + start)) yield key.slice(prefix.length);
+        }
+        const [next] = textsOf(page, "NextContinuationToken");
+        token = next === "" || next === token ? undefined : next;
+      }
+    },
+    touch: async (key) => void (await send(place, { method: "PUT", key: prefix + key })),
+    remove: async (key) => void (await send(place, { method: "DELETE", key: prefix + key })),
+  };
+}
+
+/** Entities stay as they are: neither the keys that matter here nor tokens contain any. */
+function textsOf(xml: string, element: string): readonly string[] {
+  const pattern = new RegExp(`<${element}>([^<]*)</${element}>`, "g");
+  return [...xml.matchAll(pattern)].map(([, text = ""]) => text);
+}
+
+async function send(
+  { store, keys, signal }: FolderPlace,
+  request: Pick<BucketRequest, "method" | "key" | "query">,
+): Promise<string> {
+  const { method } = request;
+  const url = signedUrlOf(store, keys(), { ...request, headers: {}, nowMs: Date.now() });
+  const limited = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_MS)]);
+  const response = await fetch(url, { method, redirect: "error", signal: limited });
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
+    bytes += chunk.byteLength;
+    if (bytes > ANSWER_BYTES_MAX) throw new Error("the answer of the bucket is too long");
+    chunks.push(chunk);
+  }
+  const text = Buffer.concat(chunks).toString();
+  if (response.ok) return text;
+  const [code = ""] = textsOf(text, "Code");
+  const answer = `${response.status} ${code.slice(0, 64)}`.trimEnd();
+  throw new Error(`bucket ${store.bucket} has answered ${method} with ${answer}`);
+}

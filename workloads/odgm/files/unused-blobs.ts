@@ -1,0 +1,84 @@
+// Deletes the blobs that no entry names any more. Backups may still name them, so a blob goes only
+// after two complete scans, far apart, have found no reference. The first scan leaves a mark in the
+// bucket, an empty object that is listed directly after the blob:
+//
+//   NAME.unused1-SECONDS     SECONDS since 1970, when that scan had ended
+//
+// A scan is no snapshot. That is safe because a name cannot be written to an entry once it is an
+// hour old, and younger blobs are left alone. A restore can bring a name back; the next scan then
+// removes the mark.
+import { parseBlobName } from "#api/workload/files.ts";
+
+import type { BlobFolder } from "./bucket.ts";
+
+/** A complete scan of a collection. */
+export interface Scan {
+  readonly startedAtMs: number;
+  readonly endedAtMs: number;
+  /** How many objects it has seen. */
+  readonly objects: number;
+  /** Whether an entry names the blob. It may be true for a blob that none names. */
+  readonly isUsed: (name: string) => boolean;
+}
+
+/** Whose blobs are cleared away, and how long after their mark. */
+export interface Retention {
+  /** The owner part of their names. The blobs of other collections are never touched. */
+  readonly owner: string;
+  readonly keptMs: number;
+}
+
+/** What one pass has done. */
+export interface Cleared {
+  marked: number;
+  deleted: number;
+}
+
+/** Far more than the hour in which a name can be written, and than clocks differ. */
+const YOUNG_MS = 86_400_000;
+const MARK = /^(.+)\.unused1-(\d{1,12})$/;
+
+/** One pass over the folder. Throws what the folder throws; it can be repeated at any point. */
+export async function clearUnused(
+  folder: BlobFolder,
+  scan: Scan,
+  { owner, keptMs }: Retention,
+): Promise<Cleared> {
+  const cleared = { marked: 0, deleted: 0 };
+  // A collection without objects may be waiting for its restore.
+  if (scan.objects === 0) return cleared;
+  for await (const { name, marks } of blobsOf(folder, owner)) {
+    const isYoung = (parseBlobName(name)?.issuedAtMs ?? Infinity) > scan.startedAtMs - YOUNG_MS;
+    const isKept = isYoung || scan.isUsed(name);
+    if (!isKept && marks.length === 0) {
+      await folder.touch(`${name}.unused1-${Math.ceil(scan.endedAtMs / 1000)}`);
+      cleared.marked += 1;
+    }
+    const isDue = marks.length > 0 && marks.every(({ atMs }) => atMs + keptMs <= scan.startedAtMs);
+    if (!isKept && !isDue) continue;
+    if (!isKept) {
+      await folder.remove(name);
+      cleared.deleted += 1;
+    }
+    for (const { key } of marks) await folder.remove(key);
+  }
+  return cleared;
+}
+
+interface Blob {
+  readonly name: string;
+  readonly marks: { readonly key: string; readonly atMs: number }[];
+}
+
+/** The owner's blobs with their marks; also marks whose blob is gone. Other keys are skipped. */
+async function* blobsOf(folder: BlobFolder, owner: string): AsyncGenerator<Blob> {
+  let blob: Blob | undefined;
+  for await (const key of folder.list(`f1-${owner}-`)) {
+    const [, name = key, seconds] = MARK.exec(key) ?? [];
+    if (parseBlobName(name)?.owner !== owner) continue;
+    if (blob !== undefined && blob.name !== name) yield blob;
+    if (blob?.name !== name) blob = { name, marks: [] };
+    if (seconds !== undefined) blob.marks.push({ key, atMs: Number(seconds) * 1000 });
+  }
+  if (blob !== undefined) yield blob;
+}

@@ -1,0 +1,106 @@
+// Clears away the unused blobs of each class that asks for it (`files.deleteUnusedAfterDays`), once
+// a day. The leader of partition 0 does it. Two members that do it at once only repeat each other.
+import type { CancelTimer, Logger } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
+import type { Method } from "#api/gen/oaas-stream_pb.ts";
+import { blobPrefixOf } from "#api/workload/files.ts";
+import { CALLER_HEADER, NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
+import { blobOwnerOf } from "#workloads/core/grid/entries/index.ts";
+
+import type { Time } from "../base/timers.ts";
+import { blobFolderOf } from "../files/bucket.ts";
+import { scanReferences } from "../files/references.ts";
+import type { FileSecrets } from "../files/secrets.ts";
+import { clearUnused } from "../files/unused-blobs.ts";
+import type { CallingHost } from "../invoke/function-call.ts";
+import type { ServedCollection } from "../member/collection.ts";
+import { classState } from "./class-state.ts";
+
+/** What the cleanup works with. */
+export interface CleanupHost extends Pick<CallingHost, "member" | "data" | "callers"> {
+  readonly secrets: FileSecrets;
+  readonly time: Time;
+  readonly log: Logger;
+}
+
+const DAY_MS = 86_400_000;
+/** How often it is checked whether a class is due. A failed pass is repeated after this time. */
+const LOOK_MS = 3_600_000;
+const READ_MS = 30_000;
+const STRONG = { ...NO_DEMAND, strong: true };
+
+/** Runs until the returned function is called. */
+export function cleanUpFiles(host: CleanupHost): () => void {
+  const { member, time, log } = host;
+  const closing = new AbortController();
+  const lastPassMs = new Map<string, number>();
+  let stop: CancelTimer;
+  const look = async (): Promise<void> => {
+    for (const collection of member.collections) {
+      const { name: cls } = collection;
+      const nowMs = time.clock.nowMs();
+      if (nowMs < (lastPassMs.get(cls) ?? -Infinity) + DAY_MS) continue;
+      try {
+        if (await cleanUp(host, collection, closing.signal)) lastPassMs.set(cls, nowMs);
+      } catch (cause: unknown) {
+        if (closing.signal.aborted) return;
+        log.warn("unused files are not deleted", { collection: cls, error: errorReasons(cause) });
+      }
+    }
+    if (!closing.signal.aborted) stop = time.timers.schedule(LOOK_MS, () => void look());
+  };
+  stop = time.timers.schedule(LOOK_MS, () => void look());
+  return () => {
+    closing.abort();
+    stop();
+  };
+}
+
+/** False if this member has nothing to do for the class. */
+async function cleanUp(
+  host: CleanupHost,
+  collection: ServedCollection,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { name: cls, spec, isHashed, owners } = collection;
+  const { files: store, types } = classState(spec) ?? {};
+  const [first] = owners;
+  const isLeader = first?.kind === "local" && first.shard.lead.kind === "here";
+  if (store?.deleteUnusedAfterDays === undefined || !isLeader) return false;
+  if (spec.disabled || spec.resting) return false;
+  const owner = blobOwnerOf(host.member.founder);
+  const scanned = {
+    cls,
+    partitions: isHashed ? [0] : [...owners.keys()],
+    keys: [...(types ?? [])].flatMap(([key, type]) => (type === "File" ? [key] : [])),
+    read: (method: Method, request: Uint8Array) => read(host, cls, { method, request }, signal),
+  };
+  const scan = await scanReferences(scanned, host.time.clock);
+  const keys = () => host.secrets.keysOf(store.secretRef.name);
+  const folder = blobFolderOf({ store, prefix: blobPrefixOf(store, cls), keys, signal });
+  const keptMs = store.deleteUnusedAfterDays * DAY_MS;
+  const cleared = await clearUnused(folder, scan, { owner, keptMs });
+  host.log.info("unused files", { collection: cls, objects: scan.objects, ...cleared });
+  return true;
+}
+
+/** The credential of the class opens its Private entries. */
+function read(
+  { data, callers }: CleanupHost,
+  cls: string,
+  asked: { readonly method: Method; readonly request: Uint8Array },
+  signal: AbortSignal,
+): Promise<readonly Uint8Array[]> {
+  signal.throwIfAborted();
+  const headers = callers === undefined ? {} : { [CALLER_HEADER]: callers.issue(cls) };
+  const own = { forwarded: false, isFromMember: false, isOwn: true };
+  const call = { ...asked, ...own, headers, demand: STRONG, timeoutMs: READ_MS };
+  let timer: NodeJS.Timeout | undefined;
+  return new Promise<readonly Uint8Array[]>((ok, fail) => {
+    const cancel = data(call, { ok, fail });
+    timer = setTimeout(() => {
+      fail(new Error(`a read has not been answered within ${READ_MS} ms`));
+      cancel?.();
+    }, READ_MS).unref();
+  }).finally(() => clearTimeout(timer));
+}
