@@ -33,9 +33,11 @@ import type {
   ObjectState,
 } from "../object-client.ts";
 import { FailedCall, OaaSError } from "./errors.ts";
+import { GridFiles } from "./grid-files.ts";
 import type { ObjectRef } from "./object-ref.ts";
 import { decodePayload, encodeArgument } from "./payloads.ts";
 import { TargetProbe } from "./target-probe.ts";
+import type { Upload, UploadWish } from "./upload.ts";
 import { isPlainObject } from "./values.ts";
 import { Warnings } from "./warnings.ts";
 import type { HostWorld, LogLevel, ReadOptions } from "./world.ts";
@@ -80,6 +82,7 @@ export class GridWorld implements HostWorld {
   readonly #others: ObjectClient;
   readonly #functions: GrpcClient<typeof OprcFunction>;
   readonly #steps: GrpcClient<typeof Steps>;
+  readonly #files: GridFiles;
   readonly #probe: TargetProbe;
   readonly #warnings = new Warnings();
 
@@ -91,6 +94,7 @@ export class GridWorld implements HostWorld {
     this.#others = new ObjectClient({ address: gateway, headers });
     this.#functions = createGrpcClient(OprcFunction, { address: gateway });
     this.#steps = createGrpcClient(Steps, { address: dataService });
+    this.#files = new GridFiles(dataService);
     this.#probe = new TargetProbe(this.#functions, (ref, call) =>
       this.#of(ref).getValue(scope(ref), PROBED_ENTRY, call),
     );
@@ -116,7 +120,7 @@ export class GridWorld implements HostWorld {
   async listSteps(ref: ObjectRef, callId: string): Promise<ReadonlyMap<string, Uint8Array>> {
     const request = create(ListStepsRequestSchema, callScope(ref, callId));
     const { steps } = await withRetries(() =>
-      this.#steps.listSteps(request, stepOptions()).catch(throwAsObjectError),
+      this.#steps.listSteps(request, ownOptions()).catch(throwAsObjectError),
     );
     return new Map(steps.map(({ name, result }) => [name, result]));
   }
@@ -130,8 +134,16 @@ export class GridWorld implements HostWorld {
     const step = { name, result };
     const request = create(RecordStepRequestSchema, { ...callScope(ref, callId), step });
     await withRetries(() =>
-      this.#steps.recordStep(request, stepOptions()).catch(throwAsObjectError),
+      this.#steps.recordStep(request, ownOptions()).catch(throwAsObjectError),
     );
+  }
+
+  signUpload(ref: ObjectRef, key: string, wish: UploadWish): Promise<Upload> {
+    return withRetries(() => this.#files.signUpload(ref, key, wish, ownOptions()));
+  }
+
+  signDownload(ref: ObjectRef, key: string, name: string): Promise<string | undefined> {
+    return withRetries(() => this.#files.signDownload(ref, key, name, ownOptions()));
   }
 
   /**
@@ -232,6 +244,7 @@ export class GridWorld implements HostWorld {
     this.#others.close();
     this.#functions.close();
     this.#steps.close();
+    this.#files.close();
   }
 
   #of(ref: ObjectRef): ObjectClient {
@@ -260,7 +273,7 @@ async function withRetries<T>(call: () => Promise<T>): Promise<T> {
   }
 }
 
-function stepOptions(): ClientCallOptions {
+function ownOptions(): ClientCallOptions {
   return { headers: handedOn(), timeoutMs: inTime().timeoutMs ?? CALL_MS };
 }
 

@@ -34,11 +34,13 @@ import type { ObjectClass } from "./host.ts";
 import { Later } from "./later.ts";
 import type { DurableRun } from "./memory-durable.ts";
 import { MemoryDurableCall } from "./memory-durable.ts";
+import { memoryUpload, memoryUrl } from "./memory-files.ts";
 import { MemoryObjects } from "./memory-objects.ts";
 import { ObjectProxy } from "./oaas-object.ts";
 import { ObjectRef } from "./object-ref.ts";
 import { decodePayload, encodeArgument } from "./payloads.ts";
 import { withShiftedDate } from "./shifted-date.ts";
+import type { Upload, UploadWish } from "./upload.ts";
 import { classWarnings, Warnings } from "./warnings.ts";
 import type { HostWorld, LogLevel, ReadOptions, World } from "./world.ts";
 
@@ -138,6 +140,8 @@ export class TestWorld implements HostWorld {
       invoke: (ref, method, payload) => acting.run(actor, () => this.invoke(ref, method, payload)),
       send: (ref, method, payload) => acting.run(actor, () => this.send(ref, method, payload)),
       refusalOf: (ref, method) => this.refusalOf(ref, method),
+      signUpload: (ref, key, wish) => this.signUpload(ref, key, wish),
+      signDownload: (ref, key, name) => this.signDownload(ref, key, name),
       log: (level, message, ref) => this.log(level, message, ref),
       warn: (message, ref) => this.warn(message, ref),
     };
@@ -175,6 +179,14 @@ export class TestWorld implements HostWorld {
   recordStep(_ref: ObjectRef, callId: string, name: string, result: Uint8Array): Promise<void> {
     this.#durable.get(callId)?.steps.set(name, result);
     return Promise.resolve();
+  }
+
+  signUpload(ref: ObjectRef, key: string, wish: UploadWish): Promise<Upload> {
+    return Promise.resolve(memoryUpload(ref, key, wish));
+  }
+
+  signDownload(ref: ObjectRef, key: string, name: string): Promise<string | undefined> {
+    return Promise.resolve(memoryUrl(ref, key, name));
   }
 
   async send(ref: ObjectRef, method: string, payload: unknown): Promise<void> {

@@ -49,6 +49,10 @@ export function methodWorld(what: MethodCall, own: Own, trace: Trace): World {
       }
     }),
     send: changing((ref, name, payload) => world.send(ref, name, payload)),
+    signUpload: reading((ref, key, wish) => trace.waits.track(world.signUpload(ref, key, wish))),
+    signDownload: reading((ref, key, name) =>
+      trace.waits.track(world.signDownload(ref, key, name)),
+    ),
     refusalOf: (ref, name) => world.refusalOf(ref, name),
     log: (level, message, ref) => world.log(level, message, ref),
     warn: (message, ref) => world.warn(message, ref),

@@ -3,6 +3,8 @@ import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 
 import type { Caller } from "../caller.ts";
 import { OaaSError } from "./errors.ts";
+import type { Files } from "./files.ts";
+import { filesOf } from "./files.ts";
 import type { Later, When } from "./later.ts";
 import { ObjectRef } from "./object-ref.ts";
 import { readFields, readKeys } from "./proxy-reads.ts";
@@ -54,13 +56,13 @@ type Key<Name extends string> = `${Name}${string}` & `${string}${Name}`;
 function defineReplaceable(
   prototype: object,
   name: string,
-  read: (binding: Binding) => unknown,
+  read: (binding: Binding, object: object) => unknown,
 ): void {
   Object.defineProperty(prototype, name, {
     configurable: true,
     get(this: object): unknown {
       const binding = bindings.get(this);
-      return binding === undefined ? undefined : read(binding);
+      return binding === undefined ? undefined : read(binding, this);
     },
     set(this: object, value: unknown): void {
       const field = { value, writable: true, enumerable: true, configurable: true };
@@ -104,11 +106,19 @@ export class OaaSObject {
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- subclasses may redeclare it
   readonly [name: Key<"callId">]: [this] extends [unknown] ? any : string;
 
+  /**
+   * `this.files`: uploads and URLs for the fields that are declared as keys of type File. A subclass
+   * may have its own `files`, as with `caller`.
+   */
+  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- subclasses may redeclare it
+  readonly [name: Key<"files">]: [this] extends [unknown] ? any : Files;
+
   static {
     const { prototype } = this;
     defineReplaceable(prototype, "caller", ({ caller }) => caller());
     defineReplaceable(prototype, "step", ({ step }) => step);
     defineReplaceable(prototype, "callId", (binding) => (binding.callId ??= crypto.randomUUID()));
+    defineReplaceable(prototype, "files", ({ ref, world }, object) => filesOf(object, ref, world));
   }
 
   /** The name of this object. */

@@ -1,6 +1,7 @@
 // What an object reaches beyond itself. The grid implements it in the cluster, memory in tests.
 import type { Batch, EntryPage, EntryRange, EntryState, ObjectState } from "../object-client.ts";
 import type { ObjectRef } from "./object-ref.ts";
+import type { Upload, UploadWish } from "./upload.ts";
 
 /** Levels of a log line. */
 export type LogLevel = "debug" | "info" | "warn" | "error";
@@ -37,6 +38,10 @@ export interface World {
    * Without a method only the id is checked.
    */
   refusalOf(ref: ObjectRef, method: string | undefined): Promise<string | undefined>;
+  /** A new blob for a File entry of the own class. Throws OaaSError if the wish is refused. */
+  signUpload(ref: ObjectRef, key: string, wish: UploadWish): Promise<Upload>;
+  /** The URL of a blob of the own class; undefined if the name is not of this entry. */
+  signDownload(ref: ObjectRef, key: string, name: string): Promise<string | undefined>;
   log(level: LogLevel, message: string, ref: ObjectRef): void;
   /** Logs a warning, unless the same one was logged for this class. */
   warn(message: string, ref: ObjectRef): void;

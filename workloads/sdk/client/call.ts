@@ -45,6 +45,18 @@ export async function call(
   return resultOf(outcome.response, outcome.body);
 }
 
+/** The body of the answer to any other request, which is retried in the same way. */
+export async function exchange(
+  gateway: Gateway,
+  request: GatewayRequest,
+  signal: AbortSignal | undefined,
+): Promise<string> {
+  const key = request.method === "GET" ? undefined : randomKey();
+  const outcome = await withRetries(gateway, withKey(request, key), signal);
+  if (outcome.kind === "fault") throw new CallError(outcome.fault);
+  return outcome.body;
+}
+
 async function withRetries(
   gateway: Gateway,
   request: GatewayRequest,

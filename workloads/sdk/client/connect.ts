@@ -1,5 +1,7 @@
 // The proxies through which a program calls and watches objects.
 import { call } from "./call.ts";
+import type { RemoteFiles } from "./files.ts";
+import { remoteFilesOf } from "./files.ts";
 import type { ConnectOptions } from "./gateway.ts";
 import { Gateway, requestOf, segment } from "./gateway.ts";
 import type { CallOptions, Remote, Untyped, Watched, WatchOptions } from "./remote.ts";
@@ -60,6 +62,14 @@ export function watch<R extends object>(object: R): Watched<R> {
     const request = requestOf(`${path}/watches/${segment(name, "method")}`, name, argument);
     return follow(gateway, request, options?.signal);
   }) as Watched<R>;
+}
+
+/** The File entries of an object: `await files(profile).put("picture", blob)`. */
+export function files(object: object): RemoteFiles {
+  const address = objects.get(object);
+  if (address === undefined)
+    throw new TypeError("files takes what connect(...).object(...) returns");
+  return remoteFilesOf(address.gateway, address.path);
 }
 
 function remoteOf({ gateway, cls, path }: Address): object {

@@ -20,7 +20,7 @@ export interface ConnectOptions {
 
 /** One HTTP request. */
 export interface GatewayRequest {
-  readonly method: "GET" | "POST";
+  readonly method: "GET" | "POST" | "PUT";
   /** Begins with "/api/". */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
@@ -49,6 +49,11 @@ export class Gateway {
     this.retryMs = options.retryMs ?? RETRY_MS;
     this.canRenew = typeof options.token === "function";
     this.#options = options;
+  }
+
+  /** What replaces the global `fetch`, if anything. */
+  get fetch(): typeof fetch | undefined {
+    return this.#options.fetch;
   }
 
   /** The base path of a class. */

@@ -1,7 +1,10 @@
 // What programs and web pages import as "oaas/client". It needs only `fetch`.
-export { connect, watch } from "./connect.ts";
+export { connect, files, watch } from "./connect.ts";
 export type { Client, ObjectOptions } from "./connect.ts";
 export { CallError } from "./errors.ts";
 export type { Issue } from "./errors.ts";
+export { upload } from "./files.ts";
+export type { FileOptions, RemoteFiles, UploadOptions } from "./files.ts";
+export type { Upload } from "../classes/upload.ts";
 export type { ConnectOptions } from "./gateway.ts";
 export type { CallOptions, Remote, Watched, WatchOptions } from "./remote.ts";

@@ -1,0 +1,95 @@
+// Uploads to the bucket of a class, and the File entries of an object.
+import type { Upload } from "../classes/upload.ts";
+import { exchange } from "./call.ts";
+import { CallError } from "./errors.ts";
+import type { Gateway } from "./gateway.ts";
+import { segment } from "./gateway.ts";
+import { pause } from "./pause.ts";
+
+/** Settings of a request for a file. */
+export interface FileOptions {
+  /** Stops the request and rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Settings of an upload. */
+export interface UploadOptions extends FileOptions {
+  /** Replaces the global `fetch`. */
+  readonly fetch?: typeof fetch | undefined;
+}
+
+/** The entries of type File of one object. All methods reject with a {@link CallError}. */
+export interface RemoteFiles {
+  /** Uploads a file and sets the entry to it. Needs `allow.write`. */
+  put(key: string, file: Blob, options?: FileOptions): Promise<void>;
+  /** A URL that reads the file for 15 minutes; undefined if there is none. Needs `allow.read`. */
+  url(key: string, options?: FileOptions): Promise<string | undefined>;
+  /** Sets the entry to null. Needs `allow.write`. */
+  remove(key: string, options?: FileOptions): Promise<void>;
+}
+
+const ATTEMPTS_MAX = 4;
+
+/**
+ * Sends a file to the bucket, and resolves to its name. Passing faults are retried. Rejects with a
+ * {@link CallError} whose code is NETWORK or UPLOAD_REFUSED.
+ */
+export async function upload(to: Upload, file: Blob, options: UploadOptions = {}): Promise<string> {
+  const { signal, fetch: send = fetch } = options;
+  const request = { method: "PUT", headers: to.headers, body: file, signal: signal ?? null };
+  for (let attempts = 1; ; attempts += 1) {
+    let error: CallError;
+    try {
+      const response = await send(to.url, request);
+      const body = await response.text();
+      // The blob exists, so an earlier attempt has stored it and its answer was lost.
+      if (response.ok || (response.status === 412 && attempts > 1)) return to.name;
+      error = refusalOf(response.status, body);
+    } catch (cause: unknown) {
+      signal?.throwIfAborted();
+      const advice = "check files.endpoint and, for a web page, the CORS rules of the bucket";
+      const message = `${new URL(to.url).origin} has not answered the upload; ${advice}`;
+      error = new CallError({ status: 0, code: "NETWORK", message, cause });
+    }
+    // S3 answers 409 while another attempt is being written.
+    const isPassing = error.status === 0 || error.status === 409 || error.status >= 500;
+    if (!isPassing || attempts === ATTEMPTS_MAX) throw error;
+    await pause(attempts, undefined, signal);
+  }
+}
+
+function refusalOf(status: number, body: string): CallError {
+  const code = /<Code>(\w{1,64})<\/Code>/.exec(body)?.[1] ?? "";
+  const message = `the bucket has refused the upload: ${status} ${code}`.trimEnd();
+  return new CallError({ status, code: "UPLOAD_REFUSED", message });
+}
+
+/** The files of the object at `path`. */
+export function remoteFilesOf(gateway: Gateway, path: string): RemoteFiles {
+  const pathOf = (part: string, key: string): string => `${path}/${part}/${segment(key, "key")}`;
+  const set = async (key: string, name: string | null, signal?: AbortSignal): Promise<void> => {
+    const headers = { "content-type": "application/octet-stream" };
+    const body = JSON.stringify(name);
+    await exchange(gateway, { method: "PUT", path: pathOf("entries", key), headers, body }, signal);
+  };
+  return {
+    put: async (key, file, { signal } = {}) => {
+      const headers = { "content-type": "application/json" };
+      const body = JSON.stringify({ size: file.size, content_type: file.type });
+      const request = { method: "POST", path: pathOf("files", key), headers, body } as const;
+      const to = JSON.parse(await exchange(gateway, request, signal)) as Upload;
+      await set(key, await upload(to, file, { signal, fetch: gateway.fetch }), signal);
+    },
+    url: async (key, { signal } = {}) => {
+      const at = `${pathOf("files", key)}?redirect=false`;
+      try {
+        const answer = await exchange(gateway, { method: "GET", path: at, headers: {} }, signal);
+        return (JSON.parse(answer) as { readonly url: string }).url;
+      } catch (cause: unknown) {
+        if (cause instanceof CallError && cause.code === "NO_ENTRY") return undefined;
+        throw cause;
+      }
+    },
+    remove: (key, { signal } = {}) => set(key, null, signal),
+  };
+}
