@@ -1,0 +1,61 @@
+// The bucket and key that a request names, in path style or virtual-hosted, and a copy's source.
+import { utf8Encode } from "#api/base/index.ts";
+
+import type { Refusal } from "./refusal.ts";
+import { isRefusal, refuse } from "./refusal.ts";
+import type { RequestHead } from "./target.ts";
+import { uriDecode } from "./target.ts";
+
+/** The longest key, prefix or marker, in bytes of UTF-8. */
+export const KEY_BYTES_MAX = 1024;
+
+/** The key is empty for a bucket, and both are empty for the service. */
+export interface Address {
+  readonly bucket: string;
+  readonly key: string;
+}
+
+const BUCKET_NAME = /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
+
+/** A request to BUCKET.DOMAIN is virtual-hosted; the longest of `domains` that fits counts. */
+export function parseAddress(head: RequestHead, domains: readonly string[]): Address | Refusal {
+  const host = (head.headers.get("host") ?? "").toLowerCase().replace(/:\d+$/, "");
+  const [domain] = domains
+    .filter((each) => host === each || host.endsWith(`.${each}`))
+    .sort((left, right) => right.length - left.length);
+  if (domain !== undefined && domain !== host) {
+    return checked(host.slice(0, -domain.length - 1), head.path.slice(1));
+  }
+  return head.path === "/" ? { bucket: "", key: "" } : split(head.path.slice(1));
+}
+
+/** The value of x-amz-copy-source: `[/]BUCKET/KEY[?versionId=null]`, percent-encoded. */
+export function parseCopySource(value: string): Address | Refusal {
+  const encoded = value.replace(/\?versionId=null$/, "");
+  if (encoded.includes("?")) {
+    return refuse("NotImplemented", "x-amz-copy-source may name no version but null.");
+  }
+  const path = uriDecode(encoded);
+  const source = path === undefined ? undefined : split(path.replace(/^\//, ""));
+  if (isRefusal(source) || (source !== undefined && source.key !== "")) return source;
+  return refuse("InvalidArgument", "x-amz-copy-source must be BUCKET/KEY, percent-encoded.");
+}
+
+/** Undefined if `key` is short enough; `name` says where it stands in the request. */
+export function checkKeyLength(key: string, name: string): Refusal | undefined {
+  if (key.length * 3 <= KEY_BYTES_MAX || utf8Encode(key).length <= KEY_BYTES_MAX) return undefined;
+  return refuse("KeyTooLongError", `${name} may have at most ${KEY_BYTES_MAX} bytes of UTF-8.`);
+}
+
+function split(path: string): Address | Refusal {
+  const slash = path.indexOf("/");
+  return slash < 0 ? checked(path, "") : checked(path.slice(0, slash), path.slice(slash + 1));
+}
+
+function checked(bucket: string, key: string): Address | Refusal {
+  if (BUCKET_NAME.test(bucket)) return checkKeyLength(key, "A key") ?? { bucket, key };
+  return refuse(
+    "InvalidBucketName",
+    "A bucket's name has 3 to 63 lower-case letters, digits, dots and hyphens.",
+  );
+}

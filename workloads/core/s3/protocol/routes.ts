@@ -1,0 +1,81 @@
+// The operation that a request asks for. Query parameters are matched against a list for each
+// operation, so that `PUT /bucket/key?tagging` can never overwrite the object with its tags.
+import type { Address } from "./address.ts";
+import type { Refusal } from "./refusal.ts";
+import { refuse } from "./refusal.ts";
+import type { RequestHead } from "./target.ts";
+
+const LISTING = ["prefix", "delimiter", "encoding-type"];
+const LISTING_V2 = [...LISTING, "max-keys", "continuation-token", "start-after", "fetch-owner"];
+const VERSIONS = [...LISTING, "max-keys", "key-marker", "version-id-marker"];
+const UPLOADS = [...LISTING, "max-uploads", "key-marker", "upload-id-marker"];
+const BUCKETS = ["prefix", "max-buckets", "continuation-token", "bucket-region"];
+
+/** Headers that are stored with an object. A read overrides each with `response-NAME`. */
+export const CONTENT_HEADERS = [
+  "cache-control",
+  "content-disposition",
+  "content-encoding",
+  "content-language",
+  "content-type",
+  "expires",
+];
+
+const READING = ["versionId", "partNumber", ...CONTENT_HEADERS.map((name) => `response-${name}`)];
+
+/** Operation, method and resource, required parameters, optional parameters. */
+const ROUTES = [
+  ["ListBuckets", "GET service", [], BUCKETS],
+  ["HeadBucket", "HEAD bucket", [], []],
+  ["CreateBucket", "PUT bucket", [], []],
+  ["DeleteBucket", "DELETE bucket", [], []],
+  ["ListObjects", "GET bucket", [], [...LISTING, "max-keys", "marker"]],
+  ["ListObjectsV2", "GET bucket", ["list-type"], LISTING_V2],
+  ["ListObjectVersions", "GET bucket", ["versions"], VERSIONS],
+  ["ListMultipartUploads", "GET bucket", ["uploads"], UPLOADS],
+  ["GetBucketLocation", "GET bucket", ["location"], []],
+  ["GetBucketVersioning", "GET bucket", ["versioning"], []],
+  ["GetBucketAcl", "GET bucket", ["acl"], []],
+  ["GetBucketTagging", "GET bucket", ["tagging"], []],
+  ["GetBucketCors", "GET bucket", ["cors"], []],
+  ["DeleteObjects", "POST bucket", ["delete"], []],
+  ["GetObject", "GET object", [], READING],
+  ["HeadObject", "HEAD object", [], READING],
+  ["GetObjectAcl", "GET object", ["acl"], ["versionId"]],
+  ["GetObjectTagging", "GET object", ["tagging"], ["versionId"]],
+  ["PutObject", "PUT object", [], []],
+  ["CopyObject", "PUT object from source", [], []],
+  ["DeleteObject", "DELETE object", [], ["versionId"]],
+  ["CreateMultipartUpload", "POST object", ["uploads"], []],
+  ["UploadPart", "PUT object", ["uploadId", "partNumber"], []],
+  ["UploadPartCopy", "PUT object from source", ["uploadId", "partNumber"], []],
+  ["CompleteMultipartUpload", "POST object", ["uploadId"], []],
+  ["AbortMultipartUpload", "DELETE object", ["uploadId"], []],
+  ["ListParts", "GET object", ["uploadId"], ["max-parts", "part-number-marker"]],
+] as const satisfies readonly (readonly [string, string, readonly string[], readonly string[]])[];
+
+/** The operations that are served, named as in the S3 API. */
+export type Operation = (typeof ROUTES)[number][0];
+
+/**
+ * The operation, or NotImplemented. Parameters that begin with `x-` choose no operation: they sign
+ * the request, stand for headers, or are for logs.
+ */
+export function parseOperation(head: RequestHead, address: Address): Operation | Refusal {
+  const { method, query, headers } = head;
+  const resource = address.key !== "" ? "object" : address.bucket !== "" ? "bucket" : "service";
+  const shape = `${method} ${resource}${headers.has("x-amz-copy-source") ? " from source" : ""}`;
+  const names = [...query.keys()].filter((name) => !/^x-/i.test(name));
+  const fits = (required: readonly string[], optional: readonly string[]): boolean =>
+    required.every((name) => query.has(name)) &&
+    names.every((name) => required.includes(name) || optional.includes(name));
+  const route = ROUTES.find((each) => each[1] === shape && fits(each[2], each[3]));
+  if (route === undefined) {
+    const parameters = names.length === 0 ? "" : ` with the parameters ${names.join(", ")}`;
+    return refuse("NotImplemented", `${shape}${parameters} is not implemented.`);
+  }
+  if ((query.get("versionId") ?? "null") !== "null") {
+    return refuse("NotImplemented", "Versioning is not implemented; versionId must be null.");
+  }
+  return route[0];
+}
