@@ -17,7 +17,9 @@ export interface XmlNode {
   readonly children: readonly XmlNode[];
 }
 
-const DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n';
+/** Begins every document. */
+export const XML_DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n';
+
 const ENTITIES: Readonly<Record<string, string>> = {
   "&": "&amp;",
   "<": "&lt;",
@@ -45,7 +47,9 @@ export function element(name: string, children: XmlChildren, attributes = ""): X
 
 /** A whole response in the namespace of S3. */
 export function renderDocument(root: string, children: XmlChildren): string {
-  return DECLARATION + element(root, children, ' xmlns="http://s3.amazonaws.com/doc/2006-03-01/"');
+  return (
+    XML_DECLARATION + element(root, children, ' xmlns="http://s3.amazonaws.com/doc/2006-03-01/"')
+  );
 }
 
 /** A whole response that is one element with constant text. */
@@ -56,5 +60,5 @@ export function renderTextDocument(root: string, text: string): string {
 /** The body of an error. */
 export function renderError({ refused, message }: Refusal, requestId: string): string {
   const fields = [field("Code", refused), field("Message", message), field("RequestId", requestId)];
-  return DECLARATION + element("Error", fields);
+  return XML_DECLARATION + element("Error", fields);
 }

@@ -1,0 +1,81 @@
+// Operations on buckets. Only the operator creates, configures and deletes them, so these read.
+import { S3_REGION } from "#api/workload/s3.ts";
+import { element, field } from "#workloads/core/s3/protocol/index.ts";
+
+import type { Bucket } from "../store/object-store.ts";
+import { isGranted } from "./access.ts";
+import type { Answer, Call } from "./call.ts";
+import { documentAnswer, documentTime, S3Error } from "./call.ts";
+import { countOf, ownerFields } from "./listings.ts";
+
+const BUCKETS_PER_PAGE_MAX = 10_000;
+const USER_ATTRIBUTES =
+  ' xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="CanonicalUser"';
+
+/** ListBuckets: those that the key may read. A continuation token is the last name. */
+export async function listBuckets(call: Call): Promise<Answer> {
+  const { query } = call.head;
+  const prefix = query.get("prefix");
+  const after = query.get("continuation-token") ?? "";
+  const limit = Math.max(1, countOf(call, "max-buckets", BUCKETS_PER_PAGE_MAX));
+  const names = [...new Set(call.accessKey.grants.map(({ bucket }) => bucket))]
+    .filter((name) => name > after && name.startsWith(prefix ?? ""))
+    .sort();
+  const isHere = (query.get("bucket-region") ?? S3_REGION) === S3_REGION;
+  const found = await Promise.all(names.map((name) => call.store.getBucket(name)));
+  const buckets = found
+    .filter((bucket) => bucket !== undefined)
+    .filter((bucket) => isHere && isGranted(call, bucket, "Read"));
+  const page = buckets.slice(0, limit);
+  const elements = page.map(({ name, createdMs }) =>
+    element("Bucket", [
+      field("Name", name),
+      field("CreationDate", documentTime(createdMs)),
+      field("BucketRegion", S3_REGION),
+    ]),
+  );
+  return documentAnswer("ListAllMyBucketsResult", [
+    element("Owner", ownerFields(call.accessKey.owner)),
+    element("Buckets", elements),
+    field("ContinuationToken", buckets.length > limit ? page.at(-1)?.name : undefined),
+    field("Prefix", prefix),
+  ]);
+}
+
+/** CreateBucket succeeds for a bucket that the key has, because many tools begin with it. */
+export async function createBucket(call: Call): Promise<Answer> {
+  const name = call.address.bucket;
+  const bucket = await call.store.getBucket(name);
+  if (bucket === undefined) {
+    throw new S3Error("AccessDenied", `Create the bucket ${name} with an S3Bucket resource.`);
+  }
+  if (isGranted(call, bucket, "Read")) return { status: 200, headers: { location: `/${name}` } };
+  throw new S3Error("BucketAlreadyExists", `The bucket ${name} exists, but not for this key.`);
+}
+
+/** GetBucketAcl and GetObjectAcl: the owner has full control. */
+export function privateAcl({ settings }: Bucket): Answer {
+  const owner = ownerFields(settings.owner);
+  const grant = [element("Grantee", owner, USER_ATTRIBUTES), field("Permission", "FULL_CONTROL")];
+  return documentAnswer("AccessControlPolicy", [
+    element("Owner", owner),
+    element("AccessControlList", [element("Grant", grant)]),
+  ]);
+}
+
+/** GetBucketCors: the rules of the S3Bucket. */
+export function corsRules({ settings }: Bucket): Answer {
+  if (settings.cors.length === 0) {
+    throw new S3Error("NoSuchCORSConfiguration", "The S3Bucket has no CORS rules.");
+  }
+  const rules = settings.cors.map((rule) =>
+    element("CORSRule", [
+      ...rule.allowedOrigins.map((origin) => field("AllowedOrigin", origin)),
+      ...rule.allowedMethods.map((method) => field("AllowedMethod", method)),
+      ...rule.allowedHeaders.map((header) => field("AllowedHeader", header)),
+      ...rule.exposeHeaders.map((header) => field("ExposeHeader", header)),
+      field("MaxAgeSeconds", rule.maxAgeSeconds),
+    ]),
+  );
+  return documentAnswer("CORSConfiguration", rules);
+}

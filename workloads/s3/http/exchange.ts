@@ -1,0 +1,166 @@
+// One request and its response on node:http: streaming in both directions with backpressure,
+// 100 Continue, and a bound on every wait for the client. No wait bounds a whole request.
+import type { IncomingMessage, ServerResponse } from "node:http";
+
+import type { HeaderMap } from "#workloads/core/s3/protocol/index.ts";
+import { XML_DECLARATION } from "#workloads/core/s3/protocol/index.ts";
+
+import type { Answer, Client } from "./call.ts";
+import { S3Error } from "./call.ts";
+
+/** Waits of an exchange, in milliseconds. */
+export interface Patience {
+  /** A client that sends or takes no byte for so long loses its connection. */
+  readonly idleMs: number;
+  /** How long the rest of a refused body is discarded, so that the client can read the answer. */
+  readonly drainMs: number;
+  /** After each such time, a slow copy sends a space, so that its client keeps waiting. */
+  readonly keepAliveMs: number;
+}
+
+/** The HTTP side of one request. */
+export class Exchange implements Client {
+  receivedBytes = 0;
+  sentBytes = 0;
+  readonly #request: IncomingMessage;
+  readonly #response: ServerResponse;
+  readonly #patience: Patience;
+  /** Headers of every answer, errors included. */
+  readonly #common: Record<string, string> = {};
+  /** Runs from `keepAlive` until `send`. */
+  #keepAlive: NodeJS.Timeout | undefined;
+
+  constructor(request: IncomingMessage, response: ServerResponse, patience: Patience) {
+    this.#request = request;
+    this.#response = response;
+    this.#patience = patience;
+  }
+
+  /** The request's headers. node:http's own view drops some repeats, which signatures cover. */
+  headers(): HeaderMap {
+    const headers = new Map<string, string>();
+    const raw = this.#request.rawHeaders;
+    for (let at = 0; at < raw.length; at += 2) {
+      const name = raw[at]?.toLowerCase() ?? "";
+      const earlier = headers.get(name);
+      headers.set(name, (earlier === undefined ? "" : `${earlier},`) + (raw[at + 1] ?? ""));
+    }
+    return headers;
+  }
+
+  /** Adds headers to whichever answer follows. */
+  addHeaders(headers: Readonly<Record<string, string>> | undefined): void {
+    Object.assign(this.#common, headers);
+  }
+
+  isGone(): boolean {
+    return this.#request.socket.destroyed;
+  }
+
+  async *receive(): AsyncGenerator<Uint8Array> {
+    const request = this.#request;
+    if (/100-continue/i.test(request.headers.expect ?? "")) this.#response.writeContinue();
+    // Time that the store takes between two reads does not count against the client.
+    let isWaiting = true;
+    let isIdle = false;
+    const timer = setTimeout(() => {
+      isIdle = isWaiting;
+      if (isIdle) request.destroy();
+    }, this.#patience.idleMs).unref();
+    try {
+      const pieces: AsyncIterable<Buffer> = request.iterator({ destroyOnReturn: false });
+      for await (const piece of pieces) {
+        this.receivedBytes += piece.length;
+        isWaiting = false;
+        yield piece;
+        isWaiting = true;
+        timer.refresh();
+      }
+    } catch (cause: unknown) {
+      throw new S3Error(isIdle ? "RequestTimeout" : "IncompleteBody", "The body broke off.", cause);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  /** As in S3, a slow copy answers 200 early; its result or its error follows in the body. */
+  keepAlive(): void {
+    this.#keepAlive = setInterval(() => {
+      if (!this.#response.headersSent) {
+        this.#writeHead({ status: 200, body: "" }, undefined);
+        this.#response.write(XML_DECLARATION);
+      }
+      this.#response.write(" ");
+    }, this.#patience.keepAliveMs);
+  }
+
+  /**
+   * Sends the answer. If its stream throws before the first byte, another answer may follow. After
+   * that, the connection is closed, so that the client cannot take a part for the whole.
+   */
+  async send(answer: Answer): Promise<void> {
+    clearInterval(this.#keepAlive);
+    const { body = "" } = answer;
+    if (typeof body !== "string") await this.#stream(answer, body);
+    else if (this.#response.headersSent) this.#response.end(body.slice(XML_DECLARATION.length));
+    else {
+      const bytes = Buffer.from(body);
+      const hasLength = answer.status !== 204 && answer.status !== 304;
+      this.#writeHead(answer, hasLength ? (answer.bytes ?? bytes.length) : undefined);
+      if (this.#request.method !== "HEAD") this.sentBytes = bytes.length;
+      this.#response.end(bytes);
+    }
+    this.#discardRest();
+  }
+
+  #writeHead({ status, headers, body }: Answer, bytes: number | undefined): void {
+    const all = { ...this.#common, ...headers };
+    if (typeof body === "string") all["content-type"] = "application/xml";
+    // @NOTE node:http re-encodes a Content-Disposition that follows Content-Length.
+    if (bytes !== undefined) all["content-length"] = String(bytes);
+    this.#response.writeHead(status, all);
+  }
+
+  async #stream(answer: Answer, body: AsyncIterable<Uint8Array>): Promise<void> {
+    const response = this.#response;
+    response.strictContentLength = true;
+    try {
+      for await (const piece of body) {
+        if (this.isGone()) return;
+        if (!response.headersSent) this.#writeHead(answer, answer.bytes);
+        this.sentBytes += piece.length;
+        if (!response.write(piece)) await this.#drained();
+      }
+      if (!this.isGone()) response.end();
+    } catch (cause: unknown) {
+      if (response.headersSent) this.#request.socket.destroy();
+      else response.strictContentLength = false;
+      throw cause;
+    }
+  }
+
+  #drained(): Promise<void> {
+    const response = this.#response;
+    return new Promise((resolve) => {
+      const done = (): void => {
+        clearTimeout(timer);
+        response.off("drain", done).off("close", done);
+        resolve();
+      };
+      const timer = setTimeout(() => {
+        this.#request.socket.destroy();
+        done();
+      }, this.#patience.idleMs);
+      response.on("drain", done).on("close", done);
+    });
+  }
+
+  #discardRest(): void {
+    const request = this.#request;
+    if (request.readableEnded || this.isGone()) return;
+    request.removeAllListeners("readable").resume();
+    if (request.complete) return;
+    const timer = setTimeout(() => request.socket.destroy(), this.#patience.drainMs).unref();
+    request.once("close", () => clearTimeout(timer));
+  }
+}

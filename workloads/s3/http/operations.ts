@@ -1,0 +1,73 @@
+// Runs an operation for an authenticated caller. Access is checked here for all of them: GET and
+// HEAD need Read, every other method ReadWrite.
+import { S3_REGION } from "#api/workload/s3.ts";
+import type { Operation } from "#workloads/core/s3/protocol/index.ts";
+import { element, renderTextDocument } from "#workloads/core/s3/protocol/index.ts";
+
+import type { Bucket } from "../store/object-store.ts";
+import { grantedBucket } from "./access.ts";
+import { corsRules, createBucket, listBuckets, privateAcl } from "./buckets.ts";
+import type { Answer, Call } from "./call.ts";
+import { documentAnswer, S3Error } from "./call.ts";
+import { listObjects, listObjectsV2, listParts, listUploads, listVersions } from "./listings.ts";
+import {
+  abortUpload,
+  completeUpload,
+  createUpload,
+  uploadPart,
+  uploadPartCopy,
+} from "./multipart.ts";
+import { getObject, openObject } from "./reads.ts";
+import { copyObject, deleteObject, deleteObjects, putObject } from "./writes.ts";
+
+type Run = (call: Call, bucket: Bucket) => Answer | Promise<Answer>;
+
+const noTags = (): Answer => documentAnswer("Tagging", [element("TagSet", [])]);
+
+const IN_BUCKET: Readonly<Record<Exclude<Operation, "ListBuckets" | "CreateBucket">, Run>> = {
+  HeadBucket: () => ({ status: 200, headers: { "x-amz-bucket-region": S3_REGION } }),
+  DeleteBucket: () => {
+    throw new S3Error("AccessDenied", "Delete a bucket by deleting its S3Bucket resource.");
+  },
+  ListObjects: listObjects,
+  ListObjectsV2: listObjectsV2,
+  ListObjectVersions: listVersions,
+  ListMultipartUploads: listUploads,
+  GetBucketLocation: () => ({
+    status: 200,
+    body: renderTextDocument("LocationConstraint", S3_REGION),
+  }),
+  GetBucketVersioning: () => documentAnswer("VersioningConfiguration", []),
+  GetBucketAcl: (_call, bucket) => privateAcl(bucket),
+  GetBucketTagging: noTags,
+  GetBucketCors: (_call, bucket) => corsRules(bucket),
+  DeleteObjects: deleteObjects,
+  GetObject: getObject,
+  HeadObject: getObject,
+  GetObjectAcl: async (call, bucket) => {
+    await openObject(call, bucket, call.address.key);
+    return privateAcl(bucket);
+  },
+  GetObjectTagging: async (call, bucket) => {
+    await openObject(call, bucket, call.address.key);
+    return noTags();
+  },
+  PutObject: putObject,
+  CopyObject: copyObject,
+  DeleteObject: deleteObject,
+  CreateMultipartUpload: createUpload,
+  UploadPart: uploadPart,
+  UploadPartCopy: uploadPartCopy,
+  CompleteMultipartUpload: completeUpload,
+  AbortMultipartUpload: abortUpload,
+  ListParts: listParts,
+};
+
+/** The answer. Throws `S3Error` and `StoreError`. */
+export async function runOperation(operation: Operation, call: Call): Promise<Answer> {
+  if (operation === "ListBuckets") return listBuckets(call);
+  if (operation === "CreateBucket") return createBucket(call);
+  const isRead = call.head.method === "GET" || call.head.method === "HEAD";
+  const bucket = await grantedBucket(call, call.address.bucket, isRead ? "Read" : "ReadWrite");
+  return IN_BUCKET[operation](call, bucket);
+}

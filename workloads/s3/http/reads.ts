@@ -1,0 +1,74 @@
+// GetObject and HeadObject, with conditions, ranges and single parts.
+import type { ByteRange } from "#workloads/core/s3/protocol/index.ts";
+import {
+  judgeConditions,
+  parseOverrides,
+  parsePartNumber,
+  parseRange,
+} from "#workloads/core/s3/protocol/index.ts";
+
+import type { Bucket, OpenObject } from "../store/object-store.ts";
+import type { Answer, Call } from "./call.ts";
+import { accepted, S3Error } from "./call.ts";
+import { checksumHeaders } from "./digests.ts";
+
+/** The current version. Throws NoSuchKey. */
+export async function openObject(call: Call, bucket: Bucket, key: string): Promise<OpenObject> {
+  const object = await call.store.open(bucket, key);
+  if (object === undefined) throw new S3Error("NoSuchKey", "The key does not exist.");
+  return object;
+}
+
+/** GetObject, or HeadObject if the method is HEAD. */
+export async function getObject(call: Call, bucket: Bucket): Promise<Answer> {
+  const { head } = call;
+  const overrides = accepted(parseOverrides(head.query));
+  const object = await openObject(call, bucket, call.address.key);
+  const { info } = object;
+  const verdict = judgeConditions(head.headers, "", info);
+  if (verdict === "failed") {
+    throw new S3Error("PreconditionFailed", "If-Match or If-Unmodified-Since does not hold.");
+  }
+  const headers: Record<string, string> = {
+    etag: `"${info.etag}"`,
+    "last-modified": new Date(info.modifiedMs).toUTCString(),
+  };
+  const stored = [...info.headers, ...overrides];
+  if (verdict === "notModified") {
+    const caching = stored.filter(([name]) => name === "cache-control" || name === "expires");
+    return { status: 304, headers: { ...headers, ...Object.fromEntries(caching) } };
+  }
+  headers["accept-ranges"] = "bytes";
+  headers["content-type"] = "binary/octet-stream";
+  for (const [name, value] of stored) headers[name] = value;
+  const isPart = head.query.has("partNumber");
+  const range = isPart
+    ? rangeOfPart(call, object)
+    : accepted(parseRange(head.headers, info.sizeBytes, info.etag));
+  const parts = isPart ? object.parts() : undefined;
+  if (parts !== undefined) headers["x-amz-mp-parts-count"] = String(parts.length);
+  const { start, end } = range ?? { start: 0, end: info.sizeBytes };
+  // Content-Range cannot describe an empty part.
+  const isPartial = range !== undefined && end > start;
+  if (isPartial) headers["content-range"] = `bytes ${start}-${end - 1}/${info.sizeBytes}`;
+  const wantsChecksum = head.headers.get("x-amz-checksum-mode")?.toUpperCase() === "ENABLED";
+  if (wantsChecksum && range === undefined) Object.assign(headers, checksumHeaders(info.checksum));
+  const answer = { status: isPartial ? 206 : 200, headers, bytes: end - start };
+  if (head.method === "HEAD" || start === end) return answer;
+  return { ...answer, body: object.read(start, end) };
+}
+
+/** Parts count by position. An object from a single PUT is its own first part. */
+function rangeOfPart({ head }: Call, object: OpenObject): ByteRange {
+  if (head.headers.has("range")) {
+    throw new S3Error("InvalidRequest", "A read may have a Range or a partNumber, not both.");
+  }
+  const number = accepted(parsePartNumber(head.query.get("partNumber")));
+  const parts = object.parts() ?? [object.info];
+  const part = parts[number - 1];
+  if (part === undefined) {
+    throw new S3Error("InvalidPart", `partNumber must be at most ${parts.length} for this object.`);
+  }
+  const start = parts.slice(0, number - 1).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  return { start, end: start + part.sizeBytes };
+}
