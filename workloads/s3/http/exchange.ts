@@ -100,6 +100,7 @@ export class Exchange implements Client {
    */
   async send(answer: Answer): Promise<void> {
     clearInterval(this.#keepAlive);
+    if (this.isGone()) return;
     const { body = "" } = answer;
     if (typeof body !== "string") await this.#stream(answer, body);
     else if (this.#response.headersSent) this.#response.end(body.slice(XML_DECLARATION.length));
