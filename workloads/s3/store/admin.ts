@@ -1,0 +1,181 @@
+// What the operator does to a store through a gateway's admin port. Every call is idempotent and
+// throws StoreError. Only `initialize` writes to an empty index, because a restore needs it empty.
+import { assert } from "#api/base/index.ts";
+import type { S3BucketReport, S3StoreReport } from "#api/workload/s3-admin.ts";
+import {
+  ACCESS_KEY,
+  type AccessKeyEntry,
+  accessKeyKey,
+  BUCKET,
+  BUCKET_ID_LENGTH,
+  type BucketEntry,
+  bucketKey,
+  type BucketSettings,
+  LIVE,
+  liveBucketKey,
+  PREFIX,
+  STORE,
+  STORE_KEY,
+  USAGE,
+  usageKey,
+} from "#workloads/core/s3/layout/entries.ts";
+
+import type { IndexBatch } from "../index/port.ts";
+import type { Committer } from "./committer.ts";
+import {
+  type Context,
+  contended,
+  failureOf,
+  randomHex,
+  readMarker,
+  translated,
+} from "./context.ts";
+import { isName, Lookup } from "./lookup.ts";
+import { StoreError } from "./object-store.ts";
+import type { Pool } from "./pool.ts";
+import { scanAll } from "./scan.ts";
+
+type Change = Pick<IndexBatch, "set" | "remove">;
+
+const ATTEMPTS = 8;
+const STORE_ID_LENGTH = 32;
+
+/** See the head of the file. The names that are put have 1 to 128 characters. */
+export class StoreAdmin {
+  readonly buckets: Lookup<BucketEntry>;
+  readonly keys: Lookup<AccessKeyEntry>;
+  readonly #context: Context;
+  readonly #committer: Committer;
+  readonly #pool: Pool;
+
+  constructor(context: Context, committer: Committer, pool: Pool) {
+    this.#context = context;
+    this.#committer = committer;
+    this.#pool = pool;
+    this.buckets = new Lookup(context, bucketKey, BUCKET);
+    this.keys = new Lookup(context, accessKeyKey, ACCESS_KEY);
+  }
+
+  /** The state of the index and of this gateway's segments. It reports failures instead of throwing. */
+  async status(): Promise<Pick<S3StoreReport, "index" | "message" | "writeProblem">> {
+    try {
+      await readMarker(this.#context.index);
+    } catch (cause: unknown) {
+      const error = failureOf(cause);
+      if (!(error instanceof StoreError)) throw cause;
+      if (error.code === "UNINITIALIZED") return { index: "Empty" };
+      return { index: "Unavailable", message: error.message };
+    }
+    const { writeProblem } = this.#pool;
+    return writeProblem === undefined ? { index: "Ready" } : { index: "Ready", writeProblem };
+  }
+
+  /** Sets the store's marker, unless segments exist: then the index is lost and must be restored. */
+  initialize(): Promise<"done" | "segments-exist"> {
+    return translated(this.#initialize());
+  }
+
+  /** Creates a bucket or changes its settings. */
+  putBucket(name: string, settings: BucketSettings): Promise<"done" | "other-owner"> {
+    assert(isName(name), "a bucket's name has 1 to 128 characters");
+    const { rng, clock } = this.#context;
+    return this.#changeBucket(name, settings.owner, (current) => {
+      const id = current?.id ?? randomHex(rng, BUCKET_ID_LENGTH);
+      const value = BUCKET.encode({ id, createdMs: current?.createdMs ?? clock.nowMs(), settings });
+      const live = { key: liveBucketKey(id), value: LIVE };
+      return { set: [{ key: bucketKey(name), value }, live], remove: [] };
+    });
+  }
+
+  /** Deletes a bucket. The sweeper then removes its objects. */
+  deleteBucket(name: string, owner: string): Promise<"done" | "other-owner"> {
+    if (!isName(name)) return Promise.resolve("done");
+    return this.#changeBucket(name, owner, (current) => {
+      if (current === undefined) return { set: [], remove: [] };
+      const { id } = current;
+      return { set: [], remove: [bucketKey(name), liveBucketKey(id), usageKey(id)] };
+    });
+  }
+
+  /** A bucket with its usage as of the last scan. */
+  async getBucket(name: string): Promise<S3BucketReport | undefined> {
+    try {
+      const bucket = await this.buckets.read(name);
+      if (bucket === undefined) return undefined;
+      const { id, settings } = bucket;
+      const value = await this.#context.index.get(usageKey(id));
+      if (value === undefined) return { id, settings };
+      const { objects, bytes } = USAGE.decode(value);
+      return { id, settings, usage: { objects, bytes } };
+    } catch (cause: unknown) {
+      throw failureOf(cause);
+    }
+  }
+
+  /** Records what a key may do. */
+  async putKey(accessKeyId: string, settings: AccessKeyEntry): Promise<void> {
+    assert(isName(accessKeyId), "an access key id has 1 to 128 characters");
+    const set = [{ key: accessKeyKey(accessKeyId), value: ACCESS_KEY.encode(settings) }];
+    await translated(this.#committer.commit({ conditions: [], set, remove: [] }));
+    this.keys.forget(accessKeyId);
+  }
+
+  /** Revokes a key. Every gateway refuses it after `lookupTtlMs`. */
+  async deleteKey(accessKeyId: string): Promise<void> {
+    if (!isName(accessKeyId)) return;
+    const remove = [accessKeyKey(accessKeyId)];
+    await translated(this.#committer.commit({ conditions: [], set: [], remove }));
+    this.keys.forget(accessKeyId);
+  }
+
+  /** A key as it was last put. */
+  getKey(accessKeyId: string): Promise<AccessKeyEntry | undefined> {
+    return translated(this.keys.read(accessKeyId));
+  }
+
+  /** The ids of all keys. */
+  async listKeys(): Promise<string[]> {
+    const { index } = this.#context;
+    await translated(readMarker(index));
+    const entries = await translated(Array.fromAsync(scanAll(index, PREFIX.accessKey)));
+    return entries.map(({ key }) => key.slice(PREFIX.accessKey.length));
+  }
+
+  async #initialize(): Promise<"done" | "segments-exist"> {
+    const { index, segments, rng, clock } = this.#context;
+    const isMarked = async (): Promise<boolean> => (await index.get(STORE_KEY)) !== undefined;
+    if (await isMarked()) return "done";
+    // Another gateway may have initialized the index and created segments meanwhile.
+    if ((await segments.list()).length > 0) return (await isMarked()) ? "done" : "segments-exist";
+    const value = STORE.encode({ id: randomHex(rng, STORE_ID_LENGTH), createdMs: clock.nowMs() });
+    const conditions = [{ key: STORE_KEY, equals: undefined }];
+    await index.commit({ conditions, set: [{ key: STORE_KEY, value }], remove: [] });
+    return "done";
+  }
+
+  async #changeBucket(
+    name: string,
+    owner: string,
+    change: (current: BucketEntry | undefined) => Change,
+  ): Promise<"done" | "other-owner"> {
+    const key = bucketKey(name);
+    try {
+      for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
+        const equals = await this.#context.index.get(key);
+        const current = equals === undefined ? undefined : BUCKET.decode(equals);
+        if (current !== undefined && current.settings.owner !== owner) return "other-owner";
+        const { set, remove } = change(current);
+        const outcome = await this.#committer.commit({
+          conditions: [{ key, equals }],
+          set,
+          remove,
+        });
+        this.buckets.forget(name);
+        if (outcome.committed) return "done";
+      }
+    } catch (cause: unknown) {
+      throw failureOf(cause);
+    }
+    throw contended("the bucket");
+  }
+}

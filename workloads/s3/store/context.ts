@@ -1,0 +1,133 @@
+// What all parts of the store are given: the ports, the tuning, and a few functions on top of them.
+import { PlatformError } from "#api/base/index.ts";
+import type { Clock, Logger, Rng, Scheduler } from "#api/base/index.ts";
+import { LayoutError, SEGMENT_SIZES, STORE, STORE_KEY } from "#workloads/core/s3/layout/entries.ts";
+import type { SegmentSizes } from "#workloads/core/s3/layout/entries.ts";
+
+import { type Index, IndexError } from "../index/port.ts";
+import { MAX_CHUNK_BYTES, SegmentError, type Segments } from "../segments/port.ts";
+import { StoreError } from "./object-store.ts";
+
+/** Sizes and intervals. Only tests and the simulation change them. */
+export interface StoreTuning {
+  readonly chunkBytes: number;
+  /** Chunks that one request writes or reads ahead at a time. It bounds the request's memory. */
+  readonly chunksInFlight: number;
+  /** A longer list of chunks lies in a part entry, so that listings stay small. */
+  readonly inlineChunks: number;
+  /** The least size of every part of a completed upload but the last. */
+  readonly partBytesMin: number;
+  readonly segmentSizes: SegmentSizes;
+  /** Empty segments that a gateway keeps, at least 1. The last one is reserved for compaction. */
+  readonly spares: number;
+  /** A segment is used for this long at most, so that an idle store returns its garbage too. */
+  readonly segmentAgeMs: number;
+  /** How long uploads may delay the sealing of a segment that is no longer used. */
+  readonly placementTimeoutMs: number;
+  /** After a failed creation of a segment, writes that need one fail for this long. */
+  readonly createRetryMs: number;
+  /** After such a failure, spares are replenished again after this long. */
+  readonly refillRetryMs: number;
+  readonly heartbeatMs: number;
+  /** How long a key, a bucket's settings and its usage are cached. */
+  readonly lookupTtlMs: number;
+  /** Commits that a gateway has in flight. Further writes wait and share one. */
+  readonly lanes: number;
+  /** A bucket with a quota and at most so many entries is counted by the gateway itself. */
+  readonly recountEntries: number;
+}
+
+/** The tuning of a real store. */
+export const STORE_TUNING: StoreTuning = {
+  chunkBytes: MAX_CHUNK_BYTES,
+  chunksInFlight: 4,
+  inlineChunks: 16,
+  partBytesMin: 5 * 2 ** 20,
+  segmentSizes: SEGMENT_SIZES,
+  spares: 2,
+  segmentAgeMs: 24 * 3_600_000,
+  placementTimeoutMs: 3_600_000,
+  createRetryMs: 5000,
+  refillRetryMs: 60_000,
+  heartbeatMs: 10_000,
+  lookupTtlMs: 2000,
+  lanes: 4,
+  recountEntries: 10_000,
+};
+
+/** See the head of the file. */
+export interface Context {
+  readonly index: Index;
+  readonly segments: Segments;
+  /** Starts the name of every segment. */
+  readonly segmentPrefix: string;
+  readonly log: Logger;
+  readonly clock: Clock;
+  readonly rng: Rng;
+  readonly scheduler: Scheduler;
+  readonly tuning: StoreTuning;
+}
+
+/** An even number of random hexadecimal digits. */
+export function randomHex(rng: Rng, digits: number): string {
+  return Buffer.from(rng.bytes(digits / 2)).toString("hex");
+}
+
+/** Whether two values of the index are the same, or both absent. */
+export function isSameValue(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
+  return a === b || (a !== undefined && b !== undefined && Buffer.compare(a, b) === 0);
+}
+
+/** The value of the store's marker. Throws UNINITIALIZED without it, and refuses a newer format. */
+export async function readMarker(index: Index): Promise<Uint8Array> {
+  const marker = await index.get(STORE_KEY);
+  if (marker === undefined) throw uninitialized();
+  STORE.decode(marker);
+  return marker;
+}
+
+/** The failure for an index without a marker. */
+export function uninitialized(): StoreError {
+  return new StoreError("UNINITIALIZED", "the index is empty; initialize or restore it");
+}
+
+/** The failure of a call whose conditions other writers have broken again and again. */
+export function contended(what: string): StoreError {
+  return new StoreError("UNAVAILABLE", `${what} changed too often during the request; try again`);
+}
+
+/** A failure of a port as a StoreError. Anything else, such as a body's error, is unchanged. */
+export function failureOf(cause: unknown): unknown {
+  if (cause instanceof IndexError) {
+    const code = cause.code === "INVALID" ? "UNAVAILABLE" : cause.code;
+    return new StoreError(code, cause.message, cause);
+  }
+  if (cause instanceof LayoutError) return new StoreError("DAMAGED", cause.message, cause);
+  if (!(cause instanceof SegmentError)) return cause;
+  if (cause.code === "NO_SPACE") return new StoreError("FULL", cause.message, cause);
+  const isLost = cause.code === "DAMAGED" || cause.code === "NOT_FOUND" || cause.code === "KEY";
+  return new StoreError(isLost ? "DAMAGED" : "UNAVAILABLE", cause.message, cause);
+}
+
+/** The same promise, rejecting with {@link failureOf} its error. */
+export function translated<T>(promise: Promise<T>): Promise<T> {
+  return promise.catch((cause: unknown) => {
+    throw failureOf(cause);
+  });
+}
+
+/** For work that nobody waits for and that is repeated later: logs a failure, but not a bug. */
+export async function logged(log: Logger, message: string, work: Promise<unknown>): Promise<void> {
+  try {
+    await work;
+  } catch (cause: unknown) {
+    if (!(cause instanceof PlatformError)) throw cause;
+    if (cause.code !== "UNINITIALIZED") log.warn(message, { error: cause.message });
+  }
+}
+
+/** The same promise, which may now fail long before it is awaited, or without being awaited. */
+export function awaitedLater<T>(promise: Promise<T>): Promise<T> {
+  void Promise.allSettled([promise]);
+  return promise;
+}

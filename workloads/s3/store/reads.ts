@@ -1,0 +1,162 @@
+// GET and HEAD. One read of the index fixes the version; a reader holds no lease on it. If a chunk
+// cannot be read, its entry is read again, because compaction may have moved the chunk.
+import { assert } from "#api/base/index.ts";
+import {
+  type Chunk,
+  OBJECT,
+  type ObjectEntry,
+  objectKey,
+  PART,
+  partKey,
+  type PartRun,
+} from "#workloads/core/s3/layout/entries.ts";
+
+import { SegmentError } from "../segments/port.ts";
+import { awaitedLater, type Context, failureOf } from "./context.ts";
+import { type Bucket, type ObjectInfo, type OpenObject, StoreError } from "./object-store.ts";
+import { keyRefusal } from "./refusals.ts";
+
+/** The chunks of one entry. */
+interface ChunkList {
+  /** Replaced by the result of `reload`, so that later chunks are sought in their new places. */
+  chunks: readonly Chunk[];
+  /** The position of the first chunk within the object. */
+  readonly start: number;
+  /** Throws GONE if the entry no longer holds this version. */
+  readonly reload: () => Promise<readonly Chunk[]>;
+}
+
+/** How often one chunk may move during its read. */
+const MOVES_MAX = 4;
+
+/** What the front is told about an object. */
+export function infoOf(key: string, object: ObjectEntry): ObjectInfo {
+  const { sizeBytes, modifiedMs, etag, checksum, headers } = object;
+  return { key, sizeBytes, modifiedMs, etag, checksum, headers };
+}
+
+/** The current entry of a valid key. */
+export async function readObject(
+  { index }: Context,
+  bucket: Bucket,
+  key: string,
+): Promise<ObjectEntry | undefined> {
+  const value = await index.get(objectKey(bucket.id, key));
+  return value === undefined ? undefined : OBJECT.decode(value);
+}
+
+/** See `ObjectStore.open`. */
+export async function openObject(
+  context: Context,
+  bucket: Bucket,
+  key: string,
+): Promise<OpenObject | undefined> {
+  const object = keyRefusal(key) === undefined ? await readObject(context, bucket, key) : undefined;
+  if (object === undefined) return undefined;
+  const { version, content, sizeBytes } = object;
+  const reload = async (): Promise<readonly Chunk[]> => {
+    const current = await readObject(context, bucket, key);
+    if (current?.version !== version || current.content.kind !== "chunks") throw gone();
+    return current.content.chunks;
+  };
+  return {
+    info: infoOf(key, object),
+    version,
+    parts: () =>
+      content.kind === "parts" && content.multipart ? [...partsOf(content.runs)] : undefined,
+    read: (start, end) => {
+      assert(start >= 0 && start <= end && end <= sizeBytes, "the range is within the object");
+      const lists =
+        content.kind === "chunks"
+          ? [{ chunks: content.chunks, start: 0, reload }]
+          : partLists(context, content.uploadId, content.runs, start, end);
+      return readRange(context, lists, start, end);
+    },
+  };
+}
+
+function* partsOf(runs: readonly PartRun[]): Generator<{ number: number; sizeBytes: number }> {
+  for (const [first, count, sizeBytes] of runs) {
+    for (let number = first; number < first + count; number += 1) yield { number, sizeBytes };
+  }
+}
+
+/** The parts that overlap the range. Each is read when the reader gets near it. */
+async function* partLists(
+  { index }: Context,
+  uploadId: string,
+  runs: readonly PartRun[],
+  start: number,
+  end: number,
+): AsyncGenerator<ChunkList> {
+  let position = 0;
+  for (const { number, sizeBytes } of partsOf(runs)) {
+    if (position >= end) return;
+    const reload = async (): Promise<readonly Chunk[]> => {
+      const value = await index.get(partKey(uploadId, number));
+      if (value === undefined) throw gone();
+      return PART.decode(value).chunks;
+    };
+    if (position + sizeBytes > start) yield { chunks: await reload(), start: position, reload };
+    position += sizeBytes;
+  }
+}
+
+async function* readRange(
+  context: Context,
+  lists: Iterable<ChunkList> | AsyncIterable<ChunkList>,
+  start: number,
+  end: number,
+): AsyncGenerator<Uint8Array> {
+  if (start === end) return;
+  const ahead: Promise<Uint8Array>[] = [];
+  let missing = end - start;
+  try {
+    for await (const list of lists) {
+      for (const { at, from, to } of cutsOf(list, start, end)) {
+        missing -= to - from;
+        const read = readChunk(context, list, at).then((bytes) => bytes.subarray(from, to));
+        const isAhead = ahead.push(awaitedLater(read)) >= context.tuning.chunksInFlight;
+        const next = isAhead ? ahead.shift() : undefined;
+        if (next !== undefined) yield await next;
+      }
+    }
+    if (missing !== 0) throw new StoreError("DAMAGED", "the object's chunks do not match its size");
+    for (let next = ahead.shift(); next !== undefined; next = ahead.shift()) yield await next;
+  } catch (cause: unknown) {
+    throw failureOf(cause);
+  }
+}
+
+/** Which bytes of which chunks of the list lie within the range. */
+function* cutsOf(
+  list: ChunkList,
+  start: number,
+  end: number,
+): Generator<{ at: number; from: number; to: number }> {
+  let position = list.start;
+  for (const [at, { bytes }] of list.chunks.entries()) {
+    if (position >= end) return;
+    const [from, to] = [Math.max(start - position, 0), Math.min(end - position, bytes)];
+    if (from < to) yield { at, from, to };
+    position += bytes;
+  }
+}
+
+async function readChunk({ segments }: Context, list: ChunkList, at: number): Promise<Uint8Array> {
+  for (let moves = 0; ; moves += 1) {
+    const chunk = list.chunks[at];
+    assert(chunk !== undefined, "compaction keeps the boundaries of chunks");
+    try {
+      return await segments.read(chunk.segment, chunk);
+    } catch (cause: unknown) {
+      if (!(cause instanceof SegmentError) || moves === MOVES_MAX) throw cause;
+      list.chunks = await list.reload();
+      if (list.chunks[at]?.segment.name === chunk.segment.name) throw cause;
+    }
+  }
+}
+
+function gone(): StoreError {
+  return new StoreError("GONE", "the object was replaced or deleted while it was being read");
+}

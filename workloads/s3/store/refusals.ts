@@ -1,0 +1,63 @@
+// The checks of a request that need no I/O, and the refusals that several operations share.
+import type { ObjectHeaders } from "#workloads/core/s3/layout/entries.ts";
+
+import { type Refusal, STORE_LIMITS, type WriteConditions } from "./object-store.ts";
+
+/** The bucket was deleted during the request. */
+export const NO_BUCKET: Refusal = {
+  refused: "NoSuchBucket",
+  message: "the bucket has been deleted",
+};
+
+/** The upload does not exist, or not under that key. */
+export const NO_UPLOAD: Refusal = {
+  refused: "NoSuchUpload",
+  message: "uploadId names no open upload of this key; it may have been completed or aborted",
+};
+
+/** A body is larger than one request may be. */
+export const TOO_LARGE: Refusal = {
+  refused: "EntityTooLarge",
+  message: `the body exceeds ${STORE_LIMITS.bodyBytes} bytes; upload it in smaller parts`,
+};
+
+/** Tells a refusal from any other result. */
+export function isRefusal(result: unknown): result is Refusal {
+  return typeof result === "object" && result !== null && "refused" in result;
+}
+
+/** Why no object can have this key. */
+export function keyRefusal(key: string): Refusal | undefined {
+  if (key === "" || key.includes("\0") || !key.isWellFormed()) {
+    const message = "the key must be Unicode text of at least one character, without NUL";
+    return { refused: "InvalidArgument", message };
+  }
+  const bytes = Buffer.byteLength(key);
+  if (bytes <= STORE_LIMITS.keyBytes) return undefined;
+  const message = `the key has ${bytes} bytes; at most ${STORE_LIMITS.keyBytes} are allowed`;
+  return { refused: "KeyTooLongError", message };
+}
+
+/** Why these headers cannot be stored. */
+export function headersRefusal(headers: ObjectHeaders): Refusal | undefined {
+  const bytes = headers.reduce((sum, [name, value]) => sum + Buffer.byteLength(name + value), 0);
+  if (bytes <= STORE_LIMITS.headerBytes) return undefined;
+  const text = `the stored headers have ${bytes} bytes; at most ${STORE_LIMITS.headerBytes}`;
+  return { refused: "MetadataTooLarge", message: `${text} are allowed` };
+}
+
+/** Why a write must not replace the object with this ETag, which is undefined if there is none. */
+export function conditionRefusal(
+  { ifMatch, ifNoneMatch }: WriteConditions,
+  etag: string | undefined,
+): Refusal | undefined {
+  if (etag === undefined) {
+    const message = "If-Match needs an object, and the key has none";
+    return ifMatch === undefined ? undefined : { refused: "NoSuchKey", message };
+  }
+  if (ifMatch !== undefined && ifMatch !== "*" && ifMatch !== etag) {
+    return { refused: "PreconditionFailed", message: "the object's ETag differs from If-Match" };
+  }
+  if (ifNoneMatch !== "*" && ifNoneMatch !== etag) return undefined;
+  return { refused: "PreconditionFailed", message: "an object exists that If-None-Match excludes" };
+}

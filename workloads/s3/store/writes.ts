@@ -1,0 +1,152 @@
+// PUT, DELETE and the copy of an object onto itself. An unconditional one is a single commit and
+// reads nothing: the chunks and parts of what it replaces are left to the sweeper.
+import {
+  type Content,
+  OBJECT,
+  type ObjectEntry,
+  type ObjectHeaders,
+  objectKey,
+  PART,
+  partKey,
+  UPLOAD_ID_LENGTH,
+} from "#workloads/core/s3/layout/entries.ts";
+
+import type { IndexEntry } from "../index/port.ts";
+import { storeBody, type StoredBody } from "./body.ts";
+import { type Context, randomHex } from "./context.ts";
+import type {
+  Body,
+  Bucket,
+  ObjectInfo,
+  OpenObject,
+  Refusal,
+  WriteConditions,
+} from "./object-store.ts";
+import { infoOf, readObject } from "./reads.ts";
+import { conditionRefusal, headersRefusal, isRefusal, keyRefusal } from "./refusals.ts";
+import { guardObject, transact, type Writing } from "./transaction.ts";
+
+const VERSION_LENGTH = 16;
+/** Deletes of one request that run at a time, and so share a commit. */
+const DELETES_IN_FLIGHT = 250;
+
+/** A new value for `ObjectEntry.version`. */
+export function newVersion({ rng }: Context): string {
+  return randomHex(rng, VERSION_LENGTH);
+}
+
+/** See `ObjectStore.put`. */
+export async function putObject(
+  writing: Writing,
+  bucket: Bucket,
+  key: string,
+  body: Body,
+  options: { readonly headers: ObjectHeaders; readonly conditions?: WriteConditions | undefined },
+): Promise<ObjectInfo | Refusal> {
+  const { context } = writing;
+  const { headers, conditions } = options;
+  const first =
+    keyRefusal(key) ??
+    headersRefusal(headers) ??
+    (await guardObject(writing, bucket, key, conditions));
+  if (isRefusal(first)) return first;
+  return storeBody(writing, bucket, body, {
+    replacedBytes: async () => (await readObject(context, bucket, key))?.sizeBytes ?? 0,
+    decide: async (stored, failed) => {
+      const guard =
+        failed === undefined ? first : await guardObject(writing, bucket, key, conditions);
+      if (isRefusal(guard)) return guard;
+      const { object, set } = entriesOf(context, bucket, key, headers, stored);
+      return { batch: { conditions: guard, set, remove: [] }, result: infoOf(key, object) };
+    },
+  });
+}
+
+function entriesOf(
+  context: Context,
+  bucket: Bucket,
+  key: string,
+  headers: ObjectHeaders,
+  { chunks, sizeBytes, digests: { etag, checksum } }: StoredBody,
+): { object: ObjectEntry; set: IndexEntry[] } {
+  const [version, modifiedMs] = [newVersion(context), context.clock.nowMs()];
+  const set: IndexEntry[] = [];
+  let content: Content = { kind: "chunks", chunks };
+  if (chunks.length > context.tuning.inlineChunks) {
+    const uploadId = randomHex(context.rng, UPLOAD_ID_LENGTH);
+    const part = { bucketId: bucket.id, key, sizeBytes, modifiedMs, etag, chunks };
+    set.push({ key: partKey(uploadId, 1), value: PART.encode(part) });
+    content = { kind: "parts", uploadId, multipart: false, runs: [[1, 1, sizeBytes]] };
+  }
+  const object = { version, sizeBytes, modifiedMs, etag, checksum, headers, content };
+  set.push({ key: objectKey(bucket.id, key), value: OBJECT.encode(object) });
+  return { object, set };
+}
+
+/** See `ObjectStore.replaceHeaders`. */
+export async function replaceHeaders(
+  writing: Writing,
+  bucket: Bucket,
+  source: OpenObject,
+  headers: ObjectHeaders,
+  conditions: WriteConditions = {},
+): Promise<ObjectInfo | Refusal> {
+  const { index, clock } = writing.context;
+  const { key: name, sizeBytes, etag, checksum } = source.info;
+  const refusal = headersRefusal(headers) ?? conditionRefusal(conditions, etag);
+  if (refusal !== undefined) return refusal;
+  const key = objectKey(bucket.id, name);
+  return transact(writing, bucket, async () => {
+    const equals = await index.get(key);
+    const current = equals === undefined ? undefined : OBJECT.decode(equals);
+    const modifiedMs = clock.nowMs();
+    const result = { key: name, sizeBytes, modifiedMs, etag, checksum, headers };
+    if (current?.version !== source.version) return { result };
+    const { version, content } = current;
+    const value = OBJECT.encode({
+      version,
+      sizeBytes,
+      modifiedMs,
+      etag,
+      checksum,
+      headers,
+      content,
+    });
+    return { batch: { conditions: [{ key, equals }], set: [{ key, value }], remove: [] }, result };
+  });
+}
+
+/** See `ObjectStore.delete`. */
+export async function deleteObject(
+  writing: Writing,
+  bucket: Bucket,
+  key: string,
+  conditions?: WriteConditions,
+): Promise<Refusal | undefined> {
+  const refusal =
+    keyRefusal(key) ??
+    (await transact(writing, bucket, async () => {
+      const guard = await guardObject(writing, bucket, key, conditions);
+      if (isRefusal(guard)) return guard.refused === "NoSuchKey" ? { result: undefined } : guard;
+      const remove = [objectKey(bucket.id, key)];
+      return { batch: { conditions: guard, set: [], remove }, result: undefined };
+    }));
+  if (refusal === undefined) writing.quotas.freed(bucket);
+  return refusal;
+}
+
+/** See `ObjectStore.deleteMany`. */
+export async function deleteObjects(
+  writing: Writing,
+  bucket: Bucket,
+  keys: readonly { readonly key: string; readonly ifMatch?: string | undefined }[],
+): Promise<(Refusal | undefined)[]> {
+  const results: (Refusal | undefined)[] = [];
+  for (let at = 0; at < keys.length; at += DELETES_IN_FLIGHT) {
+    const deletes = keys
+      .slice(at, at + DELETES_IN_FLIGHT)
+      .map(({ key, ifMatch }) => deleteObject(writing, bucket, key, { ifMatch }));
+    results.push(...(await Promise.all(deletes)));
+  }
+  return results;
+}
