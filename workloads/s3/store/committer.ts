@@ -5,7 +5,7 @@
 // whether the batch took effect, even after its object has been overwritten. If it did not, the lane
 // changes the receipt, so that the batch can never take effect, and then sends it again.
 import { assert, backoffMs } from "#api/base/index.ts";
-import { receiptPrefix, STORE_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
+import { receiptKey, STORE_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
 
 import { batchBytes, INDEX_LIMITS, IndexError } from "../index/port.ts";
 import type { IndexBatch, IndexCondition, IndexOutcome } from "../index/port.ts";
@@ -42,7 +42,6 @@ const RECEIPT_LENGTH = 16;
 export class Committer {
   readonly #context: Context;
   readonly #presence: Presence;
-  readonly #lanes: readonly Lane[];
   readonly #idle: Lane[];
   readonly #queue: Write[] = [];
 
@@ -50,13 +49,7 @@ export class Committer {
     this.#context = context;
     this.#presence = presence;
     const { lanes: length } = context.tuning;
-    this.#lanes = Array.from({ length }, (_, number) => ({ number, receipt: undefined }));
-    this.#idle = [...this.#lanes];
-  }
-
-  /** The keys of this gateway's receipts. */
-  get receiptKeys(): string[] {
-    return this.#lanes.flatMap(({ receipt }) => receipt?.key ?? []);
+    this.#idle = Array.from({ length }, (_, number) => ({ number, receipt: undefined }));
   }
 
   /**
@@ -133,7 +126,7 @@ export class Committer {
   /** The lane's receipt, which it sets first if it knows none. Undefined if that has to be repeated. */
   async #receiptOf(lane: Lane): Promise<Receipt | undefined> {
     const { id, marker } = this.#presence.identity ?? (await this.#presence.ensure());
-    const key = `${receiptPrefix(id)}${lane.number}`;
+    const key = receiptKey(id, lane.number);
     if (lane.receipt?.key === key) return lane.receipt;
     const receipt = this.#newReceipt(key);
     const conditions = [{ key: STORE_KEY, equals: marker }];

@@ -79,8 +79,7 @@ export function openStore(options: StoreOptions): Store {
     admin,
     close: async () => {
       await pool.close();
-      const leaving = pool.presence.close(committer.receiptKeys);
-      await logged(log, "the heartbeat is left to the sweeper", leaving);
+      await logged(log, "the heartbeat is left to the sweeper", pool.presence.close());
     },
   };
 }

@@ -2,7 +2,7 @@
 // missing or older than the last one written means that the sweeper has given this gateway up or
 // that the index was restored. The gateway then drops its segments and takes a new id, so all
 // segments of the old id get sealed. Nothing is written to an index without the store's marker.
-import { GATEWAY, gatewayKey, STORE_KEY } from "#workloads/core/s3/layout/entries.ts";
+import { GATEWAY, gatewayKey, receiptKey, STORE_KEY } from "#workloads/core/s3/layout/entries.ts";
 
 import type { IndexCondition, IndexEntry, IndexOutcome } from "../index/port.ts";
 import { type Context, contended, randomHex, readMarker } from "./context.ts";
@@ -68,15 +68,17 @@ export class Presence {
     return outcome;
   }
 
-  /** Ends the heartbeats, and removes the last one together with `keys`. */
-  async close(keys: readonly string[]): Promise<void> {
+  /** Ends the heartbeats, and removes the last one together with the receipts. */
+  async close(): Promise<void> {
     this.#isClosed = true;
     await this.#last;
     const { identity } = this;
     this.identity = undefined;
     if (identity === undefined) return;
     const conditions = [{ key: STORE_KEY, equals: identity.marker }];
-    const remove = [gatewayKey(identity.id), ...keys];
+    const { lanes: length } = this.#context.tuning;
+    const receipts = Array.from({ length }, (_, lane) => receiptKey(identity.id, lane));
+    const remove = [gatewayKey(identity.id), ...receipts];
     await this.#context.index.commit({ conditions, set: [], remove });
   }
 

@@ -43,6 +43,9 @@ export const segmentKey = (name: string): string => PREFIX.segment + name;
 export const gatewayKey = (gatewayId: string): string => PREFIX.gateway + gatewayId;
 /** Starts the keys of a gateway's receipts. Removing a receipt is always safe. */
 export const receiptPrefix = (gatewayId: string): string => `${PREFIX.receipt}${gatewayId}/`;
+/** The receipt of one lane of a gateway's commits. */
+export const receiptKey = (gatewayId: string, lane: number): string =>
+  `${receiptPrefix(gatewayId)}${lane}`;
 
 /** Starts the keys of a bucket's objects. */
 export const objectPrefix = (bucketId: string): string => `${PREFIX.object}${bucketId}/`;
