@@ -288,6 +288,12 @@ spec:
                             maxLength: 63
                       maxItems: 16
                       x-kubernetes-list-type: atomic
+                private:
+                  description: The collection gets no route in the gateway and serves nothing without TLS. Its clients
+                    need the certificate in the Secret NAME-client-cert, and their pods the label
+                    oaas.io/client-of with its name. An S3Store keeps its index in such a
+                    collection. Cannot be changed. Default false.
+                  type: boolean
                 replicas:
                   description: Replicas of each partition. Default 1.
                   type: integer
@@ -1410,6 +1416,12 @@ spec:
                     !self.resolvedClass.persistent)"
                   message: storage.provider Memory needs resolvedClass.persistent false
                   fieldPath: .storage.provider
+                - rule: "!has(self.private) || !self.private || (has(self.shardType) && self.shardType == 'Raft' &&
+                    !has(self.grid) && !has(self.gridOf) && !has(self.group) && !has(self.routes) &&
+                    !has(self.resolvedClass) && !has(self.zenohRouters))"
+                  message: private needs shardType Raft, and excludes grid, gridOf, group, routes, resolvedClass and
+                    zenohRouters
+                  fieldPath: .private
                 - rule: self.collection == oldSelf.collection
                   message: "collection is immutable: delete this OdgmCollection and make one of the other name"
                   fieldPath: .collection
@@ -1431,6 +1443,10 @@ spec:
                 - rule: "(has(self.gridOf) ? self.gridOf : '') == (has(oldSelf.gridOf) ? oldSelf.gridOf : '')"
                   message: "gridOf is immutable: create another OdgmCollection"
                   fieldPath: .gridOf
+                - rule: "(has(self.private) ? self.private : false) == (has(oldSelf.private) ? oldSelf.private :
+                    false)"
+                  message: "private is immutable: create another OdgmCollection"
+                  fieldPath: .private
                 - rule: "(has(self.storage) && has(self.storage.provider) ? self.storage.provider : 'Volume') ==
                     (has(oldSelf.storage) && has(oldSelf.storage.provider) ?
                     oldSelf.storage.provider : 'Volume')"

@@ -15,7 +15,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file oaas-stream.proto.
  */
 export const file_oaas_stream: GenFile = /*@__PURE__*/
-  fileDesc("ChFvYWFzLXN0cmVhbS5wcm90bxIEb2FhcyImCglDYWxsQmF0Y2gSGQoFY2FsbHMYASADKAsyCi5vYWFzLkNhbGwilgMKBENhbGwSCgoCaWQYASABKAQSHAoGbWV0aG9kGAIgASgOMgwub2Fhcy5NZXRob2QSDwoHcmVxdWVzdBgDIAEoDBITCgtkZWFkbGluZV9tcxgEIAEoDRISCgpnZW5lcmF0aW9uGAUgASgEEhEKCWZvcndhcmRlZBgGIAEoCBIoCgdoZWFkZXJzGAcgAygLMhcub2Fhcy5DYWxsLkhlYWRlcnNFbnRyeRInCghpZGVudGl0eRgIIAEoCzIVLm9hYXMuUmVxdWVzdElkZW50aXR5EiAKBmRlbWFuZBgJIAEoCzIQLm9hYXMuUmVhZERlbWFuZBISCgp3YW50c19oaW50GAogASgIEiMKBXRva2VuGAsgASgLMhQub2Fhcy5FeGNsdXNpdmVUb2tlbhIPCgdwYXJ0aWFsGAwgASgIEhUKDXJlc3BvbmRfYXN5bmMYDSABKAgSEQoJZXhhY3RfaWRzGA4gASgIGi4KDEhlYWRlcnNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBImUKD1JlcXVlc3RJZGVudGl0eRIoCgdzZXNzaW9uGAEgASgLMhUub2Fhcy5TZXNzaW9uSWRlbnRpdHlIABIgCgNrZXkYAiABKAsyES5vYWFzLktleUlkZW50aXR5SABCBgoEa2luZCJLCg9TZXNzaW9uSWRlbnRpdHkSDwoHc2Vzc2lvbhgBIAEoCRIQCghzZXF1ZW5jZRgCIAEoBBIVCg1zZXR0bGVkX2JlbG93GAMgASgEIhoKC0tleUlkZW50aXR5EgsKA2tleRgBIAEoCSJyCgpSZWFkRGVtYW5kEiYKC2NvbnNpc3RlbmN5GAEgASgOMhEub2Fhcy5Db25zaXN0ZW5jeRIaChJzdGFsZW5lc3NfYm91bmRfbXMYAiABKA0SIAoFbWFya3MYAyADKAsyES5vYWFzLlNlc3Npb25NYXJrIjEKC1Nlc3Npb25NYXJrEhMKC2luY2FybmF0aW9uGAEgASgJEg0KBWluZGV4GAIgASgEImQKDkV4Y2x1c2l2ZVRva2VuEgwKBHRlcm0YASABKAQSEAoIc2VxdWVuY2UYAiABKAQSEgoKY29sbGVjdGlvbhgDIAEoCRIOCgZvYmplY3QYBCABKAkSDgoGc3RhZ2VkGAUgASgIIl0KE0F3YWl0VmVyc2lvblJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYBCABKAkSDQoFc3RhbXAYBSABKAkiNgoUQXdhaXRWZXJzaW9uUmVzcG9uc2USDwoHdmVyc2lvbhgBIAEoBBINCgVzdGFtcBgCIAEoCSJICg5TZXNzaW9uUmVxdWVzdBISCgpjb2xsZWN0aW9uGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIPCgdzZXNzaW9uGAMgASgJImAKDEdyb3VwTWVzc2FnZRISCgpjb2xsZWN0aW9uGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoDRIMCgRmcm9tGAMgASgJEgoKAnRvGAQgASgJEg8KB3BheWxvYWQYBSABKAwiKgoKUmVwbHlCYXRjaBIcCgdyZXBsaWVzGAEgAygLMgsub2Fhcy5SZXBseSL1AQoFUmVwbHkSCgoCaWQYASABKAQSDAoEY29kZRgCIAEoDRIPCgdtZXNzYWdlGAMgASgJEhAKCHJlc3BvbnNlGAQgASgMEgwKBG1vcmUYBSABKAgSDgoGcmVhc29uGAYgASgJEhcKD3JpZ2h0X3BhcnRpdGlvbhgHIAEoDRISCgpnZW5lcmF0aW9uGAggASgEEiAKBmxlYWRlchgJIAEoCzIQLm9hYXMuTGVhZGVySGludBIfCgRtYXJrGAogASgLMhEub2Fhcy5TZXNzaW9uTWFyaxIQCghyZXBlYXRlZBgLIAEoCBIPCgdwYXJ0aWFsGAwgASgIIjIKCkxlYWRlckhpbnQSDgoGbWVtYmVyGAEgASgEEhQKDGxpbmtfYWRkcmVzcxgCIAEoCSqdAQoLQ29uc2lzdGVuY3kSGwoXQ09OU0lTVEVOQ1lfVU5TUEVDSUZJRUQQABIUChBDT05TSVNURU5DWV9OT05FEAESIAocQ09OU0lTVEVOQ1lfUkVBRF9ZT1VSX1dSSVRFUxACEiEKHUNPTlNJU1RFTkNZX0JPVU5ERURfU1RBTEVORVNTEAMSFgoSQ09OU0lTVEVOQ1lfU1RST05HEAQqhQUKBk1ldGhvZBIWChJNRVRIT0RfVU5TUEVDSUZJRUQQABIOCgpNRVRIT0RfR0VUEAESEQoNTUVUSE9EX0RFTEVURRACEg4KCk1FVEhPRF9TRVQQAxIQCgxNRVRIT0RfTUVSR0UQBBIXChNNRVRIT0RfTElTVF9PQkpFQ1RTEAUSFAoQTUVUSE9EX0dFVF9WQUxVRRAGEhQKEE1FVEhPRF9TRVRfVkFMVUUQBxIXChNNRVRIT0RfREVMRVRFX1ZBTFVFEAgSGwoXTUVUSE9EX0JBVENIX1NFVF9WQUxVRVMQCRIWChJNRVRIT0RfTElTVF9WQUxVRVMQChIQCgxNRVRIT0RfU1RBVFMQCxIXChNNRVRIT0RfQ0FQQUJJTElUSUVTEAwSFAoQTUVUSE9EX0lOVk9LRV9GThANEhUKEU1FVEhPRF9JTlZPS0VfT0JKEA4SEQoNTUVUSE9EX0NBTkNFTBAPEhAKDE1FVEhPRF9HUk9VUBAQEhcKE01FVEhPRF9PUEVOX1NFU1NJT04QERIYChRNRVRIT0RfQ0xPU0VfU0VTU0lPThASEhUKEU1FVEhPRF9NT1ZFX1NMT1RTEBMSEAoMTUVUSE9EX0VWRU5UEBQSGQoVTUVUSE9EX0dFVF9JTlZPQ0FUSU9OEBUSHAoYTUVUSE9EX0xJU1RfREVBRF9MRVRURVJTEBYSFgoSTUVUSE9EX1JFQ09SRF9TVEVQEBcSFQoRTUVUSE9EX0xJU1RfU1RFUFMQGBIYChRNRVRIT0RfQVdBSVRfVkVSU0lPThAZEhYKEk1FVEhPRF9TSUdOX1VQTE9BRBAaEhgKFE1FVEhPRF9TSUdOX0RPV05MT0FEEBsyPwoKRGF0YVN0cmVhbRIxCghFeGNoYW5nZRIPLm9hYXMuQ2FsbEJhdGNoGhAub2Fhcy5SZXBseUJhdGNoKAEwATI5CgRMaW5rEjEKCEV4Y2hhbmdlEg8ub2Fhcy5DYWxsQmF0Y2gaEC5vYWFzLlJlcGx5QmF0Y2goATABYgZwcm90bzM");
+  fileDesc("ChFvYWFzLXN0cmVhbS5wcm90bxIEb2FhcyImCglDYWxsQmF0Y2gSGQoFY2FsbHMYASADKAsyCi5vYWFzLkNhbGwilgMKBENhbGwSCgoCaWQYASABKAQSHAoGbWV0aG9kGAIgASgOMgwub2Fhcy5NZXRob2QSDwoHcmVxdWVzdBgDIAEoDBITCgtkZWFkbGluZV9tcxgEIAEoDRISCgpnZW5lcmF0aW9uGAUgASgEEhEKCWZvcndhcmRlZBgGIAEoCBIoCgdoZWFkZXJzGAcgAygLMhcub2Fhcy5DYWxsLkhlYWRlcnNFbnRyeRInCghpZGVudGl0eRgIIAEoCzIVLm9hYXMuUmVxdWVzdElkZW50aXR5EiAKBmRlbWFuZBgJIAEoCzIQLm9hYXMuUmVhZERlbWFuZBISCgp3YW50c19oaW50GAogASgIEiMKBXRva2VuGAsgASgLMhQub2Fhcy5FeGNsdXNpdmVUb2tlbhIPCgdwYXJ0aWFsGAwgASgIEhUKDXJlc3BvbmRfYXN5bmMYDSABKAgSEQoJZXhhY3RfaWRzGA4gASgIGi4KDEhlYWRlcnNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBImUKD1JlcXVlc3RJZGVudGl0eRIoCgdzZXNzaW9uGAEgASgLMhUub2Fhcy5TZXNzaW9uSWRlbnRpdHlIABIgCgNrZXkYAiABKAsyES5vYWFzLktleUlkZW50aXR5SABCBgoEa2luZCJLCg9TZXNzaW9uSWRlbnRpdHkSDwoHc2Vzc2lvbhgBIAEoCRIQCghzZXF1ZW5jZRgCIAEoBBIVCg1zZXR0bGVkX2JlbG93GAMgASgEIhoKC0tleUlkZW50aXR5EgsKA2tleRgBIAEoCSJyCgpSZWFkRGVtYW5kEiYKC2NvbnNpc3RlbmN5GAEgASgOMhEub2Fhcy5Db25zaXN0ZW5jeRIaChJzdGFsZW5lc3NfYm91bmRfbXMYAiABKA0SIAoFbWFya3MYAyADKAsyES5vYWFzLlNlc3Npb25NYXJrIjEKC1Nlc3Npb25NYXJrEhMKC2luY2FybmF0aW9uGAEgASgJEg0KBWluZGV4GAIgASgEImQKDkV4Y2x1c2l2ZVRva2VuEgwKBHRlcm0YASABKAQSEAoIc2VxdWVuY2UYAiABKAQSEgoKY29sbGVjdGlvbhgDIAEoCRIOCgZvYmplY3QYBCABKAkSDgoGc3RhZ2VkGAUgASgIIrABChdDb25kaXRpb25hbEJhdGNoUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgEIAEoCRIgCgZ2YWx1ZXMYBSADKAsyEC5vYWFzLkJhdGNoRW50cnkSEwoLZGVsZXRlX2tleXMYBiADKAkSJQoKY29uZGl0aW9ucxjrByADKAsyEC5vYWFzLkJhdGNoRW50cnkiNwoKQmF0Y2hFbnRyeRILCgNrZXkYASABKAkSEgoFdmFsdWUYAiABKAxIAIgBAUIICgZfdmFsdWUiLgoYQ29uZGl0aW9uYWxCYXRjaFJlc3BvbnNlEhIKCmZhaWxlZF9rZXkYASABKAkiXQoTQXdhaXRWZXJzaW9uUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgEIAEoCRINCgVzdGFtcBgFIAEoCSI2ChRBd2FpdFZlcnNpb25SZXNwb25zZRIPCgd2ZXJzaW9uGAEgASgEEg0KBXN0YW1wGAIgASgJIkgKDlNlc3Npb25SZXF1ZXN0EhIKCmNvbGxlY3Rpb24YASABKAkSEQoJcGFydGl0aW9uGAIgASgNEg8KB3Nlc3Npb24YAyABKAkiYAoMR3JvdXBNZXNzYWdlEhIKCmNvbGxlY3Rpb24YASABKAkSEQoJcGFydGl0aW9uGAIgASgNEgwKBGZyb20YAyABKAkSCgoCdG8YBCABKAkSDwoHcGF5bG9hZBgFIAEoDCIqCgpSZXBseUJhdGNoEhwKB3JlcGxpZXMYASADKAsyCy5vYWFzLlJlcGx5IvUBCgVSZXBseRIKCgJpZBgBIAEoBBIMCgRjb2RlGAIgASgNEg8KB21lc3NhZ2UYAyABKAkSEAoIcmVzcG9uc2UYBCABKAwSDAoEbW9yZRgFIAEoCBIOCgZyZWFzb24YBiABKAkSFwoPcmlnaHRfcGFydGl0aW9uGAcgASgNEhIKCmdlbmVyYXRpb24YCCABKAQSIAoGbGVhZGVyGAkgASgLMhAub2Fhcy5MZWFkZXJIaW50Eh8KBG1hcmsYCiABKAsyES5vYWFzLlNlc3Npb25NYXJrEhAKCHJlcGVhdGVkGAsgASgIEg8KB3BhcnRpYWwYDCABKAgiMgoKTGVhZGVySGludBIOCgZtZW1iZXIYASABKAQSFAoMbGlua19hZGRyZXNzGAIgASgJKp0BCgtDb25zaXN0ZW5jeRIbChdDT05TSVNURU5DWV9VTlNQRUNJRklFRBAAEhQKEENPTlNJU1RFTkNZX05PTkUQARIgChxDT05TSVNURU5DWV9SRUFEX1lPVVJfV1JJVEVTEAISIQodQ09OU0lTVEVOQ1lfQk9VTkRFRF9TVEFMRU5FU1MQAxIWChJDT05TSVNURU5DWV9TVFJPTkcQBCqjBQoGTWV0aG9kEhYKEk1FVEhPRF9VTlNQRUNJRklFRBAAEg4KCk1FVEhPRF9HRVQQARIRCg1NRVRIT0RfREVMRVRFEAISDgoKTUVUSE9EX1NFVBADEhAKDE1FVEhPRF9NRVJHRRAEEhcKE01FVEhPRF9MSVNUX09CSkVDVFMQBRIUChBNRVRIT0RfR0VUX1ZBTFVFEAYSFAoQTUVUSE9EX1NFVF9WQUxVRRAHEhcKE01FVEhPRF9ERUxFVEVfVkFMVUUQCBIbChdNRVRIT0RfQkFUQ0hfU0VUX1ZBTFVFUxAJEhYKEk1FVEhPRF9MSVNUX1ZBTFVFUxAKEhAKDE1FVEhPRF9TVEFUUxALEhcKE01FVEhPRF9DQVBBQklMSVRJRVMQDBIUChBNRVRIT0RfSU5WT0tFX0ZOEA0SFQoRTUVUSE9EX0lOVk9LRV9PQkoQDhIRCg1NRVRIT0RfQ0FOQ0VMEA8SEAoMTUVUSE9EX0dST1VQEBASFwoTTUVUSE9EX09QRU5fU0VTU0lPThAREhgKFE1FVEhPRF9DTE9TRV9TRVNTSU9OEBISFQoRTUVUSE9EX01PVkVfU0xPVFMQExIQCgxNRVRIT0RfRVZFTlQQFBIZChVNRVRIT0RfR0VUX0lOVk9DQVRJT04QFRIcChhNRVRIT0RfTElTVF9ERUFEX0xFVFRFUlMQFhIWChJNRVRIT0RfUkVDT1JEX1NURVAQFxIVChFNRVRIT0RfTElTVF9TVEVQUxAYEhgKFE1FVEhPRF9BV0FJVF9WRVJTSU9OEBkSFgoSTUVUSE9EX1NJR05fVVBMT0FEEBoSGAoUTUVUSE9EX1NJR05fRE9XTkxPQUQQGxIcChhNRVRIT0RfQ09ORElUSU9OQUxfQkFUQ0gQHDI/CgpEYXRhU3RyZWFtEjEKCEV4Y2hhbmdlEg8ub2Fhcy5DYWxsQmF0Y2gaEC5vYWFzLlJlcGx5QmF0Y2goATABMjkKBExpbmsSMQoIRXhjaGFuZ2USDy5vYWFzLkNhbGxCYXRjaBoQLm9hYXMuUmVwbHlCYXRjaCgBMAFiBnByb3RvMw");
 
 /**
  * @generated from message oaas.CallBatch
@@ -332,6 +332,97 @@ export const ExclusiveTokenSchema: GenMessage<ExclusiveToken> = /*@__PURE__*/
   messageDesc(file_oaas_stream, 7);
 
 /**
+ * A batch that is applied only if all its conditions hold. It has a method of its own, so that an
+ * older member refuses it instead of ignoring the conditions. The other fields are numbered as in
+ * oprc.BatchSetValuesRequest.
+ *
+ * @generated from message oaas.ConditionalBatchRequest
+ */
+export type ConditionalBatchRequest = Message<"oaas.ConditionalBatchRequest"> & {
+  /**
+   * @generated from field: string cls_id = 1;
+   */
+  clsId: string;
+
+  /**
+   * @generated from field: uint32 partition_id = 2;
+   */
+  partitionId: number;
+
+  /**
+   * @generated from field: string object_id = 4;
+   */
+  objectId: string;
+
+  /**
+   * @generated from field: repeated oaas.BatchEntry values = 5;
+   */
+  values: BatchEntry[];
+
+  /**
+   * @generated from field: repeated string delete_keys = 6;
+   */
+  deleteKeys: string[];
+
+  /**
+   * @generated from field: repeated oaas.BatchEntry conditions = 1003;
+   */
+  conditions: BatchEntry[];
+};
+
+/**
+ * Describes the message oaas.ConditionalBatchRequest.
+ * Use `create(ConditionalBatchRequestSchema)` to create a new message.
+ */
+export const ConditionalBatchRequestSchema: GenMessage<ConditionalBatchRequest> = /*@__PURE__*/
+  messageDesc(file_oaas_stream, 8);
+
+/**
+ * An entry to set, or the value that an entry must have.
+ *
+ * @generated from message oaas.BatchEntry
+ */
+export type BatchEntry = Message<"oaas.BatchEntry"> & {
+  /**
+   * @generated from field: string key = 1;
+   */
+  key: string;
+
+  /**
+   * An encoded oprc.ValData; conditions compare its bytes. Unset: the entry must not exist.
+   *
+   * @generated from field: optional bytes value = 2;
+   */
+  value?: Uint8Array | undefined;
+};
+
+/**
+ * Describes the message oaas.BatchEntry.
+ * Use `create(BatchEntrySchema)` to create a new message.
+ */
+export const BatchEntrySchema: GenMessage<BatchEntry> = /*@__PURE__*/
+  messageDesc(file_oaas_stream, 9);
+
+/**
+ * @generated from message oaas.ConditionalBatchResponse
+ */
+export type ConditionalBatchResponse = Message<"oaas.ConditionalBatchResponse"> & {
+  /**
+   * Key of the first condition that did not hold. Empty if the batch was applied.
+   *
+   * @generated from field: string failed_key = 1;
+   */
+  failedKey: string;
+};
+
+/**
+ * Describes the message oaas.ConditionalBatchResponse.
+ * Use `create(ConditionalBatchResponseSchema)` to create a new message.
+ */
+export const ConditionalBatchResponseSchema: GenMessage<ConditionalBatchResponse> = /*@__PURE__*/
+  messageDesc(file_oaas_stream, 10);
+
+/**
  * Answered when a durable change has given the object another stamp, or shortly before the deadline.
  *
  * @generated from message oaas.AwaitVersionRequest
@@ -365,7 +456,7 @@ export type AwaitVersionRequest = Message<"oaas.AwaitVersionRequest"> & {
  * Use `create(AwaitVersionRequestSchema)` to create a new message.
  */
 export const AwaitVersionRequestSchema: GenMessage<AwaitVersionRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 8);
+  messageDesc(file_oaas_stream, 11);
 
 /**
  * @generated from message oaas.AwaitVersionResponse
@@ -391,7 +482,7 @@ export type AwaitVersionResponse = Message<"oaas.AwaitVersionResponse"> & {
  * Use `create(AwaitVersionResponseSchema)` to create a new message.
  */
 export const AwaitVersionResponseSchema: GenMessage<AwaitVersionResponse> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 9);
+  messageDesc(file_oaas_stream, 12);
 
 /**
  * @generated from message oaas.SessionRequest
@@ -420,7 +511,7 @@ export type SessionRequest = Message<"oaas.SessionRequest"> & {
  * Use `create(SessionRequestSchema)` to create a new message.
  */
 export const SessionRequestSchema: GenMessage<SessionRequest> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 10);
+  messageDesc(file_oaas_stream, 13);
 
 /**
  * What one replica of a partition says to another.
@@ -463,7 +554,7 @@ export type GroupMessage = Message<"oaas.GroupMessage"> & {
  * Use `create(GroupMessageSchema)` to create a new message.
  */
 export const GroupMessageSchema: GenMessage<GroupMessage> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 11);
+  messageDesc(file_oaas_stream, 14);
 
 /**
  * @generated from message oaas.ReplyBatch
@@ -480,7 +571,7 @@ export type ReplyBatch = Message<"oaas.ReplyBatch"> & {
  * Use `create(ReplyBatchSchema)` to create a new message.
  */
 export const ReplyBatchSchema: GenMessage<ReplyBatch> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 12);
+  messageDesc(file_oaas_stream, 15);
 
 /**
  * @generated from message oaas.Reply
@@ -570,7 +661,7 @@ export type Reply = Message<"oaas.Reply"> & {
  * Use `create(ReplySchema)` to create a new message.
  */
 export const ReplySchema: GenMessage<Reply> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 13);
+  messageDesc(file_oaas_stream, 16);
 
 /**
  * @generated from message oaas.LeaderHint
@@ -596,7 +687,7 @@ export type LeaderHint = Message<"oaas.LeaderHint"> & {
  * Use `create(LeaderHintSchema)` to create a new message.
  */
 export const LeaderHintSchema: GenMessage<LeaderHint> = /*@__PURE__*/
-  messageDesc(file_oaas_stream, 14);
+  messageDesc(file_oaas_stream, 17);
 
 /**
  * @generated from enum oaas.Consistency
@@ -807,6 +898,13 @@ export const Method = {
    * @generated from enum value: METHOD_SIGN_DOWNLOAD = 27;
    */
   SIGN_DOWNLOAD: 27,
+
+  /**
+   * See ConditionalBatchRequest. Only the Raft partitions of a private collection serve it.
+   *
+   * @generated from enum value: METHOD_CONDITIONAL_BATCH = 28;
+   */
+  CONDITIONAL_BATCH: 28,
 } as const;
 
 /**

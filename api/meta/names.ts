@@ -39,6 +39,8 @@ export const LABELS = {
   rawstorOwnerUid: "rawstor.io/owner-uid",
   /** Marks the Secrets with certificates, which the operator watches by metadata only. */
   certificate: "oaas.io/certificate",
+  /** On the pods that may connect to a private collection: the name of its OdgmCollection. */
+  clientOf: "oaas.io/client-of",
   /** "true" on a Secret that the operator may send to the Prometheus of an Environment. */
   prometheusLogin: "oaas.io/prometheus-login",
   /** Marks the ConfigMaps with sources of classes: no others are watched. */

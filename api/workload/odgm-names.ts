@@ -16,6 +16,8 @@ export interface CollectionNames {
   readonly networkPolicy: string;
   /** Secret with the members' certificate. */
   readonly tlsSecret: string;
+  /** Secret with the client certificate of a private collection, and {@link SERVER_IDENTITY_FILE}. */
+  readonly clientSecret: string;
   /** ConfigMap with identity and incarnations; outlives the collection under Retain. */
   readonly identity: string;
 }
@@ -32,6 +34,7 @@ export function collectionNames(namespace: string, name: string): CollectionName
     disruptionBudget: child("PodDisruptionBudget", ""),
     networkPolicy: child("NetworkPolicy", ""),
     tlsSecret: `${name}-tls`,
+    clientSecret: `${name}-client-cert`,
     identity: `${name}-identity`,
   };
 }
@@ -71,6 +74,17 @@ export function collectionIdentity(
 ): string {
   return `spiffe://${clusterUid}/ns/${key.namespace}/odgm/${key.name}`;
 }
+
+/** URI SAN of the clients of a private collection. */
+export function clientIdentity(
+  clusterUid: string,
+  key: { readonly namespace: string; readonly name: string },
+): string {
+  return `spiffe://${clusterUid}/ns/${key.namespace}/odgm-client/${key.name}`;
+}
+
+/** Key in a client's Secret: the URI SAN that the members must have. */
+export const SERVER_IDENTITY_FILE = "server-identity";
 
 /** URI SAN of every gateway. */
 export function gatewayIdentity(clusterUid: string, namespace = OAAS_SYSTEM_NAMESPACE): string {

@@ -42,6 +42,7 @@ export const GRID_POSITIONS_MAX = 2047;
 export const ODGM_ENV = {
   collectionName: "ODGM_COLLECTION_NAME",
   gridOf: "ODGM_GRID_OF",
+  private: "ODGM_PRIVATE",
   ordinal: "ODGM_ORDINAL",
   dataDir: "ODGM_DATA_DIR",
   tlsDir: "ODGM_TLS_DIR",
@@ -116,6 +117,8 @@ export interface OdgmPodConfig {
   readonly collection: string;
   /** For a grid: the package whose classes it holds. */
   readonly gridOf?: string | undefined;
+  /** See `OdgmConfig.isPrivate`. */
+  readonly isPrivate?: boolean | undefined;
   /** URI SAN that a client of 8082 must have. */
   readonly adminIdentity: string;
   /** URI SANs that a client of 8081 may have: the collection's own, always first; the gateway's. */
@@ -144,6 +147,7 @@ export function renderOdgmEnv(config: OdgmPodConfig): readonly OdgmEnvVar[] {
   return [
     { name: ODGM_ENV.collectionName, value: config.collection },
     ...(config.gridOf === undefined ? [] : [{ name: ODGM_ENV.gridOf, value: config.gridOf }]),
+    ...(config.isPrivate === true ? [{ name: ODGM_ENV.private, value: "true" }] : []),
     { name: ODGM_ENV.ordinal, valueFrom: { fieldRef: { fieldPath: podIndex } } },
     { name: ODGM_ENV.dataDir, value: ODGM_PATHS.data },
     { name: ODGM_ENV.tlsDir, value: ODGM_PATHS.tls },
@@ -212,6 +216,11 @@ export type OdgmRole =
 /** Everything that the odgm program needs to start. */
 export interface OdgmConfig {
   readonly role: OdgmRole;
+  /**
+   * Present for a private collection: data is served only on the link, entry by entry, with longer
+   * keys and conditional batches.
+   */
+  readonly isPrivate?: true;
   readonly listen: HostPort;
   /** undefined = no health server (standalone without --health-listen). */
   readonly healthListen: HostPort | undefined;
@@ -265,6 +274,7 @@ export function parseOdgmEnv(env: Env): OdgmEnvResult {
   if (dataDir === undefined) reader.problems.push(`${ODGM_ENV.dataDir} is required`);
   const config: OdgmConfig = {
     role,
+    ...parsePrivate(reader, role),
     listen,
     healthListen:
       role.kind === "member" || reader.text(ODGM_ENV.healthListen) !== undefined
@@ -321,6 +331,15 @@ export function parseLogLevel(filter: string | undefined): OdgmConfig["logLevel"
     if (name === "off") return "error";
   }
   return "info";
+}
+
+function parsePrivate(reader: EnvReader, role: OdgmRole): Pick<OdgmConfig, "isPrivate"> {
+  if (!reader.flag(ODGM_ENV.private, false)) return {};
+  const { private: name, collectionName, zenohPeers } = ODGM_ENV;
+  if (role.kind !== "member" || reader.text(zenohPeers) !== undefined) {
+    reader.problems.push(`${name} needs ${collectionName}, and excludes ${zenohPeers}`);
+  }
+  return { isPrivate: true };
 }
 
 /** `tcp/HOST:PORT,...`, as Zenoh writes its locators. */

@@ -27,6 +27,7 @@ const KNOWN_OPTIONS: ReadonlyMap<string, KnownOption> = new Map<string, KnownOpt
   ["cas", { values: LOCAL, shardTypes: ["Mst"] }],
   ["invoke_only_primary", { values: FLAG, shardTypes: ["Mst", "Raft"] }],
   ["leaseReads", { values: FLAG, shardTypes: ["Raft"] }],
+  ["logBytesMax", { values: POSITIVE, shardTypes: ["Raft"] }],
   ["logEntriesMax", { values: POSITIVE, shardTypes: ["Raft"] }],
   ["mst_sync_interval", { values: POSITIVE, shardTypes: ["Mst"] }],
   ["offload_max_pool_size", { values: NUMBER }],

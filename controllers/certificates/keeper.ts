@@ -26,6 +26,8 @@ export interface LeafRequest {
   /** Its one URI name. */
   readonly identity: string;
   readonly labels: Readonly<Record<string, string>>;
+  /** More entries of its Secret. */
+  readonly extra?: Readonly<Record<string, string>> | undefined;
   readonly owner?: {
     readonly apiVersion: string;
     readonly kind: string;
@@ -175,7 +177,8 @@ export class CertificateKeeper {
   async issue(request: LeafRequest): Promise<void> {
     const authority = this.#authority;
     if (authority === undefined) throw new SecretChangedError("the CA is not known yet");
-    await this.#options.store.write(await this.#leaf(authority, request, {}), "apply");
+    const leaf = await this.#leaf(authority, request, request.extra ?? {});
+    await this.#options.store.write(leaf, "apply");
   }
 
   async #pass(): Promise<void> {

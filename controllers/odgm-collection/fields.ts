@@ -20,6 +20,7 @@ export const served: readonly string[] = [
   "partitioning",
   "partitions",
   "placement",
+  "private",
   "replicas",
   "resolvedClass.ancestors",
   "resolvedClass.callers",

@@ -153,6 +153,11 @@ async function observeOwn(
   const secret = reader.get(KINDS.Secret, { ...key, name: names.tlsSecret });
   const set = reader.get(KINDS.StatefulSet, { ...key, name: names.statefulSet });
   const certificate = secret === undefined ? undefined : observeCertificate(secret);
+  const client =
+    collection.spec.private === true
+      ? reader.get(KINDS.Secret, { ...key, name: names.clientSecret })
+      : undefined;
+  const clientCertificate = client && observeCertificate(client);
   const isShort = set !== undefined && pods.length < (set.spec?.replicas ?? 1);
   // Unlike a Deployment, a StatefulSet has no condition for it.
   const refusal = isShort
@@ -179,6 +184,7 @@ async function observeOwn(
       ? {}
       : { identity: parseIdentity(identityMap.data) }),
     ...(certificate === undefined ? {} : { certificate }),
+    ...(clientCertificate === undefined ? {} : { clientCertificate }),
     ...(trust === undefined ? {} : { trust }),
     ...heard,
     members: withAbsent(heard.members, wantedOrdinals({ collection })),

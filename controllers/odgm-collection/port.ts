@@ -29,6 +29,8 @@ export interface CertificateRequest {
   readonly secretName: string;
   readonly identity: string;
   readonly labels: Readonly<Record<string, string>>;
+  /** More entries of its Secret. */
+  readonly extra?: Readonly<Record<string, string>>;
   readonly owner: {
     readonly apiVersion: string;
     readonly kind: string;

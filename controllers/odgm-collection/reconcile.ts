@@ -69,8 +69,9 @@ async function make(
       const { apiVersion, kind } = collection;
       const owner = { apiVersion, kind, name, uid };
       const labels = { [LABELS.certificate]: "true", [LABELS.managedBy]: "oaas-operator" };
-      const { secretName, identity } = call;
-      return await port.issueCertificate({ namespace, secretName, identity, labels, owner });
+      const { secretName, identity, extra } = call;
+      const request = { namespace, secretName, identity, labels, owner };
+      return await port.issueCertificate(extra === undefined ? request : { ...request, extra });
     }
     case "set-reclaim-policy":
       return await port.setReclaimPolicy(call.volume, call.policy, call.original);
@@ -146,7 +147,10 @@ function ofSecret(secret: Secret, reader: Reader): ReturnType<typeof collections
   return reader
     .list(COLLECTION, { namespace })
     .map((found) => ({ namespace, name: found.metadata.name }))
-    .filter((key) => collectionNames(namespace, key.name).tlsSecret === secret.metadata?.name);
+    .filter((key) => {
+      const { tlsSecret, clientSecret } = collectionNames(namespace, key.name);
+      return [tlsSecret, clientSecret].includes(secret.metadata?.name ?? "");
+    });
 }
 
 /** Holds a class of a grid with deletionPolicy Delete until the grid has dropped it. */

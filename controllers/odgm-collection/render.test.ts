@@ -287,3 +287,43 @@ describe("File keys", () => {
     expect(() => children(observe("minimal.yaml", spec))).toThrow("File needs one writer");
   });
 });
+
+describe("a private collection", () => {
+  const observed = observe("minimal.yaml", { private: true, shardType: "Raft" });
+  const { name } = observed.collection.metadata;
+  const members = `spiffe://cluster/ns/shop/odgm/${name}`;
+  const clients = `spiffe://cluster/ns/shop/odgm-client/${name}`;
+
+  it("admits its own clients in place of the gateway, and nobody on the data port", () => {
+    const found = children(observed);
+    const pod = childOf<StatefulSet>(found, "StatefulSet").spec?.template.spec;
+    const env = pod?.containers[0]?.env;
+    expect(env).toContainEqual({ name: "ODGM_PRIVATE", value: "true" });
+    expect(env).toContainEqual({ name: "ODGM_LINK_IDENTITIES", value: `${members},${clients}` });
+    const ingress = childOf<NetworkPolicy>(found, "NetworkPolicy").spec?.ingress ?? [];
+    expect(ingress.map(({ ports }) => ports?.[0]?.port)).toEqual([8081, 8082, 9090]);
+    const podSelector = { matchLabels: { "oaas.io/client-of": name } };
+    expect(ingress[0]?.from).toContainEqual({ podSelector });
+    expect(JSON.stringify(ingress)).not.toContain("gateway");
+  });
+
+  it("gets a client certificate, which is renewed when it is due", () => {
+    const issued = (renewAtMs?: number) => {
+      const found =
+        renewAtMs === undefined
+          ? {}
+          : { clientCertificate: { renewAtMs, bundle: "b", issuer: "i" } };
+      const { calls } = plan({ ...observed, ...found }, now);
+      return calls.filter(({ kind }) => kind === "issue-certificate");
+    };
+    const call = {
+      kind: "issue-certificate",
+      secretName: `${name}-client-cert`,
+      identity: clients,
+      extra: { "server-identity": members },
+    };
+    expect(issued()).toEqual([call]);
+    expect(issued(now.getTime() + 1)).toEqual([]);
+    expect(issued(now.getTime())).toEqual([call]);
+  });
+});

@@ -9,7 +9,7 @@ import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { BACKUP_COMPONENT } from "#api/workload/backup.ts";
 import { gatewayAddress } from "#api/workload/gateway.ts";
 import type { CollectionNames } from "#api/workload/odgm-names.ts";
-import { collectionNames } from "#api/workload/odgm-names.ts";
+import { clientIdentity, collectionNames } from "#api/workload/odgm-names.ts";
 import {
   ODGM_PATHS,
   ODGM_PORT_NAMES,
@@ -253,18 +253,21 @@ function renderBudget(context: Context): CollectionChild {
  * Opens what members need where a namespace refuses everything else: data to the programs beside
  * them, links to each other and the gateway, orders from the operator alone. A grid opens its data
  * port only to the pods of its package. A site also admits the relay, and the data pods of its
- * namespace, among which are the other sites in this cluster.
+ * namespace, among which are the other sites in this cluster. A private collection closes its data
+ * port, and admits its labeled clients in place of the gateway.
  */
 function renderNetworkPolicy(context: Context): CollectionChild {
   const { names, labels, selector, defaults } = context;
-  const { namespace } = context.observed.collection.metadata;
+  const { metadata, spec } = context.observed.collection;
+  const { namespace } = metadata;
   const system = (name: string) => ({
     podLabels: { [LABELS.name]: name },
     namespace: defaults.systemNamespace,
   });
   const gateway = system("gateway");
   const backups = { podLabels: { [LABELS.component]: BACKUP_COMPONENT } };
-  const { gridOf, group } = context.observed.collection.spec;
+  const { gridOf, group, private: isPrivate = false } = spec;
+  const clients = { podLabels: { [LABELS.clientOf]: labelValue(metadata.name) } };
   const callers = gridOf === undefined ? {} : { [LABELS.package]: labelValue(gridOf) };
   const relay = group === undefined ? [] : [system("relay")];
   const members = { podLabels: group === undefined ? selector : { [LABELS.component]: COMPONENT } };
@@ -275,8 +278,13 @@ function renderNetworkPolicy(context: Context): CollectionChild {
       labels,
       podSelector: selector,
       ingress: [
-        { from: [{ podLabels: callers }, gateway], ports: [ODGM_PORTS.grpc] },
-        { from: [members, backups, gateway, ...relay], ports: [ODGM_PORTS.link] },
+        ...(isPrivate
+          ? []
+          : [{ from: [{ podLabels: callers }, gateway], ports: [ODGM_PORTS.grpc] }]),
+        {
+          from: [members, backups, isPrivate ? clients : gateway, ...relay],
+          ports: [ODGM_PORTS.link],
+        },
         { from: [system("oaas-operator"), ...relay], ports: [ODGM_PORTS.admin] },
         { from: [], ports: [ODGM_PORTS.health] },
       ],
@@ -320,10 +328,13 @@ function renderContainer(context: Context): Container {
       ...renderOdgmEnv({
         collection: spec.collection,
         gridOf: spec.gridOf,
+        isPrivate: spec.private,
         adminIdentity: operatorIdentity(clusterUid, defaults.systemNamespace),
         linkIdentities: [
           collectionIdentity(clusterUid, metadata),
-          gatewayIdentity(clusterUid, defaults.systemNamespace),
+          spec.private === true
+            ? clientIdentity(clusterUid, metadata)
+            : gatewayIdentity(clusterUid, defaults.systemNamespace),
         ],
         gateway: gatewayAddress(defaults.systemNamespace),
         hasFiles: context.fileSecrets.length > 0,

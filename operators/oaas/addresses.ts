@@ -40,7 +40,7 @@ export function wantedAddresses(
   const claims = [
     ...runtimes.map((found) => claimOf(found, found.spec.class)),
     ...collections
-      .filter(({ spec }) => spec.gridOf === undefined)
+      .filter(({ spec }) => spec.gridOf === undefined && spec.private !== true)
       .map((found) => claimOf(found, found.spec.collection)),
   ].sort((a, b) => (a.age < b.age ? -1 : 1));
   const living = new Set(claims.map(({ namespace }) => namespace));

@@ -107,7 +107,7 @@ export function routedClasses(
   const byClass = Map.groupBy(runtimes, (one) => classKey(one, one.spec.class));
   for (const collection of collections) {
     const { spec } = collection;
-    if (spec.gridOf !== undefined) continue;
+    if (spec.gridOf !== undefined || spec.private === true) continue;
     const rests = effectiveOdgmCollection(spec).nodes === 0;
     const disabled = rests || off.has(classKey(collection, spec.collection));
     const committed = committedOf(collection);

@@ -78,6 +78,7 @@ export interface OdgmCollection extends KubeResource<OdgmCollectionSpec, OdgmCol
  *   },
  *   {field: "grid", default: "", mend: "move the objects by backup and restore"},
  *   {field: "gridOf", default: "", mend: "create another OdgmCollection"},
+ *   {field: "private", default: false, mend: "create another OdgmCollection"},
  *   {field: "storage.provider", default: "Volume", mend: "copy the objects into a new collection"},
  *   {
  *     field: "storage.class",
@@ -128,6 +129,14 @@ export interface OdgmCollection extends KubeResource<OdgmCollectionSpec, OdgmCol
  *     message: "storage.provider Memory needs resolvedClass.persistent false",
  *     fieldPath: ".storage.provider",
  *   },
+ *   {
+ *     rule: "!has(self.private) || !self.private || (has(self.shardType) && self.shardType == \
+ *       'Raft' && !has(self.grid) && !has(self.gridOf) && !has(self.group) && !has(self.routes) \
+ *       && !has(self.resolvedClass) && !has(self.zenohRouters))",
+ *     message: "private needs shardType Raft, and excludes grid, gridOf, group, routes, \
+ *       resolvedClass and zenohRouters",
+ *     fieldPath: ".private",
+ *   },
  * ]
  */
 export interface OdgmCollectionSpec extends CollectionShape {
@@ -146,6 +155,12 @@ export interface OdgmCollectionSpec extends CollectionShape {
    * @maxLength 63
    */
   readonly gridOf?: string;
+  /**
+   * The collection gets no route in the gateway and serves nothing without TLS. Its clients need
+   * the certificate in the Secret NAME-client-cert, and their pods the label oaas.io/client-of with
+   * its name. An S3Store keeps its index in such a collection. Cannot be changed. Default false.
+   */
+  readonly private?: boolean;
   /** The class of its objects: keys, triggers, timers, bindings, consistency. */
   readonly resolvedClass?: ResolvedClass;
   /**

@@ -9,6 +9,8 @@ export type CollectionCall =
       readonly kind: "issue-certificate";
       readonly secretName: string;
       readonly identity: string;
+      /** More entries of the Secret. */
+      readonly extra?: Readonly<Record<string, string>>;
     }
   | {
       readonly kind: "set-reclaim-policy";

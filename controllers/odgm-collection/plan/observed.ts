@@ -144,6 +144,8 @@ export interface Observed {
   /** Undefined: there is no record. `malformed`: it cannot be parsed. */
   readonly identity?: IdentityRecord | { readonly malformed: string };
   readonly certificate?: ObservedCertificate;
+  /** That of the clients of a private collection. */
+  readonly clientCertificate?: ObservedCertificate;
   /** Undefined until the operator's CA is known. */
   readonly trust?: {
     readonly clusterUid: string;

@@ -8,7 +8,6 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { collectionNames } from "#api/workload/odgm-names.ts";
 
 import {
   accessProblems,
@@ -19,6 +18,7 @@ import {
 } from "#controllers/objects/index.ts";
 
 import type { CollectionCall } from "./calls.ts";
+import { membersCertificateCall, planCertificates } from "./certificates.ts";
 import { durableProblems } from "./functions.ts";
 import { classModelProblems } from "./class-model.ts";
 import type { ConversionPlan } from "./conversion.ts";
@@ -40,7 +40,6 @@ import { withObjectIds } from "./object-ids.ts";
 import type { IdentityRecord, Observed } from "./observed.ts";
 import { ownSite } from "./ordinals.ts";
 import { LOOK_AGAIN_MS } from "./restart.ts";
-import { collectionIdentity } from "./san.ts";
 import { siteRefusal } from "./site/refusal.ts";
 import { growthProgress, planGrowth, planVolumes, sizeRefusal } from "./storage.ts";
 
@@ -111,7 +110,7 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
   };
   if (refusal !== undefined) return { ...stay, refusal, calls: [], troubles: [] };
   if (effective.suspend) return { ...stay, calls: [], troubles: [] };
-  const certificate = planCertificate(observed, now);
+  const certificate = planCertificates(observed, now);
   if (nodes === undefined) {
     const calls = [...certificate.calls, ...planVolumes(observed, record)];
     const progress = storesProgress(observed);
@@ -266,27 +265,7 @@ function unsupportedValue(observed: Observed): Refusal | undefined {
 export function planTrustUpdate(observed: Observed): readonly CollectionCall[] {
   const { trust, certificate } = observed;
   if (trust === undefined || certificate === undefined) return [];
-  return certificate.bundle === trust.bundle ? [] : [certificateCall(observed, trust.clusterUid)];
-}
-
-function planCertificate(
-  observed: Observed,
-  now: Date,
-): { readonly calls: readonly CollectionCall[]; readonly wakeAtMs?: number } {
-  const { trust, certificate } = observed;
-  if (trust === undefined) return { calls: [] };
-  const good =
-    certificate !== undefined &&
-    certificate.bundle === trust.bundle &&
-    certificate.issuer === trust.issuer &&
-    now.getTime() < certificate.renewAtMs;
-  if (good) return { calls: [], wakeAtMs: certificate.renewAtMs };
-  return { calls: [certificateCall(observed, trust.clusterUid)] };
-}
-
-function certificateCall({ collection }: Observed, clusterUid: string): CollectionCall {
-  const { namespace, name } = collection.metadata;
-  const secretName = collectionNames(namespace, name).tlsSecret;
-  const identity = collectionIdentity(clusterUid, { namespace, name });
-  return { kind: "issue-certificate", secretName, identity };
+  return certificate.bundle === trust.bundle
+    ? []
+    : [membersCertificateCall(observed, trust.clusterUid)];
 }

@@ -35,6 +35,7 @@ export const METHOD_RULES: Readonly<Record<Method, RuleName>> = {
   [Method.CANCEL]: "never",
   [Method.GROUP]: "never",
   [Method.AWAIT_VERSION]: "never",
+  [Method.CONDITIONAL_BATCH]: "never",
   [Method.OPEN_SESSION]: "never",
   [Method.CLOSE_SESSION]: "never",
   [Method.MOVE_SLOTS]: "never",

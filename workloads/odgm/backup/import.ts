@@ -24,6 +24,8 @@ import type {
 } from "#workloads/core/grid/moves/index.ts";
 import {
   afterShard,
+  decodeRecord,
+  entryRange,
   firstObject,
   parseKey,
   RECORD_KIND,
@@ -48,6 +50,8 @@ const ALL_SLOTS: readonly SlotSpan[] = [{ first: 0, last: ODGM_SLOTS.count - 1 }
 const WIPE_MAX = 1_000;
 /** Such a command also ends with the object that brings it to this many records. */
 const WIPE_RECORDS_MAX = 10_000;
+/** Bytes of the keys that one command removes from a larger object; a command holds 1 MiB. */
+const REMOVE_BYTES_MAX = 512 * 1024;
 
 /** The imports of one member. Every method throws the refusal. */
 export class Imports {
@@ -210,12 +214,34 @@ class Target {
     const range = { start: firstObject(reader.number, ""), end: afterShard(reader.number) };
     const ids = new Set<string>();
     let records = 0;
-    for (const { key } of reader.scan(range)) {
+    let large: string | undefined;
+    for (const { key, value } of reader.scan(range)) {
       if (ids.size === WIPE_MAX || records === WIPE_RECORDS_MAX) break;
       records += 1;
-      ids.add(parseKey(key).id);
+      const { id, kind } = parseKey(key);
+      const entries = kind === RECORD_KIND.object ? decodeRecord(value).entryCount : 0;
+      if (entries > WIPE_RECORDS_MAX && this.#slots.mayReplace()) large = id;
+      if (large !== undefined) break;
+      ids.add(id);
     }
+    if (large !== undefined && ids.size === 0) return this.#someEntries(large);
     return [...ids].map((id) => ({ kind: "wipe", id }));
+  }
+
+  /**
+   * The changes that remove the next entries of a large object, because a wipe would hold all its
+   * keys in memory. Its record goes last, so the object is counted until nothing of it is left.
+   */
+  #someEntries(id: string): readonly PartChange[] {
+    const { reader } = this.#slots;
+    const changes: PartChange[] = [];
+    let bytes = 0;
+    for (const { key } of reader.scan(entryRange(reader.number, id, {}))) {
+      changes.push({ kind: "remove", key: Uint8Array.from(key.subarray(4)) });
+      bytes += key.byteLength;
+      if (changes.length === WIPE_RECORDS_MAX || bytes >= REMOVE_BYTES_MAX) break;
+    }
+    return changes.length > 0 ? changes : [{ kind: "wipe", id }];
   }
 
   async #take(

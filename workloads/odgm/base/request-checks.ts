@@ -8,6 +8,8 @@ import { refuse } from "./errors.ts";
 export interface NameSettings {
   readonly idLengthMax: number;
   readonly entryKeys: boolean;
+  /** See `OdgmConfig.isPrivate`. */
+  readonly isPrivate?: boolean;
 }
 
 /** The value, unless the bytes were no such message. */

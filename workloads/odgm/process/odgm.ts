@@ -93,7 +93,9 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   const stopSweeping = sweepExpired(member, nodeTime, log);
   const functions = new FunctionPool();
   // Fixed members have only Public functions, and hand them no credentials.
-  const callers = options.callers ?? (fixed ? undefined : tls && callersOf(tls, member));
+  // A private collection has no functions, and hides no entry from its client.
+  const hasCallers = !fixed && config.isPrivate !== true;
+  const callers = options.callers ?? (hasCallers ? tls && callersOf(tls, member) : undefined);
   const parts = { member, metrics, functions, callers };
   const routes = routesOf(config, parts, () => context.calls);
   const events = startEvents(options, { ...parts, routes }, () => context.calls);

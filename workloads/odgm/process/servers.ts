@@ -97,13 +97,14 @@ export function addLinkPort(server: GrpcServices, member: Member, context: Servi
   addBackup(server, member);
 }
 
-/** Registers every service of port 8080. */
+/** Registers every service of port 8080. It has no TLS, so a private collection serves nothing. */
 export function addDataPort(
   server: GrpcServices,
   member: Member,
   context: ServiceContext,
-  { reflection }: Pick<OdgmConfig, "reflection">,
+  { reflection, isPrivate }: Pick<OdgmConfig, "reflection" | "isPrivate">,
 ): void {
+  if (isPrivate === true) return;
   addDataServices(server, context);
   addHealthService(server, {
     services: [DataService, OprcFunction, Invocations, DataStream].map(

@@ -14,6 +14,7 @@ import {
   ALL_TABLES,
   EMPTY_RESPONSE,
   encodeCursor,
+  encodeFailedCondition,
   encodeObjectResponse,
   encodeValueEnvelope,
   encodeValueResponse,
@@ -116,6 +117,8 @@ export function responseOf(
           : `version mismatch: expected ${expected}, got ${actual}`;
       throw refuse("VERSION_MISMATCH", text);
     }
+    case "condition-failed":
+      return encodeFailedCondition(outcome.key);
     case "crdt-merge":
       throw refuse("CRDT_UNSUPPORTED", `entry "${outcome.key}": merging CRDT maps is not served`);
     case "entry-missing": {

@@ -36,7 +36,7 @@ import type { ReadWish, Shard, UnsyncedState } from "../shards/shard.ts";
 import { VersionPolls } from "../watch/version-polls.ts";
 import type { ObjectAccess } from "./answers.ts";
 import { answerRead, answerWrite, forCaller } from "./answers.ts";
-import { withClassRules, hiddenFromCaller } from "./class-state.ts";
+import { classState, withClassRules, hiddenFromCaller } from "./class-state.ts";
 import type { DecodeSettings, ObjectRead } from "./decode.ts";
 import { decodeObjectList, decodeRead, decodeWrite } from "./decode.ts";
 import { admit, checkOutsideWrite } from "./door.ts";
@@ -143,6 +143,7 @@ export class Calls {
       case Method.SET_VALUE:
       case Method.DELETE_VALUE:
       case Method.BATCH_SET_VALUES:
+      case Method.CONDITIONAL_BATCH:
         return this.#withRetries(call, respond, this.#write);
       case Method.LIST_OBJECTS:
         return this.#withRetries(call, respond, this.#listObjects);
@@ -226,6 +227,7 @@ export class Calls {
       const { partition, lead } = shard;
       return toLeader(this.#member, { call, collection, partition, lead }, respond);
     }
+    if (call.method === Method.CONDITIONAL_BATCH) checkConditional(collection, shard, call);
     const closed = hiddenFromCaller(collection.spec, this.#callers, call);
     const hidden = withHiddenRows(closed, () => readTables(shard, decoded.write.id));
     const checked = withClassRules(collection.spec, decoded.write, hidden);
@@ -356,6 +358,15 @@ export class Calls {
     const partition = collection.partitionOf(id, request.partition);
     return { collection, owner: collection.ownerOf(partition) };
   }
+}
+
+/** Other shard types, class rules, staged writes and idempotency keys all ignore conditions. */
+function checkConditional({ spec }: ServedCollection, shard: Shard, call: DataCall): void {
+  const isPlainCall = call.token === undefined && call.identity?.kind !== "key";
+  if (shard.checksConditions === true && classState(spec) === undefined && isPlainCall) return;
+  const needs =
+    "a Raft partition without declared keys, and a call without token or idempotency key";
+  throw refuse("UNSUPPORTED", `a conditional batch needs ${needs}`);
 }
 
 interface ShardRead extends ObjectAccess<Shard> {

@@ -17,6 +17,7 @@ import type {
 } from "#workloads/core/grid/store/index.ts";
 import {
   decodeBatchRequest,
+  decodeConditions,
   decodeCursor,
   decodeKeyRequest,
   decodeListObjectsRequest,
@@ -26,6 +27,7 @@ import {
   decodeSetRequest,
   pageLimit,
   parseEntryKey,
+  PRIVATE_KEY_BYTES_MAX,
 } from "#workloads/core/grid/store/index.ts";
 
 import { refuse } from "../base/errors.ts";
@@ -69,6 +71,7 @@ export function decodeRead(
   settings: DecodeSettings,
 ): ObjectRead {
   if (method === Method.GET) {
+    refuseIfPrivate(settings);
     const request = wellFormed(decodeObjectRequest(bytes));
     const withoutRows = request.withoutRows === true;
     return { kind: "object", request, id: idOf(request, settings), withoutRows };
@@ -77,16 +80,17 @@ export function decodeRead(
   if (method === Method.GET_VALUE) {
     const request = wellFormed(decodeKeyRequest(bytes));
     const id = idOf(request, settings);
-    return { kind: "value", request, id, key: checkedKey(request.key) };
+    return { kind: "value", request, id, key: checkedKey(request.key, settings) };
   }
   const request = wellFormed(decodeListValuesRequest(bytes));
   const id = idOf(request, settings);
-  return { kind: "values", request, id, page: valuesPageOf(request, id) };
+  return { kind: "values", request, id, page: valuesPageOf(request, id, settings) };
 }
 
-function valuesPageOf(request: ValuesRequest, id: string): ValuesPage {
+function valuesPageOf(request: ValuesRequest, id: string, settings: DecodeSettings): ValuesPage {
   const { start, end, reverse } = request;
-  for (const bound of [start, end]) if (bound !== undefined && bound !== "") checkedKey(bound);
+  for (const bound of [start, end])
+    if (bound !== undefined && bound !== "") checkedKey(bound, settings);
   return { ...pageOf(request, { kind: "values", id, reverse }), start, end, reverse };
 }
 
@@ -123,7 +127,7 @@ function decodeSpans(bytes: Uint8Array): readonly SlotSpan[] {
   throw refuse("INVALID_REQUEST", "slots must be pairs of first and last");
 }
 
-/** Decodes Set, Merge, Delete, SetValue, DeleteValue, BatchSetValues. Throws the refusal. */
+/** Decodes Set, Merge, Delete, SetValue, DeleteValue and both kinds of batches. Throws the refusal. */
 export function decodeWrite(
   method: Method,
   bytes: Uint8Array,
@@ -131,12 +135,14 @@ export function decodeWrite(
 ): ObjectWriteRequest {
   switch (method) {
     case Method.DELETE: {
+      refuseIfPrivate(settings);
       const request = wellFormed(decodeObjectRequest(bytes));
       const id = idOf(request, settings);
       return { request, write: { kind: "delete", id, ...expectedOf(request) }, view: false };
     }
     case Method.SET:
     case Method.MERGE:
+      refuseIfPrivate(settings);
       return decodeSet(bytes, settings, method === Method.MERGE);
     case Method.SET_VALUE:
       return decodeSetValue(bytes, settings);
@@ -144,10 +150,12 @@ export function decodeWrite(
       requireEntryKeys(settings);
       const request = wellFormed(decodeKeyRequest(bytes));
       const id = idOf(request, settings);
-      const deletes = [checkedKey(request.key)];
+      const deletes = [checkedKey(request.key, settings)];
       const write = { kind: "mutate" as const, id, sets: [], deletes, create: false };
       return { request, write, view: false };
     }
+    case Method.CONDITIONAL_BATCH:
+      return decodeConditionalBatch(bytes, settings);
     default:
       return decodeBatch(bytes, settings);
   }
@@ -163,7 +171,7 @@ function decodeSet(
   const { object } = request;
   if (object === undefined) throw refuse("INVALID_REQUEST", "object must not be none");
   if (object.entries.length > 0) requireEntryKeys(settings);
-  for (const { key } of object.entries) checkedKey(key);
+  for (const { key } of object.entries) checkedKey(key, settings);
   const write: ObjectWrite = {
     kind: "mutate",
     id,
@@ -181,7 +189,7 @@ function decodeSetValue(bytes: Uint8Array, settings: DecodeSettings): ObjectWrit
   requireEntryKeys(settings);
   const request = wellFormed(decodeSetKeyRequest(bytes));
   const id = idOf(request, settings);
-  const key = checkedKey(request.key);
+  const key = checkedKey(request.key, settings);
   if (request.value === undefined) throw refuse("INVALID_REQUEST", "value must not be none");
   const sets = [{ key, value: request.value }];
   return { request, write: { kind: "mutate", id, sets, deletes: [], create: true }, view: false };
@@ -192,8 +200,8 @@ function decodeBatch(bytes: Uint8Array, settings: DecodeSettings): ObjectWriteRe
   const request = wellFormed(decodeBatchRequest(bytes));
   const id = idOf(request, settings);
   const { sets, deletes } = request;
-  for (const { key } of sets) checkedKey(key);
-  for (const key of deletes) checkedKey(key);
+  for (const { key } of sets) checkedKey(key, settings);
+  for (const key of deletes) checkedKey(key, settings);
   const expected = expectedOf(request);
   const terms = request.later.length === 0 ? {} : { terms: { later: checkedLater(request.later) } };
   const write: ObjectWrite = {
@@ -206,6 +214,32 @@ function decodeBatch(bytes: Uint8Array, settings: DecodeSettings): ObjectWriteRe
     ...terms,
   };
   return { request, write, view: false };
+}
+
+/** Conditions would reveal hidden entries, so only private collections, which have none, do this. */
+function decodeConditionalBatch(bytes: Uint8Array, settings: DecodeSettings): ObjectWriteRequest {
+  if (settings.isPrivate !== true) {
+    throw refuse("UNSUPPORTED", "conditional batches are served only by private collections");
+  }
+  const request = wellFormed(decodeBatchRequest(bytes));
+  const conditions = wellFormed(decodeConditions(bytes));
+  const id = idOf(request, settings);
+  const { sets, deletes } = request;
+  for (const { key } of [...sets, ...conditions]) checkedKey(key, settings);
+  for (const key of deletes) checkedKey(key, settings);
+  const terms = { conditions };
+  return {
+    request,
+    write: { kind: "mutate", id, sets, deletes, create: false, terms },
+    view: false,
+  };
+}
+
+/** An object of a private collection can have millions of entries, which do not fit into memory. */
+function refuseIfPrivate({ isPrivate }: DecodeSettings): void {
+  if (isPrivate !== true) return;
+  const advice = "list its entries in pages, and change them in batches";
+  throw refuse("UNSUPPORTED", `a private collection serves no whole objects: ${advice}`);
 }
 
 const LATER_NAME_MAX = 160;
@@ -229,8 +263,8 @@ function idOf(request: Pick<ObjectRequest, "cls" | "id">, settings: DecodeSettin
   return checkedId(request.id, settings.objectIdsOf(request.cls), settings);
 }
 
-function checkedKey(key: string | undefined): string {
-  const parsed = parseEntryKey(key);
+function checkedKey(key: string | undefined, { isPrivate }: DecodeSettings): string {
+  const parsed = parseEntryKey(key, isPrivate === true ? PRIVATE_KEY_BYTES_MAX : undefined);
   if (parsed.kind === "ok") return parsed.name;
   throw refuse("INVALID_KEY", parsed.message);
 }

@@ -50,6 +50,7 @@ export const LINK_REQUIREMENTS: Readonly<Record<Method, LinkRequirement>> = {
   [Method.SET_VALUE]: "principal",
   [Method.DELETE_VALUE]: "principal",
   [Method.BATCH_SET_VALUES]: "principal",
+  [Method.CONDITIONAL_BATCH]: "principal",
   [Method.INVOKE_FN]: "principal",
   [Method.INVOKE_OBJ]: "principal",
   [Method.GET_INVOCATION]: "principal",

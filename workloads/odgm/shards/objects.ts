@@ -8,6 +8,7 @@ import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import type {
   Entry,
   EntryBounds,
+  EntryCondition,
   ObjectChange,
   ObjectItem,
   ObjectReader,
@@ -24,6 +25,7 @@ import {
   afterShard,
   ALL_TABLES,
   clearRange,
+  compareBytes,
   compareText,
   decodeRecord,
   dueKey,
@@ -179,6 +181,19 @@ export function readValue(
       ? source.get(entryKey(source.number, id, key))?.value
       : record.inline.find((entry) => entry.key === key)?.value;
   return { value, version: record.version };
+}
+
+/** The key of the first condition that does not hold; undefined if all do. */
+export function failedCondition(
+  source: ObjectSource,
+  id: string,
+  conditions: readonly EntryCondition[],
+): string | undefined {
+  return conditions.find(({ key, value }) => {
+    const stored = readValue(source, id, key).value;
+    if (stored === undefined || value === undefined) return stored !== value;
+    return compareBytes(stored, value) !== 0;
+  })?.key;
 }
 
 type ListedValues = ReturnType<ObjectView["listValues"]>;

@@ -30,6 +30,8 @@ export interface StoredObject {
 export type WriteOutcome =
   | Extract<WritePlan, { kind: "version-mismatch" | "crdt-merge" | "entry-missing" }>
   | { readonly kind: "growth-refused" }
+  /** The condition on this entry did not hold. Nothing was changed. */
+  | { readonly kind: "condition-failed"; readonly key: string }
   /** This shard cannot take the write, for a reason of its own. Nothing was changed. */
   | { readonly kind: "refused"; readonly failure: GrpcFailure }
   | {
@@ -139,6 +141,8 @@ export interface Shard {
   readonly events?: ShardEvents;
   /** Its recorded invocations; absent with several writers, which cannot detect duplicates. */
   readonly invocations?: ShardInvocations;
+  /** Present if the shard honors `WriteTerms.conditions`; no other may be given such a write. */
+  readonly checksConditions?: true;
   /** Present if the shard decides writes before they are durable. */
   readonly unsynced?: UnsyncedState;
   /** The replica that takes writes; the others refuse them with NOT_LEADER or NO_LEADER. */

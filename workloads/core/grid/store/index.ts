@@ -28,11 +28,18 @@ export {
   systemKey,
 } from "./keys.ts";
 export type { EntryBounds, ParsedKey } from "./keys.ts";
-export { ENTRY_KEY_BYTES_MAX, parseEntryKey } from "./names.ts";
+export { ENTRY_KEY_BYTES_MAX, parseEntryKey, PRIVATE_KEY_BYTES_MAX } from "./names.ts";
 export type { NameResult } from "./names.ts";
 export { invocationWithNumber, responseWithNumbers, withNumbers } from "./numbers.ts";
 export { planWrite } from "./object.ts";
-export type { EntryTtl, LaterCall, ObjectWrite, WritePlan, WriteTerms } from "./object.ts";
+export type {
+  EntryCondition,
+  EntryTtl,
+  LaterCall,
+  ObjectWrite,
+  WritePlan,
+  WriteTerms,
+} from "./object.ts";
 export {
   isDamage,
   RESERVED_KEYS_START,

@@ -1,7 +1,7 @@
 // Keys of the store. Byte order of keys is the order of ListObjects and ListValues: an id never
 // contains the byte 0, so "a" with all its records sorts before "a-b".
 //
-//   | u32 BE shard | id bytes (1..160) | 0x00 | kind u8 | entry key bytes (0..1024) |
+//   | u32 BE shard | id bytes (1..160) | 0x00 | kind u8 | entry key bytes (0..1280) |
 //
 // Kind 0 is the object's record, 1 an entry, 2 its trigger configuration. The shard's own record
 // has the empty id; kind 3 with the empty id is a request that is remembered by its idempotency

@@ -1,21 +1,27 @@
 // Entry keys that a caller gives are taken as they are, case included. The rules for object ids are
 // in api/workload/object-ids.ts.
 
-/** Longest entry key that the key layout allows, in bytes of UTF-8. */
+/** Longest entry key, in bytes of UTF-8. */
 export const ENTRY_KEY_BYTES_MAX = 1024;
+
+/** The same in a private collection. With the longest id, it still fits into a key of the store. */
+export const PRIVATE_KEY_BYTES_MAX = 1280;
 
 /** A name that is fit for use, or why it is not. */
 export type NameResult =
   | { readonly kind: "ok"; readonly name: string }
   | { readonly kind: "invalid"; readonly message: string };
 
-/** Checks an entry key: any text of 1 to 1024 bytes of UTF-8, case-sensitive. */
-export function parseEntryKey(given: string | undefined): NameResult {
+/** Checks an entry key: any text of 1 to `bytesMax` bytes of UTF-8, case-sensitive. */
+export function parseEntryKey(
+  given: string | undefined,
+  bytesMax = ENTRY_KEY_BYTES_MAX,
+): NameResult {
   if (given === undefined || given === "") return invalid("entry key must not be empty");
   // No character has more than three bytes for each of its UTF-16 units.
-  const bytes = given.length * 3 <= ENTRY_KEY_BYTES_MAX ? 0 : utf8Length(given);
-  if (bytes > ENTRY_KEY_BYTES_MAX) {
-    return invalid(`entry key has ${bytes} bytes, at most ${ENTRY_KEY_BYTES_MAX} are allowed`);
+  const bytes = given.length * 3 <= bytesMax ? 0 : utf8Length(given);
+  if (bytes > bytesMax) {
+    return invalid(`entry key has ${bytes} bytes, at most ${bytesMax} are allowed`);
   }
   return { kind: "ok", name: given };
 }

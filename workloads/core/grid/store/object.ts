@@ -27,6 +27,14 @@ export interface WriteTerms {
   /** Entries which the write sets, and how long after it they end. */
   readonly entryTtls?: readonly EntryTtl[];
   readonly later?: readonly LaterCall[];
+  /** Only Raft partitions get writes with conditions; they check them before {@link planWrite}. */
+  readonly conditions?: readonly EntryCondition[];
+}
+
+/** The encoded oprc.ValData that an entry must have; undefined: the entry must not exist. */
+export interface EntryCondition {
+  readonly key: string;
+  readonly value: Uint8Array | undefined;
 }
 
 /** How long an entry lives. */

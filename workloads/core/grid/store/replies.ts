@@ -56,6 +56,11 @@ export function encodeValueResponse(answer: {
   return (answer.digest === undefined ? writer : writer.bytes(1001, answer.digest)).finish();
 }
 
+/** oaas.ConditionalBatchResponse of a batch that was not applied. */
+export function encodeFailedCondition(key: string): Uint8Array {
+  return new WireWriter().text(1, key).finish();
+}
+
 /** oprc.ValueEnvelope */
 export function encodeValueEnvelope(item: {
   readonly key: string;

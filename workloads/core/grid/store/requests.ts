@@ -2,7 +2,7 @@
 // stay encoded. `undefined` = the bytes are not such a message. Absent texts are undefined, absent
 // numbers 0. Ids and keys may come as numbers, see numbers.ts.
 import { eventWithNumbers, hasNumbers } from "./numbers.ts";
-import type { LaterCall } from "./object.ts";
+import type { EntryCondition, LaterCall } from "./object.ts";
 import type { Entry } from "./record.ts";
 import { withItem } from "./record.ts";
 import { WireReader } from "#workloads/core/net/protobuf/index.ts";
@@ -156,6 +156,26 @@ export function decodeBatchRequest(bytes: Uint8Array): BatchRequest | undefined 
     else if (fields.number === 1001) request.expectedDigest = fields.bytes();
   }
   return fields.isWhole ? { ...request, sets, deletes, later } : undefined;
+}
+
+/** The conditions of an oaas.ConditionalBatchRequest, whose other fields are those of a batch. */
+export function decodeConditions(bytes: Uint8Array): readonly EntryCondition[] | undefined {
+  const fields = new WireReader(bytes);
+  const conditions: EntryCondition[] = [];
+  while (fields.next())
+    if (fields.number === 1003) conditions.push(readCondition(fields.message()));
+  return fields.isWhole ? conditions : undefined;
+}
+
+/** oaas.BatchEntry */
+function readCondition(fields: WireReader): EntryCondition {
+  let key = "";
+  let value: Uint8Array | undefined;
+  while (fields.next()) {
+    if (fields.number === 1) key = fields.text();
+    else if (fields.number === 2) value = fields.bytes();
+  }
+  return { key, value };
 }
 
 /** oprc.LaterCall */

@@ -43,6 +43,7 @@ const LAYOUTS: Readonly<Record<number, Layout>> = {
   [Method.SET_VALUE]: { cls: 1, partition: 2, object: 7, objectNumber: 3, fn: NONE },
   [Method.DELETE_VALUE]: { cls: 1, partition: 2, object: 6, objectNumber: 3, fn: NONE },
   [Method.BATCH_SET_VALUES]: { cls: 1, partition: 2, object: 4, objectNumber: 3, fn: NONE },
+  [Method.CONDITIONAL_BATCH]: { cls: 1, partition: 2, object: 4, objectNumber: 3, fn: NONE },
   [Method.LIST_VALUES]: { cls: 1, partition: 2, object: 4, objectNumber: 3, fn: NONE },
   [Method.INVOKE_FN]: { cls: 3, partition: 1, object: NONE, objectNumber: NONE, fn: 4 },
   [Method.INVOKE_OBJ]: { cls: 3, partition: 1, object: 7, objectNumber: 2, fn: 4 },

@@ -27,6 +27,7 @@ import {
 import { ByteWriter, decodeKind } from "#workloads/core/grid/raft/index.ts";
 import type {
   Entry,
+  EntryCondition,
   EntryTtl,
   LaterCall,
   ObjectWrite,
@@ -59,7 +60,7 @@ export type PartitionCommand =
 export type PartitionOutcome =
   | { readonly kind: "done"; readonly version: number; readonly repeated: boolean }
   | { readonly kind: "version-mismatch"; readonly expected: number; readonly actual: number }
-  | { readonly kind: "crdt-merge" | "entry-missing"; readonly key: string }
+  | { readonly kind: "crdt-merge" | "entry-missing" | "condition-failed"; readonly key: string }
   | { readonly kind: "token"; readonly token: ExclusiveToken }
   /** Nothing was done: the slot of the object was given to this partition. */
   | { readonly kind: "moved"; readonly partition: number }
@@ -104,6 +105,9 @@ export const DURABLE_LEVEL = 8;
 /** As {@link COMMAND_LEVELS}, for the parts of a move that update a large object in place. */
 export const IN_PLACE_LEVEL = 8;
 
+/** As {@link COMMAND_LEVELS}, for a write with conditions on entries. */
+export const CONDITIONS_LEVEL = 9;
+
 /** As {@link COMMAND_LEVELS}, for this proposal with its effects. */
 export function levelOfProposal({ command, effects, outbox = [] }: InvocationProposal): number {
   if (isDurableCommand(command) || outbox.length > 0) return DURABLE_LEVEL;
@@ -114,6 +118,7 @@ export function levelOfProposal({ command, effects, outbox = [] }: InvocationPro
 export function levelOf(write: ObjectWrite): number {
   const terms = termsOf(write);
   if (terms === undefined) return COMMAND_LEVELS.write;
+  if (terms.conditions !== undefined) return CONDITIONS_LEVEL;
   return terms.later === undefined ? TERMS_LEVEL : LATER_LEVEL;
 }
 
@@ -145,11 +150,13 @@ const OUTCOMES = [
   "entry-missing",
   "invocation",
   "expired",
+  "condition-failed",
 ] as const;
 
 const HAS_MISSING = 1;
 const HAS_TTL = 2;
 const HAS_LATER = 4;
+const HAS_CONDITIONS = 8;
 
 const HAS_EFFECTS = 1;
 const HAS_OUTBOX = 2;
@@ -236,13 +243,15 @@ export function termsOf(write: ObjectWrite): WriteTerms | undefined {
 
 function encodeTerms(
   writer: ByteWriter,
-  { missing, ttlMs, entryTtls = [], later = [] }: WriteTerms,
+  { missing, ttlMs, entryTtls = [], later = [], conditions }: WriteTerms,
 ): void {
   writer.byte(
     (missing === undefined ? 0 : HAS_MISSING) |
       (ttlMs === undefined ? 0 : HAS_TTL) |
-      (later.length === 0 ? 0 : HAS_LATER),
+      (later.length === 0 ? 0 : HAS_LATER) |
+      (conditions === undefined ? 0 : HAS_CONDITIONS),
   );
+  if (conditions !== undefined) encodeConditions(writer, conditions);
   if (missing !== undefined) writer.text(missing);
   if (ttlMs !== undefined) writer.varint(ttlMs);
   writer.varint(entryTtls.length);
@@ -260,8 +269,27 @@ function encodeTerms(
   }
 }
 
+function encodeConditions(writer: ByteWriter, conditions: readonly EntryCondition[]): void {
+  writer.varint(conditions.length);
+  for (const { key, value } of conditions) {
+    writer.text(key);
+    writer.byte(value === undefined ? 0 : 1);
+    if (value !== undefined) writer.bytes(value);
+  }
+}
+
+function readConditions(reader: ByteReader): readonly EntryCondition[] {
+  const conditions: EntryCondition[] = [];
+  for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
+    const key = readText(reader);
+    conditions.push({ key, value: reader.bool() ? reader.bytes(reader.remaining) : undefined });
+  }
+  return conditions;
+}
+
 function readTerms(reader: ByteReader): WriteTerms {
   const flags = reader.byte();
+  const conditions = (flags & HAS_CONDITIONS) > 0 ? { conditions: readConditions(reader) } : {};
   const missing = (flags & HAS_MISSING) > 0 ? { missing: readText(reader) } : {};
   const ttl = (flags & HAS_TTL) > 0 ? { ttlMs: reader.varint() } : {};
   const entryTtls: EntryTtl[] = [];
@@ -270,7 +298,8 @@ function readTerms(reader: ByteReader): WriteTerms {
     entryTtls.push({ key, ttlMs: reader.varint() });
   }
   const later = (flags & HAS_LATER) > 0 ? { later: readLater(reader) } : {};
-  return { ...missing, ...ttl, ...(entryTtls.length > 0 ? { entryTtls } : {}), ...later };
+  const ttls = entryTtls.length > 0 ? { entryTtls } : {};
+  return { ...missing, ...ttl, ...ttls, ...later, ...conditions };
 }
 
 function readLater(reader: ByteReader): readonly LaterCall[] {
@@ -441,6 +470,7 @@ export function encodeOutcome(outcome: PartitionOutcome): Uint8Array {
       break;
     case "crdt-merge":
     case "entry-missing":
+    case "condition-failed":
       writer.text(outcome.key);
       break;
     case "token":
@@ -486,6 +516,7 @@ function readOutcome(reader: ByteReader, kind: PartitionOutcome["kind"]): Partit
     }
     case "crdt-merge":
     case "entry-missing":
+    case "condition-failed":
       return { kind, key: readText(reader) };
     case "token":
       return { kind, token: readToken(reader) };

@@ -16,7 +16,7 @@ import { TestGrid } from "../../raft/testing/grid.ts";
 import type { WriteOutcome } from "../shard.ts";
 import type { EventsGroup } from "./raft-events.ts";
 import { MachineEvents, RaftEvents } from "./raft-events.ts";
-import { DURABLE_LEVEL } from "./raft-commands.ts";
+import { CONDITIONS_LEVEL, DURABLE_LEVEL } from "./raft-commands.ts";
 import { RaftShard } from "./raft-shard.ts";
 
 const ABC = ["a", "b", "c"] as MemberId[] as [MemberId, MemberId, MemberId];
@@ -129,6 +129,65 @@ it.each([
     await town.grid.time.pass(1_000);
   }
   expect(outcomes).toMatchObject([{ code: "SHARD_NOT_READY" }, want]);
+});
+
+describe("conditions on entries", () => {
+  /** Sets "v" to `text` if it is `expected`. */
+  async function swap(
+    { town, shard }: { readonly town: Town; readonly shard: RaftShard },
+    [expected, text]: readonly [string | undefined, string],
+    sequence?: number,
+  ): Promise<WriteOutcome | undefined> {
+    const value = expected === undefined ? undefined : utf8Encode(expected);
+    const terms = {
+      conditions: [
+        { key: "other", value: undefined },
+        { key: "v", value },
+      ],
+    };
+    const sets = [{ key: "v", value: utf8Encode(text) }];
+    const write = { kind: "mutate" as const, id: "one", sets, deletes: [], create: false, terms };
+    const identity =
+      sequence === undefined
+        ? undefined
+        : { kind: "session" as const, session: "s", sequence, settledBelow: 1 };
+    let outcome: WriteOutcome | undefined;
+    shard.write(write, { mayGrow: true, view: false, identity }, (told) => (outcome = told));
+    await town.grid.time.pass(1_000);
+    return outcome;
+  }
+
+  const NOT_READY = { kind: "refused", failure: { code: "SHARD_NOT_READY" } };
+  const FAILED = { kind: "condition-failed", key: "v" };
+
+  it("are never logged while a replica is of an older release", async () => {
+    const town = new Town(CONDITIONS_LEVEL - 1);
+    const at = { town, shard: await town.settled() };
+    for (let tries = 0; tries < 3; tries += 1) {
+      expect(await swap(at, [undefined, "1"])).toMatchObject(NOT_READY);
+    }
+    for (const shard of town.shards.values()) expect(shard.get("one")).toBeUndefined();
+  });
+
+  it("are decided alike on all replicas, and once for a number, also by the next leader", async () => {
+    const town = new Town();
+    const at = { town, shard: await town.settled() };
+    expect(await swap(at, [undefined, "first use"])).toMatchObject(NOT_READY);
+    at.shard.openSession("s", () => undefined);
+    expect(await swap(at, ["", "1"], 1)).toEqual(FAILED);
+    expect(await swap(at, [undefined, ""], 2)).toMatchObject({ kind: "done", repeated: false });
+    expect(await swap(at, [undefined, "2"], 3)).toEqual(FAILED);
+    for (const [id, shard] of town.shards) if (shard === at.shard) town.kill(id);
+    const next = { town, shard: await town.led() };
+    await town.grid.time.pass(1_000);
+    // The condition of the first write holds by now, and that of the second no longer does.
+    expect(await swap(next, ["", "1"], 1)).toEqual(FAILED);
+    expect(await swap(next, [undefined, ""], 2)).toMatchObject({ kind: "done", repeated: true });
+    expect(await swap(next, ["", "3"], 4)).toMatchObject({ kind: "done", version: 2 });
+    for (const shard of town.shards.values()) {
+      expect([...(shard.getValue("one", "v").value ?? [])]).toEqual([...utf8Encode("3")]);
+    }
+  });
 });
 
 it("an object expires while slots are incoming, and is removed after they arrive", async () => {

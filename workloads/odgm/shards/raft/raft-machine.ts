@@ -20,9 +20,9 @@ import { planEnding, planWrite } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { GroupCommand, GroupMachine, GroupReader, GroupWriter } from "../../raft/group.ts";
-import { dueObjects } from "../expiry.ts";
+import { dueObjects, timedSource } from "../expiry.ts";
 import type { InvocationProposal } from "../invocations.ts";
-import { keepChange, objectReader } from "../objects.ts";
+import { failedCondition, keepChange, objectReader } from "../objects.ts";
 import type { SlotWatcher } from "../slots.ts";
 import type { PartitionCommand, PartitionOutcome, WriteCommand } from "./raft-commands.ts";
 import { decodeCommand, decodeOutcome, encodeOutcome, termsOf } from "./raft-commands.ts";
@@ -221,6 +221,9 @@ export class RaftMachine implements GroupMachine {
     state: GroupWriter,
   ): PartitionOutcome {
     if (token !== undefined && this.isStale(token, write.id, state)) return { kind: "token-stale" };
+    const conditions = termsOf(write)?.conditions;
+    const key = conditions && failedCondition(timedSource({ state }, this), write.id, conditions);
+    if (key !== undefined) return { kind: "condition-failed", key };
     const plan = planWrite(objectReader(state), write, this.timeMs);
     if (plan.kind !== "planned") return plan;
     this.count += plan.objects;

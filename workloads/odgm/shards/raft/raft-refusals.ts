@@ -44,7 +44,13 @@ const REASONS: Readonly<
   Record<
     Exclude<
       PartitionOutcome["kind"],
-      "done" | "version-mismatch" | "crdt-merge" | "entry-missing" | "moved" | "moving"
+      | "done"
+      | "version-mismatch"
+      | "crdt-merge"
+      | "entry-missing"
+      | "condition-failed"
+      | "moved"
+      | "moving"
     >,
     readonly [Reason, string]
   >

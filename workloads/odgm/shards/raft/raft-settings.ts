@@ -17,12 +17,15 @@ export const RAFT_OPTIONS = {
   leaseReads: "leaseReads",
   /** Entries after which the log is cut. */
   logEntriesMax: "logEntriesMax",
+  /** Bytes after which the log is cut. */
+  logBytesMax: "logBytesMax",
 } as const;
 
 /** What a generation says about one partition. */
 export interface RaftPartition extends RaftShardSettings {
   readonly founders: readonly MemberId[];
   readonly logEntriesMax: number;
+  readonly logBytesMax: number;
 }
 
 /** Of a checked generation. `alone` is the one member of a program without others. */
@@ -37,6 +40,7 @@ export function raftSettings(
   const members = alone === undefined ? incarnations : [alone];
   const founders = alone === undefined ? assigned.founders : [alone];
   const entries = Number(spec.options[RAFT_OPTIONS.logEntriesMax] ?? "");
+  const bytes = Number(spec.options[RAFT_OPTIONS.logBytesMax] ?? "");
   // Incarnations name members.
   const wanted = wantedGroupOf(spec, members as MemberId[]);
   const lacking = replicasLackingFunctions(spec, partition).map(({ incarnation }) => incarnation);
@@ -45,6 +49,7 @@ export function raftSettings(
     founders: founders as MemberId[],
     leaseReads: spec.options[RAFT_OPTIONS.leaseReads] === "true",
     logEntriesMax: entries > 0 ? entries : DEFAULT_GROUP_SETTINGS.logEntriesMax,
+    logBytesMax: bytes > 0 ? bytes : DEFAULT_GROUP_SETTINGS.logBytesMax,
   };
 }
 
@@ -62,7 +67,7 @@ export function openRaftShard(
   },
 ): RaftShard {
   const { name, partition, number, settings, hasher, onChange } = parts;
-  const { founders, leaseReads, logEntriesMax } = settings;
+  const { founders, leaseReads, logEntriesMax, logBytesMax } = settings;
   const raft = { ...DEFAULT_GROUP_SETTINGS.raft, leaseReads };
   const origins = founders.map((founder) => historyAt(parts.gridPosition, founder));
   return new RaftShard({
@@ -81,7 +86,7 @@ export function openRaftShard(
         group: number as GroupId,
         name,
         founders,
-        settings: { raft, logEntriesMax },
+        settings: { raft, logEntriesMax, logBytesMax },
       }),
   });
 }

@@ -93,6 +93,7 @@ export class RaftShard implements Shard {
   readonly number: number;
   /** There are no pulls. */
   readonly lagMs = 0;
+  readonly checksConditions = true;
   private readonly options: RaftShardOptions;
   private readonly machine = new RaftMachine();
   private readonly group: Group;
@@ -400,6 +401,7 @@ export class RaftShard implements Shard {
       case "version-mismatch":
       case "crdt-merge":
       case "entry-missing":
+      case "condition-failed":
         return outcome;
       case "moved":
       case "moving":

@@ -1,0 +1,55 @@
+// The certificates of a collection: that of its members, and that of a private one's clients.
+import {
+  clientIdentity,
+  collectionIdentity,
+  collectionNames,
+  SERVER_IDENTITY_FILE,
+} from "#api/workload/odgm-names.ts";
+
+import type { CollectionCall } from "./calls.ts";
+import type { Observed } from "./observed.ts";
+
+/** Issues each certificate that is absent, due or of another CA; wakes when the next one is due. */
+export function planCertificates(
+  observed: Observed,
+  now: Date,
+): { readonly calls: readonly CollectionCall[]; readonly wakeAtMs?: number } {
+  const { trust, collection, certificate, clientCertificate } = observed;
+  if (trust === undefined) return { calls: [] };
+  const wanted = [{ call: membersCertificateCall(observed, trust.clusterUid), found: certificate }];
+  if (collection.spec.private === true) {
+    wanted.push({
+      call: clientCertificateCall(observed, trust.clusterUid),
+      found: clientCertificate,
+    });
+  }
+  const calls: CollectionCall[] = [];
+  const dueMs: number[] = [];
+  for (const { call, found } of wanted) {
+    const isTrusted = found?.bundle === trust.bundle && found.issuer === trust.issuer;
+    if (isTrusted && now.getTime() < found.renewAtMs) dueMs.push(found.renewAtMs);
+    else calls.push(call);
+  }
+  return dueMs.length === 0 ? { calls } : { calls, wakeAtMs: Math.min(...dueMs) };
+}
+
+/** Issues the certificate of the members. */
+export function membersCertificateCall(
+  { collection }: Observed,
+  clusterUid: string,
+): CollectionCall {
+  const { namespace, name } = collection.metadata;
+  const secretName = collectionNames(namespace, name).tlsSecret;
+  const identity = collectionIdentity(clusterUid, { namespace, name });
+  return { kind: "issue-certificate", secretName, identity };
+}
+
+function clientCertificateCall({ collection }: Observed, clusterUid: string): CollectionCall {
+  const { metadata } = collection;
+  return {
+    kind: "issue-certificate",
+    secretName: collectionNames(metadata.namespace, metadata.name).clientSecret,
+    identity: clientIdentity(clusterUid, metadata),
+    extra: { [SERVER_IDENTITY_FILE]: collectionIdentity(clusterUid, metadata) },
+  };
+}
