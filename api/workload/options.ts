@@ -15,6 +15,8 @@ interface KnownOption {
   readonly values: Values;
   /** Undefined: it acts on every shard type. */
   readonly shardTypes?: readonly ShardType[];
+  /** Only very large collections need it, so the warning for an unknown name does not list it. */
+  readonly isUnlisted?: true;
 }
 
 const FLAG: Values = { accepts: (value) => /^(true|false)$/.test(value), text: "true or false" };
@@ -27,7 +29,7 @@ const KNOWN_OPTIONS: ReadonlyMap<string, KnownOption> = new Map<string, KnownOpt
   ["cas", { values: LOCAL, shardTypes: ["Mst"] }],
   ["invoke_only_primary", { values: FLAG, shardTypes: ["Mst", "Raft"] }],
   ["leaseReads", { values: FLAG, shardTypes: ["Raft"] }],
-  ["logBytesMax", { values: POSITIVE, shardTypes: ["Raft"] }],
+  ["logBytesMax", { values: POSITIVE, shardTypes: ["Raft"], isUnlisted: true }],
   ["logEntriesMax", { values: POSITIVE, shardTypes: ["Raft"] }],
   ["mst_sync_interval", { values: POSITIVE, shardTypes: ["Mst"] }],
   ["offload_max_pool_size", { values: NUMBER }],
@@ -49,7 +51,8 @@ export function unknownOptionWarning(name: string): string | undefined {
   if (KNOWN_OPTIONS.has(name) || IDLE_OPTIONS.has(name)) return undefined;
   const known = [...KNOWN_OPTIONS.keys()];
   const nearest = nearestName(name, known);
-  const hint = nearest ? `did you mean ${nearest}?` : `known are ${known.join(", ")}`;
+  const listed = known.filter((one) => KNOWN_OPTIONS.get(one)?.isUnlisted !== true);
+  const hint = nearest ? `did you mean ${nearest}?` : `known are ${listed.join(", ")}`;
   return `${name} is unknown; ${hint}`;
 }
 
