@@ -1,0 +1,6 @@
+// Public face of the sweeper, which returns the space of deleted objects.
+export type { SweeperOptions, SweeperSettings } from "./options.ts";
+export { readBackups, readSweepReport, recordBackups } from "./records.ts";
+export type { SweepReport } from "./records.ts";
+export { startSweeper } from "./sweeper.ts";
+export type { Sweeper, SweeperStats } from "./sweeper.ts";

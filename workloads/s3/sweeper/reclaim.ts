@@ -1,0 +1,80 @@
+// Deletes the segments that nothing refers to. A scan that began after sealing marks such a segment.
+// A later scan deletes it if it finds no reference either, `reclaimDelay` has passed, and a good
+// backup of the index began after the mark. The delay protects running reads, the backup a restored
+// index, and the second scan corrects a first one during which the index was restored.
+import { SEGMENT, type SegmentEntry } from "#workloads/core/s3/layout/entries.ts";
+
+import type { IndexCondition } from "../index/port.ts";
+import type { Term } from "./election.ts";
+import type { SweeperContext } from "./options.ts";
+import { commitProposals, replacing } from "./proposals.ts";
+import { BACKUPS, BACKUPS_KEY } from "./records.ts";
+import type { KnownSegment } from "./sealing.ts";
+
+/** The unreferenced segments that remain. */
+export interface Waiting {
+  readonly reclaimableBytes: number;
+  readonly awaitingBackupBytes: number;
+  /** When the first delay ends; Infinity if none runs. */
+  readonly dueMs: number;
+}
+
+/** `sealed` were read before the scan began that counted `liveBytes`. */
+export async function reclaim(
+  context: SweeperContext,
+  term: Term,
+  sealed: readonly KnownSegment[],
+  liveBytes: ReadonlyMap<string, number>,
+): Promise<Waiting> {
+  const { index, clock, settings } = context;
+  const nowMs = clock.nowMs();
+  const marks = sealed.flatMap((known) => {
+    const isReferenced = liveBytes.has(known.name);
+    if (isReferenced === (known.segment.unreferencedMs === undefined)) return [];
+    return replacing(known, encode(known.segment, "sealed", isReferenced ? undefined : nowMs));
+  });
+  await commitProposals(term, marks);
+  const record = await index.get(BACKUPS_KEY);
+  const { required, lastGoodStartMs = -Infinity } =
+    record === undefined ? { required: true } : BACKUPS.decode(record);
+  const waiting = { reclaimableBytes: 0, awaitingBackupBytes: 0, dueMs: Infinity };
+  for (const known of sealed.filter(({ name }) => !liveBytes.has(name))) {
+    const { unreferencedMs, sizeBytes } = known.segment;
+    const dueMs = (unreferencedMs ?? nowMs) + settings.reclaimDelayMs;
+    if (unreferencedMs === undefined || nowMs < dueMs) {
+      waiting.dueMs = Math.min(waiting.dueMs, dueMs);
+    } else if (required && lastGoodStartMs <= unreferencedMs + settings.clockSkewMs) {
+      waiting.awaitingBackupBytes += sizeBytes;
+    } else if (await remove(context, term, known, { key: BACKUPS_KEY, equals: record })) {
+      continue;
+    }
+    waiting.reclaimableBytes += sizeBytes;
+  }
+  return waiting;
+}
+
+/** The entry outlives the volume, so a crash leaves no volume that the index does not know. */
+async function remove(
+  { segments, log }: SweeperContext,
+  term: Term,
+  { key, value, name, segment }: KnownSegment,
+  backups: IndexCondition,
+): Promise<boolean> {
+  const removing = { key, value: encode(segment, "removing", segment.unreferencedMs) };
+  const conditions = [{ key, equals: value }, backups];
+  // A full index accepts no new state, and the conditions alone are the decision.
+  const set = term.isIndexFull ? [] : [removing];
+  if (!(await term.commit({ conditions, set })).committed) return false;
+  await segments.remove(name);
+  await term.commit({ remove: [key] });
+  log.info("reclaimed a segment", { segment: name, sizeBytes: segment.sizeBytes });
+  return true;
+}
+
+function encode(
+  { gateway, sizeBytes, createdMs, id, sealedMs }: SegmentEntry,
+  state: SegmentEntry["state"],
+  unreferencedMs: number | undefined,
+): Uint8Array {
+  return SEGMENT.encode({ state, gateway, sizeBytes, createdMs, id, sealedMs, unreferencedMs });
+}

@@ -1,0 +1,88 @@
+// Seals the segments that no gateway writes to any more: mds repairs a segment only without a lease,
+// and only a sealed one can be compacted and reclaimed. Sealing is always safe; at worst it fails
+// the uploads that still use the segment.
+import {
+  GATEWAY,
+  PREFIX,
+  sealedSegment,
+  SEGMENT,
+  type SegmentEntry,
+} from "#workloads/core/s3/layout/entries.ts";
+
+import type { IndexEntry } from "../index/port.ts";
+import type { Term } from "./election.ts";
+import type { SweeperContext } from "./options.ts";
+import { commitProposals, replacing } from "./proposals.ts";
+
+/** A segment's entry as it was read. */
+export interface KnownSegment extends IndexEntry {
+  readonly name: string;
+  readonly segment: SegmentEntry;
+}
+
+/** All segments that the index records. */
+export async function readSegments(term: Term): Promise<readonly KnownSegment[]> {
+  return (await term.all(PREFIX.segment)).map(({ key, value }) => {
+    return { key, value, name: key.slice(PREFIX.segment.length), segment: SEGMENT.decode(value) };
+  });
+}
+
+/** Whether the index has sealed the segment, so that no commit can refer to it anew. */
+export function isSealed({ segment }: KnownSegment): boolean {
+  return segment.state === "sealed" || segment.state === "removing";
+}
+
+/** Seals first in the index and then in the map. The next sweep repeats a failed second step. */
+export async function sealSegments(
+  { segments, clock, log }: SweeperContext,
+  term: Term,
+  known: readonly KnownSegment[],
+): Promise<void> {
+  for (const entry of known) {
+    const sealed = SEGMENT.encode(sealedSegment(entry.segment, clock.nowMs()));
+    if (!(await term.commit(replacing(entry, sealed))).committed) continue;
+    log.info("sealed a segment", { segment: entry.name, gateway: entry.segment.gateway });
+    await segments.seal(entry.name);
+  }
+}
+
+/** Watches the heartbeats during one term. It compares no clocks of different machines. */
+export class GatewayWatch {
+  /** Whether a gateway found no room at its last attempt, as of the last `look`. */
+  isShort = false;
+  readonly #context: SweeperContext;
+  readonly #term: Term;
+  /** By key: the last beat that `look` read, and when it first did. */
+  #seen = new Map<string, { readonly beat: number; readonly sinceMs: number }>();
+
+  constructor(context: SweeperContext, term: Term) {
+    this.#context = context;
+    this.#term = term;
+  }
+
+  /** Removes silent heartbeats, and seals the segments that no remaining heartbeat names. */
+  async look(): Promise<void> {
+    const { clock, settings } = this.#context;
+    // A heartbeat names a segment from the batch that records it, so segments are read first.
+    const unsealed = (await readSegments(this.#term)).filter((known) => !isSealed(known));
+    const askedMs = clock.monotonicMs();
+    const heartbeats = (await this.#term.all(PREFIX.gateway)).map((entry) => {
+      const gateway = GATEWAY.decode(entry.value);
+      const last = this.#seen.get(entry.key);
+      const { beat } = gateway;
+      const seen = last?.beat === beat ? last : { beat, sinceMs: clock.monotonicMs() };
+      return { key: entry.key, gateway, seen, removal: replacing(entry, undefined) };
+    });
+    this.#seen = new Map(heartbeats.map(({ key, seen }) => [key, seen]));
+    const silent = heartbeats.filter(({ seen }) => askedMs - seen.sinceMs >= settings.silenceMs);
+    const removed = await commitProposals(
+      this.#term,
+      silent.map(({ removal }) => removal),
+    );
+    const alive = heartbeats.filter(({ removal }) => !removed.has(removal));
+    this.isShort = alive.some(({ gateway }) => gateway.short);
+    const held = new Set(alive.flatMap(({ gateway }) => gateway.segments));
+    const abandoned = unsealed.filter(({ name }) => !held.has(name));
+    await sealSegments(this.#context, this.#term, abandoned);
+  }
+}

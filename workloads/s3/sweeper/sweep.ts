@@ -1,0 +1,124 @@
+// One sweep: scan, reclaim, compare the index with the volumes, report, compact.
+import { RESERVE_WANTED_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
+
+import { compact } from "./compaction.ts";
+import type { Term } from "./election.ts";
+import type { SweeperContext } from "./options.ts";
+import { reclaim, type Waiting } from "./reclaim.ts";
+import { REPORT, REPORT_KEY, type SweepReport } from "./records.ts";
+import { scanIndex, type ScanResult } from "./scan.ts";
+import { isSealed, type KnownSegment, readSegments, sealSegments } from "./sealing.ts";
+import { planVictims } from "./victims.ts";
+
+/** What a sweep has done. */
+export interface Swept {
+  readonly report: SweepReport;
+  readonly movedChunks: number;
+  /** Compaction found no room, so uploads create no segments until it has. */
+  readonly wantsReserve: boolean;
+  /** When the next `reclaimDelay` ends; Infinity if none runs. */
+  readonly dueMs: number;
+}
+
+const REPORTED_NAMES_MAX = 100;
+
+/** Throws if the index or the disks fail, or the term ends; what it has done by then stays. */
+export async function sweep(context: SweeperContext, term: Term, isShort: boolean): Promise<Swept> {
+  const { clock, index } = context;
+  const startedMs = clock.nowMs();
+  // The scan proves something only about the segments that were sealed before it began.
+  const before = await readSegments(term);
+  const sealed = before.filter(isSealed);
+  const scan = await scanIndex(context, term);
+  const finishedMs = clock.nowMs();
+  const waiting = await reclaim(context, term, sealed, scan.liveBytes);
+  const volumes = await compareVolumes(context, term, before, scan);
+  const report = reportOf({ startedMs, finishedMs }, scan, waiting, volumes);
+  await term.commit({ set: [{ key: REPORT_KEY, value: REPORT.encode(report) }] });
+  const { dueMs } = waiting;
+  if (term.isIndexFull) return { report, movedChunks: 0, wantsReserve: false, dueMs };
+
+  const wanted = (await index.get(RESERVE_WANTED_KEY)) !== undefined;
+  const occupied = sealed.flatMap(({ name, segment: { sizeBytes } }) => {
+    const liveBytes = scan.liveBytes.get(name);
+    return liveBytes === undefined ? [] : [{ name, sizeBytes, liveBytes }];
+  });
+  const victims = planVictims(occupied, isShort || wanted).map(({ name }) => name);
+  const { movedChunks, isFull } = await compact(context, term, victims);
+  if (isFull && !wanted) {
+    await term.commit({ set: [{ key: RESERVE_WANTED_KEY, value: TOKEN.encode("wanted") }] });
+  }
+  if (!isFull && wanted) await term.commit({ remove: [RESERVE_WANTED_KEY] });
+  if (isFull && movedChunks === 0 && waiting.reclaimableBytes === 0) {
+    // No room will come by itself, so the segments that other gateways hold must give it.
+    const { gatewayId } = context.placements;
+    const held = volumes.known.filter((one) => !isSealed(one) && one.segment.gateway !== gatewayId);
+    await sealSegments(context, term, held);
+  }
+  return { report, movedChunks, wantsReserve: isFull, dueMs };
+}
+
+interface Volumes {
+  readonly known: readonly KnownSegment[];
+  readonly unknown: readonly string[];
+  readonly missing: readonly string[];
+}
+
+/** Finds unknown and missing volumes, and finishes the sealing of those that the index has sealed. */
+async function compareVolumes(
+  { segments, log }: SweeperContext,
+  term: Term,
+  before: readonly KnownSegment[],
+  { liveBytes }: ScanResult,
+): Promise<Volumes> {
+  // A name is recorded before its volume is created, so the volumes are read first.
+  const listed = await segments.list();
+  const known = await readSegments(term);
+  const byName = new Map(known.map((one) => [one.name, one]));
+  for (const { name, sealed } of listed) {
+    const entry = byName.get(name);
+    if (!sealed && entry !== undefined && isSealed(entry)) await segments.seal(name);
+  }
+  const recorded = new Set([...byName.keys(), ...before.map(({ name }) => name)]);
+  const strangers = new Set(listed.map(({ name }) => name).filter((name) => !recorded.has(name)));
+  // A gateway that found no room removes volume and entry, perhaps between the two reads.
+  const again = strangers.size === 0 ? [] : await segments.list();
+  const unknown = again.map(({ name }) => name).filter((name) => strangers.has(name));
+  const existing = new Set(listed.map(({ name }) => name));
+  const missing = [...liveBytes.keys()].filter((name) => !existing.has(name));
+  if (unknown.length > 0) {
+    log.warn("the index does not record these volumes; they stay", { volumes: cut(unknown) });
+  }
+  if (missing.length > 0) {
+    log.error("objects refer to segments that do not exist", { segments: cut(missing) });
+  }
+  return { known, unknown, missing };
+}
+
+function reportOf(
+  { startedMs, finishedMs }: { readonly startedMs: number; readonly finishedMs: number },
+  { entries, objects, bytes, liveBytes }: ScanResult,
+  { reclaimableBytes, awaitingBackupBytes }: Waiting,
+  { known, unknown, missing }: Volumes,
+): SweepReport {
+  return {
+    startedMs,
+    finishedMs,
+    entries,
+    objects,
+    bytes,
+    liveBytes: [...liveBytes.values()].reduce((sum, one) => sum + one, 0),
+    segments: known.length,
+    segmentBytes: known.reduce((sum, { segment }) => sum + segment.sizeBytes, 0),
+    reclaimableBytes,
+    awaitingBackupBytes,
+    unknownSegments: unknown.length,
+    unknownNames: cut(unknown),
+    missingSegments: missing.length,
+    missingNames: cut(missing),
+  };
+}
+
+function cut(names: readonly string[]): readonly string[] {
+  return names.slice(0, REPORTED_NAMES_MAX);
+}
