@@ -38,6 +38,7 @@ export const SUITES: Readonly<Record<string, string>> = {
   odgm: "../odgm/suite.ts",
   "odgm-sites": "../odgm/sites/suite.ts",
   operators: "../operators/suite.ts",
+  s3: "../s3/suite.ts",
   sites: "../sites/suite.ts",
   snapshots: "../volume/snapshots/suite.ts",
   volume: "../volume/suite.ts",

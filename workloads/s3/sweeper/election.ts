@@ -31,15 +31,21 @@ export class Term {
   /** The election entry as this gateway last wrote or adopted it. */
   #value: Uint8Array | undefined;
   #hasEnded = false;
+  /** When the last renewal began that the index answered. */
+  #renewedMs: number;
   /** Batches run one at a time, because a renewal changes the condition of all others. */
   #queue: Promise<unknown> = Promise.resolve();
 
   constructor(context: SweeperContext, value: Uint8Array | undefined) {
     this.#context = context;
     this.#value = value;
+    this.#renewedMs = context.clock.monotonicMs();
   }
 
+  /** A pause of a lease ends the term too: a restore may have brought its token back meanwhile. */
   get hasEnded(): boolean {
+    const { clock, settings } = this.#context;
+    if (clock.monotonicMs() - this.#renewedMs >= settings.leaseMs) this.end();
     return this.#hasEnded;
   }
 
@@ -49,7 +55,7 @@ export class Term {
 
   /** Throws TermEndedError if the term has ended. */
   check(): void {
-    if (this.#hasEnded) throw new TermEndedError("this gateway is no longer the sweeper");
+    if (this.hasEnded) throw new TermEndedError("this gateway is no longer the sweeper");
   }
 
   /** Commits within the term. A full index fails the batch with the empty key. */
@@ -64,15 +70,16 @@ export class Term {
   renew(conditions: readonly IndexCondition[] = []): Promise<void> {
     return this.#inTurn(async () => {
       const value = ELECTION.encode({ holder: this.#context.id, token: randomHex(this.#context) });
-      try {
-        const outcome = await this.#commit({ conditions, set: [{ key: ELECTION_KEY, value }] });
-        if (!outcome.committed) {
-          if (outcome.failed !== "") this.end();
-          return;
-        }
-      } catch (cause: unknown) {
+      const askedMs = this.#context.clock.monotonicMs();
+      const set = [{ key: ELECTION_KEY, value }];
+      const outcome = await this.#commit({ conditions, set }).catch((cause: unknown) => {
         this.end();
         throw cause;
+      });
+      this.#renewedMs = askedMs;
+      if (!outcome.committed) {
+        if (outcome.failed !== "") this.end();
+        return;
       }
       this.#value = value;
       this.isIndexFull = false;

@@ -1,0 +1,159 @@
+// One gateway: the real store and sweeper, with a clock, timers and connections of their own.
+import { type Clock, type Logger, PlatformError, type Scheduler } from "#api/base/index.ts";
+import type { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
+import { type Index, type IndexBatch, IndexError } from "#workloads/s3/index/port.ts";
+import { SegmentError } from "#workloads/s3/segments/port.ts";
+import { openStore, type Store } from "#workloads/s3/store/index.ts";
+import { startSweeper, type Sweeper } from "#workloads/s3/sweeper/index.ts";
+import { MemorySegments } from "#workloads/s3/testing/memory-segments.ts";
+
+import { RECLAIM_DELAY_MS, SKEW_MS, STORE_TUNING, SWEEPER_TUNING } from "./tuning.ts";
+import type { World } from "./world.ts";
+
+/** Which part of a gateway sends a batch. */
+export type Sender = "store" | "sweeper";
+
+/** See the head of the file. */
+export class Gateway {
+  readonly name: string;
+  readonly store: Store;
+  readonly sweeper: Sweeper;
+  /** A dead gateway gets no answer and no timer again. What it has sent still arrives. */
+  isDead = false;
+  /** Answers and timers wait until then. */
+  pausedUntilMs = 0;
+  /** Until then the index refuses every call. */
+  cutUntilMs = 0;
+  readonly #world: World;
+  readonly #dice: Dice;
+
+  constructor(world: World, name: string, dice: Dice) {
+    this.name = name;
+    this.#world = world;
+    this.#dice = dice;
+    const { time } = world;
+    const offsetMs = dice.int(-SKEW_MS / 2, SKEW_MS / 2);
+    const clock: Clock = { nowMs: () => world.wallMs + offsetMs, monotonicMs: () => time.nowMs };
+    const scheduler: Scheduler = {
+      schedule: (delayMs, run) => {
+        let isCancelled = false;
+        time.after(delayMs, () => this.#deliver(() => isCancelled || run()));
+        return () => (isCancelled = true);
+      },
+    };
+    const [segments, log, { rng }] = [this.#segments(), this.#log(), dice.fork()];
+    this.store = openStore({
+      index: this.#index("store"),
+      ...{ segments, log, clock, rng, scheduler },
+      segmentPrefix: "s",
+      tuning: STORE_TUNING,
+    });
+    this.sweeper = startSweeper({
+      index: this.#index("sweeper"),
+      ...{ segments, log, clock, rng, scheduler },
+      placements: this.store.placements,
+      reclaimDelayMs: RECLAIM_DELAY_MS,
+      tuning: { ...SWEEPER_TUNING, compactionKeyBytes: dice.pick([200, 1000, 1e6]) },
+    });
+  }
+
+  /** As the process does on SIGTERM. */
+  async stop(): Promise<void> {
+    await this.sweeper.close();
+    await this.store.close();
+  }
+
+  #deliver(run: () => unknown): void {
+    const { time } = this.#world;
+    if (this.isDead) return;
+    if (time.nowMs >= this.pausedUntilMs) run();
+    else time.after(this.pausedUntilMs - time.nowMs, () => this.#deliver(run));
+  }
+
+  /** The effect happens between the call and its answer, and either way can be slow. */
+  #call<T>(effect: () => T): Promise<T> {
+    const { time, weather } = this.#world;
+    const dice = this.#dice;
+    const delayMs = (): number => dice.int(1, dice.chance(weather.slow) ? 900 : 15);
+    return new Promise<() => T>((resolve) => {
+      if (this.isDead) return;
+      time.after(delayMs(), () => {
+        const answer = outcomeOf(effect);
+        const deliver = (): void => this.#deliver(() => resolve(answer));
+        if (dice.chance(0.3)) time.after(delayMs(), deliver);
+        else deliver();
+      });
+    }).then((answer) => answer());
+  }
+
+  #index(sender: Sender): Index {
+    const world = this.#world;
+    const call = <T>(effect: () => T): Promise<T> =>
+      this.#call(() => {
+        const isCut = world.time.nowMs < this.cutUntilMs;
+        if (!isCut && !this.#dice.chance(world.weather.refused)) return effect();
+        throw new IndexError("UNAVAILABLE", "the index does not answer");
+      });
+    return {
+      get: (key) => call(() => world.index.getNow(key)),
+      scan: (scan) => call(() => world.index.scanNow(scan)),
+      commit: (batch) => call(() => this.#commit(sender, batch)),
+      close: () => Promise.resolve(),
+    };
+  }
+
+  #commit(sender: Sender, batch: IndexBatch): ReturnType<World["commit"]> {
+    const world = this.#world;
+    const apply = (): ReturnType<World["commit"]> => world.commit(this.name, sender, batch);
+    if (!this.#dice.chance(world.weather.unknown)) return apply();
+    const fate = this.#dice.pick(["applied", "lost", "late"]);
+    world.count(`unknown-${fate}`);
+    if (fate === "applied") outcomeOf(apply);
+    if (fate === "late") world.time.after(this.#dice.int(1, 8000), () => outcomeOf(apply));
+    throw new IndexError("OUTCOME_UNKNOWN", "the answer was lost");
+  }
+
+  #segments(): MemorySegments {
+    const world = this.#world;
+    const segments = new MemorySegments(world.disks);
+    segments.gate = (call, effect) =>
+      this.#call(() => {
+        const fails = this.#dice.chance(world.weather.disk);
+        if (!fails || this.#dice.chance(0.5)) {
+          world.beforeSegmentCall(this.name, call);
+          const result = effect();
+          if (!fails) return result;
+        }
+        world.count("disk-error");
+        throw new SegmentError("UNAVAILABLE", `${call.kind} was not answered`);
+      });
+    return segments;
+  }
+
+  /** The sweeper logs what it catches, so a logged bug is a violation. */
+  #log(): Logger {
+    const world = this.#world;
+    const write: Logger["warn"] = (message, fields = {}) => {
+      const { cause, error, segment } = fields;
+      world.note(() => `${this.name}: ${message} ${JSON.stringify({ segment, error })}`);
+      if (cause instanceof Error && !(cause instanceof PlatformError)) {
+        world.violate("bug", `${message}: ${cause.stack ?? ""}`);
+      }
+    };
+    const log: Logger = { debug: write, info: write, warn: write, error: write, child: () => log };
+    return log;
+  }
+}
+
+/** Runs `effect` now. The result repeats its value or its failure; a bug is thrown at once. */
+function outcomeOf<T>(effect: () => T): () => T {
+  try {
+    const value = effect();
+    return () => value;
+  } catch (cause: unknown) {
+    if (!(cause instanceof PlatformError)) throw cause;
+    return () => {
+      throw cause;
+    };
+  }
+}

@@ -1,0 +1,86 @@
+// What must be true once the faults and the requests have ended and the sweeper has had its time.
+import {
+  needsPart,
+  OBJECT,
+  objectKey,
+  objectPrefix,
+  parseObjectKey,
+  parsePartKey,
+  PART,
+  PREFIX,
+  RESERVE_WANTED_KEY,
+  SEGMENT,
+  USAGE,
+  usageKey,
+} from "#workloads/core/s3/layout/entries.ts";
+import { CHUNK_ALIGNMENT_BYTES } from "#workloads/s3/segments/port.ts";
+import { REPORT, REPORT_KEY } from "#workloads/s3/sweeper/records.ts";
+
+import { chunksOf } from "./judge.ts";
+import { SEGMENT_BYTES } from "./tuning.ts";
+import type { World } from "./world.ts";
+
+/** What is not so yet, as violations. */
+export function unrest(world: World): readonly string[] {
+  return [...garbage(world), ...usage(world), ...segments(world)];
+}
+
+function* garbage({ index, gateways }: World): Generator<string> {
+  const buckets = index.entries(PREFIX.liveBucket).map(({ key }) => key.slice(2));
+  const ids = gateways.map(({ store }) => store.placements.gatewayId);
+  for (const { key, value } of index.entries()) {
+    const [prefix, owner = ""] = [key.slice(0, 2), key.split("/")[1]];
+    let isNeeded = prefix !== PREFIX.upload && prefix !== PREFIX.uploadToken;
+    if (prefix === PREFIX.object) isNeeded = buckets.includes(parseObjectKey(key).bucketId);
+    if (prefix === PREFIX.usage) isNeeded = buckets.includes(owner);
+    if (prefix === PREFIX.gateway || prefix === PREFIX.receipt) isNeeded = ids.includes(owner);
+    if (prefix === PREFIX.part) {
+      const [part, { uploadId, number }] = [PART.decode(value), parsePartKey(key)];
+      const object = index.getNow(objectKey(part.bucketId, part.key));
+      isNeeded = object !== undefined && needsPart(OBJECT.decode(object), uploadId, number);
+    }
+    if (!isNeeded || key === RESERVE_WANTED_KEY) yield `garbage: ${key} stays`;
+  }
+}
+
+function* usage({ index }: World): Generator<string> {
+  for (const { key } of index.entries(PREFIX.liveBucket)) {
+    const id = key.slice(PREFIX.liveBucket.length);
+    const objects = index.entries(objectPrefix(id)).map(({ value }) => OBJECT.decode(value));
+    const bytes = objects.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    const value = index.getNow(usageKey(id));
+    const told = value === undefined ? undefined : USAGE.decode(value);
+    if (told?.objects !== objects.length || told.bytes !== bytes || told.uploadBytes !== 0) {
+      yield `usage: ${JSON.stringify(told)} for ${objects.length} objects of ${bytes} bytes`;
+    }
+  }
+}
+
+function* segments({ index, disks, gateways }: World): Generator<string> {
+  const chunks = index.entries().flatMap(({ key, value }) => chunksOf(key, value));
+  const ids = gateways.map(({ store }) => store.placements.gatewayId);
+  const unknown = new Set(disks.volumes.keys());
+  let [sealedBytes, liveBytes] = [0, 0];
+  for (const { key, value } of index.entries(PREFIX.segment)) {
+    const name = key.slice(PREFIX.segment.length);
+    const { state, gateway, sizeBytes } = SEGMENT.decode(value);
+    unknown.delete(name);
+    if (state === "open" || state === "creating") {
+      if (!ids.includes(gateway)) yield `sealing: ${name} stays open without a gateway`;
+      continue;
+    }
+    if (disks.volumes.get(name)?.sealed === false) yield `sealing: ${name} keeps its lease`;
+    const live = chunks.filter(({ segment }) => segment.name === name).length;
+    if (live === 0) yield `space: ${name} has no references and stays`;
+    sealedBytes += sizeBytes;
+    liveBytes += live * CHUNK_ALIGNMENT_BYTES;
+  }
+  if (3 * sealedBytes > 4 * liveBytes + 3 * SEGMENT_BYTES) {
+    yield `space: sealed segments occupy ${sealedBytes} bytes for ${liveBytes} live ones`;
+  }
+  const value = index.getNow(REPORT_KEY);
+  const report = value === undefined ? undefined : REPORT.decode(value);
+  if (report?.unknownNames.join() !== [...unknown].sort().join() || report.missingSegments > 0) {
+    yield `report: ${JSON.stringify(report)}, but unknown are ${[...unknown].join()}`;
+  }
+}

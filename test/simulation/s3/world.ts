@@ -1,0 +1,140 @@
+// The index, the disks and the gateways of one store, and the operator who backs the index up.
+import type { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
+import { STORE_KEY } from "#workloads/core/s3/layout/entries.ts";
+import type { IndexBatch, IndexEntry, IndexOutcome } from "#workloads/s3/index/port.ts";
+import { BACKUPS, BACKUPS_KEY } from "#workloads/s3/sweeper/records.ts";
+import { MemoryIndex } from "#workloads/s3/testing/memory-index.ts";
+import { MemoryDisks, type SegmentCall } from "#workloads/s3/testing/memory-segments.ts";
+
+import { SimTime } from "../volume/sim-time.ts";
+import { Gateway, type Sender } from "./gateway.ts";
+import { History } from "./history.ts";
+import { Judge } from "./judge.ts";
+
+/** The probability of each small fault, per call. */
+export interface Weather {
+  readonly slow: number;
+  readonly refused: number;
+  readonly unknown: number;
+  readonly disk: number;
+}
+
+/** No small faults. */
+export const CALM: Weather = { slow: 0, refused: 0, unknown: 0, disk: 0 };
+
+const EPOCH_MS = 1_800_000_000_000;
+
+/** See the head of the file. */
+export class World {
+  readonly time = new SimTime();
+  readonly index = new MemoryIndex();
+  readonly disks = new MemoryDisks();
+  readonly history = new History();
+  readonly judge = new Judge(this);
+  /** Those that take requests. */
+  readonly gateways: Gateway[] = [];
+  /** The bytes that belong to each ETag, as text. Every write has an ETag of its own. */
+  readonly contents = new Map<string, string>();
+  readonly violations: string[] = [];
+  readonly lines: string[] = [];
+  readonly counts: Record<string, number> = {};
+  readonly hasBackups: boolean;
+  weather = CALM;
+  /** The last good backup. */
+  backup: { readonly startMs: number; readonly entries: readonly IndexEntry[] } | undefined;
+  /** From the loss of the index until its restore. */
+  isIndexLost = false;
+  readonly #dice: Dice;
+  readonly #isTraced: boolean;
+  #started = 0;
+
+  constructor(dice: Dice, options: { readonly hasBackups: boolean; readonly isTraced: boolean }) {
+    this.#dice = dice;
+    this.hasBackups = options.hasBackups;
+    this.#isTraced = options.isTraced;
+  }
+
+  get wallMs(): number {
+    return EPOCH_MS + this.time.nowMs;
+  }
+
+  note(line: () => string): void {
+    if (this.#isTraced) this.lines.push(`${this.time.nowMs} ${line()}`);
+  }
+
+  count(name: string): void {
+    this.counts[name] = (this.counts[name] ?? 0) + 1;
+  }
+
+  violate(invariant: string, what: string): void {
+    this.note(() => `VIOLATION ${invariant}: ${what}`);
+    if (this.violations.length < 5) this.violations.push(`${invariant}: ${what}`);
+  }
+
+  startGateway(): Gateway {
+    this.#started += 1;
+    const gateway = new Gateway(this, `g${this.#started}`, this.#dice.fork());
+    this.gateways.push(gateway);
+    return gateway;
+  }
+
+  /** The instant at which a gateway's batch reaches the index. */
+  commit(gateway: string, sender: Sender, batch: IndexBatch): IndexOutcome {
+    const keys = new Set([...batch.set.map(({ key }) => key), ...batch.remove]);
+    const before = new Map([...keys].map((key) => [key, this.index.getNow(key)]));
+    const outcome = this.index.commitNow(batch);
+    this.note(() => `${gateway} ${sender}: ${tell(batch, outcome)}`);
+    if (outcome.committed) this.judge.committed(sender, batch, before);
+    return outcome;
+  }
+
+  /** The instant before a call takes effect on the disks. */
+  beforeSegmentCall(gateway: string, call: SegmentCall): void {
+    if (call.kind !== "list") this.note(() => `${gateway}: ${call.kind} ${call.name}`);
+    this.judge.beforeSegmentCall(call);
+  }
+
+  /** Backs up, if the store has backups, and reports that as the operator does. It never ends. */
+  async operate(): Promise<never> {
+    const { time, index } = this;
+    for (;;) {
+      const value = BACKUPS.encode({
+        required: this.hasBackups,
+        ...(this.backup === undefined ? {} : { lastGoodStartMs: this.backup.startMs }),
+      });
+      if (index.getNow(STORE_KEY) !== undefined && !index.isFull) {
+        index.commitNow({ conditions: [], set: [{ key: BACKUPS_KEY, value }], remove: [] });
+      }
+      await time.sleep(this.#dice.int(500, 9000));
+      if (!this.hasBackups || this.isIndexLost) continue;
+      const [backup, { era }] = [{ startMs: this.wallMs, entries: index.entries() }, this.history];
+      await time.sleep(this.#dice.int(100, 2000));
+      if (era !== this.history.era) continue;
+      this.backup = backup;
+      this.note(() => `a backup that began at ${backup.startMs - EPOCH_MS} is good`);
+    }
+  }
+
+  /** Empties the index, and fills it from the last good backup after `delayMs`. */
+  loseIndex(delayMs: number): void {
+    this.isIndexLost = true;
+    this.index.restore([]);
+    this.history.beginEra([]);
+    this.time.after(delayMs, () => {
+      this.index.restore(this.backup?.entries ?? []);
+      this.isIndexLost = false;
+      this.note(() => "the index is restored");
+      this.history.beginEra(this.judge.restored());
+    });
+  }
+}
+
+function tell({ set, remove }: IndexBatch, outcome: IndexOutcome): string {
+  const text = ({ key, value }: IndexEntry): string =>
+    `${key}=${Buffer.from(value.subarray(1)).toString()}`;
+  const changes = [...set.map(text), ...remove.map((key) => `-${key}`)].join(" ");
+  return `${outcome.committed ? "" : `FAILED on ${outcome.failed}: `}${changes}`.replaceAll(
+    "\0",
+    "#",
+  );
+}

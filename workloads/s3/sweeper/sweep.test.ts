@@ -1,0 +1,254 @@
+// Single sweeps over the real store, with changes placed at chosen moments of the scan.
+import { afterEach, expect, it } from "@jest/globals";
+
+import { assert } from "#api/base/index.ts";
+import { objectKey, PREFIX, RESERVE_WANTED_KEY } from "#workloads/core/s3/layout/entries.ts";
+import { silentLogger as log } from "#workloads/platform/log/index.ts";
+
+import { isRefusal, openStore, type Store } from "../store/index.ts";
+import { type IndexCall, MemoryIndex } from "../testing/memory-index.ts";
+import { MemorySegments } from "../testing/memory-segments.ts";
+import { Candidate } from "./election.ts";
+import { contextOf, DAY_MS } from "./options.ts";
+import { recordBackups } from "./records.ts";
+import { GatewayWatch } from "./sealing.ts";
+import { sweep } from "./sweep.ts";
+
+const HOUR_MS = 3_600_000;
+/** Four chunks. */
+const SIZE = 16_384;
+const stores: Store[] = [];
+
+afterEach(() => Promise.all(stores.splice(0).map((store) => store.close())));
+
+function bodyOf(text: string) {
+  const bytes = (async function* () {
+    yield await Promise.resolve(Buffer.from(text));
+  })();
+  return { bytes, digests: () => ({ etag: text }) };
+}
+
+/** A store without timers, so its heartbeat stands still. */
+async function bed(expiryDays?: number) {
+  const [index, segments] = [new MemoryIndex(), new MemorySegments()];
+  const time = { wallMs: 1e12, monotonicMs: 0 };
+  const clock = { nowMs: () => time.wallMs, monotonicMs: () => time.monotonicMs };
+  const shared = { index, segments, log, clock, scheduler: { schedule: () => () => undefined } };
+  const segmentSizes = { minBytes: SIZE, maxBytes: SIZE, shortBytes: SIZE, unitBytes: SIZE };
+  const store = openStore({ ...shared, segmentPrefix: "s", tuning: { segmentSizes } });
+  stores.push(store);
+  const { objects, admin, placements } = store;
+  await admin.initialize();
+  await admin.putBucket("b", { owner: "o", cors: [], ...(expiryDays ? { expiryDays } : {}) });
+  await recordBackups(index, { required: false });
+  const bucket = await objects.getBucket("b");
+  const options = { ...shared, placements, tuning: { pageEntries: 2 } };
+  const context = contextOf(options);
+  const term = await new Candidate(context).campaign();
+  assert(bucket !== undefined && term !== undefined, "the store is set up");
+  return {
+    ...{ index, segments, time, store, objects, bucket, options, context, term },
+    sweep: () => sweep(context, term, false),
+    put: (key: string, text = key) => objects.put(bucket, key, bodyOf(text), { headers: [] }),
+    async read(key: string) {
+      const object = await objects.open(bucket, key);
+      if (object === undefined) return undefined;
+      return Buffer.concat(await Array.fromAsync(object.read(0, object.info.sizeBytes))).toString();
+    },
+    written: () => [...segments.disks.volumes.values()].filter((one) => one.chunks.size > 0).length,
+    /** Runs `change` once, just before the first such call takes effect. */
+    before(matches: (call: IndexCall) => boolean, change: () => Promise<unknown>) {
+      index.intercept = async (call) => {
+        if (!matches(call)) return undefined;
+        delete index.intercept;
+        await change();
+        return undefined;
+      };
+    },
+  };
+}
+
+/** One sealed segment whose only object is deleted. */
+async function withGarbage() {
+  const b = await bed();
+  await b.put("k");
+  await b.store.placements.rotate();
+  const entries = b.index.entries(PREFIX.object);
+  await b.objects.delete(b.bucket, "k");
+  return { ...b, entries };
+}
+
+/** Four sealed segments with one live chunk each. */
+async function withSparseSegments() {
+  const b = await bed();
+  for (let at = 0; at < 16; at += 1) await b.put(`k${at >> 2}`);
+  await b.store.placements.rotate();
+  return b;
+}
+
+const scanOf = (prefix: string) => (call: IndexCall) =>
+  call.kind === "scan" && call.scan.prefix === prefix;
+
+it("deletes a segment only reclaimDelay after the scan that found it unreferenced", async () => {
+  const b = await withGarbage();
+  b.time.wallMs += 5 * HOUR_MS;
+  expect((await b.sweep()).report.reclaimableBytes).toBe(SIZE);
+  b.time.wallMs += HOUR_MS - 1;
+  await b.sweep();
+  expect(b.written()).toBe(1);
+  b.time.wallMs += 1;
+  await b.sweep();
+  expect(b.written()).toBe(0);
+});
+
+it("waits for a good backup that began after that scan", async () => {
+  const b = await withGarbage();
+  await b.sweep();
+  await recordBackups(b.index, { required: true, lastGoodStartMs: b.time.wallMs + 1000 });
+  b.time.wallMs += 2 * HOUR_MS;
+  expect((await b.sweep()).report.awaitingBackupBytes).toBe(SIZE);
+  expect(b.written()).toBe(1);
+  await recordBackups(b.index, { required: true, lastGoodStartMs: b.time.wallMs });
+  await b.sweep();
+  expect(b.written()).toBe(0);
+});
+
+it("keeps a marked segment whose reference has come back, and starts its delay again", async () => {
+  const b = await withGarbage();
+  await b.sweep();
+  b.index.commitNow({ conditions: [], set: b.entries, remove: [] });
+  b.time.wallMs += 2 * HOUR_MS;
+  await b.sweep();
+  expect(await b.read("k")).toBe("k");
+  await b.objects.delete(b.bucket, "k");
+  await b.sweep();
+  expect(b.written()).toBe(1);
+});
+
+it("does not judge a segment that is sealed during the scan", async () => {
+  const b = await bed();
+  b.before(scanOf(PREFIX.part), () => b.put("k").then(() => b.store.placements.rotate()));
+  expect((await b.sweep()).report.reclaimableBytes).toBe(0);
+  expect(b.written()).toBe(1);
+});
+
+it("keeps the parts of an upload that is completed between its two reads", async () => {
+  const b = await bed();
+  const upload = await b.objects.createUpload(b.bucket, "k", { headers: [] });
+  assert(!isRefusal(upload), "the upload begins");
+  await b.objects.putPart(b.bucket, upload, 1, bodyOf("one"));
+  await b.objects.putPart(b.bucket, upload, 2, bodyOf("left out"));
+  const request = { parts: [{ number: 1, etag: "one" }], finish: () => ({ etag: "e" }) };
+  b.before(
+    (call) => call.kind === "get" && call.key.startsWith(PREFIX.upload),
+    () => b.objects.complete(b.bucket, upload, request),
+  );
+  await b.sweep();
+  await b.sweep();
+  expect(await b.read("k")).toBe("one");
+  expect(b.index.entries(PREFIX.part)).toHaveLength(1);
+});
+
+it("expires old objects, but not one that is overwritten meanwhile", async () => {
+  const b = await bed(1);
+  await Promise.all([b.put("a"), b.put("b")]);
+  b.time.wallMs += DAY_MS;
+  b.before(
+    (call) => call.kind === "commit",
+    () => b.put("b", "new"),
+  );
+  await b.sweep();
+  expect([await b.read("a"), await b.read("b")]).toEqual([undefined, "new"]);
+});
+
+it("empties a deleted bucket, also in a full index, but not one that is new", async () => {
+  const b = await bed();
+  await b.put("k");
+  await b.store.admin.deleteBucket("b", "o");
+  b.before(scanOf(PREFIX.object), async () => {
+    await b.store.admin.putBucket("b", { owner: "o", cors: [] });
+    const bucket = await b.objects.getBucket("b");
+    assert(bucket !== undefined, "the bucket exists");
+    await b.objects.put(bucket, "new", bodyOf("x"), { headers: [] });
+    b.index.isFull = true;
+  });
+  await b.sweep();
+  expect(b.index.entries(PREFIX.object).map(({ key }) => key.split("/")[2])).toEqual(["new"]);
+});
+
+it("compacts, and leaves an entry alone that has changed", async () => {
+  const b = await withSparseSegments();
+  const key = objectKey(b.bucket.id, "k0");
+  const sets = (call: IndexCall) =>
+    call.kind === "commit" && call.batch.set.some((entry) => entry.key === key);
+  b.before(sets, () => b.put("k0", "new"));
+  const { movedChunks } = await sweep(b.context, b.term, true);
+  expect(movedChunks).toBe(3);
+  await b.sweep();
+  b.time.wallMs += HOUR_MS;
+  await b.sweep();
+  expect(b.written()).toBe(2);
+  expect(await Promise.all(["k0", "k1", "k2", "k3"].map((one) => b.read(one)))).toEqual([
+    "new",
+    "k1",
+    "k2",
+    "k3",
+  ]);
+});
+
+it("compacts a full store into its reserve, and passes over a damaged chunk", async () => {
+  const b = await withSparseSegments();
+  const { disks } = b.segments;
+  disks.capacityBytes = disks.usedBytes;
+  [...disks.volumes.values()]
+    .find(({ sealed }) => sealed)
+    ?.chunks.forEach((chunk) => chunk.fill(0));
+  expect((await sweep(b.context, b.term, true)).movedChunks).toBe(3);
+  expect(b.index.getNow(RESERVE_WANTED_KEY)).toBeUndefined();
+});
+
+it("reports an unknown volume and keeps it", async () => {
+  const b = await bed();
+  await (await b.segments.create("stranger", SIZE)).append(Buffer.from("x"));
+  await b.sweep();
+  b.time.wallMs += 9 * HOUR_MS;
+  expect((await b.sweep()).report.unknownNames).toEqual(["stranger"]);
+  expect(b.written()).toBe(1);
+});
+
+it("deletes nothing while an entry cannot be decoded", async () => {
+  const b = await withGarbage();
+  await b.sweep();
+  const set = [{ key: objectKey(b.bucket.id, "x"), value: Uint8Array.of(9) }];
+  b.index.commitNow({ conditions: [], set, remove: [] });
+  b.time.wallMs += 2 * HOUR_MS;
+  await expect(b.sweep()).rejects.toMatchObject({ code: "NEWER_FORMAT" });
+  expect(b.written()).toBe(1);
+});
+
+it("takes over after a lease, and the former sweeper commits nothing", async () => {
+  const b = await bed();
+  let monotonicMs = 0;
+  const clock = { nowMs: () => 0, monotonicMs: () => monotonicMs };
+  const rival = new Candidate(contextOf({ ...b.options, clock }));
+  expect(await rival.campaign()).toBeUndefined();
+  monotonicMs += 60_000;
+  expect(await rival.campaign()).toBeDefined();
+  await expect(b.sweep()).rejects.toMatchObject({ code: "TERM_ENDED" });
+});
+
+it("seals the segments of a gateway once it has been silent for two minutes", async () => {
+  const b = await bed();
+  await b.put("k");
+  await b.sweep();
+  const watch = new GatewayWatch(b.context, b.term);
+  const sealed = async () => [...new Set((await b.segments.list()).map((one) => one.sealed))];
+  for (let look = 0; look < 4; look += 1) {
+    await watch.look();
+    b.time.monotonicMs += 30_000;
+    await b.term.renew();
+  }
+  expect(await sealed()).toEqual([false]);
+  await watch.look();
+  expect(await sealed()).toEqual([true]);
+});
