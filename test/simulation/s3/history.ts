@@ -1,5 +1,5 @@
-// What clients asked of each key and were told, and whether that is linearizable. The value of a key
-// is its ETag, or empty. The loss of the index and its restore each begin an era with new values.
+// What clients asked of each key and were told, and whether that is linearizable. A key's value is
+// its ETag, or empty. The loss of the index and its restore each begin an era with new values.
 import { checkLinearizable, type Model, tellViolation } from "../../support/linearizability.ts";
 
 /** A write of the empty value is a delete. */

@@ -1,6 +1,6 @@
 // Moves the live chunks out of sparse segments, so that a later scan finds those unreferenced.
-// A pass over the index collects the keys that refer to the victims. Then one victim after the other
-// is emptied: if the room runs out, it has gone into whole segments that will come back.
+// A pass over the index collects the keys that refer to the victims. Then the victims are emptied
+// one by one: if the room runs out, it has gone into whole segments that will come back.
 import { errorMessage } from "#api/base/index.ts";
 import {
   type Chunk,

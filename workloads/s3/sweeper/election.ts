@@ -1,7 +1,7 @@
 // One gateway at a time is the sweeper. It rewrites the election entry with a new token at every
 // beat, and each of its batches is conditional on the current value. So a batch of a former sweeper
-// cannot land, however late it arrives, and a restore of the index ends the term. Clocks decide only
-// when another gateway takes over.
+// cannot land, however late it arrives, and a restore of the index ends the term. Clocks decide
+// only when another gateway takes over.
 import { PlatformError } from "#api/base/index.ts";
 import { STORE, STORE_KEY } from "#workloads/core/s3/layout/entries.ts";
 
@@ -64,8 +64,8 @@ export class Term {
   }
 
   /**
-   * Writes a new token; any error ends the term. A full index accepts no token, and the term goes on
-   * under the old one, because only removals can make room.
+   * Writes a new token; any error ends the term. A full index accepts no token, and the term goes
+   * on under the old one, because only removals can make room.
    */
   renew(conditions: readonly IndexCondition[] = []): Promise<void> {
     return this.#inTurn(async () => {

@@ -1,4 +1,4 @@
-// Deletes the segments that nothing refers to. A scan that began after sealing marks such a segment.
+// Deletes the segments that nothing refers to. A scan that began after sealing marks them.
 // A later scan deletes it if it finds no reference either, `reclaimDelay` has passed, and a good
 // backup of the index began after the mark. The delay protects running reads, the backup a restored
 // index, and the second scan corrects a first one during which the index was restored.

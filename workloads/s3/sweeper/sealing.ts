@@ -1,4 +1,4 @@
-// Seals the segments that no gateway writes to any more: mds repairs a segment only without a lease,
+// Seals the segments that their gateways have left: mds repairs a segment only without a lease,
 // and only a sealed one can be compacted and reclaimed. Sealing is always safe; at worst it fails
 // the uploads that still use the segment.
 import {

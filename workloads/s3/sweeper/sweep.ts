@@ -64,7 +64,7 @@ interface Volumes {
   readonly missing: readonly string[];
 }
 
-/** Finds unknown and missing volumes, and finishes the sealing of those that the index has sealed. */
+/** Finds unknown and missing volumes, and seals in the map what the index has sealed. */
 async function compareVolumes(
   { segments, log }: SweeperContext,
   term: Term,
