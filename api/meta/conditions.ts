@@ -76,3 +76,6 @@ export const REDUNDANT = "Redundant";
 export const MOUNT_FAILED = "MountFailed";
 /** RawstorVolume: its exports answer. */
 export const EXPORTED = "Exported";
+
+/** S3Store: the last backup of its index is good. */
+export const BACKED_UP = "BackedUp";

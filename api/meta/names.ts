@@ -8,7 +8,7 @@ export const RAWSTOR_GROUP = "rawstor.io";
 
 /** Namespace of gateway, router, the oaas operator and its CA. */
 export const OAAS_SYSTEM_NAMESPACE = "oaas-system";
-/** Namespace of OST pods, mds, its etcd, the s3-gateway and the rawstor operator. */
+/** Namespace of OST pods, mds and the rawstor operator. */
 export const RAWSTOR_SYSTEM_NAMESPACE = "rawstor-system";
 
 /** Label keys. */
@@ -30,6 +30,9 @@ export const LABELS = {
   knativeFunction: "oaas.io/knative-function",
   target: "rawstor.io/target",
   volume: "rawstor.io/volume",
+  s3Store: "rawstor.io/s3-store",
+  /** "true" on the RawstorVolume of an S3 segment whose writer the targets have fenced. */
+  sealed: "rawstor.io/sealed",
   /** "true" on the pod of a target that a degraded volume cannot do without. */
   lastCopy: "rawstor.io/last-copy",
   /** "true" on the pod of a target that is down and that no volume needs. */
@@ -83,6 +86,10 @@ export const ANNOTATIONS = {
   deleteData: "rawstor.io/delete-data",
   /** On a retained RawstorMap: the namespace whose RawstorVolumes may adopt it. */
   adoptableBy: "rawstor.io/adoptable-by",
+  /** On the Secret of an S3Key: digest of the entries that the operator wrote. */
+  s3KeyDigest: "rawstor.io/s3-key-digest",
+  /** In the pod template of S3 gateways: uid of the master Secret, so that a new one rolls them. */
+  s3Master: "rawstor.io/s3-master",
   /** RFC 3339 end of the certificate in such a Secret. */
   certificateExpiry: "oaas.io/certificate-expiry",
   /** Changes when a pod template must roll though nothing else in it did. */
@@ -120,6 +127,8 @@ export const FINALIZERS = {
   odgmCollection: "oaas.io/odgm-collection",
   ostTarget: "rawstor.io/ost-target",
   rawstorVolume: "rawstor.io/rawstor-volume",
+  /** Only with deletionPolicy Delete. */
+  s3Bucket: "rawstor.io/s3-bucket",
 } as const;
 
 /** Field managers: one per controller, one writer per field. */
@@ -139,6 +148,9 @@ export const FIELD_MANAGERS = {
   sites: "oaas-sites",
   ostTarget: "rawstor-ost-target",
   rawstorVolume: "rawstor-volume",
+  s3Store: "rawstor-s3-store",
+  s3Bucket: "rawstor-s3-bucket",
+  s3Key: "rawstor-s3-key",
 } as const;
 
 /** Value of `app.kubernetes.io/managed-by` on what each operator makes. */

@@ -17,6 +17,7 @@ export const REASONS = {
   WaitingForPods: "WaitingForPods",
   WaitingForData: "WaitingForData",
   Formatting: "Formatting",
+  Restoring: "Restoring",
   Moving: "Moving",
   Converting: "Converting",
   Draining: "Draining",
@@ -51,6 +52,9 @@ export const REASONS = {
   KnativeFailed: "KnativeFailed",
   // Data trouble.
   IdentityLost: "IdentityLost",
+  IndexEmpty: "IndexEmpty",
+  NoBackup: "NoBackup",
+  NotWritable: "NotWritable",
   ConversionBlocked: "ConversionBlocked",
   StorageFull: "StorageFull",
   StoreSuspect: "StoreSuspect",

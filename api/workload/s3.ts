@@ -57,9 +57,9 @@ export interface S3IndexConfig {
   /** Wire name of the collection. */
   readonly collection: string;
   /** host:port of the members' links. */
-  readonly members: readonly string[];
-  /** The collection's own certificate, and the URI SAN that members present. */
-  readonly tls: { readonly folder: string; readonly identity: string };
+  readonly addresses: readonly string[];
+  /** The certificate of the collection's clients, with the file `server-identity`. */
+  readonly tlsDir: string;
 }
 
 /** How a gateway creates and opens segments. It calls Kubernetes as its ServiceAccount. */

@@ -1,5 +1,6 @@
 # What people may do with our kinds, added to the built-in roles view, edit and admin. Environment,
-# Issuer and OstTarget are cluster-scoped and for admins of the cluster: here they can only be seen.
+# Issuer, OstTarget and S3Store are cluster-scoped and for admins of the cluster: here they can only
+# be seen.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -13,7 +14,7 @@ rules:
     resources: [classruntimes, environments, issuers, odgmbackups, odgmcollections, odgmgroups, odgmrestores, opackages]
     verbs: [get, list, watch]
   - apiGroups: [rawstor.io]
-    resources: [osttargets, rawstorvolumes]
+    resources: [osttargets, rawstorvolumes, s3buckets, s3keys, s3stores]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -31,5 +32,5 @@ rules:
     resources: [odgmcollections/scale]
     verbs: [get, patch, update]
   - apiGroups: [rawstor.io]
-    resources: [rawstorvolumes]
+    resources: [rawstorvolumes, s3buckets, s3keys]
     verbs: [create, delete, deletecollection, patch, update]

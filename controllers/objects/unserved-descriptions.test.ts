@@ -15,6 +15,7 @@ import * as collection from "#controllers/odgm-collection/fields.ts";
 import * as opackage from "#controllers/opackage/fields.ts";
 import * as target from "#controllers/ost-target/fields.ts";
 import * as volume from "#controllers/rawstor-volume/fields.ts";
+import * as s3 from "#controllers/s3/fields.ts";
 
 import type { Problem } from "./index.ts";
 
@@ -73,6 +74,9 @@ describe.each([
   ["OdgmRestore", "odgmrestores.oaas.io", backup.RESTORE_SERVED],
   ["OstTarget", "osttargets.rawstor.io", target.served],
   ["RawstorVolume", "rawstorvolumes.rawstor.io", volume.served],
+  ["S3Store", "s3stores.rawstor.io", s3.STORE_SERVED],
+  ["S3Bucket", "s3buckets.rawstor.io", s3.BUCKET_SERVED],
+  ["S3Key", "s3keys.rawstor.io", s3.KEY_SERVED],
 ])("the CRD of %s", (kind, crdName, served) => {
   it("describes exactly the refused fields as not served", () => {
     const fields = readSpecFields(crdName);

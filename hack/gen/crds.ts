@@ -61,7 +61,7 @@ async function sourceFiles(): Promise<readonly string[]> {
   for (const folder of SOURCE_FOLDERS) {
     const names = await readdir(join(repositoryRoot, folder));
     for (const name of names.sort()) {
-      if (/^[a-z-]+\.ts$/.test(name) && name !== "index.ts") found.push(join(folder, name));
+      if (/^[a-z0-9-]+\.ts$/.test(name) && name !== "index.ts") found.push(join(folder, name));
     }
   }
   return found.map((path) => join(repositoryRoot, path));

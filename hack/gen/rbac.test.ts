@@ -3,7 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { PermissionRule } from "#controllers/runtime/index.ts";
 import { environmentController } from "#controllers/environment/reconcile.ts";
 
-import { mergeRules, operatorRights, rbacFiles, rightsOf } from "./rbac.ts";
+import { mergeRules, operatorRights, rbacFiles, rightsOf, s3Rights } from "./rbac.ts";
 
 const OPERATOR = { name: "op-operator", namespace: "op-system" };
 
@@ -113,6 +113,14 @@ it("the rawstor operator writes workloads in its own namespace only", () => {
   // The key of an NBD export is created in the volume's namespace, and no Secret there is read.
   const secrets = wide.filter(({ resources }) => resources.includes("secrets"));
   expect(secrets.flatMap(({ verbs }) => verbs)).toEqual(["create"]);
+});
+
+it("--s3 adds workloads in the namespace of the stores only, and no get on Secrets", () => {
+  const { cluster, stores } = s3Rights();
+  const kinds = new Set(cluster.flatMap(({ resources }) => resources[0]?.split("/")[0]));
+  expect([...kinds].sort()).toEqual(["namespaces", "s3buckets", "s3keys", "s3stores", "secrets"]);
+  const secrets = [...cluster, ...stores].filter(({ resources }) => resources.includes("secrets"));
+  expect(secrets.flatMap(({ verbs }) => verbs)).not.toContain("get");
 });
 
 it("every rule that does not follow from a declaration has its reason", async () => {

@@ -2,6 +2,7 @@
 // rights of the framework follow from kind, children, watches and finalizer; to these come the few
 // rules for ports and for the operator itself, each with its reason. Rules are split by where they
 // are needed: in the operator's namespace, in the namespaces that it serves, or cluster-wide.
+import { S3_NAMESPACE } from "#api/workload/s3.ts";
 import {
   CLUSTER_UID_PERMISSIONS,
   EVENT_PERMISSIONS,
@@ -10,10 +11,11 @@ import {
   requiredPermissions,
 } from "#controllers/runtime/index.ts";
 import type { AnyController, PermissionRule } from "#controllers/runtime/index.ts";
+import { s3Controllers } from "#controllers/s3/reconcile.ts";
 import { controllersOf as oaasControllers } from "#operators/oaas/controllers.ts";
 import { ownPermissions as ownOfOaas } from "#operators/oaas/permissions.ts";
 import { controllersOf as rawstorControllers } from "#operators/rawstor/controllers.ts";
-import { ownPermissions as ownOfRawstor } from "#operators/rawstor/permissions.ts";
+import { ownPermissions as ownOfRawstor, s3Permissions } from "#operators/rawstor/permissions.ts";
 
 import type { GeneratedFile, Generator } from "./generator.ts";
 import { settle } from "./generator.ts";
@@ -115,10 +117,11 @@ function undeclared<T extends object>(): T {
   return new Proxy({}, { get: refuse }) as T;
 }
 
+const RAWSTOR = { name: "rawstor-operator", namespace: "rawstor-system" };
+
 /** The rights of the operators of this repository. */
 export function operatorRights(): readonly OperatorRights[] {
   const oaas = { name: "oaas-operator", namespace: "oaas-system" };
-  const rawstor = { name: "rawstor-operator", namespace: "rawstor-system" };
   const { namespace } = oaas;
   const within = (rules: typeof ownOfOaas, only: string): readonly PermissionRule[] =>
     rules.map((rule) => ({ ...rule, namespaces: [only] }));
@@ -143,10 +146,10 @@ export function operatorRights(): readonly OperatorRights[] {
       within(ownOfOaas, namespace),
     ),
     rightsOf(
-      rawstor,
+      RAWSTOR,
       rawstorControllers(
         {
-          namespace: rawstor.namespace,
+          namespace: RAWSTOR.namespace,
           ostImage: "",
           allowedPathPrefixes: [],
           replaceAfterSeconds: 0,
@@ -155,7 +158,7 @@ export function operatorRights(): readonly OperatorRights[] {
         "",
         { target: undeclared(), volume: undeclared() },
       ),
-      within(ownOfRawstor, rawstor.namespace),
+      within(ownOfRawstor, RAWSTOR.namespace),
     ),
   ];
 }
@@ -166,7 +169,7 @@ const API_VERSION = "rbac.authorization.k8s.io/v1";
 function granted(
   kind: "Role" | "ClusterRole",
   role: { readonly name: string; readonly namespace?: string },
-  operator: OperatorRights,
+  operator: Pick<OperatorRights, "name" | "namespace">,
   rules: readonly MergedRule[],
 ): readonly object[] {
   const { name, namespace } = operator;
@@ -217,11 +220,38 @@ export function rbacFiles(operator: OperatorRights): readonly GeneratedFile[] {
   ];
 }
 
+/** What the rawstor operator needs in addition with --s3, by where it needs it. */
+export function s3Rights(): Readonly<Record<keyof typeof s3Permissions, readonly MergedRule[]>> {
+  const { namespace } = RAWSTOR;
+  const controllers = s3Controllers({ image: "", namespace }, undeclared());
+  const rules = controllers.flatMap((one) => [...requiredPermissions(one), ...one.permissions]);
+  const within = (only: string | undefined): readonly PermissionRule[] =>
+    rules.filter(({ namespaces }) => namespaces?.[0] === only);
+  return {
+    own: mergeRules([...within(namespace), ...s3Permissions.own]),
+    stores: mergeRules([...within(S3_NAMESPACE), ...s3Permissions.stores]),
+    cluster: mergeRules([...within(undefined), ...s3Permissions.cluster]),
+  };
+}
+
+function s3File(): GeneratedFile {
+  const { own, stores, cluster } = s3Rights();
+  const name = `${RAWSTOR.name}-s3`;
+  return {
+    path: "config/optional/s3/operator-rbac.yaml",
+    content: yamlOf([
+      ...granted("ClusterRole", { name }, RAWSTOR, cluster),
+      ...granted("Role", { name, namespace: RAWSTOR.namespace }, RAWSTOR, own),
+      ...granted("Role", { name, namespace: S3_NAMESPACE }, RAWSTOR, stores),
+    ]),
+  };
+}
+
 /** The generator of all RBAC. */
 export const rbac: Generator = {
   name: "rbac",
   describe: "what controllers declare -> config/operators/*/rbac.yaml, config/watched-namespaces/",
   async run({ check }) {
-    return await settle(operatorRights().flatMap(rbacFiles), [], check);
+    return await settle([...operatorRights().flatMap(rbacFiles), s3File()], [], check);
   },
 };

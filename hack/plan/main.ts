@@ -132,6 +132,7 @@ const CLUSTER_SCOPED = [
   "Node",
   "OstTarget",
   "PersistentVolume",
+  "S3Store",
 ];
 
 async function main(args: readonly string[]): Promise<number> {

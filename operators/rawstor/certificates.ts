@@ -1,12 +1,14 @@
-// The Rawstor CA, and the certificates of mds, its clients, the targets and the operator. That of
-// the clients is copied to the namespace of their pods.
+// The Rawstor CA, and the certificates of mds, its clients, the targets, the operator and, with
+// --s3, the gateways' admin port. Those of pods in other namespaces are copied there.
 import type { Secret } from "kubernetes-types/core/v1.js";
 
 import { MANAGED_BY } from "#api/meta/index.ts";
 import { mdsClientIdentity, mdsIdentity, mdsTls } from "#api/workload/mds.ts";
 import { ostIdentity, ostTls, rawstorOperatorIdentity } from "#api/workload/ost.ts";
+import { S3_NAMESPACE, s3AdminTls, s3GatewayIdentity } from "#api/workload/s3.ts";
 import { defaultAuthorityPolicy } from "#controllers/certificates/authority.ts";
 import { exposeExpiry } from "#controllers/certificates/expiry.ts";
+import type { KeptLeaf } from "#controllers/certificates/keeper.ts";
 import { CertificateKeeper } from "#controllers/certificates/keeper.ts";
 import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
 import { KubeSecretStore } from "#controllers/certificates/secret-store.ts";
@@ -17,14 +19,13 @@ import { ClientCopy } from "./client-copy.ts";
 import type { OperatorOptions } from "./options.ts";
 
 const AUTHORITY = "rawstor-ca";
-/** The Secrets in the operator's namespace. It may watch these by name, and no others. */
-const CERTIFICATE_SECRETS = [
-  AUTHORITY,
-  mdsTls.serverSecret,
-  mdsTls.clientSecret,
-  ostTls.serverSecret,
-  ostTls.clientSecret,
-] as const;
+
+/** The copies: the Secret, and the namespace that receives it. */
+const CSI_COPIES = [{ secret: mdsTls.clientSecret, namespace: mdsTls.clientNamespace }];
+const S3_COPIES = [mdsTls.clientSecret, s3AdminTls.secret].map((secret) => ({
+  secret,
+  namespace: S3_NAMESPACE,
+}));
 
 /** Keeps them while this replica leads. Returns a getter of the operator's own certificate. */
 export function addCertificates(
@@ -32,20 +33,18 @@ export function addCertificates(
 ): () => LeafFiles | undefined {
   const { manager, options, clusterUid, log } = parts;
   const { namespace } = options;
+  let own: LeafFiles | undefined;
+  const leaves = leavesOf(parts, (leaf) => void (own = leaf));
+  // The operator may watch these Secrets by name, and no others.
   const secrets = new Map<string, CacheView>(
-    CERTIFICATE_SECRETS.map((name) => [
+    [AUTHORITY, ...leaves.map(({ secretName }) => secretName)].map((name) => [
       name,
       manager.view([{ kind: KINDS.Secret, namespaces: [namespace], ...named(name) }]),
     ]),
   );
-  const clients = manager.view([{ kind: KINDS.Namespace, ...named(mdsTls.clientNamespace) }]);
-  const views = [...secrets.values(), clients];
   const store = new KubeSecretStore(manager.client, (name) =>
     secrets.get(name)?.reader.get<Secret>(KINDS.Secret, { namespace, name }),
   );
-  const [mds, user] = [mdsIdentity(clusterUid), mdsClientIdentity(clusterUid)];
-  const [ost, operator] = [ostIdentity(clusterUid), rawstorOperatorIdentity(clusterUid)];
-  let own: LeafFiles | undefined;
   const keeper = new CertificateKeeper({
     namespace,
     clusterUid,
@@ -55,21 +54,17 @@ export function addCertificates(
     policy: defaultAuthorityPolicy,
     authority: AUTHORITY,
     managedBy: MANAGED_BY.rawstor,
-    leaves: [
-      { secretName: mdsTls.serverSecret, identity: mds, extra: { [mdsTls.peer]: user } },
-      { secretName: mdsTls.clientSecret, identity: user, extra: { [mdsTls.peer]: mds } },
-      { secretName: ostTls.serverSecret, identity: ost, extra: { [ostTls.peer]: operator } },
-      { secretName: ostTls.clientSecret, identity: operator, onLeaf: (leaf) => void (own = leaf) },
-    ],
+    leaves,
     onTrustChanged: () => undefined,
   });
   exposeExpiry(manager.registry, keeper);
-  const namespaceUid = (): string | undefined => {
-    const key = { namespace: "", name: mdsTls.clientNamespace };
-    const metadata = clients.reader.get(KINDS.Namespace, key)?.metadata;
-    return metadata?.deletionTimestamp === undefined ? metadata?.uid : undefined;
-  };
-  const copy = new ClientCopy({ store, namespaceUid, log, timers: systemTimers });
+  const views = [...secrets.values()];
+  const copies = (options.s3 ? [...CSI_COPIES, ...S3_COPIES] : CSI_COPIES).map((wanted) => {
+    const view = manager.view([{ kind: KINDS.Namespace, ...named(wanted.namespace) }]);
+    views.push(view);
+    const namespaceUid = (): string | undefined => uidOf(view, wanted.namespace);
+    return new ClientCopy({ ...wanted, store, namespaceUid, log, timers: systemTimers });
+  });
   manager.addRunnable({
     name: "certificates",
     leaderOnly: true,
@@ -81,14 +76,40 @@ export function addCertificates(
       if (signal.aborted) return;
       const changed = (): void => {
         keeper.changed();
-        copy.changed();
+        for (const copy of copies) copy.changed();
       };
       const stops = [...views.map((view) => view.onChange(changed)), keeper.lead()];
-      await copy.keep(signal);
+      await Promise.all(copies.map((copy) => copy.keep(signal)));
       for (const stop of stops) stop();
     },
   });
   return () => own;
+}
+
+function leavesOf(
+  { options, clusterUid }: OperatorParts<OperatorOptions>,
+  onOwnLeaf: (leaf: LeafFiles) => void,
+): readonly KeptLeaf[] {
+  const [mds, user] = [mdsIdentity(clusterUid), mdsClientIdentity(clusterUid)];
+  const [ost, operator] = [ostIdentity(clusterUid), rawstorOperatorIdentity(clusterUid)];
+  const gateways = {
+    secretName: s3AdminTls.secret,
+    identity: s3GatewayIdentity(clusterUid),
+    extra: { [s3AdminTls.peer]: operator },
+  };
+  return [
+    { secretName: mdsTls.serverSecret, identity: mds, extra: { [mdsTls.peer]: user } },
+    { secretName: mdsTls.clientSecret, identity: user, extra: { [mdsTls.peer]: mds } },
+    { secretName: ostTls.serverSecret, identity: ost, extra: { [ostTls.peer]: operator } },
+    { secretName: ostTls.clientSecret, identity: operator, onLeaf: onOwnLeaf },
+    ...(options.s3 ? [gateways] : []),
+  ];
+}
+
+/** Undefined if the namespace does not exist or is being deleted. */
+function uidOf({ reader }: CacheView, name: string): string | undefined {
+  const metadata = reader.get(KINDS.Namespace, { namespace: "", name })?.metadata;
+  return metadata?.deletionTimestamp === undefined ? metadata?.uid : undefined;
 }
 
 function named(name: string): { readonly fieldSelector: string } {

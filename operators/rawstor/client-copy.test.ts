@@ -33,7 +33,14 @@ function started(uid: string | undefined, refuses = false) {
     },
   };
   const namespaceUid = (): string | undefined => state.uid;
-  const copy = new ClientCopy({ store, namespaceUid, log: memoryLogger(), timers: clock });
+  const copy = new ClientCopy({
+    store,
+    secret: "rawstor-mds-client-tls",
+    namespace: "rawstor-csi",
+    namespaceUid,
+    log: memoryLogger(),
+    timers: clock,
+  });
   const controller = new AbortController();
   const running = copy.keep(controller.signal);
   stop = () => {

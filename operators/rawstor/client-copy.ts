@@ -1,6 +1,5 @@
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import { mdsTls } from "#api/workload/mds.ts";
 import type { SecretStore } from "#controllers/certificates/keeper.ts";
 import type { Timers } from "#controllers/runtime/index.ts";
 import { backoffMs, sleep, systemRng } from "#controllers/runtime/index.ts";
@@ -11,13 +10,17 @@ const RETRY = { baseMs: 500, maxMs: 30_000 };
 /** What {@link ClientCopy} works with. */
 export interface ClientCopyParts {
   readonly store: SecretStore;
-  /** Of the clients' namespace, from the cache; undefined while the driver is not installed. */
+  /** Name of the Secret. */
+  readonly secret: string;
+  /** Where it is copied to. */
+  readonly namespace: string;
+  /** Of that namespace, from the cache; undefined while it does not exist. */
   readonly namespaceUid: () => string | undefined;
   readonly log: Logger;
   readonly timers: Timers;
 }
 
-/** Copies the certificate of the clients of mds into the namespace where their pods mount it. */
+/** Copies a certificate into the namespace where pods mount it. */
 export class ClientCopy {
   readonly #parts: ClientCopyParts;
   /** The version of the Secret that was copied, and the namespace that received it. */
@@ -47,21 +50,22 @@ export class ClientCopy {
 
   /** False if the write must be retried. */
   async #write(): Promise<boolean> {
-    const { store, namespaceUid, log } = this.#parts;
-    const [secret, uid] = [store.get(mdsTls.clientSecret), namespaceUid()];
+    const { store, secret: name, namespace, namespaceUid, log } = this.#parts;
+    const [secret, uid] = [store.get(name), namespaceUid()];
     if (secret === undefined || uid === undefined) return true;
     const { resourceVersion = "", ...content } = secret;
     const state = `${resourceVersion} ${uid}`;
     if (state === this.#copied) return true;
     try {
-      await store.write({ ...content, namespace: mdsTls.clientNamespace }, "apply");
+      await store.write({ ...content, namespace }, "apply");
       this.#copied = state;
       this.#trouble = "";
       return true;
     } catch (cause: unknown) {
-      // Clients use clear text until they have it.
+      // Until then the CSI driver uses clear text, and S3 gateways wait.
       const trouble = errorMessage(cause);
-      if (trouble !== this.#trouble) log.info("certificate of clients not copied", { trouble });
+      if (trouble !== this.#trouble)
+        log.info("certificate not copied", { name, namespace, trouble });
       this.#trouble = trouble;
       return false;
     }

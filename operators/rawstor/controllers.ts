@@ -21,6 +21,7 @@ import type { OperatorOptions } from "./options.ts";
 import { ensureKey } from "./key.ts";
 import { OperatorVolumePort } from "./map-port.ts";
 import { keepRetainedVolumes } from "./retained-volumes.ts";
+import { s3ControllersOf } from "./s3.ts";
 import { keepSnapshotReaders } from "./snapshot-readers.ts";
 import { keepStripeMaps } from "./stripe-maps.ts";
 import { OperatorTargetPort, realTargetWorld } from "./target-port.ts";
@@ -79,7 +80,8 @@ export async function start(parts: OperatorParts<OperatorOptions>): Promise<void
     target: new OperatorTargetPort(manager.client, log, realTargetWorld(tls)),
     volume: new OperatorVolumePort(manager.client),
   };
-  for (const controller of controllersOf(settings, clusterUid, ports)) {
+  const s3 = options.s3 ? await s3ControllersOf(parts, tls.ownLeaf) : [];
+  for (const controller of [...controllersOf(settings, clusterUid, ports), ...s3]) {
     manager.add(withUserIds(controller, options.userIds));
   }
   const replaceAfterMs = options.replaceAfterSeconds * 1_000;

@@ -38,6 +38,10 @@ export interface OperatorOptions extends CommonOptions {
   readonly targetPriorityClass: string;
   /** The cluster that the disks name; absent: this one. */
   readonly disksOfCluster?: string;
+  /** Whether S3Store, S3Bucket and S3Key are served. */
+  readonly s3: boolean;
+  /** By default the one beside the operator's own image. */
+  readonly s3Image?: string;
   readonly userIds: UserIds;
   readonly logLevel: LogLevel;
 }
@@ -51,6 +55,8 @@ interface Flags extends OperatorFlags {
   readonly forceDeletePods: boolean;
   readonly targetPriorityClass: string;
   readonly disksOfCluster?: string;
+  readonly s3: boolean;
+  readonly s3Image?: string;
 }
 
 function parseSeconds(text: string): number {
@@ -126,7 +132,21 @@ function command(env: Environment): Command {
       "--disks-of-cluster <uid>",
       "the disks are those of a lost cluster; their superblocks name it",
       parseUid,
+    )
+    .option("--s3", "serve S3Store, S3Bucket and S3Key; needs config/optional/s3", false)
+    .option(
+      "--s3-image <image>",
+      "image of the S3 gateways; default: registry and tag of the operator's image",
     );
+}
+
+function checkS3({ s3, s3Image, watchNamespaces }: Flags, isInPod: boolean): void {
+  if (s3 && watchNamespaces !== undefined) {
+    throw new InvalidArgumentError("--s3 serves all namespaces: remove it, or --watch-namespaces");
+  }
+  if (s3 && s3Image === undefined && !isInPod) {
+    throw new InvalidArgumentError("not in a pod: name the gateways' image with --s3-image IMAGE");
+  }
 }
 
 /** What the OTEL_* variables say about the spans of this operator. */
@@ -147,6 +167,7 @@ export function parseOptions(
         "not in a pod: name the targets' image with --ost-image IMAGE",
       );
     }
+    checkS3(program.opts<Flags>(), pod !== undefined);
     const cluster = clusterConfigOf(program.opts<Flags>(), env);
     return { ...flags, pod, cluster, health: healthListen };
   } catch (error) {

@@ -1,14 +1,18 @@
 // What the rawstor operator does itself beside its controllers, as data. Rights of controllers and
 // of the framework are derived; hack/gen turns all of them into config/operators/rawstor/rbac.yaml.
+import { mdsTls } from "#api/workload/mds.ts";
+import { S3_NAMESPACE, s3AdminTls } from "#api/workload/s3.ts";
 
-/** Rules in the operator's own namespace. */
-export const ownPermissions: readonly {
+interface Rule {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];
   readonly resourceNames?: readonly string[];
   readonly verbs: readonly string[];
   readonly reason: string;
-}[] = [
+}
+
+/** Rules in the operator's own namespace. */
+export const ownPermissions: readonly Rule[] = [
   {
     apiGroups: [""],
     resources: ["secrets"],
@@ -35,3 +39,34 @@ export const ownPermissions: readonly {
     reason: "the image of the operator's own pod, from which those of its programs follow",
   },
 ];
+
+/** Further rules with --s3: in the operator's namespace, in that of the stores, and cluster-wide. */
+export const s3Permissions: Readonly<Record<"own" | "stores" | "cluster", readonly Rule[]>> = {
+  own: [
+    {
+      apiGroups: [""],
+      resources: ["secrets"],
+      resourceNames: [s3AdminTls.secret],
+      verbs: ["list", "patch", "watch"],
+      reason: "the certificate of the gateways' admin port",
+    },
+  ],
+  stores: [
+    {
+      apiGroups: [""],
+      resources: ["secrets"],
+      resourceNames: [mdsTls.clientSecret, s3AdminTls.secret],
+      verbs: ["patch"],
+      reason: "the copies of the certificates that gateways mount",
+    },
+  ],
+  cluster: [
+    {
+      apiGroups: [""],
+      resources: ["namespaces"],
+      resourceNames: [S3_NAMESPACE],
+      verbs: ["list", "watch"],
+      reason: "a recreated namespace needs new copies of the certificates",
+    },
+  ],
+};

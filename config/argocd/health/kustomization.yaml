@@ -22,3 +22,6 @@ configMapGenerator:
       - resource.customizations.health.oaas.io_OdgmRestore=health.lua
       - resource.customizations.health.rawstor.io_OstTarget=health.lua
       - resource.customizations.health.rawstor.io_RawstorVolume=health.lua
+      - resource.customizations.health.rawstor.io_S3Bucket=health.lua
+      - resource.customizations.health.rawstor.io_S3Key=health.lua
+      - resource.customizations.health.rawstor.io_S3Store=health.lua

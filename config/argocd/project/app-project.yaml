@@ -26,3 +26,4 @@ spec:
     - { group: oaas.io, kind: Environment }
     - { group: oaas.io, kind: Issuer }
     - { group: rawstor.io, kind: OstTarget }
+    - { group: rawstor.io, kind: S3Store }

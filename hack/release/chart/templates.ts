@@ -37,6 +37,14 @@ export const PARTS: Readonly<Record<string, Part>> = {
     when: "$.Values.csi.enabled",
     needs: [RAWSTOR, "csi.enabled needs rawstor.enabled: its volumes are on Rawstor targets"],
   },
+  s3: {
+    folders: ["optional/s3"],
+    when: "($.Values.s3).enabled",
+    needs: [
+      `(and ${RAWSTOR} (not ${WATCHED}))`,
+      "s3.enabled needs rawstor.enabled, and watchNamespaces must be empty",
+    ],
+  },
   "snapshot-class": {
     folders: ["optional/snapshots"],
     when: 'and $.Values.csi.enabled (include "oaas-operator.snapshotClass" $)',

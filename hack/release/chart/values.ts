@@ -62,6 +62,9 @@ export function valuesOf(source: ImageSource, config: readonly Manifest[]): Grou
       operator: group("Its operator.", pods("rawstor-operator")),
       mds: group("The service that tells clients where volumes are.", pods("rawstor-mds")),
     }),
+    s3: group("S3 on Rawstor: the kinds S3Store, S3Bucket and S3Key.", {
+      enabled: value("Whether the operator serves them.", SWITCH, false),
+    }),
     csi: csi(pods, sidecars(workload("csi-controller"))),
     monitoring: group("Objects of the Prometheus operator, and dashboards for Grafana.", {
       enabled: value("Whether a PodMonitor, rules, alerts and dashboards exist.", SWITCH, false),

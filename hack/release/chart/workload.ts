@@ -27,6 +27,7 @@ const FLAGS: Readonly<Record<string, readonly (readonly [flag: string, value: st
   "rawstor-operator": [
     ...BOTH_OPERATORS,
     ["ost-image", "$.Values.image.references.ost"],
+    ["s3-image", 'index $.Values.image.references "s3-gateway"'],
     [
       "force-delete-pods",
       'ternary "false" "" (eq (toString $.Values.rawstor.forceDeletePods) "false")',
@@ -38,12 +39,14 @@ const FLAGS: Readonly<Record<string, readonly (readonly [flag: string, value: st
   ],
 };
 
-/** Flags without an argument, each with the condition under which it is given. */
+/** Flags with a fixed text, each with the condition under which it is given. */
 const SWITCHES: Readonly<Record<string, readonly (readonly [flag: string, value: string])[]>> = {
   "oaas-operator": [
     ["trace-all-classes", "($.Values.tracing).allClasses"],
     ["sites", "($.Values.sites).enabled"],
   ],
+  "rawstor-operator": [["s3", "($.Values.s3).enabled"]],
+  "rawstor-mds": [["admit=rawstor-csi/csi-node,rawstor-s3/s3-gateway", "($.Values.s3).enabled"]],
   gateway: [["cors-credentials", "($.Values.gateway.cors).credentials"]],
 };
 

@@ -1,0 +1,144 @@
+// S3Bucket: a bucket of an S3Store, owned by one namespace.
+
+import type { DnsLabel, Int32, KubeResource, Quantity, StatusBase } from "../../meta/index.ts";
+
+import type { S3UsageStatus } from "./s3-store.ts";
+
+/**
+ * A bucket with the name of this object. Within a store, the first namespace that asks for a name
+ * owns it until the bucket's data is deleted.
+ *
+ * @crd {
+ *   group: "rawstor.io",
+ *   version: "v1alpha1",
+ *   plural: "s3buckets",
+ *   singular: "s3bucket",
+ *   categories: ["rawstor"],
+ *   scope: "Namespaced",
+ * }
+ * @printcolumns [
+ *   {name: "Store", type: "string", jsonPath: ".spec.store"},
+ *   {name: "Ready", condition: "Ready"},
+ *   {name: "Reason", condition: "Ready", field: "reason"},
+ *   {name: "Objects", type: "integer", jsonPath: ".status.usage.objects"},
+ *   {name: "Bytes", type: "integer", jsonPath: ".status.usage.bytes"},
+ *   {name: "Endpoint", type: "string", jsonPath: ".status.endpoint", priority: 1},
+ *   {name: "Message", condition: "Ready", field: "message", priority: 1},
+ *   {name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp"}
+ * ]
+ * @x-kubernetes-validations [
+ *   {
+ *     rule: "self.metadata.name.size() >= 3 && self.metadata.name.size() <= 63",
+ *     message: "metadata.name: the name of a bucket has 3 to 63 characters",
+ *   },
+ *   {
+ *     rule: "!self.metadata.name.matches('^[0-9]+([.][0-9]+){3}$')",
+ *     message: "metadata.name: the name of a bucket must not look like an IP address",
+ *   },
+ * ]
+ */
+export interface S3Bucket extends KubeResource<S3BucketSpec, S3BucketStatus> {
+  readonly apiVersion: "rawstor.io/v1alpha1";
+  readonly kind: "S3Bucket";
+}
+
+/**
+ * Store and settings of a bucket.
+ *
+ * @immutable [{field: "store", mend: "copy the objects into a bucket of the other store"}]
+ */
+export interface S3BucketSpec {
+  /** Name of the S3Store. Immutable. */
+  readonly store: DnsLabel;
+  /**
+   * Which web pages may call the bucket. The first matching rule applies. Default: none may.
+   *
+   * @maxItems 16
+   * @x-kubernetes-list-type atomic
+   */
+  readonly cors?: readonly S3CorsRule[];
+  /**
+   * Uploads are refused once the objects are this large in all. Usage comes from the store's
+   * hourly scan, so the bucket can grow beyond it in between. Default: no limit.
+   */
+  readonly quota?: Quantity;
+  /**
+   * Objects are deleted this many days after they were written. Default: never.
+   *
+   * @minimum 1
+   * @maximum 36500
+   */
+  readonly expiryDays?: Int32;
+  /**
+   * Retain: when this object is deleted, the bucket stays with its objects and settings, for a
+   * later S3Bucket of this name and namespace. Delete: all objects are deleted. Default Retain.
+   */
+  readonly deletionPolicy?: "Retain" | "Delete";
+}
+
+/** A rule of CORS, as in S3. */
+export interface S3CorsRule {
+  /**
+   * Origins such as https://shop.example.com, each with at most one wildcard *.
+   *
+   * @minItems 1
+   * @maxItems 16
+   * @x-kubernetes-list-type set
+   */
+  readonly allowedOrigins: readonly S3CorsText[];
+  /**
+   * Methods that they may use.
+   *
+   * @minItems 1
+   * @maxItems 5
+   * @x-kubernetes-list-type set
+   */
+  readonly allowedMethods: readonly ("GET" | "HEAD" | "PUT" | "POST" | "DELETE")[];
+  /**
+   * Request headers that they may send, each with at most one wildcard *.
+   *
+   * @maxItems 16
+   * @x-kubernetes-list-type set
+   */
+  readonly allowedHeaders?: readonly S3CorsText[];
+  /**
+   * Response headers that they may read, such as ETag.
+   *
+   * @maxItems 16
+   * @x-kubernetes-list-type set
+   */
+  readonly exposeHeaders?: readonly S3CorsText[];
+  /**
+   * How long a browser may cache the answer to a preflight request.
+   *
+   * @maximum 86400
+   */
+  readonly maxAgeSeconds?: Int32;
+}
+
+/**
+ * An origin or the name of a header, with at most one wildcard.
+ *
+ * @pattern ^[-A-Za-z0-9_.:/\[\]]*\*?[-A-Za-z0-9_.:/\[\]]*$
+ * @minLength 1
+ * @maxLength 256
+ */
+export type S3CorsText = string;
+
+/** Observed state. Conditions: Ready. */
+export interface S3BucketStatus extends StatusBase {
+  /**
+   * Address of the store inside the cluster.
+   *
+   * @maxLength 256
+   */
+  readonly endpoint?: string;
+  /**
+   * Tells this bucket from earlier ones of the same name.
+   *
+   * @maxLength 64
+   */
+  readonly id?: string;
+  /** Its objects at the store's last scan. */
+  readonly usage?: S3UsageStatus;
+}

@@ -1,0 +1,262 @@
+// S3Store: gateways that serve buckets from segments on the targets, and the index of their keys.
+
+import type {
+  DnsName,
+  Int32,
+  Int64,
+  KubeResource,
+  LabelSelector,
+  LocalObjectReference,
+  Quantity,
+  ResourceRequirements,
+  StatusBase,
+  Time,
+} from "../../meta/index.ts";
+import type { BackupHistoryName, BackupTarget } from "../../oaas/v1alpha1/index.ts";
+
+import type { EncryptionSecretRef, FailureDomain } from "./policy.ts";
+
+/**
+ * An S3 service on the cluster's targets. It runs in the namespace rawstor-s3, which also holds the
+ * Secrets and claims that it names. Deleting it keeps all data for a later store of the same name.
+ *
+ * @crd {
+ *   group: "rawstor.io",
+ *   version: "v1alpha1",
+ *   plural: "s3stores",
+ *   singular: "s3store",
+ *   categories: ["rawstor"],
+ *   scope: "Cluster",
+ * }
+ * @printcolumns [
+ *   {name: "Ready", condition: "Ready"},
+ *   {name: "Reason", condition: "Ready", field: "reason"},
+ *   {name: "Gateways", type: "integer", jsonPath: ".status.readyReplicas"},
+ *   {name: "Segments", type: "integer", jsonPath: ".status.segments.total"},
+ *   {name: "Redundant", condition: "Redundant"},
+ *   {name: "Backup", condition: "BackedUp", field: "reason"},
+ *   {name: "Objects", type: "integer", jsonPath: ".status.usage.objects", priority: 1},
+ *   {name: "Bytes", type: "integer", jsonPath: ".status.usage.bytes", priority: 1},
+ *   {name: "Endpoint", type: "string", jsonPath: ".status.endpoint", priority: 1},
+ *   {name: "Message", condition: "Ready", field: "message", priority: 1},
+ *   {name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp"}
+ * ]
+ * @x-kubernetes-validations [
+ *   {
+ *     rule: "self.metadata.name.matches('^[a-z]([-a-z0-9]{0,30}[a-z0-9])?$')",
+ *     message: "metadata.name: use at most 32 lower-case letters, digits and hyphens, starting \
+ *       with a letter; it names a Service",
+ *   },
+ * ]
+ */
+export interface S3Store extends KubeResource<S3StoreSpec, S3StoreStatus> {
+  readonly apiVersion: "rawstor.io/v1alpha1";
+  readonly kind: "S3Store";
+}
+
+/**
+ * Gateways, storage policy and index of a store.
+ *
+ * @immutable [
+ *   {
+ *     field: "policy.encryption.secretRef.name",
+ *     default: "",
+ *     mend: "copy the objects into a new store",
+ *   },
+ *   {
+ *     field: "policy.encryption.secretRef.key",
+ *     default: "key",
+ *     mend: "copy the objects into a new store",
+ *   },
+ *   {field: "index.storageClassName", default: "", mend: "claims cannot change their StorageClass"},
+ * ]
+ * @growonly [{field: "index.size", default: "10Gi", mend: "claims only grow (default 10Gi)"}]
+ */
+export interface S3StoreSpec {
+  /**
+   * Gateway pods. Default 2.
+   *
+   * @minimum 1
+   * @maximum 32
+   */
+  readonly replicas?: Int32;
+  /** CPU and memory of each gateway. Default: requests of 100m and 256Mi, and a limit of 1Gi. */
+  readonly resources?: ResourceRequirements;
+  /** Also serves HTTPS, on port 8443. Default: only HTTP, on port 8080. */
+  readonly tls?: S3Tls;
+  /**
+   * A request to BUCKET.DOMAIN is virtual-hosted. Default: only path-style requests.
+   *
+   * @maxItems 8
+   * @x-kubernetes-list-type set
+   */
+  readonly domains?: readonly DnsName[];
+  /** How new segments are stored. A change leaves existing segments as they are. */
+  readonly policy?: SegmentPolicy;
+  /**
+   * Least time for which an unused segment is kept. A download that takes longer can fail if its
+   * object is deleted or moved. Default 3600.
+   *
+   * @minimum 60
+   * @maximum 2592000
+   */
+  readonly reclaimDelaySeconds?: Int32;
+  /** The index, which holds the names and places of all objects. */
+  readonly index?: S3Index;
+}
+
+/** The certificate that gateways present to S3 clients. */
+export interface S3Tls {
+  /** Secret with tls.crt and tls.key. */
+  readonly secretRef: LocalObjectReference;
+}
+
+/** The part of a volume's policy that applies to segments. */
+export interface SegmentPolicy {
+  /** Copies of each segment. */
+  readonly redundancy?: SegmentRedundancy;
+  /** Domain that no two copies share. Default Host. */
+  readonly failureDomain?: FailureDomain;
+  /** Targets that may be used, by their labels. Default: all. */
+  readonly selector?: LabelSelector;
+  /** Compression of each chunk. Default None. */
+  readonly compression?: "None" | "Zstd";
+  /** Encryption of each chunk with AES-256-GCM. Immutable. Default: none. */
+  readonly encryption?: SegmentEncryption;
+}
+
+/**
+ * Copies of each segment.
+ *
+ * @x-kubernetes-validations [
+ *   {
+ *     rule: "!has(self.minCopies) || self.minCopies <= (has(self.copies) ? self.copies : 3)",
+ *     message: "minCopies must not be above copies (default 3)",
+ *     fieldPath: ".minCopies",
+ *   },
+ * ]
+ */
+export interface SegmentRedundancy {
+  /**
+   * Copies; 1 means no redundancy. Default 3.
+   *
+   * @minimum 1
+   * @maximum 8
+   */
+  readonly copies?: Int32;
+  /**
+   * Fewest current copies with which a segment takes writes. Default: 1 of at most 2, else 2.
+   *
+   * @minimum 1
+   * @maximum 8
+   */
+  readonly minCopies?: Int32;
+}
+
+/** Encryption by the gateways. */
+export interface SegmentEncryption {
+  /** Secret with the passphrase. Objects are unreadable without it, so it must never change. */
+  readonly secretRef: EncryptionSecretRef;
+}
+
+/**
+ * The index: an OdgmCollection with three Raft replicas.
+ *
+ * @x-kubernetes-validations [
+ *   {
+ *     rule: "!has(self.restore) || has(self.restore.source) || has(self.backup)",
+ *     message: "restore needs restore.source, or backup",
+ *     fieldPath: ".restore",
+ *   },
+ * ]
+ */
+export interface S3Index {
+  /** StorageClass of its claims. Immutable. Default: that of other OdgmCollections. */
+  readonly storageClassName?: DnsName;
+  /** Size of each claim: three times the index. It can only grow. Default 10Gi. */
+  readonly size?: Quantity;
+  /** CPU and memory of each replica. Default: requests of 100m and 512Mi, and a limit of 2Gi. */
+  readonly resources?: ResourceRequirements;
+  /** Backups of the index. Without them, losing the index loses every object. Default: none. */
+  readonly backup?: S3IndexBackup;
+  /**
+   * Fills an empty index from a backup, once, while the gateways are stopped. It leaves any other
+   * index as it is. Remove it when the store is Ready.
+   */
+  readonly restore?: S3IndexRestore;
+}
+
+/** Scheduled backups of the index. An unused segment is deleted only after the next good one. */
+export interface S3IndexBackup {
+  /** Where they are written. It must not be in this store. Default folder: STORE-index. */
+  readonly target: BackupTarget;
+  /**
+   * Five fields of cron in UTC, or a macro as in OdgmBackup. Default: hourly.
+   *
+   * @pattern ^((\S+ ){4}\S+|@(yearly|annually|monthly|weekly|daily|midnight|hourly))$
+   * @maxLength 128
+   */
+  readonly schedule?: string;
+  /**
+   * Good backups that are kept. Default 7.
+   *
+   * @minimum 1
+   * @maximum 1000
+   */
+  readonly keep?: Int32;
+}
+
+/** Which backup of the index to restore. */
+export interface S3IndexRestore {
+  /** Where the backups are. Default: `backup.target`. */
+  readonly source?: BackupTarget;
+  /**
+   * The newest backup that was begun by then. An older backup than the newest can name segments
+   * that no longer exist. Default: the newest.
+   */
+  readonly at?: Time;
+  /** Needed if the folder has several histories; the condition Stalled lists them. */
+  readonly history?: BackupHistoryName;
+}
+
+/** Observed state. Conditions: Ready, DataReady, Redundant, BackedUp. */
+export interface S3StoreStatus extends StatusBase {
+  /**
+   * Address of the gateways inside the cluster.
+   *
+   * @maxLength 256
+   */
+  readonly endpoint?: string;
+  /** Gateways that are ready. */
+  readonly readyReplicas?: Int32;
+  /** The store's volumes. */
+  readonly segments?: SegmentCounts;
+  /** Objects of all buckets at the last scan. */
+  readonly usage?: S3UsageStatus;
+  /** When the last complete scan of the index ended. */
+  readonly lastScanAt?: Time;
+  /** When the last good backup of the index began. */
+  readonly lastBackupAt?: Time;
+}
+
+/** Segments by state. */
+export interface SegmentCounts {
+  /** All segments, including the gateways' spares. */
+  readonly total: Int32;
+  /** Sum of their sizes, one copy each. */
+  readonly bytes: Int64;
+  /** Segments that lack a copy. */
+  readonly degraded?: Int32;
+  /** Segments without a current copy. */
+  readonly lost?: Int32;
+  /** Segments that the index did not record at the last scan. They are never deleted. */
+  readonly unknown?: Int32;
+}
+
+/** Stored objects. */
+export interface S3UsageStatus {
+  /** Their number. */
+  readonly objects: Int64;
+  /** Sum of their sizes. */
+  readonly bytes: Int64;
+}

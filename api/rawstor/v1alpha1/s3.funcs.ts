@@ -1,0 +1,43 @@
+// S3Store, S3Bucket and S3Key: their identities as kinds, and what unset fields mean.
+
+import type { KindId } from "../../meta/index.ts";
+import { RAWSTOR_GROUP } from "../../meta/index.ts";
+
+/** Identity of the kind. */
+export const S3_STORE = {
+  group: RAWSTOR_GROUP,
+  version: "v1alpha1",
+  kind: "S3Store",
+  plural: "s3stores",
+  namespaced: false,
+} as const satisfies KindId;
+
+/** Identity of the kind. */
+export const S3_BUCKET = {
+  group: RAWSTOR_GROUP,
+  version: "v1alpha1",
+  kind: "S3Bucket",
+  plural: "s3buckets",
+  namespaced: true,
+} as const satisfies KindId;
+
+/** Identity of the kind. */
+export const S3_KEY = {
+  group: RAWSTOR_GROUP,
+  version: "v1alpha1",
+  kind: "S3Key",
+  plural: "s3keys",
+  namespaced: true,
+} as const satisfies KindId;
+
+/** What unset fields of an S3Store mean. */
+export const S3_STORE_DEFAULTS = {
+  replicas: 2,
+  resources: { limits: { memory: "1Gi" }, requests: { cpu: "100m", memory: "256Mi" } },
+  copies: 3,
+  passphraseKey: "key",
+  reclaimDelaySeconds: 3_600,
+  indexSize: "10Gi",
+  indexResources: { limits: { memory: "2Gi" }, requests: { cpu: "100m", memory: "512Mi" } },
+  backupSchedule: "@hourly",
+} as const;

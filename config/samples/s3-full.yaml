@@ -1,0 +1,58 @@
+# An encrypted store whose index is backed up to another server. Its Secrets are in rawstor-s3.
+apiVersion: rawstor.io/v1alpha1
+kind: S3Store
+metadata:
+  name: sample-full
+spec:
+  replicas: 3
+  resources:
+    requests: { cpu: 500m, memory: 512Mi }
+    limits: { memory: 1Gi }
+  tls:
+    secretRef: { name: s3-server-tls }
+  domains: [s3.example.com]
+  policy:
+    redundancy: { copies: 3, minCopies: 2 }
+    failureDomain: Rack
+    selector:
+      matchLabels: { disk: hdd }
+    compression: Zstd
+    encryption:
+      secretRef: { name: s3-passphrase, key: passphrase }
+  reclaimDelaySeconds: 7200
+  index:
+    storageClassName: local-ssd
+    size: 20Gi
+    resources:
+      requests: { cpu: 500m, memory: 2Gi }
+      limits: { memory: 2Gi }
+    backup:
+      schedule: "*/30 * * * *"
+      keep: 24
+      target:
+        s3:
+          bucket: index-backups
+          endpoint: https://backups.example.com
+          secretRef: { name: backup-credentials }
+    # Only while a lost index is brought back.
+    restore:
+      source:
+        claim: { name: copied-backups, folder: sample-full-index }
+      at: "2026-03-01T12:00:00Z"
+      history: 3f2a9c41d07b
+---
+apiVersion: rawstor.io/v1alpha1
+kind: S3Bucket
+metadata:
+  name: sample-full
+spec:
+  store: sample-full
+  cors:
+    - allowedOrigins: ["https://*.example.com"]
+      allowedMethods: [GET, PUT]
+      allowedHeaders: ["*"]
+      exposeHeaders: [ETag]
+      maxAgeSeconds: 600
+  quota: 100Gi
+  expiryDays: 30
+  deletionPolicy: Delete

@@ -1,0 +1,24 @@
+// What is served of the three kinds. A field that is set but not listed is refused as Unsupported.
+
+/** Served fields of S3Store, relative to spec, alphabetical. */
+export const STORE_SERVED: readonly string[] = [
+  "domains",
+  "index",
+  "policy",
+  "reclaimDelaySeconds",
+  "replicas",
+  "resources",
+  "tls",
+];
+
+/** Served fields of S3Bucket. */
+export const BUCKET_SERVED: readonly string[] = [
+  "cors",
+  "deletionPolicy",
+  "expiryDays",
+  "quota",
+  "store",
+];
+
+/** Served fields of S3Key. */
+export const KEY_SERVED: readonly string[] = ["buckets", "store"];

@@ -1,0 +1,31 @@
+// What these controllers may do beside what follows from their declarations, as data.
+import { S3_NAMESPACE } from "#api/workload/s3.ts";
+
+interface Rule {
+  readonly apiGroups: readonly string[];
+  readonly resources: readonly string[];
+  readonly verbs: readonly string[];
+  readonly namespaces?: readonly string[];
+  readonly reason: string;
+}
+
+/** The rules of the S3Store controller. */
+export const storePermissions: readonly Rule[] = [
+  {
+    apiGroups: [""],
+    resources: ["secrets"],
+    verbs: ["create"],
+    namespaces: [S3_NAMESPACE],
+    reason: "the master Secret of each store, which is never read",
+  },
+];
+
+/** The rules of the S3Key controller. */
+export const keyPermissions: readonly Rule[] = [
+  {
+    apiGroups: [""],
+    resources: ["secrets"],
+    verbs: ["create", "list", "patch"],
+    reason: "the Secret of each key; only the metadata of that one name is read",
+  },
+];

@@ -1,0 +1,114 @@
+// What the three controllers share: names, the answers of gateways, and the calls of their plans.
+import type { Secret } from "kubernetes-types/core/v1.js";
+
+import { utf8Encode } from "#api/base/index.ts";
+import type { Condition, StatusBase } from "#api/meta/index.ts";
+import { conditions, parseQuantity, REASONS, sha256Hex } from "#api/meta/index.ts";
+import type { S3Store } from "#api/rawstor/v1alpha1/index.ts";
+import { S3_NAMESPACE, s3Ports } from "#api/workload/s3.ts";
+import type { S3BackupRecord, S3BucketSettings, S3KeySettings } from "#api/workload/s3-admin.ts";
+import type { Rendered } from "#controllers/objects/index.ts";
+
+/** An object as the API server stores it. */
+export type Stored<T> = T & {
+  readonly metadata: {
+    readonly name: string;
+    readonly namespace?: string;
+    readonly uid: string;
+    readonly generation?: number;
+    readonly deletionTimestamp?: string;
+  };
+};
+
+/** Why something is not ready. */
+export interface Trouble {
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** What a gateway answered, or why none did. */
+export type Asked<T> =
+  { readonly kind: "known"; readonly value: T } | ({ readonly kind: "unknown" } & Trouble);
+
+/** A call of a store's admin API. */
+export type AdminCall = { readonly store: string } & (
+  | { readonly kind: "initialize" }
+  | { readonly kind: "record-backups"; readonly record: S3BackupRecord }
+  | { readonly kind: "put-bucket"; readonly name: string; readonly settings: S3BucketSettings }
+  | { readonly kind: "delete-bucket"; readonly name: string; readonly owner: string }
+  | { readonly kind: "put-key"; readonly id: string; readonly settings: S3KeySettings }
+  | { readonly kind: "delete-key"; readonly id: string }
+);
+
+/** A call that writes a Secret. */
+export type SecretCall =
+  | { readonly kind: "create-master"; readonly name: string }
+  /** `uid` names the Secret to change; without it, the Secret must not exist. */
+  | { readonly kind: "write-secret"; readonly secret: Rendered<Secret>; readonly uid?: string };
+
+/** Any call of a plan. */
+export type S3Call = AdminCall | SecretCall;
+
+/** The effect of a call is read back after this time. */
+export const READ_BACK_MS = 250;
+
+/** Names of a store's parts. Its account is shared, and other children have the store's name. */
+export function storeNames(store: string): {
+  /** The OdgmCollection, and its OdgmBackup and OdgmRestore. */
+  readonly index: string;
+  readonly master: string;
+  /** ConfigMap in the operator's namespace that says that the store has had an index. */
+  readonly record: string;
+} {
+  return { index: `${store}-index`, master: `${store}-master`, record: `${store}-s3-store` };
+}
+
+/** DNS name of a store's Service. */
+export function storeHost(store: string): string {
+  return `${store}.${S3_NAMESPACE}.svc`;
+}
+
+/** The address of a store inside the cluster. */
+export function storeEndpoint(store: string): string {
+  return `http://${storeHost(store)}:${s3Ports.s3}`;
+}
+
+/** The access key id of an S3Key: 20 characters, as in AWS. A recreated S3Key gets another. */
+export function accessKeyIdOf(uid: string): string {
+  return `RS${sha256Hex(utf8Encode(uid)).slice(0, 18).toUpperCase()}`;
+}
+
+/** A condition of an object, whichever generation it is about. */
+export function conditionOf(
+  object: { readonly status?: StatusBase } | undefined,
+  type: string,
+): Condition | undefined {
+  return object?.status?.conditions?.find((one) => one.type === type);
+}
+
+/** Why the store `name` cannot be asked now; undefined if it can. */
+export function storeTrouble(
+  name: string,
+  store: Stored<S3Store> | undefined,
+): Trouble | undefined {
+  const reason = REASONS.WaitingForDependency;
+  if (store === undefined) return { reason, message: `spec.store: there is no S3Store ${name}` };
+  const data = conditionOf(store, conditions.DATA_READY);
+  if (data?.status === "True") return undefined;
+  return { reason, message: `S3Store ${name} is not ready (${data?.reason ?? REASONS.Pending})` };
+}
+
+/** Whole bytes of a quantity, at most the largest exact integer. */
+export function bytesOf(quantity: string | number): number {
+  const bytes = (parseQuantity(quantity)?.nano ?? 0n) / 1_000_000_000n;
+  return Math.min(Number(bytes), Number.MAX_SAFE_INTEGER);
+}
+
+/** Whether two JSON values are equal, whatever the order of their keys. */
+export function isSameJson(a: unknown, b: unknown): boolean {
+  const sorted = (_key: string, value: unknown): unknown =>
+    typeof value === "object" && value !== null && !Array.isArray(value)
+      ? Object.fromEntries(Object.entries(value).toSorted(([x], [y]) => (x < y ? -1 : 1)))
+      : value;
+  return JSON.stringify(a, sorted) === JSON.stringify(b, sorted);
+}

@@ -1,0 +1,133 @@
+// Declarations of the S3Store, S3Bucket and S3Key controllers for the framework.
+import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
+import { S3_NAMESPACE } from "#api/workload/s3.ts";
+import { renderHalt } from "#controllers/objects/index.ts";
+import type { AnyController } from "#controllers/runtime/index.ts";
+import { defineController, KINDS } from "#controllers/runtime/index.ts";
+
+import { BUCKET_SERVED, KEY_SERVED, STORE_SERVED } from "./fields.ts";
+import {
+  BUCKETS,
+  INDEX_KINDS,
+  KEYS,
+  observeBucket,
+  observeKey,
+  observeStore,
+  STORES,
+} from "./observe.ts";
+import { keyPermissions, storePermissions } from "./permissions.ts";
+import type { BucketPlan, ObservedBucket } from "./plan/bucket.ts";
+import { finalizeBucket, planBucket } from "./plan/bucket.ts";
+import type { KeyPlan, ObservedKey } from "./plan/key.ts";
+import { planKey } from "./plan/key.ts";
+import type { S3Call } from "./plan/model.ts";
+import { READ_BACK_MS } from "./plan/model.ts";
+import type { ObservedStore, StoreDefaults, StorePlan } from "./plan/store.ts";
+import { indexCalls, planStore } from "./plan/store.ts";
+import type { S3Port } from "./port.ts";
+import { act } from "./port.ts";
+import { renderStore } from "./render/store.ts";
+import { storeStatus } from "./status/store.ts";
+import { bucketStatus, keyStatus } from "./status/tenant.ts";
+import { BUCKET_WATCHES, KEY_WATCHES, STORE_WATCHES } from "./watches.ts";
+
+/** The index cannot be watched, so it is asked this often: when all is well, and when not. */
+const LOOK_MS = { store: 10_000, tenant: 60_000, troubled: 3_000 } as const;
+const DELETION_TIMEOUT_MS = 300_000;
+
+const callsOf = ({ calls }: { readonly calls: readonly S3Call[] }): readonly S3Call[] => calls;
+
+/** The controllers of S3Store, S3Bucket and S3Key. */
+export function s3Controllers(defaults: StoreDefaults, port: S3Port): readonly AnyController[] {
+  return [storeController(defaults, port), bucketController(port), keyController(port)];
+}
+
+function storeController(defaults: StoreDefaults, port: S3Port): AnyController {
+  const namespaces = [S3_NAMESPACE];
+  const plain = [KINDS.NetworkPolicy, KINDS.PodDisruptionBudget, KINDS.Service, KINDS.Deployment];
+  return defineController({
+    name: "s3-store",
+    kind: STORES,
+    fieldManager: FIELD_MANAGERS.s3Store,
+    children: [
+      { kind: KINDS.ConfigMap, namespaces: [defaults.namespace] },
+      ...plain.map((kind) => ({ kind, namespaces })),
+      ...Object.values(INDEX_KINDS).map((kind) => ({ kind, namespaces, dryRun: true })),
+    ],
+    watches: STORE_WATCHES,
+    permissions: storePermissions,
+    served: STORE_SERVED,
+    unserved: [],
+    port,
+    defaults,
+    observe: (key, reader) => observeStore(key, reader, { port, ownNamespace: defaults.namespace }),
+    plan: planStore,
+    render: renderStore,
+    calls: callsOf,
+    urgentCalls: indexCalls,
+    act,
+    computeStatus: storeStatus,
+    requeueAfterMs: ({ report }: ObservedStore, { halt, calls }: StorePlan) => {
+      if (halt === undefined && calls.length > 0) return READ_BACK_MS;
+      const isWell = report.kind === "known" && report.value.index === "Ready";
+      return isWell ? LOOK_MS.store : LOOK_MS.troubled;
+    },
+  });
+}
+
+function bucketController(port: S3Port): AnyController {
+  return defineController({
+    name: "s3-bucket",
+    kind: BUCKETS,
+    fieldManager: FIELD_MANAGERS.s3Bucket,
+    children: [],
+    watches: BUCKET_WATCHES,
+    permissions: [],
+    served: BUCKET_SERVED,
+    unserved: [],
+    port,
+    defaults: undefined,
+    observe: observeBucket,
+    plan: planBucket,
+    render: (_observed, { halt }: BucketPlan) => (halt === undefined ? [] : renderHalt(halt)),
+    calls: callsOf,
+    act,
+    computeStatus: bucketStatus,
+    requeueAfterMs: ({ recorded }: ObservedBucket, { calls }: BucketPlan) => {
+      if (calls.length > 0) return READ_BACK_MS;
+      return recorded.kind === "known" ? LOOK_MS.tenant : LOOK_MS.troubled;
+    },
+    finalizer: {
+      name: FINALIZERS.s3Bucket,
+      needed: ({ bucket }) => bucket.spec.deletionPolicy === "Delete",
+      finalize: finalizeBucket,
+      timeoutMs: DELETION_TIMEOUT_MS,
+      escapeAnnotation: ANNOTATIONS.abandonRawstor,
+    },
+  });
+}
+
+function keyController(port: S3Port): AnyController {
+  return defineController({
+    name: "s3-key",
+    kind: KEYS,
+    fieldManager: FIELD_MANAGERS.s3Key,
+    children: [],
+    watches: KEY_WATCHES,
+    permissions: keyPermissions,
+    served: KEY_SERVED,
+    unserved: [],
+    port,
+    defaults: undefined,
+    observe: observeKey,
+    plan: planKey,
+    render: () => [],
+    calls: callsOf,
+    act,
+    computeStatus: keyStatus,
+    requeueAfterMs: (_observed: ObservedKey, { trouble, calls }: KeyPlan) => {
+      if (calls.length > 0) return READ_BACK_MS;
+      return trouble === undefined ? LOOK_MS.tenant : LOOK_MS.troubled;
+    },
+  });
+}

@@ -1,0 +1,43 @@
+// The condition Ready of the three kinds, with Reconciling or Stalled as kstatus wants them.
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions, REASONS } from "#api/meta/index.ts";
+
+import type { Trouble } from "../plan/model.ts";
+
+/** How the pass went, as far as it matters here. */
+export type PassOutcome =
+  | { readonly kind: "applied" }
+  | { readonly kind: "refused"; readonly refusal: Trouble }
+  | ({ readonly kind: "held" | "failed" | "finalizing" } & Trouble);
+
+/** Troubles that last until a person acts. */
+const STALLING: ReadonlySet<string> = new Set([
+  REASONS.ChildStalled,
+  REASONS.IndexEmpty,
+  REASONS.NameConflict,
+]);
+
+/** What kept a pass from being applied; undefined if nothing did. */
+export function troubleOf(outcome: PassOutcome): Trouble | undefined {
+  if (outcome.kind === "applied") return undefined;
+  return outcome.kind === "refused" ? outcome.refusal : outcome;
+}
+
+/** A condition that is True with the message `well`, or False because of `trouble`. */
+export function conditionFor(
+  type: string,
+  trouble: Trouble | undefined,
+  well: string,
+): ConditionDraft {
+  return trouble === undefined
+    ? { type, status: "True", reason: REASONS.Available, message: well }
+    : { type, status: "False", reason: trouble.reason, message: trouble.message };
+}
+
+/** Ready, and Reconciling or Stalled while it is False. */
+export function readyConditions(trouble: Trouble | undefined, well: string): ConditionDraft[] {
+  const ready = conditionFor(conditions.READY, trouble, well);
+  if (trouble === undefined) return [ready];
+  const type = STALLING.has(trouble.reason) ? conditions.STALLED : conditions.RECONCILING;
+  return [ready, { ...ready, type, status: "True" }];
+}

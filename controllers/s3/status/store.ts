@@ -1,0 +1,151 @@
+// The status of a store. DataReady: a gateway answers from an initialized index. Ready adds that
+// writes work, no segment is lost, and the gateways are as the spec says.
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions, REASONS } from "#api/meta/index.ts";
+import type { S3StoreStatus } from "#api/rawstor/v1alpha1/index.ts";
+import { S3_STORE_DEFAULTS } from "#api/rawstor/v1alpha1/index.ts";
+import { S3_NAMESPACE } from "#api/workload/s3.ts";
+import { counted, oneLine, podTrouble, present, refusedPods } from "#controllers/objects/index.ts";
+
+import type { Trouble } from "../plan/model.ts";
+import { conditionOf, storeEndpoint, storeNames } from "../plan/model.ts";
+import type { ObservedStore, StorePlan } from "../plan/store.ts";
+import type { PassOutcome } from "./ready.ts";
+import { conditionFor, readyConditions, troubleOf } from "./ready.ts";
+import type { Draft } from "./tenant.ts";
+
+const CHILD_MESSAGE_MAX = 2_000;
+
+/** Computes the status. */
+export function storeStatus(
+  observed: ObservedStore,
+  plan: StorePlan,
+  outcome: PassOutcome,
+): Draft<S3StoreStatus> {
+  const { store, deployment, segments, report, backup } = observed;
+  const scan = report.kind === "known" ? report.value.scan : undefined;
+  const data = dataTrouble(observed, plan);
+  const trouble = troubleOf(outcome) ?? data ?? serviceTrouble(observed);
+  const backedUp = backupCondition(observed);
+  const served = `${counted(deployment?.status?.readyReplicas ?? 0, "gateway")} ready`;
+  const well = backedUp.status === "True" ? served : `${served}; ${backedUp.message}`;
+  return {
+    fields: present({
+      endpoint: storeEndpoint(store.metadata.name),
+      readyReplicas: deployment?.status?.readyReplicas ?? 0,
+      segments: present({ ...segments, unknown: scan?.unknownSegments }),
+      usage: scan && { objects: scan.objects, bytes: scan.bytes },
+      lastScanAt: scan && `${new Date(scan.finishedMs).toISOString().slice(0, 19)}Z`,
+      lastBackupAt: backup?.status?.lastBackup?.startedAt,
+    }),
+    conditions: [
+      ...readyConditions(trouble, well),
+      conditionFor(conditions.DATA_READY, data, "a gateway answers from the index"),
+      redundantCondition(observed),
+      backedUp,
+    ],
+  };
+}
+
+function dataTrouble(observed: ObservedStore, plan: StorePlan): Trouble | undefined {
+  const { report, hasRecord } = observed;
+  if (plan.restore === "Stopping" || plan.restore === "Running") return restoreTrouble(observed);
+  if (report.kind === "unknown") return indexTrouble(observed) ?? podsTrouble(observed) ?? report;
+  if (report.value.index === "Unavailable") {
+    const message = `the index does not answer: ${oneLine(report.value.message ?? "")}`;
+    return indexTrouble(observed) ?? { reason: REASONS.WaitingForData, message };
+  }
+  if (plan.isIndexLost) return lostIndex(observed, plan);
+  // No bucket is made before the record exists, so an index that held one is never taken for new.
+  if (report.value.index === "Ready" && hasRecord) return undefined;
+  return { reason: REASONS.Formatting, message: "the index is being initialized" };
+}
+
+function lostIndex({ segments }: ObservedStore, { restore }: StorePlan): Trouble {
+  const mend =
+    restore === "Ended"
+      ? "the last restore has ended; to restore again, remove spec.index.restore and set it again"
+      : "set spec.index.restore to fill it from a backup";
+  const has = counted(segments.total, "segment");
+  const message = `the index is empty, but the store is not new and has ${has}: ${mend}`;
+  return { reason: REASONS.IndexEmpty, message };
+}
+
+function restoreTrouble({ restore }: ObservedStore): Trouble {
+  const isCurrent = restore?.status?.observedGeneration === restore?.metadata.generation;
+  const ready = isCurrent ? conditionOf(restore, conditions.READY) : undefined;
+  const isStalled = isCurrent && conditionOf(restore, conditions.STALLED) !== undefined;
+  const told = oneLine(ready?.message ?? "the restore begins", CHILD_MESSAGE_MAX);
+  return {
+    reason: isStalled ? REASONS.ChildStalled : REASONS.Restoring,
+    message: `spec.index.restore: the gateways are stopped: ${told}`,
+  };
+}
+
+function indexTrouble({ store, index }: ObservedStore): Trouble | undefined {
+  if (conditionOf(index, conditions.DATA_READY)?.status === "True") return undefined;
+  const told = conditionOf(index, conditions.READY)?.message ?? "waiting for the oaas operator";
+  const isStalled = conditionOf(index, conditions.STALLED) !== undefined;
+  const name = `${S3_NAMESPACE}/${storeNames(store.metadata.name).index}`;
+  return {
+    reason: isStalled ? REASONS.ChildStalled : REASONS.WaitingForData,
+    message: `spec.index: OdgmCollection ${name}: ${oneLine(told, CHILD_MESSAGE_MAX)}`,
+  };
+}
+
+function podsTrouble({ deployment, pods }: ObservedStore): Trouble | undefined {
+  const refusal = deployment?.status?.conditions?.find(({ type }) => type === "ReplicaFailure");
+  if (refusal?.status === "True") return refusedPods(refusal.message ?? "");
+  return pods.map((pod) => podTrouble(pod)).find((one) => one !== undefined);
+}
+
+function serviceTrouble(observed: ObservedStore): Trouble | undefined {
+  const { store, deployment, segments, report } = observed;
+  if (segments.lost > 0) return lostSegments(observed);
+  const problem = report.kind === "known" ? report.value.writeProblem : undefined;
+  if (problem !== undefined) {
+    return { reason: REASONS.NotWritable, message: `uploads fail: ${oneLine(problem)}` };
+  }
+  const wanted = store.spec.replicas ?? S3_STORE_DEFAULTS.replicas;
+  const { readyReplicas = 0, updatedReplicas = 0, replicas = 0 } = deployment?.status ?? {};
+  const isSeen = deployment?.status?.observedGeneration === deployment?.metadata?.generation;
+  const ready = isSeen ? Math.max(0, readyReplicas - (replicas - updatedReplicas)) : 0;
+  if (ready >= wanted) return undefined;
+  const message = `${ready} of ${counted(wanted, "gateway")} ready and up to date`;
+  return podsTrouble(observed) ?? { reason: REASONS.WaitingForPods, message };
+}
+
+function lostSegments({ segments }: ObservedStore): Trouble {
+  const message = `${counted(segments.lost, "segment")} without a current copy: ${LIST_SEGMENTS}`;
+  return { reason: REASONS.Lost, message };
+}
+
+const LIST_SEGMENTS = `kubectl get rvol -n ${S3_NAMESPACE}`;
+
+function redundantCondition(observed: ObservedStore): ConditionDraft {
+  const { total, degraded, lost } = observed.segments;
+  const type = conditions.REDUNDANT;
+  if (total === 0) {
+    return { type, status: "Unknown", reason: REASONS.NoData, message: "it has no segments" };
+  }
+  const message = `${counted(degraded, "segment")} without all copies: ${LIST_SEGMENTS}`;
+  const some = degraded === 0 ? undefined : { reason: REASONS.Degraded, message };
+  return conditionFor(type, lost > 0 ? lostSegments(observed) : some, "no segment lacks a copy");
+}
+
+function backupCondition({ store, backup }: ObservedStore): ConditionDraft {
+  const type = conditions.BACKED_UP;
+  const not = (reason: string, message: string) => conditionFor(type, { reason, message }, "");
+  if (store.spec.index?.backup === undefined) {
+    const message =
+      "the index has no backup, so losing it loses every object: set spec.index.backup";
+    return not(REASONS.NoBackup, message);
+  }
+  const ready = conditionOf(backup, conditions.READY);
+  const told = oneLine(ready?.message ?? "it begins once the index serves", CHILD_MESSAGE_MAX);
+  if (ready?.status === "False") return not(ready.reason, `spec.index.backup: ${told}`);
+  const last = backup?.status?.lastBackup;
+  if (last === undefined) return not(REASONS.Pending, `the index has no backup yet: ${told}`);
+  const message = `the last good backup of the index is ${last.name}`;
+  return { type, status: "True", reason: REASONS.Succeeded, message };
+}

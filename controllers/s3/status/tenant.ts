@@ -1,0 +1,57 @@
+// The status of buckets and keys: what the index and the Secret were seen to hold.
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { REASONS } from "#api/meta/index.ts";
+import type { S3BucketStatus, S3KeyStatus } from "#api/rawstor/v1alpha1/index.ts";
+import { present } from "#controllers/objects/index.ts";
+
+import type { BucketPlan, ObservedBucket } from "../plan/bucket.ts";
+import type { KeyPlan, ObservedKey } from "../plan/key.ts";
+import type { S3Call, Trouble } from "../plan/model.ts";
+import { accessKeyIdOf, storeEndpoint } from "../plan/model.ts";
+import type { PassOutcome } from "./ready.ts";
+import { readyConditions, troubleOf } from "./ready.ts";
+
+/** A status without what the framework adds. */
+export type Fields<Status> = Omit<Status, "conditions" | "observedGeneration">;
+
+/** The whole status. */
+export interface Draft<Status> {
+  readonly fields: Fields<Status>;
+  readonly conditions: readonly ConditionDraft[];
+}
+
+/** The status of a bucket. */
+export function bucketStatus(
+  { bucket }: ObservedBucket,
+  { own, calls }: BucketPlan,
+  outcome: PassOutcome,
+): Draft<S3BucketStatus> {
+  const trouble = troubleOf(outcome) ?? underWay(calls, "the bucket is being recorded");
+  return {
+    fields: present({
+      endpoint: own && storeEndpoint(bucket.spec.store),
+      id: own?.id,
+      usage: own?.usage && { objects: own.usage.objects, bytes: own.usage.bytes },
+    }),
+    conditions: readyConditions(trouble, `S3Store ${bucket.spec.store} serves the bucket`),
+  };
+}
+
+/** The status of a key. */
+export function keyStatus(
+  { key }: ObservedKey,
+  plan: KeyPlan,
+  outcome: PassOutcome,
+): Draft<S3KeyStatus> {
+  const { name, uid } = key.metadata;
+  const trouble =
+    troubleOf(outcome) ?? plan.trouble ?? underWay(plan.calls, "the key is being recorded");
+  return {
+    fields: { accessKeyId: accessKeyIdOf(uid) },
+    conditions: readyConditions(trouble, `the Secret ${name} holds the key`),
+  };
+}
+
+function underWay(calls: readonly S3Call[], message: string): Trouble | undefined {
+  return calls.length === 0 ? undefined : { reason: REASONS.Progressing, message };
+}

@@ -1,0 +1,83 @@
+// What the three controllers read beside their own objects and children, and whom a change wakes.
+import type { Pod, Secret } from "kubernetes-types/core/v1.js";
+
+import { conditions, LABELS } from "#api/meta/index.ts";
+import type { RawstorVolume, S3Bucket, S3Key, S3Store } from "#api/rawstor/v1alpha1/index.ts";
+import { S3_COMPONENT, S3_NAMESPACE } from "#api/workload/s3.ts";
+import type { Kind, Live, ObjectKey, WatchedKind } from "#controllers/runtime/index.ts";
+import { keyOf, KINDS, watch } from "#controllers/runtime/index.ts";
+
+import { BUCKETS, KEYS, segmentState, STORES, VOLUMES } from "./observe.ts";
+import { conditionOf } from "./plan/model.ts";
+
+const namespaces = [S3_NAMESPACE];
+
+/** The watches of the S3Store controller. */
+export const STORE_WATCHES: readonly WatchedKind<never>[] = [
+  watch<Pod>({
+    kind: KINDS.Pod,
+    namespaces,
+    labelSelector: `${LABELS.component}=${S3_COMPONENT}`,
+    wakes: labelledStore,
+  }),
+  watch<Secret>({
+    kind: KINDS.Secret,
+    namespaces,
+    metadataOnly: true,
+    wakes: (_secret, reader) => reader.list(STORES).map(keyOf),
+    matters: () => false,
+  }),
+  watch<RawstorVolume>({
+    kind: VOLUMES,
+    namespaces,
+    labelSelector: LABELS.s3Store,
+    wakes: labelledStore,
+    matters: (now, before) => segmentState(now) !== segmentState(before),
+  }),
+  // The store revokes the key of a deleted S3Key.
+  watch<S3Key>({
+    kind: KEYS,
+    wakes: ({ spec }) => [{ namespace: "", name: spec.store }],
+    matters: ({ metadata }) => metadata.deletionTimestamp !== undefined,
+  }),
+];
+
+/** The watches of the S3Bucket controller. */
+export const BUCKET_WATCHES: readonly WatchedKind<never>[] = [storeWatch(BUCKETS)];
+
+/** The watches of the S3Key controller. */
+export const KEY_WATCHES: readonly WatchedKind<never>[] = [
+  storeWatch(KEYS),
+  watch<S3Bucket>({
+    kind: BUCKETS,
+    wakes: ({ metadata: { namespace = "", name } }, reader) =>
+      reader
+        .list(KEYS, { namespace })
+        .filter(({ spec }) => spec.buckets.some((bucket) => bucket.name === name))
+        .map(keyOf),
+    matters: (now, before) =>
+      now.status?.id !== before.status?.id || now.metadata.deletionTimestamp !== undefined,
+  }),
+];
+
+function storeWatch<T extends S3Bucket | S3Key>(kind: Kind<T>): WatchedKind<never> {
+  const stateOf = (store: S3Store): string | undefined =>
+    conditionOf(store, conditions.DATA_READY)?.reason;
+  // A new master Secret changes every secret key, and the gateways roll for it.
+  const isReady = (store: S3Store): boolean =>
+    conditionOf(store, conditions.READY)?.status === "True";
+  return watch<S3Store>({
+    kind: STORES,
+    wakes: ({ metadata }, reader) =>
+      reader
+        .list(kind)
+        .filter(({ spec }) => spec.store === metadata.name)
+        .map(keyOf),
+    matters: (now, before) => stateOf(now) !== stateOf(before) || isReady(now) !== isReady(before),
+  });
+}
+
+function labelledStore({ metadata }: Live): readonly ObjectKey[] {
+  const name = metadata.labels?.[LABELS.s3Store];
+  return name === undefined ? [] : [{ namespace: "", name }];
+}
