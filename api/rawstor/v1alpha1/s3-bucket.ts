@@ -93,7 +93,7 @@ export interface S3CorsRule {
    * @maxItems 5
    * @x-kubernetes-list-type set
    */
-  readonly allowedMethods: readonly ("GET" | "HEAD" | "PUT" | "POST" | "DELETE")[];
+  readonly allowedMethods: readonly S3CorsMethod[];
   /**
    * Request headers that they may send, each with at most one wildcard *.
    *
@@ -115,6 +115,13 @@ export interface S3CorsRule {
    */
   readonly maxAgeSeconds?: Int32;
 }
+
+/**
+ * A method of HTTP.
+ *
+ * @anyCase
+ */
+export type S3CorsMethod = "GET" | "HEAD" | "PUT" | "POST" | "DELETE";
 
 /**
  * An origin or the name of a header, with at most one wildcard.

@@ -1,0 +1,193 @@
+// Stores, buckets and keys as a user applies and deletes them.
+import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
+import type { Deployment } from "kubernetes-types/apps/v1.js";
+import type { Secret } from "kubernetes-types/core/v1.js";
+
+import { LABELS } from "#api/meta/index.ts";
+import { S3_ENV } from "#api/workload/backup.ts";
+import { S3_NAMESPACE } from "#api/workload/s3.ts";
+import { KINDS } from "#controllers/runtime/index.ts";
+
+import { BUCKETS, INDEX_KINDS, KEYS, STORES, VOLUMES } from "./observe.ts";
+import { GATEWAYS, S3World } from "./testing/world.ts";
+
+const STORE = { namespace: "", name: "main" };
+const INDEX = { namespace: S3_NAMESPACE, name: "main-index" };
+const MASTER = { namespace: S3_NAMESPACE, name: "main-master" };
+const BUCKET = { namespace: "shop", name: "photos" };
+const KEY = { namespace: "shop", name: "writer" };
+const WRITER = { store: "main", buckets: [{ name: "photos", access: "ReadWrite" }] };
+const BACKUP = { target: { claim: { name: "backups" } } };
+
+let world: S3World;
+
+beforeEach(() => {
+  world = new S3World();
+});
+
+afterEach(async () => {
+  expect(await world.end()).toEqual([]);
+});
+
+async function applyAll(bucket: object = {}, store: object = {}): Promise<void> {
+  world.put(STORES, STORE, { spec: store });
+  world.put(BUCKETS, BUCKET, { spec: { store: "main", ...bucket } });
+  world.put(KEYS, KEY, { spec: WRITER });
+  await world.settle();
+}
+
+const grants = (): unknown => [...world.index.keys.values()].map((key) => key.grants);
+const initializations = (): number =>
+  world.index.calls.filter(({ kind }) => kind === "initialize").length;
+const gateways = (): number | undefined =>
+  world.server.read<Deployment>(KINDS.Deployment, GATEWAYS)?.spec?.replicas;
+
+it("one manifest gives a store, a bucket and a Secret for OdgmBackup, and then rests", async () => {
+  await applyAll({ quota: "1Gi" });
+  expect(world.condition(STORES, STORE)).toMatchObject({ status: "True" });
+  expect(world.condition(STORES, STORE, "BackedUp")).toMatchObject({ reason: "NoBackup" });
+  expect(world.condition(BUCKETS, BUCKET)).toMatchObject({ status: "True" });
+  expect(world.condition(KEYS, KEY)).toMatchObject({ status: "True" });
+  expect(world.index.buckets.get("photos")?.settings.quotaBytes).toBe(2 ** 30);
+  const { data = {} } = world.server.read<Secret>(KINDS.Secret, KEY) ?? {};
+  const id = atob(data[S3_ENV.accessKeyId] ?? "");
+  expect(world.index.keys.has(id)).toBe(true);
+  expect(atob(data[S3_ENV.secretAccessKey] ?? "")).toBe(`secret-of-${id}`);
+
+  const before = [world.index.calls.length, world.server.storage.version];
+  await world.settle();
+  expect([world.index.calls.length, world.server.storage.version]).toEqual(before);
+});
+
+describe("a store", () => {
+  it("keeps its master and its record when it is deleted, and is not new again", async () => {
+    await applyAll();
+    const master = world.server.read(KINDS.Secret, MASTER)?.metadata;
+    expect(world.server.read(INDEX_KINDS.collections, INDEX)?.spec.deletionPolicy).toBe("Retain");
+    world.server.userDelete(STORES, STORE);
+    await world.settle();
+    world.index.isInitialized = false;
+    world.put(STORES, STORE, { spec: {} });
+    await world.settle();
+    expect(master?.ownerReferences).toBeUndefined();
+    expect(world.server.read(KINDS.Secret, MASTER)?.metadata.uid).toBe(master?.uid ?? "none");
+    expect(world.condition(STORES, STORE, "Stalled")).toMatchObject({ reason: "IndexEmpty" });
+    expect(initializations()).toBe(1);
+  });
+
+  it("with segments is not initialized", async () => {
+    const segment = { labels: { [LABELS.s3Store]: "main" }, spec: { size: "256Mi" } };
+    world.put(VOLUMES, { namespace: S3_NAMESPACE, name: "main-1" }, segment);
+    await applyAll();
+    expect(world.condition(STORES, STORE)?.message).toContain("has 1 segment");
+    expect(initializations()).toBe(0);
+  });
+
+  it("tells the index when its last good backup began", async () => {
+    await applyAll({}, { index: { backup: BACKUP } });
+    expect(world.index.backups).toEqual({ required: true });
+    expect(world.server.read(INDEX_KINDS.backups, INDEX)?.spec.suspend).toBeUndefined();
+    const lastBackup = { name: "20300101T000000Z", startedAt: "2030-01-01T00:00:00Z" };
+    world.report(INDEX_KINDS.backups, INDEX, { lastBackup });
+    await world.settle();
+    expect(world.index.backups).toEqual({ required: true, lastGoodStartMs: Date.UTC(2030, 0) });
+    expect(world.condition(STORES, STORE, "BackedUp")).toMatchObject({ status: "True" });
+  });
+
+  it("restores a lost index while its gateways are stopped, and puts its keys back", async () => {
+    await applyAll({}, { index: { backup: BACKUP } });
+    world.index.isInitialized = false;
+    world.index.keys.clear();
+    world.put(STORES, STORE, { spec: { index: { backup: BACKUP, restore: {} } } });
+    await world.settle();
+    await world.settle();
+    expect(gateways()).toBe(0);
+    expect(world.server.read(INDEX_KINDS.backups, INDEX)?.spec.suspend).toBe(true);
+    expect(world.server.read(INDEX_KINDS.restores, INDEX)?.spec.source).toEqual({
+      claim: { name: "backups", folder: "main-index" },
+    });
+
+    world.index.isInitialized = true;
+    world.index.keys.set("DELETED-SINCE", { owner: "shop", grants: [] });
+    world.report(INDEX_KINDS.restores, INDEX, { conditions: [{ type: "Ready", status: "True" }] });
+    await world.settle();
+    expect(world.condition(STORES, STORE)).toMatchObject({ status: "True" });
+    expect(world.server.read(INDEX_KINDS.backups, INDEX)?.spec.suspend).toBeUndefined();
+    expect(grants()).toEqual([[expect.objectContaining({ bucket: "photos" })]]);
+    expect(initializations()).toBe(1);
+  });
+
+  it("with an index is not stopped for a restore", async () => {
+    await applyAll();
+    world.put(STORES, STORE, { spec: { index: { backup: BACKUP, restore: {} } } });
+    await world.settle();
+    expect([gateways(), world.server.read(INDEX_KINDS.restores, INDEX)]).toEqual([2, undefined]);
+  });
+
+  it("refuses to back up into itself", async () => {
+    const s3 = { bucket: "b", endpoint: "http://main.rawstor-s3.svc:8080" };
+    await applyAll({}, { index: { backup: { target: { s3 } } } });
+    expect(world.condition(STORES, STORE, "Stalled")?.message).toContain("target.s3.endpoint");
+  });
+});
+
+describe("a bucket", () => {
+  it("under Retain stays with its namespace, out of the reach of any key", async () => {
+    await applyAll();
+    const recorded = world.index.buckets.get("photos");
+    world.server.userDelete(BUCKETS, BUCKET);
+    const other = { ...BUCKET, namespace: "other" };
+    world.put(BUCKETS, other, { spec: { store: "main", deletionPolicy: "Delete" } });
+    world.put(KEYS, { ...KEY, namespace: "other" }, { spec: WRITER });
+    await world.settle();
+    expect(world.condition(BUCKETS, other, "Stalled")).toMatchObject({ reason: "NameConflict" });
+    expect(grants()).toEqual([[], []]);
+
+    world.server.userDelete(BUCKETS, other);
+    world.put(BUCKETS, BUCKET, { spec: { store: "main" } });
+    await world.settle();
+    expect(world.server.read(BUCKETS, other)).toBeUndefined();
+    expect(world.index.buckets.get("photos")).toEqual(recorded);
+    expect(world.condition(KEYS, KEY)).toMatchObject({ status: "True" });
+  });
+
+  it("under Delete waits for the index, and is then deleted", async () => {
+    await applyAll({ deletionPolicy: "Delete" });
+    world.index.isDown = true;
+    world.server.userDelete(BUCKETS, BUCKET);
+    await world.settle();
+    expect(world.server.read(BUCKETS, BUCKET)).toBeDefined();
+    world.index.isDown = false;
+    await world.settle();
+    expect([world.server.read(BUCKETS, BUCKET), world.index.buckets.size]).toEqual([undefined, 0]);
+  });
+
+  it("under Delete does not wait for a store that is gone", async () => {
+    await applyAll({ deletionPolicy: "Delete" });
+    world.server.userDelete(STORES, STORE);
+    await world.settle();
+    world.server.userDelete(BUCKETS, BUCKET);
+    await world.settle();
+    expect([world.server.read(BUCKETS, BUCKET), world.index.buckets.size]).toEqual([undefined, 1]);
+  });
+});
+
+describe("a key", () => {
+  it("goes at once while the index is down, and is revoked when it is back", async () => {
+    await applyAll();
+    world.index.isDown = true;
+    world.server.userDelete(KEYS, KEY);
+    await world.settle();
+    expect([world.server.read(KEYS, KEY), world.index.keys.size]).toEqual([undefined, 1]);
+    world.index.isDown = false;
+    await world.settle();
+    expect(world.index.keys.size).toBe(0);
+  });
+
+  it("leaves a user's Secret of its name as it is", async () => {
+    world.put(KINDS.Secret, KEY, { data: { mine: "eA==" } });
+    await applyAll();
+    expect(world.condition(KEYS, KEY, "Stalled")).toMatchObject({ reason: "NameConflict" });
+    expect(world.server.read<Secret>(KINDS.Secret, KEY)?.data).toEqual({ mine: "eA==" });
+  });
+});

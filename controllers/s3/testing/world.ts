@@ -1,0 +1,157 @@
+// The three controllers on an API server in memory, with a kubelet and an index that are played here.
+import type { Deployment } from "kubernetes-types/apps/v1.js";
+
+import { seededRng } from "#api/base/testing/seeded-rng.ts";
+import type { Condition, StatusBase } from "#api/meta/index.ts";
+import { S3_NAMESPACE } from "#api/workload/s3.ts";
+import type {
+  S3BackupRecord,
+  S3BucketReport,
+  S3KeyReport,
+  S3KeySettings,
+  S3StoreReport,
+} from "#api/workload/s3-admin.ts";
+import type { Kind, KubeObject, ObjectKey } from "#controllers/runtime/index.ts";
+import { KINDS, Manager } from "#controllers/runtime/index.ts";
+import { FakeApiServer, FakeClock, memoryLogger } from "#controllers/runtime/testing/index.ts";
+import type { LogLine } from "#controllers/runtime/testing/memory-logger.ts";
+
+import { BUCKETS, INDEX_KINDS, KEYS, STORES, VOLUMES } from "../observe.ts";
+import type { AdminCall } from "../plan/model.ts";
+import type { AdminPort } from "../port.ts";
+import { s3Controllers } from "../reconcile.ts";
+import { gatewaySelector } from "../render/store.ts";
+import { KubeSecretPort } from "../secret-port.ts";
+
+/** The Deployment of the one store, and its one pod. */
+export const GATEWAYS = { namespace: S3_NAMESPACE, name: "main" };
+const ROUNDS = 14;
+const ROUND_MS = 1_000;
+
+/** The index of one store, behind the admin API. */
+export class PlayedIndex implements AdminPort {
+  isInitialized = false;
+  isDown = false;
+  backups: S3BackupRecord | undefined;
+  readonly buckets = new Map<string, S3BucketReport>();
+  readonly keys = new Map<string, S3KeySettings>();
+  readonly calls: AdminCall[] = [];
+
+  status(): Promise<S3StoreReport> {
+    const index = this.isDown ? "Unavailable" : this.isInitialized ? "Ready" : "Empty";
+    return Promise.resolve({ index, ...(this.backups && { backups: this.backups }) });
+  }
+
+  bucket(_store: string, name: string): Promise<S3BucketReport | undefined> {
+    return this.#answer(this.buckets.get(name));
+  }
+
+  key(_store: string, id: string): Promise<S3KeyReport | undefined> {
+    const settings = this.keys.get(id);
+    return this.#answer(settings && { settings, secretAccessKey: `secret-of-${id}` });
+  }
+
+  keyIds(): Promise<readonly string[]> {
+    return this.#answer([...this.keys.keys()]);
+  }
+
+  async call(call: AdminCall): Promise<void> {
+    this.calls.push(call);
+    if (call.kind === "initialize") this.isInitialized = true;
+    await this.#answer(undefined);
+    if (call.kind === "record-backups") this.backups = call.record;
+    if (call.kind === "delete-bucket") this.buckets.delete(call.name);
+    if (call.kind === "put-key") this.keys.set(call.id, call.settings);
+    if (call.kind === "delete-key") this.keys.delete(call.id);
+    if (call.kind !== "put-bucket") return;
+    const id = this.buckets.get(call.name)?.id ?? `id-${this.calls.length}`;
+    this.buckets.set(call.name, { id, settings: call.settings });
+  }
+
+  #answer<T>(value: T): Promise<T> {
+    const isUp = this.isInitialized && !this.isDown;
+    return isUp ? Promise.resolve(value) : Promise.reject(new Error("HTTP 503"));
+  }
+}
+
+/** A cluster whose only store is called main. */
+export class S3World {
+  readonly index = new PlayedIndex();
+  readonly #clock = new FakeClock({ settleTurns: 2 });
+  readonly server = new FakeApiServer({
+    clock: this.#clock,
+    kinds: [STORES, BUCKETS, KEYS, VOLUMES, ...Object.values(INDEX_KINDS)],
+  });
+  readonly #lines: LogLine[] = [];
+  readonly #stop = new AbortController();
+  readonly #running: Promise<void>;
+
+  constructor() {
+    const manager = new Manager({
+      name: "operator",
+      identity: "pod-0",
+      cluster: this.server,
+      logger: memoryLogger(this.#lines),
+      clock: this.#clock,
+      timers: this.#clock,
+      rng: seededRng(1),
+    });
+    const port = { admin: this.index, secrets: new KubeSecretPort(manager.client) };
+    const defaults = { image: "example.com/s3-gateway:1", namespace: "rawstor-system" };
+    for (const controller of s3Controllers(defaults, port)) manager.add(controller);
+    this.#running = manager.run(this.#stop.signal);
+  }
+
+  /** A user's apply. */
+  put(kind: Kind, { namespace, name }: ObjectKey, rest: object): void {
+    const apiVersion = kind.group === "" ? kind.version : `${kind.group}/${kind.version}`;
+    const metadata = namespace === "" ? { name } : { name, namespace };
+    const { labels } = rest as { readonly labels?: Record<string, string> };
+    const { labels: _, ...fields } = rest as Record<string, unknown>;
+    const object = { apiVersion, kind: kind.kind, metadata: { ...metadata, labels }, ...fields };
+    this.server.userApply(kind, JSON.parse(JSON.stringify(object)) as KubeObject);
+  }
+
+  /** The status that another controller writes about the present generation. */
+  report(kind: Kind, key: ObjectKey, status: object): void {
+    const observedGeneration = this.server.read(kind, key)?.metadata.generation;
+    const patch = { status: { ...status, observedGeneration } };
+    this.server.userPatch(kind, key, patch, "status", "another");
+  }
+
+  /** A condition of an object. */
+  condition(kind: Kind, key: ObjectKey, type = "Ready"): Condition | undefined {
+    const object = this.server.read(kind, key) as { readonly status?: StatusBase } | undefined;
+    return object?.status?.conditions?.find((one) => one.type === type);
+  }
+
+  /** Lets time pass until the store has asked its gateway again. */
+  async settle(): Promise<void> {
+    for (let round = 0; round < ROUNDS; round += 1) {
+      await this.#clock.advance(ROUND_MS);
+      this.#runPods();
+    }
+  }
+
+  /** Stops the operator, and returns the errors that it has logged. */
+  async end(): Promise<readonly LogLine[]> {
+    this.#stop.abort();
+    await this.#clock.advance(40_000);
+    await this.#running;
+    return this.#lines.filter(({ level }) => level === "error");
+  }
+
+  #runPods(): void {
+    const live = this.server.read<Deployment>(KINDS.Deployment, GATEWAYS);
+    const replicas = live?.spec?.replicas ?? 0;
+    const hasPod = this.server.read(KINDS.Pod, GATEWAYS) !== undefined;
+    if (hasPod && replicas === 0) this.server.userDelete(KINDS.Pod, GATEWAYS);
+    if (!hasPod && replicas > 0) {
+      this.put(KINDS.Pod, GATEWAYS, { labels: gatewaySelector(GATEWAYS.name) });
+      this.report(KINDS.Pod, GATEWAYS, { conditions: [{ type: "Ready", status: "True" }] });
+    }
+    if (live === undefined) return;
+    const status = { replicas, readyReplicas: replicas, updatedReplicas: replicas };
+    this.report(KINDS.Deployment, GATEWAYS, status);
+  }
+}
