@@ -32,7 +32,7 @@ import { bucketStatus, keyStatus } from "./status/tenant.ts";
 import { BUCKET_WATCHES, KEY_WATCHES, STORE_WATCHES } from "./watches.ts";
 
 /** The index cannot be watched, so it is asked this often: when all is well, and when not. */
-const LOOK_MS = { store: 10_000, tenant: 60_000, troubled: 3_000 } as const;
+const LOOK_MS = { store: 10_000, tenant: 60_000, troubled: 3_000, troubledKey: 10_000 } as const;
 const DELETION_TIMEOUT_MS = 300_000;
 
 const callsOf = ({ calls }: { readonly calls: readonly S3Call[] }): readonly S3Call[] => calls;
@@ -127,7 +127,7 @@ function keyController(port: S3Port): AnyController {
     computeStatus: keyStatus,
     requeueAfterMs: (_observed: ObservedKey, { trouble, calls }: KeyPlan) => {
       if (calls.length > 0) return READ_BACK_MS;
-      return trouble === undefined ? LOOK_MS.tenant : LOOK_MS.troubled;
+      return trouble === undefined ? LOOK_MS.tenant : LOOK_MS.troubledKey;
     },
   });
 }
