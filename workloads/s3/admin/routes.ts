@@ -1,0 +1,101 @@
+// The routes of the admin API (api/workload/s3-admin.ts), for a caller that is already admitted.
+import type { S3StoreReport } from "#api/workload/s3-admin.ts";
+import { s3AdminPaths } from "#api/workload/s3-admin.ts";
+import type { Page } from "#workloads/platform/http/index.ts";
+
+import { IndexError } from "../index/port.ts";
+import type { RunningStore } from "../running-store.ts";
+import { StoreError } from "../store/index.ts";
+import { readBackups, readSweepReport, recordBackups } from "../sweeper/index.ts";
+import { BadRequest, parseBody } from "./bodies.ts";
+
+/** What the routes work on. */
+export interface Administered extends Pick<RunningStore, "index" | "store"> {
+  readonly secretOf: (accessKeyId: string) => string;
+}
+
+/** A request with its whole body. */
+export interface AdminRequest {
+  readonly method: string;
+  readonly url: string;
+  readonly body: string;
+}
+
+const NAMED = /^(\/v1\/[a-z]+)(?:\/([\w.-]{1,128}))?$/;
+const DONE: Page = { status: 204, type: "application/json", body: "" };
+
+function json(value: object, status = 200): Page {
+  return { status, type: "application/json", body: JSON.stringify(value) };
+}
+
+/** An answer with the body S3AdminError. */
+export function adminError(status: number, message: string): Page {
+  return json({ message }, status);
+}
+
+/** Throws only for a bug. */
+export async function adminPage(target: Administered, request: AdminRequest): Promise<Page> {
+  try {
+    return await route(target, request);
+  } catch (cause: unknown) {
+    if (cause instanceof BadRequest) return adminError(400, cause.message);
+    if (cause instanceof StoreError || cause instanceof IndexError) {
+      return adminError(503, cause.message);
+    }
+    throw cause;
+  }
+}
+
+async function route(target: Administered, { method, url, body }: AdminRequest): Promise<Page> {
+  const { admin } = target.store;
+  const [path = "", query = ""] = url.split("?", 2);
+  const [, base = "", name = ""] = NAMED.exec(path) ?? [];
+  switch (`${method} ${base}${name === "" ? "" : "/"}`) {
+    case `GET ${s3AdminPaths.status}`:
+      return json(await reportOf(target));
+    case `POST ${s3AdminPaths.initialize}`:
+      if ((await admin.initialize()) === "done") return DONE;
+      return adminError(409, "the index is empty although segments exist; restore its backup");
+    case `PUT ${s3AdminPaths.backups}`:
+      await recordBackups(target.index, parseBody("backups", body));
+      return DONE;
+    case `GET ${s3AdminPaths.buckets}/`: {
+      const bucket = await admin.getBucket(name);
+      return bucket === undefined ? adminError(404, "no such bucket") : json(bucket);
+    }
+    case `PUT ${s3AdminPaths.buckets}/`:
+      return bucketChange(await admin.putBucket(name, parseBody("bucket", body)));
+    case `DELETE ${s3AdminPaths.buckets}/`: {
+      const owner = new URLSearchParams(query).get("owner");
+      if (owner === null) throw new BadRequest("the query needs owner=NAMESPACE");
+      return bucketChange(await admin.deleteBucket(name, owner));
+    }
+    case `GET ${s3AdminPaths.keys}`:
+      return json({ accessKeyIds: await admin.listKeys() });
+    case `GET ${s3AdminPaths.keys}/`: {
+      const settings = await admin.getKey(name);
+      if (settings === undefined) return adminError(404, "no such key");
+      return json({ settings, secretAccessKey: target.secretOf(name) });
+    }
+    case `PUT ${s3AdminPaths.keys}/`:
+      await admin.putKey(name, parseBody("key", body));
+      return DONE;
+    case `DELETE ${s3AdminPaths.keys}/`:
+      await admin.deleteKey(name);
+      return DONE;
+    default:
+      // Not 404, which tells the operator that a bucket or key does not exist.
+      throw new BadRequest("no such route");
+  }
+}
+
+function bucketChange(outcome: "done" | "other-owner"): Page {
+  return outcome === "done" ? DONE : adminError(409, "another namespace owns the bucket's name");
+}
+
+async function reportOf({ index, store }: Administered): Promise<S3StoreReport> {
+  const status = await store.admin.status();
+  if (status.index !== "Ready") return status;
+  const [backups, scan] = await Promise.all([readBackups(index), readSweepReport(index)]);
+  return { ...status, ...(backups && { backups }), ...(scan && { scan }) };
+}

@@ -1,0 +1,40 @@
+// The store and the sweeper on one index and one set of segments, as every gateway runs them.
+import type { Logger } from "#api/base/index.ts";
+
+import type { Index } from "./index/port.ts";
+import type { Segments } from "./segments/port.ts";
+import type { Store } from "./store/index.ts";
+import { openStore } from "./store/index.ts";
+import type { Sweeper } from "./sweeper/index.ts";
+import { startSweeper } from "./sweeper/index.ts";
+
+/** The ports pass to the running store, which closes them. */
+export interface RunningStoreOptions {
+  readonly name: string;
+  readonly index: Index;
+  readonly segments: Segments;
+  readonly log: Logger;
+  readonly reclaimDelayMs?: number;
+}
+
+/** A gateway without its listeners. */
+export interface RunningStore {
+  readonly index: Index;
+  readonly store: Store;
+  readonly sweeper: Sweeper;
+  /** Seals the open segments. Writes that still run fail. */
+  close(): Promise<void>;
+}
+
+/** The index may still be empty or down. */
+export function runStore({ name, ...options }: RunningStoreOptions): RunningStore {
+  const { index, segments, log } = options;
+  const store = openStore({ index, segments, log, segmentPrefix: name });
+  const sweeper = startSweeper({ ...options, placements: store.placements });
+  const close = async (): Promise<void> => {
+    await sweeper.close();
+    await store.close();
+    await Promise.all([segments.close(), index.close()]);
+  };
+  return { index, store, sweeper, close };
+}
