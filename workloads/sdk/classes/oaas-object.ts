@@ -107,8 +107,8 @@ export class OaaSObject {
   readonly [name: Key<"callId">]: [this] extends [unknown] ? any : string;
 
   /**
-   * `this.files`: uploads and URLs for the fields that are declared as keys of type File. A subclass
-   * may have its own `files`, as with `caller`.
+   * `this.files`: uploads and URLs for the fields that are declared as keys of type File. A
+   * subclass may have its own `files`, as with `caller`.
    */
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- subclasses may redeclare it
   readonly [name: Key<"files">]: [this] extends [unknown] ? any : Files;
