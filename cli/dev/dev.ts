@@ -14,7 +14,7 @@ import { command } from "../command.ts";
 import { EnvFile } from "../env-file.ts";
 import { renamingWarning } from "../generated-names.ts";
 import type { Project } from "../project.ts";
-import { settingsNotes } from "../settings/file.ts";
+import { settingsNotes, writtenClasses } from "../settings/file.ts";
 import type { ClassHostOptions } from "./class-process.ts";
 import { startHost } from "./class-process.ts";
 import { FolderWatch } from "./folder-watch.ts";
@@ -46,6 +46,7 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
   const flush = await startTracing(process.env, "oaas-dev", log);
   const platform = await startPlatform({
     dataDir: join(state, "data"),
+    filesDir: join(state, "files"),
     port: options.port,
     rules: (await loadRules(project.folder)).rules,
     log,
@@ -66,7 +67,12 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
   });
   const rules = new RulesWatch(folder, (read) => platform.enforce(read), tell);
   const named = new Set<string>();
+  const declareFiles = async (): Promise<void> => {
+    const classes = await writtenClasses(project);
+    if (classes !== undefined) await platform.declareFiles(classes);
+  };
   const files = new Files(options.inspectPort, hosts, rules, {
+    declareFiles,
     folder,
     packageName,
     takeHost: () => hosts.take(),
@@ -146,9 +152,14 @@ class SpareHost {
   }
 }
 
+interface ProjectHost extends FileHost {
+  /** Applies the File keys that the settings declare now. */
+  readonly declareFiles: () => Promise<void>;
+}
+
 /** The files of the project by name, with what was last seen in them. */
 class Files {
-  readonly #host: FileHost;
+  readonly #host: ProjectHost;
   readonly #inspectPort: number | undefined;
   readonly #served = new Map<string, ServedFile>();
   readonly #sources = new Map<string, string>();
@@ -167,7 +178,7 @@ class Files {
     inspectPort: number | undefined,
     spare: SpareHost,
     rules: RulesWatch,
-    host: FileHost,
+    host: ProjectHost,
   ) {
     this.#rules = rules;
     this.#spare = spare;
@@ -206,6 +217,7 @@ class Files {
     const isComplete = (): boolean =>
       files.every(({ file }) => this.#served.get(file)?.name !== undefined);
     await this.#rules.update(isComplete());
+    await this.#host.declareFiles();
     const names = await this.#env.load();
     if (names !== undefined) {
       tell(`.env: ${names.length === 0 ? "no variables" : names.join(", ")}`);

@@ -6,6 +6,7 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+import type { OPackageClass } from "#api/oaas/v1alpha1/index.ts";
 import { GATEWAY_ENV, GATEWAY_ENV_PREFIX, parseGatewayEnv } from "#api/workload/gateway.ts";
 import { ODGM_ENV, parseOdgmEnv } from "#api/workload/odgm.ts";
 import type { Embedding, Gateway } from "#workloads/gateway/program.ts";
@@ -21,6 +22,8 @@ import { Problem } from "../problem.ts";
 import { classCredentials, gatewayCallers } from "./callers.ts";
 import type { ServedClass } from "./collection.ts";
 import { collectionOf } from "./collection.ts";
+import type { ClassFiles } from "./files.ts";
+import { DevFiles } from "./files.ts";
 import type { DevRules } from "./route.ts";
 import { routeOf } from "./route.ts";
 
@@ -39,6 +42,8 @@ export interface Platform {
   isStored(name: string): boolean;
   /** Applies these rules to all classes from now on. */
   enforce(rules: DevRules): Promise<void>;
+  /** Serves the File keys of these classes from now on, and no others. */
+  declareFiles(classes: readonly OPackageClass[]): Promise<void>;
   /** To be run in this order. */
   readonly shutdown: readonly ShutdownStep[];
 }
@@ -46,16 +51,20 @@ export interface Platform {
 /** Starts both. Throws Problem if the port is taken or another process uses the folder. */
 export async function startPlatform(options: {
   readonly dataDir: string;
+  /** For the bucket of File keys. */
+  readonly filesDir: string;
   readonly port: number;
   readonly rules: DevRules;
   readonly log: Logger;
   readonly onStoreFailure: (cause: unknown) => void;
 }): Promise<Platform> {
   const { dataDir, port, log, onStoreFailure } = options;
+  const files = new DevFiles(options.filesDir, log);
   const grid = parseOdgmEnv({
     [ODGM_ENV.dataDir]: dataDir,
     [ODGM_ENV.listen]: `${LOOPBACK}:0`,
     [ODGM_ENV.format]: "true",
+    [ODGM_ENV.fileSecretsDir]: files.secretsDir,
   });
   if (grid.kind === "invalid") throw new Error(grid.problems.join("\n"));
   const callers = classCredentials();
@@ -85,7 +94,12 @@ export async function startPlatform(options: {
     serve: (served) => routes.serve(served),
     isStored: (name) => odgm.objectIdsOf(name) !== undefined,
     enforce: (rules) => routes.enforce(rules),
-    shutdown: [{ name: "gateway", run: () => gateway.close(GRACE_MS) }, ...odgm.shutdown],
+    declareFiles: (classes) => routes.declareFiles(() => files.declare(classes)),
+    shutdown: [
+      { name: "gateway", run: () => gateway.close(GRACE_MS) },
+      ...odgm.shutdown,
+      { name: "bucket", run: () => files.close() },
+    ],
   };
 }
 
@@ -110,6 +124,8 @@ class Routes {
   readonly #odgm: RunningOdgm;
   readonly #changes = new SerialQueue();
   #rules: DevRules = "invalid";
+  /** By the name of the class without its package. */
+  #files: ReadonlyMap<string, ClassFiles> = new Map();
 
   constructor(odgm: RunningOdgm, table: RouteTable) {
     this.#odgm = odgm;
@@ -132,20 +148,34 @@ class Routes {
     return this.#changes.run(async () => {
       this.#rules = rules;
       this.#publish();
-      for (const spec of this.#odgm.collections()) {
-        if (spec.resolvedClassJson !== this.#classJson) await this.#apply(spec);
-      }
-      this.#publish();
+      await this.#applyChanged();
     });
   }
 
-  /** The grid needs to know only whether a class has rules. */
-  get #classJson(): string {
-    return this.#rules === "open" ? "" : JSON.stringify({ allow: {} });
+  declareFiles(declare: () => Promise<ReadonlyMap<string, ClassFiles>>): Promise<void> {
+    return this.#changes.run(async () => {
+      const had = this.#files.size;
+      this.#files = await declare();
+      if (had + this.#files.size > 0) await this.#applyChanged();
+    });
+  }
+
+  async #applyChanged(): Promise<void> {
+    for (const spec of this.#odgm.collections()) {
+      if (spec.resolvedClassJson !== this.#classJsonOf(spec)) await this.#apply(spec);
+    }
+    this.#publish();
+  }
+
+  /** The grid needs to know only whether a class has rules, and its File keys. */
+  #classJsonOf({ collection }: CollectionSpec): string {
+    const files = this.#files.get(collection.slice(collection.lastIndexOf(".") + 1));
+    if (this.#rules !== "open") return JSON.stringify({ allow: {}, ...files });
+    return files === undefined ? "" : JSON.stringify(files);
   }
 
   #apply(spec: CollectionSpec): Promise<void> {
-    const resolvedClassJson = this.#classJson;
+    const resolvedClassJson = this.#classJsonOf(spec);
     return this.#odgm.serve(create(CollectionSpecSchema, { ...spec, resolvedClassJson }));
   }
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { isSeq, parseDocument } from "yaml";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
+import type { OPackageClass, OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
 import { withCode } from "#controllers/opackage/plan/code.ts";
 
 import { Problem } from "../problem.ts";
@@ -64,6 +64,18 @@ export function gridWarnings(
     );
 }
 
+/** The classes that the file has settings of; undefined for a fault, which the notes report. */
+export async function writtenClasses(
+  project: Project,
+): Promise<readonly OPackageClass[] | undefined> {
+  try {
+    return (await readSettings(project, undefined))?.spec?.classes ?? [];
+  } catch (cause: unknown) {
+    if (cause instanceof Problem) return undefined;
+    throw cause;
+  }
+}
+
 /** What `oaas dev` says about the file. */
 export async function settingsNotes(
   project: Project,
@@ -73,7 +85,9 @@ export async function settingsNotes(
     const settings = await readSettings(project, classes);
     if (settings === undefined) return [];
     const warnings = gridWarnings(settings, classes ?? []).map((text) => `warning: ${text}`);
-    return [`${SETTINGS_FILE}: valid; its settings apply only in a cluster`, ...warnings];
+    const keys = settings.spec?.classes?.flatMap((cls) => cls.keys ?? []) ?? [];
+    const but = keys.some(({ type }) => type === "File") ? ", except for its File keys" : "";
+    return [`${SETTINGS_FILE}: valid; its settings apply only in a cluster${but}`, ...warnings];
   } catch (cause: unknown) {
     if (!(cause instanceof Problem)) throw cause;
     return [`${cause.message}\n  the package cannot be deployed until the file is corrected`];

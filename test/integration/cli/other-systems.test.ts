@@ -47,7 +47,7 @@ it.each(["darwin", "win32"])("on %s objects survive a restart, under a lock", as
   const dataDir = await mkdtemp(join(tmpdir(), "oaas-system-"));
   const start = async (): Promise<readonly [Platform, GatewayClient]> => {
     const options = { dataDir, port: 0, log: memoryLogger(), onStoreFailure: () => undefined };
-    const platform = await startPlatform({ ...options, rules: "open" });
+    const platform = await startPlatform({ ...options, filesDir: dataDir, rules: "open" });
     await platform.serve({ name: ANNA.cls, url: NEVER_CALLED, methods: [ADD] });
     return [platform, new GatewayClient(`http://127.0.0.1:${platform.port}`, undefined)];
   };
