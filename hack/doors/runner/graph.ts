@@ -11,7 +11,9 @@ const CODE = /\.(ts|mjs)$/;
 const NOT_SHIPPED = /\.md$|^(?!examples\/).*\.test\.ts$|\/(testing|testdata)\//;
 
 const PROGRAMS = [
-  ...["csi-driver", "gateway", "mds", "odgm", "ost", "runner"].map((name) => `workloads/${name}`),
+  ...["csi-driver", "gateway", "mds", "odgm", "ost", "runner", "s3"].map(
+    (name) => `workloads/${name}`,
+  ),
   ...["operators/oaas", "operators/rawstor", "workloads/sdk/samples"],
 ];
 

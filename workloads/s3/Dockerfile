@@ -1,0 +1,6 @@
+# The S3 gateway of Rawstor. See hack/images/README.md.
+FROM oaas-operator.local/base
+COPY . /app
+USER 65532:65532
+EXPOSE 8080 8443 8082 9090
+ENTRYPOINT ["/node", "/app/main.mjs"]
