@@ -16,7 +16,7 @@ export interface CollectionNames {
   readonly networkPolicy: string;
   /** Secret with the members' certificate. */
   readonly tlsSecret: string;
-  /** Secret with the client certificate of a private collection, and {@link SERVER_IDENTITY_FILE}. */
+  /** Secret with a private collection's client certificate and {@link SERVER_IDENTITY_FILE}. */
   readonly clientSecret: string;
   /** ConfigMap with identity and incarnations; outlives the collection under Retain. */
   readonly identity: string;

@@ -216,8 +216,8 @@ describe("every served field", () => {
       // A site proposes no generation, in which most other fields show: sites.test.ts has it.
       .filter((leaf) => !leaf.startsWith("group."))
       .filter((leaf) => !present.some((p) => p === leaf || p.startsWith(`${leaf}.`)));
-    // These two exclude the other fields or the pods: plan/grid/grid.test.ts has them.
-    expect(missing).toEqual(["grid", "gridOf"]);
+    // These exclude other fields or the pods: plan/grid/grid.test.ts and render.test.ts have them.
+    expect(missing).toEqual(["grid", "gridOf", "private"]);
   });
 
   it.each(changes.filter(({ path }) => !silent.has(path)))(

@@ -127,7 +127,7 @@ function decodeSpans(bytes: Uint8Array): readonly SlotSpan[] {
   throw refuse("INVALID_REQUEST", "slots must be pairs of first and last");
 }
 
-/** Decodes Set, Merge, Delete, SetValue, DeleteValue and both kinds of batches. Throws the refusal. */
+/** Decodes Set, Merge, Delete, SetValue, DeleteValue and batches. Throws the refusal. */
 export function decodeWrite(
   method: Method,
   bytes: Uint8Array,
@@ -216,7 +216,7 @@ function decodeBatch(bytes: Uint8Array, settings: DecodeSettings): ObjectWriteRe
   return { request, write, view: false };
 }
 
-/** Conditions would reveal hidden entries, so only private collections, which have none, do this. */
+/** Only for private collections: in others, conditions would reveal hidden entries. */
 function decodeConditionalBatch(bytes: Uint8Array, settings: DecodeSettings): ObjectWriteRequest {
   if (settings.isPrivate !== true) {
     throw refuse("UNSUPPORTED", "conditional batches are served only by private collections");

@@ -1,6 +1,6 @@
-// The index as odgm sees it: the object "index" in partition 0, with one entry for each key. A value
-// is stored as an oprc.ValData with only its field `data`, also if that is empty. Conditions compare
-// these bytes, so this encoding must never change.
+// The index as odgm sees it: the object "index" in partition 0, with one entry for each key. A
+// value is stored as an oprc.ValData with only its field `data`, also if that is empty. Conditions
+// compare these bytes, so this encoding must never change.
 import { encodeCursor } from "#workloads/core/grid/store/index.ts";
 import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 

@@ -169,7 +169,7 @@ describe("conditions on entries", () => {
     for (const shard of town.shards.values()) expect(shard.get("one")).toBeUndefined();
   });
 
-  it("are decided alike on all replicas, and once for a number, also by the next leader", async () => {
+  it("are decided alike on all replicas, and once, also by the next leader", async () => {
     const town = new Town();
     const at = { town, shard: await town.settled() };
     expect(await swap(at, [undefined, "first use"])).toMatchObject(NOT_READY);
