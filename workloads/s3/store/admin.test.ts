@@ -65,7 +65,7 @@ describe("a bucket", () => {
 });
 
 describe("a key", () => {
-  it("works everywhere at once, and nowhere after its revocation and the cache's time", async () => {
+  it("works everywhere at once, and nowhere soon after its revocation", async () => {
     const { site, gateway } = await startSite();
     const { objects } = site.start();
     expect(await objects.getKey("id")).toBeUndefined();

@@ -56,7 +56,7 @@ export class StoreAdmin {
     this.keys = new Lookup(context, accessKeyKey, ACCESS_KEY);
   }
 
-  /** The state of the index and of this gateway's segments. It reports failures instead of throwing. */
+  /** The state of the index and of this gateway's segments. Failures are part of the result. */
   async status(): Promise<Pick<S3StoreReport, "index" | "message" | "writeProblem">> {
     try {
       await readMarker(this.#context.index);
@@ -70,7 +70,7 @@ export class StoreAdmin {
     return writeProblem === undefined ? { index: "Ready" } : { index: "Ready", writeProblem };
   }
 
-  /** Sets the store's marker, unless segments exist: then the index is lost and must be restored. */
+  /** Sets the store's marker, unless segments exist: then the index must be restored. */
   initialize(): Promise<"done" | "segments-exist"> {
     return translated(this.#initialize());
   }

@@ -33,7 +33,7 @@ describe("a commit whose answer is lost", () => {
     expect(await get(gateway, bucket, "a")).toBe("theirs");
   });
 
-  it("stays unknown while the index is down, and cannot undo the gateway's next write", async () => {
+  it("stays unknown while the index is down, and cannot undo the next write", async () => {
     const { site, gateway, bucket } = await startSite();
     site.index.intercept = (call) => {
       if (call.kind !== "commit" || !setsObject(call.batch)) return undefined;

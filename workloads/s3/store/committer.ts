@@ -2,8 +2,8 @@
 //
 // A gateway has a few lanes, each with one batch in flight and a receipt in the index. A batch is
 // conditional on the lane's receipt and replaces it. If the answer is lost, the receipt tells
-// whether the batch took effect, even after its object has been overwritten. If it did not, the lane
-// changes the receipt, so that the batch can never take effect, and then sends it again.
+// whether the batch took effect, even after its object has been overwritten. If it did not, the
+// lane changes the receipt, so that the batch can never take effect, and then sends it again.
 import { assert, backoffMs } from "#api/base/index.ts";
 import { receiptKey, STORE_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
 
@@ -123,7 +123,7 @@ export class Committer {
     throw new StoreError("UNAVAILABLE", `the index lost a write ${ATTEMPTS} times; try again`);
   }
 
-  /** The lane's receipt, which it sets first if it knows none. Undefined if that has to be repeated. */
+  /** The lane's receipt, set anew if it is unknown. Undefined if that has to be repeated. */
   async #receiptOf(lane: Lane): Promise<Receipt | undefined> {
     const { id, marker } = this.#presence.identity ?? (await this.#presence.ensure());
     const key = receiptKey(id, lane.number);
@@ -177,7 +177,7 @@ export class Committer {
   }
 }
 
-/** How many writes at the head of the queue do in one batch what they would do one after another. */
+/** How many of the first writes do in one batch what they would do one after another. */
 function groupLength(queue: readonly Write[]): number {
   const written = new Set<string>();
   const expected = new Map<string, Uint8Array | undefined>();

@@ -81,14 +81,11 @@ export function isSameValue(a: Uint8Array | undefined, b: Uint8Array | undefined
 /** The value of the store's marker. Throws UNINITIALIZED without it, and refuses a newer format. */
 export async function readMarker(index: Index): Promise<Uint8Array> {
   const marker = await index.get(STORE_KEY);
-  if (marker === undefined) throw uninitialized();
+  if (marker === undefined) {
+    throw new StoreError("UNINITIALIZED", "the index is empty; initialize or restore it");
+  }
   STORE.decode(marker);
   return marker;
-}
-
-/** The failure for an index without a marker. */
-export function uninitialized(): StoreError {
-  return new StoreError("UNINITIALIZED", "the index is empty; initialize or restore it");
 }
 
 /** The failure of a call whose conditions other writers have broken again and again. */

@@ -30,7 +30,7 @@ const LAST_CHARACTER = "\u{10FFFF}";
 /** Longer than any key, so cutting a marker here does not change which keys are above it. */
 const AFTER_BYTES_MAX = STORE_LIMITS.keyBytes + 8;
 const UPLOAD_MARKER_BYTES_MAX = 64;
-/** With a delimiter, a scan asks for this many entries at first, and then for what proved useful. */
+/** With a delimiter, the first scan has this many entries; later ones follow what was useful. */
 const FIRST_SCAN_ENTRIES = 128;
 const SCAN_GROWTH = 8;
 
@@ -108,7 +108,7 @@ function commonPrefixOf(key: string, { prefix, delimiter }: ListRequest): string
   return at < 0 ? undefined : key.slice(0, at + delimiter.length);
 }
 
-/** Where to continue after `key` in order to skip all, or nearly all, other keys with its prefix. */
+/** Where to continue after `key` to skip all, or nearly all, other keys with its prefix. */
 function pastPrefix(prefix: string, key: string): string {
   const end = prefix + LAST_CHARACTER;
   return key.startsWith(end) ? key : end;

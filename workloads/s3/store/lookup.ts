@@ -6,7 +6,7 @@ import type { Codec } from "#workloads/core/s3/layout/entries.ts";
 import { type Context, readMarker } from "./context.ts";
 
 /** The longest name of a bucket or id of a key. */
-export const NAME_LENGTH_MAX = 128;
+const NAME_LENGTH_MAX = 128;
 const CACHED_MAX = 10_000;
 
 /** Whether a bucket or a key can have this name. */

@@ -47,7 +47,7 @@ export async function transact<Result>(
   throw contended("the key");
 }
 
-/** Checks a request's conditions, and returns what keeps them true. Without any it reads nothing. */
+/** Checks a request's conditions, if it has any, and returns what keeps them true. */
 export async function guardObject(
   { context }: Writing,
   bucket: Bucket,

@@ -33,7 +33,7 @@ describe("put", () => {
     expect(calls).toEqual(["commit", "get"]);
   });
 
-  it("stops reading the body while its chunks are not durable, and commits after them", async () => {
+  it("stops reading the body until its chunks are durable, and then commits", async () => {
     const { site, gateway, bucket } = await startSite();
     const disk = Promise.withResolvers<undefined>();
     gateway.segments.gate = async (call, effect) => {
@@ -77,7 +77,8 @@ describe("put", () => {
       await gateway.objects.put(bucket, "a", bodyOf(""), { headers }),
     ];
     expect(results.map(codeOf).join(" ")).toBe(
-      "ok KeyTooLongError InvalidArgument InvalidArgument InvalidArgument EntityTooLarge MetadataTooLarge",
+      "ok KeyTooLongError InvalidArgument InvalidArgument InvalidArgument " +
+        "EntityTooLarge MetadataTooLarge",
     );
     expect(await get(gateway, bucket, "a".repeat(5000))).toBeUndefined();
   });
@@ -110,7 +111,7 @@ describe("put", () => {
     expect(winners).toEqual([await get(gateway, bucket, "a")]);
   });
 
-  it("is refused if the bucket is deleted during the upload, even if its name returns", async () => {
+  it("is refused if the bucket is deleted and made again during the upload", async () => {
     const { site, gateway, bucket } = await startSite();
     const body = bodyOf("late", async () => {
       await gateway.admin.deleteBucket("pictures", "shop");
