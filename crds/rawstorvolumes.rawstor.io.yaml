@@ -63,11 +63,12 @@ spec:
                           minimum: 1
                           maximum: 65535
                         readOnly:
-                          description: "Whether writes are refused. Default: true with mode Immutable."
+                          description: Whether writes are refused. Default false.
                           type: boolean
                 mode:
-                  description: "Mutable: for block devices. Immutable: written once, then only read. Immutable.
-                    Default Mutable. The mode Immutable is not served yet."
+                  description: "Mutable: for block devices. Immutable: one client, such as an S3 gateway, appends to
+                    it, and then it is only read; it has no mounts, stripes, snapshots, source, qos
+                    or export. The mode cannot change. Default Mutable."
                   type: string
                   enum:
                     - Mutable
@@ -112,7 +113,7 @@ spec:
                         - 1Ti
                     compression:
                       description: Compression before encryption; with mode Immutable only. Immutable. Default None. Lz4
-                        and Zstd are not served yet.
+                        is not served yet.
                       type: string
                       enum:
                         - None
@@ -604,6 +605,9 @@ spec:
                     - degraded
                     - lost
                     - whole
+                sealed:
+                  description: "With mode Immutable: whether it takes no more writes."
+                  type: boolean
                 size:
                   description: Size that clients see, such as 10Gi. Less than spec.size while the volume grows.
                   type: string

@@ -3,6 +3,7 @@
 // (docs/design/handover.md). `changeMap` of volume-map.ts applies these changes.
 import type { MapAttachment, RawstorMapSpec } from "../rawstor/v1alpha1/index.ts";
 import type { AttachmentId, AttachRefusal, AttachRequest } from "./attach-request.ts";
+import { isImmutable } from "./immutable-volume.ts";
 import type { RevokeStripe } from "./stripe-attachment.ts";
 import { refuseStripeClient, revokeStripe, withStripeClient } from "./stripe-attachment.ts";
 import { isLaterStripe } from "./volume-stripes.ts";
@@ -31,11 +32,12 @@ export type AttachmentChange =
 /**
  * The node that uses the volume. The lease of a client that does not attach, such as an older
  * driver, counts as an attachment whose number is the lease's epoch. Of a striped volume, only
- * stripe 0 has one.
+ * stripe 0 has one, and an immutable volume has none.
  */
 export function attachmentOf(spec: RawstorMapSpec): MapAttachment | undefined {
   const { attachment, lease } = spec;
   if (isLaterStripe(spec)) return undefined;
+  if (isImmutable(spec)) return undefined;
   if (lease === undefined || lease.background === true) return attachment;
   // An older mds grants leases without regard to the attachment, whose node is then fenced off.
   return attachment?.node === lease.node ? attachment : { node: lease.node, number: lease.epoch };

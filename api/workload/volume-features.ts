@@ -4,8 +4,19 @@
 import type { RawstorMapSpec } from "../rawstor/v1alpha1/index.ts";
 import type { MapOutcome } from "./map-outcome.ts";
 
-/** The features that the clients and the mds of this release have. */
-export const VOLUME_FEATURES = ["snapshots", "stripes", "encryption"] as const;
+/**
+ * The features that the clients and the mds of this release have. Those from "immutable" on are
+ * described in immutable-volume.ts.
+ */
+export const VOLUME_FEATURES = [
+  "snapshots",
+  "stripes",
+  "encryption",
+  "immutable",
+  "sealed",
+  "zstd",
+  "aes-gcm",
+] as const;
 
 /** The name of a feature of this release. */
 export type VolumeFeature = (typeof VOLUME_FEATURES)[number];

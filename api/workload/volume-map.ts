@@ -8,6 +8,8 @@ import type {
   MapVolume,
   RawstorMapSpec,
 } from "../rawstor/v1alpha1/index.ts";
+import type { SealChange } from "./immutable-volume.ts";
+import { refuseWriter, seal, sealedAfterWriter } from "./immutable-volume.ts";
 import type { MapOutcome, MapRefusal } from "./map-outcome.ts";
 import type { AccessChange, KeyChange } from "./volume-access.ts";
 import { changeAccess, withKey } from "./volume-access.ts";
@@ -128,7 +130,8 @@ export type MapChange =
   | SnapshotChange
   | PendingFailure
   | ReaderChange
-  | FillChange;
+  | FillChange
+  | SealChange;
 
 export type { MapOutcome, MapRefusal };
 
@@ -161,7 +164,13 @@ export function lastCopyTargets(spec: RawstorMapSpec): readonly string[] {
 
 /** What `change` makes of a map. */
 export function changeMap(spec: RawstorMapSpec, change: MapChange): MapOutcome {
+  return sealedAfterWriter(spec, outcomeOf(spec, change));
+}
+
+function outcomeOf(spec: RawstorMapSpec, change: MapChange): MapOutcome {
   switch (change.kind) {
+    case "seal":
+      return seal(spec);
     case "made":
       if (spec.epoch !== 0) return same;
       if ((change.sizeBytes ?? spec.sizeBytes) !== spec.sizeBytes) {
@@ -379,7 +388,7 @@ function open(spec: RawstorMapSpec, change: Extract<HolderChange, { kind: "open"
   }
   const { lease } = spec;
   if (lease?.holder === holder) return same;
-  const unsupported = refuseOlderClient(spec, change);
+  const unsupported = refuseOlderClient(spec, change) ?? refuseWriter(spec, change);
   if (unsupported !== undefined) return unsupported;
   if (isBackground && lease !== undefined && lease.background !== true) {
     return refused("InUse", `a client on node ${lease.node} uses it`);

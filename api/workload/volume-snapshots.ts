@@ -2,6 +2,7 @@
 // lease takes them and removes their layers from the targets (docs/design/snapshots.md).
 // `changeMap` of volume-map.ts applies these changes.
 import type { MapCopy, MapSnapshot, RawstorMapSpec } from "../rawstor/v1alpha1/index.ts";
+import { isImmutable } from "./immutable-volume.ts";
 import { FAILURE_LENGTH_MAX } from "./volume-attachment.ts";
 import { usesFeature, withFeature } from "./volume-features.ts";
 import type { MapOutcome, MapRefusal } from "./map-outcome.ts";
@@ -197,6 +198,7 @@ function request(spec: RawstorMapSpec, wanted: SnapshotRequest): MapOutcome {
   const namespaces = [...new Set([...(known?.namespaces ?? []), ...(wanted.namespaces ?? [])])];
   const fault = faultOf({ id, name, owner, namespaces });
   if (fault !== undefined) return refused("Invalid", fault);
+  if (isImmutable(spec)) return refused("Invalid", "a volume of mode Immutable has no snapshots");
   if (spec.epoch === 0) return refused("NotMade", "its objects are being made");
   if (isLaterStripe(spec)) return refused("Invalid", "snapshots belong to the map of stripe 0");
   if ("source" in spec) return refused("NotMade", "it is still being filled from its source");

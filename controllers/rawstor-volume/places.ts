@@ -76,6 +76,7 @@ function placeOf(target: Live<OstTarget>, promised: Promised): Place {
     availableBytes,
     diskFreeBytes: status?.capacity?.diskFreeBytes,
     isFull: isFull(target),
+    ...((spec.overcommitPercent ?? 100) > 100 ? { isOvercommitted: true } : {}),
     ...(closed === undefined ? {} : { closed }),
     isLeaving: isGoing || maintenance === "Drain",
     ...(isDown && ready !== undefined ? { downSinceMs: Date.parse(ready.lastTransitionTime) } : {}),

@@ -558,3 +558,71 @@ it("what is not served or not found is named by its path, and no map is made", a
   ]);
   expect(world.server.readAll(MAPS)).toEqual([]);
 });
+
+const IMMUTABLE = { mode: "Immutable", policy: { redundancy: { copies: 3 } } } as const;
+
+function currentTargets(): readonly string[] {
+  return copiesIn(world.map().spec, "Current")
+    .map(({ target }) => target)
+    .sort();
+}
+
+it("an immutable volume starts with minCopies, avoids overcommit, and gains its copy", async () => {
+  world.target("a", 10 * GIB);
+  world.target("bb", 10 * GIB);
+  world.target("ccc", 10 * GIB, { overcommitPercent: 200 });
+  const encryption = { secretRef: { name: "key" } };
+  world.volume({ ...IMMUTABLE, policy: { ...IMMUTABLE.policy, compression: "Zstd", encryption } });
+  await world.clock.advance(5_000);
+  await world.change({ kind: "made" });
+  await world.change({ kind: "seal" });
+  await world.clock.advance(5_000);
+  expect(world.map().spec.copies).toHaveLength(2);
+  expect(currentTargets()).toEqual(["a", "bb"]);
+  expect(world.map().spec.features).toEqual(["immutable", "zstd", "aes-gcm", "sealed"]);
+  expect(world.map().spec.encryption).toBeUndefined();
+  expect(world.server.readAll(VOLUMES)[0]?.status?.sealed).toBe(true);
+  world.target("dddd", 10 * GIB);
+  await world.clock.advance(40_000);
+  expect(world.map().spec.copies.at(-1)).toMatchObject({ target: "dddd", state: "Out" });
+});
+
+it("an immutable volume gives up no copy for lack of room, but one on a lost target", async () => {
+  world.target("a", 10 * GIB);
+  world.target("bb", 10 * GIB);
+  world.target("ccc", GIB / 2);
+  world.volume(IMMUTABLE);
+  await world.clock.advance(5_000);
+  expect(world.server.readAll(MAPS)).toEqual([]);
+  world.target("ccc", 10 * GIB);
+  await world.clock.advance(40_000);
+  expect(currentTargets()).toEqual(["a", "bb", "ccc"]);
+  world.target("ccc", 10 * GIB, {}, false);
+  await world.clock.advance(5_000);
+  expect(currentTargets()).toEqual(["a", "bb"]);
+});
+
+it.each<[string, Partial<RawstorVolume["spec"]>]>([
+  ["spec.policy.chunkSize", { policy: { chunkSize: "1Gi" } }],
+  ["spec.policy.compression", { policy: { compression: "Lz4" } }],
+  ["spec.export.nbd", { export: { nbd: {} } }],
+  ["spec.qos", { qos: { iops: 5 } }],
+  ["spec.source", { source: { volume: "other" } }],
+])("an immutable volume refuses %s", async (path, spec) => {
+  world.target("a", 10 * GIB);
+  world.target("bb", 10 * GIB);
+  world.volume({ ...spec, mode: "Immutable" });
+  await world.clock.advance(5_000);
+  const conditions = world.server.readAll(VOLUMES)[0]?.status?.conditions;
+  expect(conditions?.find(({ type }) => type === "Stalled")?.message).toContain(`${path}: `);
+  expect(world.server.readAll(MAPS)).toEqual([]);
+});
+
+it("retained data is not adopted with another mode", async () => {
+  await world.volumeOnTwo();
+  await world.retain();
+  world.volume({ mode: "Immutable", volumeId: world.map().metadata.name ?? "" });
+  await world.clock.advance(5_000);
+  const conditions = world.server.readAll(VOLUMES)[0]?.status?.conditions;
+  expect(conditions?.find(({ type }) => type === "Stalled")?.message).toContain("spec.mode: ");
+});

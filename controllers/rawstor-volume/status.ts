@@ -3,6 +3,7 @@ import { ANNOTATIONS, conditions, REASONS } from "#api/meta/index.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";
 import type { MapCopy, RawstorMapSpec, RawstorVolumeStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { isDataDeleted } from "#api/workload/claim-volume.ts";
+import { isImmutable, isSealed } from "#api/workload/immutable-volume.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { copiesIn, IO_WAITS } from "#api/workload/volume-map.ts";
 import { snapshotsMissingOn } from "#api/workload/volume-snapshots.ts";
@@ -86,6 +87,7 @@ function fieldsOf({ volume, map, places }: Observed): VolumeFields {
       degraded: !isWhole && current > 0 ? 1 : 0,
       lost: current === 0 && epoch > 0 ? 1 : 0,
     },
+    sealed: isImmutable(map.spec) ? isSealed(map.spec) : undefined,
     node: attachmentOf(map.spec)?.node,
     diskFree: leastDiskFree(copies, places),
     rebuild:
@@ -252,6 +254,11 @@ function growthText({ spec, status }: ObservedMap): string {
 
 /** Of a volume whose copies serve. */
 function useWord(node: string | undefined, observed: Observed): Word {
+  const spec = observed.map?.spec;
+  if (spec !== undefined && isImmutable(spec)) {
+    const message = isSealed(spec) ? "it is sealed" : "it is open for appending";
+    return { status: "True", reason: REASONS.Available, message };
+  }
   if (node === undefined) {
     return { status: "True", reason: REASONS.Available, message: "not in use" };
   }

@@ -321,10 +321,11 @@ describe("what is not served is refused by field, and nothing is made:", () => {
     120_000,
   );
 
-  it("a RawstorVolume of a mode that is not served", async () => {
+  it("a RawstorVolume with a value that is not served", async () => {
     const metadata = { name: "later" };
     const head = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume", metadata };
-    await world.kube.apply(JSON.stringify({ ...head, spec: { size: "1Gi", mode: "Immutable" } }));
+    const spec = { size: "1Gi", mode: "Immutable", policy: { compression: "Lz4" } };
+    await world.kube.apply(JSON.stringify({ ...head, spec }));
     const want = { type: "Stalled", status: "True", reason: "Unsupported" };
     await waitCondition(world.kube, { kind: "rawstorvolume", name: "later" }, want, SECONDS_90);
     await world.kube.run("delete", "rawstorvolume", "later", "--timeout=60s");

@@ -18,6 +18,7 @@ import type {
   RawstorMapSpec,
 } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import type { SealChange } from "#api/workload/immutable-volume.ts";
 import type { AttachRequest, NodeChange } from "#api/workload/volume-attachment.ts";
 import { VOLUME_FEATURES } from "#api/workload/volume-features.ts";
 import type { HolderChange } from "#api/workload/volume-map.ts";
@@ -158,7 +159,7 @@ function seenOf({ seenEpoch }: { readonly seenEpoch: bigint }): { readonly seenE
 /** The change that a request asks for; undefined if it names none. */
 export function changeOf(
   request: ChangeVolumeRequest,
-): HolderChange | NodeChange | SnapshotChange | undefined {
+): HolderChange | NodeChange | SnapshotChange | SealChange | undefined {
   const change = bareChangeOf(request);
   return change && { ...change, ...seenOf(request) };
 }
@@ -166,7 +167,7 @@ export function changeOf(
 function bareChangeOf({
   holder,
   change,
-}: ChangeVolumeRequest): HolderChange | NodeChange | SnapshotChange | undefined {
+}: ChangeVolumeRequest): HolderChange | NodeChange | SnapshotChange | SealChange | undefined {
   switch (change.case) {
     case "detach":
       return { kind: "detach", node: change.value.node, number: Number(change.value.number) };
@@ -174,6 +175,8 @@ function bareChangeOf({
       const { node, number, failure: message } = change.value;
       return { kind: "fail", node, number: Number(number), message };
     }
+    case "seal":
+      return { kind: "seal" };
     case "close":
       return { kind: "close", holder };
     case "leaveOut":

@@ -12,6 +12,7 @@ import {
   VolumeMapSchema,
 } from "#api/gen/rawstor-mds_pb.ts";
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { isImmutable } from "#api/workload/immutable-volume.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import type { MapChange } from "#api/workload/volume-map.ts";
 import type {
@@ -59,7 +60,8 @@ class MdsHandlers {
   readonly handlers: ServiceHandlers<typeof Mds> = {
     getVolume: async (request, context) => {
       await this.#admit(context, request.volumeId);
-      return this.#message(request.volumeId);
+      const map = this.#message(request.volumeId);
+      return isImmutable(map) ? { ...map, key: this.#parts.keyOf(request.volumeId) } : map;
     },
 
     watchVolume: (request, context) => this.#watch(request.volumeId, context),

@@ -1,6 +1,8 @@
 // Creates and deletes the objects that hold replicas on storage targets. It uses the volume
 // protocol, so only clients with the volume's key can access those objects.
 import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { CREATION_FEATURES } from "#api/workload/immutable-volume.ts";
+import { usesFeature } from "#api/workload/volume-features.ts";
 import type {
   ObjectId,
   VolumeMapDocument,
@@ -68,8 +70,11 @@ export function targetObjects(keyOf: (volumeId: string) => Uint8Array): TargetOb
  * What a target stores with epoch 1, so that a volume that was never opened can be reconstructed. A
  * retry must send the same document, so it has only fields that are fixed when the map is created.
  */
-function firstDocumentOf({ stripe, encryption, source }: RawstorMapSpec): VolumeMapDocument {
+function firstDocumentOf(spec: RawstorMapSpec): VolumeMapDocument {
+  const { stripe, encryption, source } = spec;
+  const features = CREATION_FEATURES.filter((name) => usesFeature(spec, name));
   return {
+    ...(features.length === 0 ? {} : { features }),
     ...(stripe === undefined ? {} : { stripe }),
     ...(encryption === undefined ? {} : { encryption: { cipher: encryption.cipher } }),
     ...(source === undefined ? {} : { source }),

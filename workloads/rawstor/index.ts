@@ -1,4 +1,4 @@
-// Public face: a client of one Rawstor target, and volumes as block devices.
+// Public face: a client of one Rawstor target, volumes as block devices, and immutable volumes.
 export type { BlockDevice, DeviceHealth, RemoteDevice } from "./block-device.ts";
 export { OstClient } from "./client.ts";
 export type { OstClientOptions } from "./client.ts";
@@ -8,6 +8,10 @@ export { Unlocker } from "./encryption/unlock.ts";
 export type { VolumeKeys } from "./encryption/unlock.ts";
 export { RawstorError } from "./errors.ts";
 export type { RawstorErrorCode } from "./errors.ts";
+export type { Appender } from "./immutable/appender.ts";
+export type { StoredChunk } from "./immutable/chunk-codec.ts";
+export { ImmutableClient } from "./immutable/immutable-client.ts";
+export type { ImmutableClientOptions } from "./immutable/immutable-client.ts";
 export type { RemoteObject } from "./object.ts";
 export { payloads } from "./payloads.ts";
 export { connectVolumeTarget, listVolumes } from "./volume-target.ts";

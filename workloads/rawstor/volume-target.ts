@@ -78,7 +78,8 @@ export async function listVolumes(
   return volumes;
 }
 
-async function openSession(
+/** A connection on which both sides have proved the key. */
+export async function openSession(
   options: VolumeTargetOptions,
 ): Promise<{ readonly connection: VolumeConnection; readonly hello: TargetHello }> {
   const { address, volume, key, client } = options;

@@ -28,8 +28,8 @@ export interface StoragePolicy {
   /** Checksum of each block of 4 KiB. Immutable. Default Xxh3. None is not served yet. */
   readonly checksum?: Checksum;
   /**
-   * Compression before encryption; with mode Immutable only. Immutable. Default None. Lz4 and Zstd
-   * are not served yet.
+   * Compression before encryption; with mode Immutable only. Immutable. Default None. Lz4 is not
+   * served yet.
    */
   readonly compression?: Compression;
   /** Encryption by the client. Immutable. Default: none. */
@@ -138,7 +138,7 @@ export interface Distribution {
   readonly targets?: Int32;
 }
 
-/** Encryption by the client: AES-XTS in units of 4 KiB. */
+/** Encryption by the client: AES-XTS in units of 4 KiB, or AES-GCM with mode Immutable. */
 export interface Encryption {
   /**
    * Secret with the passphrase. The PersistentVolume of this volume must name it, with its

@@ -113,8 +113,9 @@ export interface RawstorVolumeSpec {
   /** Size of the volume; may grow. */
   readonly size: Quantity;
   /**
-   * Mutable: for block devices. Immutable: written once, then only read. Immutable. Default
-   * Mutable. The mode Immutable is not served yet.
+   * Mutable: for block devices. Immutable: one client, such as an S3 gateway, appends to it, and
+   * then it is only read; it has no mounts, stripes, snapshots, source, qos or export. The mode
+   * cannot change. Default Mutable.
    */
   readonly mode?: VolumeMode;
   /**
@@ -190,7 +191,7 @@ export interface VolumeExport {
 
 /** A network block device for one writer, over TLS with a pre-shared key. */
 export interface NbdExport {
-  /** Whether writes are refused. Default: true with mode Immutable. */
+  /** Whether writes are refused. Default false. */
   readonly readOnly?: boolean;
   /**
    * Port of its Service. Default 10809.
@@ -223,6 +224,8 @@ export interface RawstorVolumeStatus extends StatusBase {
   readonly size?: string;
   /** Size that clients see, in bytes. */
   readonly sizeBytes?: Int64;
+  /** With mode Immutable: whether it takes no more writes. */
+  readonly sealed?: boolean;
   /** Node that it is attached to. */
   readonly node?: DnsName;
   /** With policy.locality Preferred: whether that node has a copy. */

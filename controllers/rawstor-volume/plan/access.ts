@@ -33,6 +33,8 @@ export function accessProblem(
   volume: RawstorVolume,
   map: RawstorMapSpec | undefined,
 ): Problem | undefined {
+  // The chunks of an immutable volume are encrypted in another way; see immutable.ts.
+  if (volume.spec.mode === "Immutable") return undefined;
   const { policy, qos } = volume.spec;
   const rate = qosOf(volume)?.bytesPerSecond ?? BYTES_PER_SECOND_MIN;
   if (rate < BYTES_PER_SECOND_MIN || !Number.isSafeInteger(rate)) {

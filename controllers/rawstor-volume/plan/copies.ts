@@ -1,11 +1,13 @@
 // Keeps the copies of one map on targets that serve, whether a RawstorVolume owns the map or its
 // data is retained. Pure.
 import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { isImmutable } from "#api/workload/immutable-volume.ts";
 import type { WantedChange } from "#api/workload/volume-map.ts";
-import { changeMap } from "#api/workload/volume-map.ts";
+import { changeMap, copiesIn } from "#api/workload/volume-map.ts";
 import { copyBytesOf, reserveBytesOf } from "#api/workload/volume-space.ts";
 
 import type { Copies, CopiesPlan } from "./copies-plan.ts";
+import { withoutOvercommitted } from "./immutable.ts";
 import { keptCopies } from "./locality.ts";
 import type { Place, Placement } from "./placement.ts";
 import { place } from "./placement.ts";
@@ -23,7 +25,8 @@ const REPLACE_NEW_AFTER_MS = 60_000;
 
 /** Follows disks and addresses of the targets, then adds and retires copies. */
 export function planCopies(copies: Copies, places: readonly Place[], timing: Timing): CopiesPlan {
-  const wanted = copiesWanted(copies, places, timing);
+  const usable = isImmutable(copies.spec) ? withoutOvercommitted(places) : places;
+  const wanted = startWithoutLost(copies.spec, places) ?? copiesWanted(copies, usable, timing);
   const changes = [...followTargets(copies.spec, places), ...wanted.changes];
   const waitsMs = places
     .filter(({ target }) => copies.spec.copies.some((copy) => copy.target === target))
@@ -31,6 +34,21 @@ export function planCopies(copies: Copies, places: readonly Place[], timing: Tim
     .filter((ms) => ms > 0);
   const dueInMs = Math.min(...waitsMs);
   return { ...wanted, changes, ...(dueInMs === Infinity ? {} : { dueInMs }) };
+}
+
+/**
+ * A new immutable volume does not wait for a target that has gone down, as long as `minCopies`
+ * remain: its writer waits, and the missing copy is added later.
+ */
+function startWithoutLost(spec: RawstorMapSpec, places: readonly Place[]): CopiesPlan | undefined {
+  if (spec.epoch !== 0 || !isImmutable(spec)) return undefined;
+  const placed = copiesIn(spec, "Current");
+  const serving = placed.filter(({ target }) =>
+    places.some((one) => one.target === target && one.downSinceMs === undefined),
+  );
+  if (serving.length === placed.length || serving.length < spec.policy.minCopies) return undefined;
+  const copies = serving.map(({ target, address }) => ({ target, address }));
+  return { changes: [{ kind: "place", copies }] };
 }
 
 /** The time until a target counts as lost: Infinity while it serves, 0 or less once it is lost. */

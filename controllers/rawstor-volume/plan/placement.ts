@@ -31,6 +31,8 @@ export interface Place {
   readonly diskFreeBytes?: number | undefined;
   /** Its file system has no room for writes. */
   readonly isFull?: boolean;
+  /** It promises more space than its disk has. */
+  readonly isOvercommitted?: boolean;
   /** Why nothing new may go there, such as `is cordoned`. */
   readonly closed?: string;
   /** Its data is to be moved away. */

@@ -15,6 +15,7 @@ import type {
 } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { isDataDeleted } from "#api/workload/claim-volume.ts";
+import { creationFeaturesOf } from "#api/workload/immutable-volume.ts";
 import type { AttachmentChange } from "#api/workload/volume-attachment.ts";
 import type { MakingChange, WantedChange } from "#api/workload/volume-map.ts";
 import { copiesIn, newMap } from "#api/workload/volume-map.ts";
@@ -28,6 +29,7 @@ import { accessChanges, accessOf, accessProblem } from "./access.ts";
 import type { Copies, Timing } from "./copies.ts";
 import { planCopies } from "./copies.ts";
 import type { CreateExportKey, ObservedExport } from "./export-model.ts";
+import { modeProblem, startingCopies, withoutOvercommitted } from "./immutable.ts";
 import { planLocality } from "./locality.ts";
 import type { NodeState } from "./handover.ts";
 import type { Place } from "./placement.ts";
@@ -169,6 +171,7 @@ export function plan(observed: Observed, now: Date, defaults: VolumeDefaults): V
     invalid(volume, effective) ??
     layoutProblem(volume, map?.spec) ??
     foreign(observed) ??
+    modeProblem(volume, map?.spec) ??
     accessProblem(volume, map?.spec);
   if (refusal !== undefined) return { refusal, calls: [] };
   if (volume.metadata.deletionTimestamp !== undefined) return { calls: [] };
@@ -266,16 +269,19 @@ export function mapVolumeOf({ metadata }: ObservedVolume): MapVolume {
 }
 
 function make(observed: Observed, effective: EffectiveRawstorVolume): VolumePlan {
-  const { volume, places } = observed;
+  const { volume } = observed;
   const id = volumeIdOf(volume);
   if (volume.spec.volumeId !== undefined) {
     const message = `there is no RawstorMap ${id}`;
     const trouble = { reason: REASONS.NotFound, path: "spec.volumeId", message };
     return { calls: [], trouble };
   }
-  const policy = policyOf(effective);
   const sizeBytes = wantedBytes(volume);
   const { selector } = volume.spec.policy ?? {};
+  const isImmutable = effective.mode === "Immutable";
+  const places = isImmutable ? withoutOvercommitted(observed.places) : observed.places;
+  const full = policyOf(effective);
+  const policy = isImmutable ? { ...full, copies: startingCopies(full, selector, places) } : full;
   const found = placeVolume(
     { volumeId: id, sizeBytes, policy, selector },
     effective.policy,
@@ -303,6 +309,8 @@ export function createMap(
     volume: mapVolumeOf(volume),
   });
   const id = stripeIdOf(volumeId, index);
+  const features = creationFeaturesOf(effectiveRawstorVolume(volume.spec));
+  if (features.length > 0) return { kind: "create-map", id, spec: { ...spec, features } };
   return { kind: "create-map", id, spec: { ...spec, ...accessOf(volume) } };
 }
 
@@ -340,9 +348,8 @@ function policyOf({ policy }: EffectiveRawstorVolume): MapPolicy {
 function invalid(volume: ObservedVolume, effective: EffectiveRawstorVolume): Problem | undefined {
   const { mode, policy } = effective;
   const unserved: readonly (readonly [boolean, string, string])[] = [
-    [mode === "Mutable", "mode", "Mutable"],
     [policy.checksum === "Xxh3", "policy.checksum", "Xxh3"],
-    [policy.compression === "None", "policy.compression", "None"],
+    [mode === "Immutable" || policy.compression === "None", "policy.compression", "None"],
   ];
   for (const [isServed, field, values] of unserved) {
     if (isServed) continue;

@@ -36,6 +36,8 @@ export const STORED_FORMATS: readonly string[] = [
   "controllers/ost-target/plan/record.ts",
   "operators/oaas/sites/documents.ts",
   "workloads/rawstor/volume/stored-snapshots.ts",
+  "api/workload/immutable-volume.ts",
+  ...inFolder("workloads", "rawstor/immutable/chunk-codec", "s3/segments/folder-segments"),
   "workloads/mds/reconstruct/stored-fields.ts",
   ...inFolder("workloads/rawstor", "encryption/encrypted-device", "encryption/wrapped-key"),
   ...inFolder("workloads", "platform/xts/index", "rawstor/volume/stored-key"),

@@ -11,6 +11,7 @@ import type {
   SnapshotSpace,
   RawstorMapSpec,
 } from "#api/rawstor/v1alpha1/index.ts";
+import type { SealChange } from "#api/workload/immutable-volume.ts";
 import type { AttachRequest, NodeChange } from "#api/workload/volume-attachment.ts";
 import { featuresOf, missingFeatures } from "#api/workload/volume-features.ts";
 import type { HolderChange, MapRefusal } from "#api/workload/volume-map.ts";
@@ -33,6 +34,8 @@ const ANSWERS: readonly status[] = [
   status.NOT_FOUND,
   status.INVALID_ARGUMENT,
 ];
+
+type ClientChange = HolderChange | NodeChange | SnapshotChange | SealChange;
 
 /** Where mds is, and for which volume it is asked. */
 export interface MdsClientOptions {
@@ -73,7 +76,7 @@ export class MdsClient implements MapService {
     }
   }
 
-  async change(change: HolderChange | NodeChange | SnapshotChange): Promise<ChangeAnswer> {
+  async change(change: ClientChange): Promise<ChangeAnswer> {
     try {
       return { kind: "ok", view: this.#viewOf(await this.#send(change)) };
     } catch (cause: unknown) {
@@ -82,6 +85,18 @@ export class MdsClient implements MapService {
       // The service names what changeMap has refused; an older service does not know every change.
       const reason = cause.code as MapRefusal | "Missing";
       return { kind: "refused", reason, message: cause.message };
+    }
+  }
+
+  /** The map and the key of any immutable volume, without a lease; undefined if there is none. */
+  async locate(volumeId: string): Promise<(VolumeView & { readonly key: Uint8Array }) | undefined> {
+    try {
+      const options = await this.#call();
+      const map = await this.#ask((client) => client.getVolume({ volumeId }, options));
+      return { ...viewOf(map), key: map.key };
+    } catch (cause: unknown) {
+      if (cause instanceof GrpcFailure && cause.status === status.NOT_FOUND) return undefined;
+      throw cause;
     }
   }
 
@@ -147,7 +162,7 @@ export class MdsClient implements MapService {
     return { timeoutMs, headers: { authorization: `Bearer ${token}` } };
   }
 
-  async #send(change: HolderChange | NodeChange | SnapshotChange): Promise<VolumeMap> {
+  async #send(change: ClientChange): Promise<VolumeMap> {
     const options = await this.#call();
     const seenEpoch = BigInt(("seenEpoch" in change ? change.seenEpoch : undefined) ?? 0);
     if (change.kind === "open") {
@@ -227,9 +242,7 @@ function stripeIn({ stripe }: VolumeMap): Pick<RawstorMapSpec, "stripe"> {
   return { stripe: { volumeId, index, count, chunkBytes: Number(chunkBytes) } };
 }
 
-function messageOf(
-  change: Exclude<HolderChange | NodeChange | SnapshotChange, { kind: "open" }>,
-): ChangeMessage {
+function messageOf(change: Exclude<ClientChange, { kind: "open" }>): ChangeMessage {
   switch (change.kind) {
     case "detach":
       return {
@@ -240,6 +253,8 @@ function messageOf(
       const { node, number, message: failure } = change;
       return { case: "fail", value: { node, number: BigInt(number), failure } } as const;
     }
+    case "seal":
+      return { case: "seal", value: {} } as const;
     case "close":
       return { case: "close", value: {} } as const;
     case "leave-out":

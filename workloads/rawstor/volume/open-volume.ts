@@ -1,6 +1,8 @@
 // Opens a volume by its id, with the address of mds and nothing else.
 import { randomUUID } from "node:crypto";
 
+import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { isImmutable } from "#api/workload/immutable-volume.ts";
 import type { AttachRequest } from "#api/workload/volume-attachment.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
@@ -71,7 +73,9 @@ export { systemTime };
 
 /** How long a target that does not answer is asked before the volume goes on without it. */
 export const RETRY_FOR_MS = 5_000;
-const TIMEOUTS = { connectMs: 2_000, requestMs: 5_000 };
+/** The time limits of a connection to a target. */
+export const TIMEOUTS = { connectMs: 2_000, requestMs: 5_000 };
+const NO_BLOCK_DEVICE = "the volume has mode Immutable and is no block device: use mode Mutable";
 
 /**
  * Takes the volume: a client that has it gets RAWSTOR_FENCED from then on. Rejects with
@@ -106,7 +110,11 @@ export async function openVolume(options: OpenVolumeOptions): Promise<OpenedVolu
         const maps = id === volumeId ? first : mapsOf(id);
         const stripe = stripeOptionsOf(options, { maps, volume: objectIdOf(id), holder });
         if (id !== volumeId) return stripe;
-        return { ...stripe, checkMap: ({ encryption }) => unlocker.check(encryption) };
+        const checkMap = async (spec: RawstorMapSpec): Promise<void> => {
+          if (isImmutable(spec)) throw new RawstorError("RAWSTOR_REFUSED", NO_BLOCK_DEVICE);
+          await unlocker.check(spec.encryption);
+        };
+        return { ...stripe, checkMap };
       },
     });
     return await withClientLayers(opened, unlocker);
@@ -116,7 +124,8 @@ export async function openVolume(options: OpenVolumeOptions): Promise<OpenedVolu
   }
 }
 
-function objectIdOf(volumeId: string): ObjectId {
+/** Throws RAWSTOR_REFUSED for anything but a UUID. */
+export function objectIdOf(volumeId: string): ObjectId {
   const id = parseObjectId(volumeId);
   if (id !== undefined) return id;
   throw new RawstorError("RAWSTOR_REFUSED", `volumeId: ${volumeId} is no UUID`);

@@ -36,7 +36,7 @@ export interface SegmentRef {
 /** A segment as `list` finds it. */
 export interface SegmentInfo {
   readonly name: string;
-  /** Absent while it is being created. */
+  /** Absent while it is being created; `sizeBytes` is 0 then. */
   readonly id?: string;
   readonly sizeBytes: number;
   readonly sealed: boolean;
@@ -58,7 +58,7 @@ export interface SegmentWriter {
    * the call has settled. Throws FULL, SEALED or UNAVAILABLE; the caller then takes another segment.
    */
   append(chunk: Uint8Array): Promise<ChunkPlace>;
-  /** Waits for running appends and ends the writer. It does not seal. Idempotent. */
+  /** Waits for running appends and ends the writer; `seal` is still due. Idempotent. */
   close(): Promise<void>;
 }
 
@@ -80,7 +80,7 @@ export interface Segments {
    * Idempotent; does nothing if the segment does not exist.
    */
   seal(name: string): Promise<void>;
-  /** Destroys a segment, sealed or not. Idempotent. */
+  /** Destroys a segment, sealed or not; reads may succeed for a while. Idempotent. */
   remove(name: string): Promise<void>;
   /** All segments that exist and are not being removed, ordered by name. */
   list(): Promise<readonly SegmentInfo[]>;

@@ -1,0 +1,84 @@
+// Segments on real targets behind the real mds.
+import { randomBytes, randomUUID } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
+
+import { copiesIn } from "#api/workload/volume-map.ts";
+import { silentLogger as log } from "#workloads/platform/log/index.ts";
+import { openVolume } from "#workloads/rawstor/index.ts";
+import type { Segments } from "#workloads/s3/segments/port.ts";
+import { openVolumeSegments } from "#workloads/s3/segments/volume-segments.ts";
+import { isSame, newName, segmentsContract } from "#workloads/s3/testing/segments-contract.ts";
+
+import { SegmentBed } from "./segment-bed.ts";
+
+const MIB = 2 ** 20;
+const folder = mkdtempSync(join(tmpdir(), "volume-segments-"));
+const bed = new SegmentBed(folder);
+const opened: Segments[] = [];
+jest.setTimeout(120_000);
+
+async function open(secret?: string, store = "main"): Promise<Segments> {
+  const passphraseFile = join(folder, randomUUID());
+  writeFileSync(passphraseFile, secret ?? "");
+  const policy = { compression: "Zstd", encryption: { secretRef: { name: "key" } } } as const;
+  const segments = await openVolumeSegments({
+    ...(secret === undefined ? { policy: {} } : { policy, passphraseFile }),
+    kube: bed.kube,
+    namespace: "rawstor-s3",
+    mds: { address: bed.mds },
+    node: "n",
+    connectionsMax: 2,
+    store,
+    log,
+  });
+  opened.push(segments);
+  return segments;
+}
+
+beforeAll(() => bed.start());
+
+afterAll(async () => {
+  await Promise.all(opened.splice(0).map((segments) => segments.close()));
+  await bed.stop();
+  rmSync(folder, { recursive: true });
+});
+
+segmentsContract(open);
+
+it("a segment retains its data and has no owner until its own store removes it", async () => {
+  const [segments, name] = [await open(), newName()];
+  const { id } = await segments.create(name, MIB);
+  await (await open(undefined, "another")).remove(name);
+  expect(bed.volumes.get(name)?.spec.deletionPolicy).toBe("Retain");
+  expect(bed.volumes.get(name)?.metadata).not.toHaveProperty("ownerReferences");
+  await segments.remove(name);
+  expect(bed.destroyed).toContain(id);
+});
+
+it("a segment is no block device", async () => {
+  const { id } = await (await open()).create(newName(), MIB);
+  await expect(openVolume({ mds: bed.mds, volumeId: id, node: "n" })).rejects.toThrow("Immutable");
+});
+
+it("appends, reads and a seal go on without a target, whose stale copy is never returned", async () => {
+  await Promise.all(opened.splice(0).map((segments) => segments.close()));
+  const [mine, other, name] = [await open(), await open(), newName()];
+  const writer = await mine.create(name, 4 * MIB);
+  const segment = { name, id: writer.id };
+  const [early, late] = [randomBytes(MIB), randomBytes(MIB)];
+  const earlyPlace = await writer.append(early);
+  const stale = await open();
+  for (const reader of [other, stale]) await reader.read(segment, earlyPlace);
+  await bed.targets[0]?.stop();
+  const latePlace = await writer.append(late);
+  expect(isSame(await other.read(segment, earlyPlace), early)).toBe(true);
+  await other.seal(name);
+  await expect(writer.append(late)).rejects.toMatchObject({ code: "SEALED" });
+  await bed.targets[0]?.start();
+  expect(copiesIn(bed.specOf(writer.id), "Current")).toHaveLength(2);
+  expect(isSame(await stale.read(segment, latePlace), late)).toBe(true);
+});

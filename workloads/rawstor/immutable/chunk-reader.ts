@@ -1,0 +1,200 @@
+// Reads chunks of any immutable volume without a lease. The hash of a chunk decides whether a copy
+// has it, so an outdated map is harmless: the reader keeps the maps that it has seen, and asks mds
+// again only when a copy fails.
+import { randomUUID } from "node:crypto";
+
+import { errorMessage } from "#api/base/index.ts";
+import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
+
+import { RawstorError } from "../errors.ts";
+import { objectIdOf, parseAddress, TIMEOUTS } from "../volume/open-volume.ts";
+import type { VolumeView } from "../volume/ports.ts";
+import type { StoredChunk } from "./chunk-codec.ts";
+import { alignedBytes, isIntact } from "./chunk-codec.ts";
+import { ConnectionPool } from "./connection-pool.ts";
+import type { TargetReader } from "./target-reader.ts";
+import { connectTargetReader } from "./target-reader.ts";
+
+const MAPS_MAX = 8192;
+/** A map that has served a read despite a failed copy is loaded again at most this often. */
+const RELOAD_MS = 5_000;
+/** A target that did not answer is asked last for this long. */
+const SUSPECT_MS = 30_000;
+const IDLE_MS = 60_000;
+
+/** The map of a volume, and its key on the targets. */
+export type LocatedVolume = VolumeView & { readonly key: Uint8Array };
+
+/** The dependencies and limits of a {@link ChunkReader}. */
+export interface ChunkReaderOptions {
+  /** Asks mds; undefined if there is no such volume. */
+  readonly locate: (volumeId: string) => Promise<LocatedVolume | undefined>;
+  /** Copies on this node are read first. */
+  readonly node: string;
+  /** To all targets together. */
+  readonly connectionsMax: number;
+}
+
+interface KnownMap {
+  readonly id: string;
+  readonly volume: LocatedVolume;
+  /** When the map was loaded, or when the last attempt to replace it began. */
+  askedAtMs: number;
+}
+
+interface Failure {
+  readonly copy: MapCopy;
+  readonly cause: unknown;
+}
+
+/** Calls may run concurrently. */
+export class ChunkReader {
+  readonly #options: ChunkReaderOptions;
+  readonly #client = `reader-${randomUUID()}`;
+  readonly #pool: ConnectionPool<TargetReader>;
+  /** By volume id, in the order of loading. */
+  readonly #maps = new Map<string, KnownMap>();
+  /** The running requests to mds, which concurrent reads share. */
+  readonly #loads = new Map<string, Promise<KnownMap>>();
+  /** By address: until when it is asked last. `#readCopy` sets and deletes entries. */
+  readonly #suspectUntilMs = new Map<string, number>();
+  readonly #idleTimer: NodeJS.Timeout;
+  #isClosed = false;
+
+  constructor(options: ChunkReaderOptions) {
+    this.#options = options;
+    this.#pool = new ConnectionPool(options.connectionsMax);
+    const retireIdle = (): void => this.#pool.retireUnusedSince(performance.now() - IDLE_MS);
+    this.#idleTimer = setInterval(retireIdle, IDLE_MS).unref();
+  }
+
+  /**
+   * The stored bytes of a chunk, which match its hash. Tries every copy, and then the copies of a
+   * newer map. Rejects with RAWSTOR_NOT_FOUND if the volume is gone, RAWSTOR_DAMAGED if every
+   * current copy has other bytes, RAWSTOR_UNREACHABLE, or as `locate` does.
+   */
+  async read(volumeId: string, place: StoredChunk): Promise<Uint8Array> {
+    const failures: Failure[] = [];
+    const known = this.#maps.get(volumeId);
+    if (known !== undefined) {
+      const stored = await this.#readAnyCopy(known, place, failures);
+      if (stored !== undefined && failures.length > 0) this.#reloadInBackground(known);
+      if (stored !== undefined) return stored;
+    }
+    const newer = await this.#load(volumeId);
+    const stored = await this.#readAnyCopy(newer, place, failures);
+    if (stored !== undefined) return stored;
+    throw errorOf(newer.volume, place, failures);
+  }
+
+  /** Running reads end their present request. */
+  close(): void {
+    this.#isClosed = true;
+    clearInterval(this.#idleTimer);
+    this.#pool.retireUnusedSince(Infinity);
+  }
+
+  /** Skips the addresses that have not answered in time, and adds to `failures`. */
+  async #readAnyCopy(
+    map: KnownMap,
+    place: StoredChunk,
+    failures: Failure[],
+  ): Promise<Uint8Array | undefined> {
+    const late = failures.filter(({ cause }) => codeOf(cause) === "RAWSTOR_TIMEOUT");
+    for (const copy of this.#inReadingOrder(map.volume)) {
+      if (this.#isClosed) throw new RawstorError("RAWSTOR_CLOSED", "the reader is closed");
+      if (late.some((one) => one.copy.address === copy.address)) continue;
+      try {
+        return await this.#readCopy(map, copy, place);
+      } catch (cause: unknown) {
+        failures.push({ copy, cause });
+      }
+    }
+    return undefined;
+  }
+
+  /** Ties keep the order of the map, which placement draws for each volume. */
+  #inReadingOrder({ spec, nodes }: LocatedVolume): readonly MapCopy[] {
+    const nowMs = performance.now();
+    const rankOf = ({ target, address, state }: MapCopy): number =>
+      (nowMs < (this.#suspectUntilMs.get(address) ?? 0) ? 4 : 0) +
+      (state === "Current" ? 0 : 2) +
+      (nodes[target] === this.#options.node ? 0 : 1);
+    return spec.copies.toSorted((a, b) => rankOf(a) - rankOf(b));
+  }
+
+  async #readCopy(map: KnownMap, { address }: MapCopy, place: StoredChunk): Promise<Uint8Array> {
+    const { key, spec } = map.volume;
+    const connect = (): Promise<TargetReader> =>
+      connectTargetReader({
+        address: parseAddress(address),
+        volume: objectIdOf(map.id),
+        key,
+        client: this.#client,
+        epoch: spec.epoch,
+        timeouts: TIMEOUTS,
+      });
+    let blocks: Uint8Array;
+    try {
+      blocks = await this.#pool.use(`${map.id} ${address}`, connect, (reader) =>
+        reader.read(place.offset, alignedBytes(place.storedBytes)),
+      );
+    } catch (cause: unknown) {
+      const isSilent = ["RAWSTOR_UNREACHABLE", "RAWSTOR_TIMEOUT"].includes(codeOf(cause));
+      if (isSilent) this.#suspectUntilMs.set(address, performance.now() + SUSPECT_MS);
+      throw cause;
+    }
+    this.#suspectUntilMs.delete(address);
+    const stored = blocks.subarray(0, place.storedBytes);
+    if (isIntact(stored, place)) return stored;
+    throw new RawstorError("RAWSTOR_DAMAGED", "the bytes do not match the chunk's hash");
+  }
+
+  #reloadInBackground(known: KnownMap): void {
+    if (performance.now() < known.askedAtMs + RELOAD_MS) return;
+    known.askedAtMs = performance.now();
+    // The known map still serves. A read that needs a newer one asks again and reports the failure.
+    this.#load(known.id).catch(() => undefined);
+  }
+
+  #load(id: string): Promise<KnownMap> {
+    const loading = this.#loads.get(id) ?? this.#ask(id).finally(() => this.#loads.delete(id));
+    this.#loads.set(id, loading);
+    return loading;
+  }
+
+  async #ask(id: string): Promise<KnownMap> {
+    const volume = await this.#options.locate(id);
+    this.#maps.delete(id);
+    if (volume === undefined) throw new RawstorError("RAWSTOR_NOT_FOUND", `no volume ${id}`);
+    if (volume.key.byteLength === 0) {
+      const message = `volume ${id} does not have mode Immutable, or mds needs an upgrade`;
+      throw new RawstorError("RAWSTOR_REFUSED", message);
+    }
+    const known = { id, volume, askedAtMs: performance.now() };
+    this.#maps.set(id, known);
+    const [oldest = id] = this.#maps.keys();
+    if (this.#maps.size > MAPS_MAX) this.#maps.delete(oldest);
+    return known;
+  }
+}
+
+function codeOf(cause: unknown): string {
+  return cause instanceof RawstorError ? cause.code : "";
+}
+
+function errorOf(
+  { spec }: LocatedVolume,
+  { offset }: StoredChunk,
+  failures: readonly Failure[],
+): RawstorError {
+  const last = new Map(failures.map(({ copy, cause }) => [copy.target, cause]));
+  const isDamaged = spec.copies.every(
+    ({ target, state }) => state !== "Current" || codeOf(last.get(target)) === "RAWSTOR_DAMAGED",
+  );
+  const reasons = [...last].map(([target, cause]) => `${target}: ${errorMessage(cause)}`);
+  return new RawstorError(
+    isDamaged ? "RAWSTOR_DAMAGED" : "RAWSTOR_UNREACHABLE",
+    `no copy serves the chunk at ${String(offset)}: ${reasons.join("; ")}`,
+  );
+}

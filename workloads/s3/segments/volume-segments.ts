@@ -1,0 +1,122 @@
+// Segments as RawstorVolumes of mode Immutable, so that they heal, drain and are scrubbed like any
+// volume. Appends and reads need only the targets and, at times, mds; the other calls also need the
+// Kubernetes API.
+import { readFile } from "node:fs/promises";
+
+import type { Logger } from "#api/base/index.ts";
+import { assert } from "#api/base/index.ts";
+import { effectivePolicy } from "#api/rawstor/v1alpha1/index.ts";
+import type { ImmutableClientOptions } from "#workloads/rawstor/index.ts";
+import { ImmutableClient } from "#workloads/rawstor/index.ts";
+
+import type { ChunkPlace, SegmentInfo, SegmentRef, Segments, SegmentWriter } from "./port.ts";
+import { SegmentError } from "./port.ts";
+import type { SegmentVolume, SegmentVolumesOptions } from "./segment-volumes.ts";
+import { idOf, isMarkedSealed, SegmentVolumes } from "./segment-volumes.ts";
+import { assertSize, translated, Writers } from "./writers.ts";
+
+const ALLOCATION_MS = 60_000;
+
+/** The fields of `S3SegmentsConfig`, and what the gateway's process adds. */
+export interface VolumeSegmentsOptions
+  extends
+    SegmentVolumesOptions,
+    Pick<ImmutableClientOptions, "mds" | "node" | "timeoutMs" | "connectionsMax"> {
+  /** Present exactly if the policy has encryption. */
+  readonly passphraseFile?: string;
+  readonly log: Logger;
+}
+
+/** Reads the passphrase and the certificates; it needs neither mds nor the API server yet. */
+export async function openVolumeSegments(options: VolumeSegmentsOptions): Promise<Segments> {
+  const { passphraseFile, policy } = options;
+  const { compression, encrypted } = effectivePolicy(policy);
+  assert(encrypted === (passphraseFile !== undefined), "a passphrase comes with policy.encryption");
+  const passphrase = passphraseFile === undefined ? undefined : await readFile(passphraseFile);
+  const compress = compression === "Zstd";
+  const client = await ImmutableClient.open({ ...options, compress, passphrase });
+  return new VolumeSegments(new SegmentVolumes(options), client, options.log);
+}
+
+class VolumeSegments implements Segments {
+  readonly #volumes: SegmentVolumes;
+  readonly #client: ImmutableClient;
+  readonly #log: Logger;
+  readonly #writers = new Writers();
+  /** Aborted by `close`, which ends the creations that wait for the operator. */
+  readonly #closing = new AbortController();
+
+  constructor(volumes: SegmentVolumes, client: ImmutableClient, log: Logger) {
+    this.#volumes = volumes;
+    this.#client = client;
+    this.#log = log;
+  }
+
+  create(name: string, sizeBytes: number): Promise<SegmentWriter> {
+    assertSize(sizeBytes);
+    return translated("create", name, async () => {
+      await this.#volumes.create(name, sizeBytes);
+      const id = idOf(await this.#volumes.allocated(name, ALLOCATION_MS, this.#closing.signal));
+      const writer = await this.#writers.add(name, id, await this.#client.openAppender(id));
+      try {
+        // A seal that found no map has left only its label.
+        const volume = await this.#volumes.get(name);
+        if (volume === undefined || isMarkedSealed(volume)) {
+          throw new SegmentError("UNAVAILABLE", `segment ${name} was sealed during its creation`);
+        }
+      } catch (cause: unknown) {
+        await writer.close();
+        throw cause;
+      }
+      this.#log.info("segment is created", { segment: name, volume: id, sizeBytes });
+      return writer;
+    });
+  }
+
+  read({ name, id }: SegmentRef, place: ChunkPlace): Promise<Uint8Array> {
+    return translated("read", name, () => this.#client.read(id, place));
+  }
+
+  seal(name: string): Promise<void> {
+    return translated("seal", name, async () => {
+      const volume = await this.#volumes.get(name);
+      if (volume === undefined || isMarkedSealed(volume)) return;
+      const outcome = await this.#client.seal(idOf(volume));
+      await this.#volumes.markSealed(volume);
+      // The map may have appeared since, and its writer may have looked for the label too early.
+      if (outcome === "missing") await this.#client.seal(idOf(volume));
+      this.#log.info("segment is sealed", { segment: name });
+    });
+  }
+
+  remove(name: string): Promise<void> {
+    return translated("remove", name, async () => {
+      const volume = await this.#volumes.get(name);
+      if (volume === undefined) return;
+      await this.#volumes.remove(volume);
+      this.#log.info("segment is being removed", { segment: name, volume: idOf(volume) });
+    });
+  }
+
+  list(): Promise<readonly SegmentInfo[]> {
+    return translated("list", "segments", async () => {
+      const found: SegmentInfo[] = [];
+      for await (const page of this.#volumes.pages()) found.push(...page.map(infoOf));
+      return found.sort((a, b) => (a.name < b.name ? -1 : 1));
+    });
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await this.#writers.close();
+    this.#client.close();
+  }
+}
+
+function infoOf(volume: SegmentVolume): SegmentInfo {
+  const { name } = volume.metadata;
+  const { sizeBytes } = volume.status ?? {};
+  const sealed = isMarkedSealed(volume);
+  if (sizeBytes !== undefined) return { name, id: idOf(volume), sizeBytes, sealed };
+  return { name, sizeBytes: 0, sealed };
+}
