@@ -37,6 +37,7 @@ export const STORED_FORMATS: readonly string[] = [
   "operators/oaas/sites/documents.ts",
   "workloads/rawstor/volume/stored-snapshots.ts",
   "api/workload/immutable-volume.ts",
+  "workloads/core/s3/layout",
   ...inFolder("workloads", "rawstor/immutable/chunk-codec", "s3/segments/folder-segments"),
   "workloads/mds/reconstruct/stored-fields.ts",
   ...inFolder("workloads/rawstor", "encryption/encrypted-device", "encryption/wrapped-key"),

@@ -8,7 +8,7 @@ it.each([1, 2, 3, 4, 5])(
   "every call ends within the limit of connections (seed %i)",
   async (seed) => {
     const rng = seededRng(seed);
-    const pick = (count: number): number => rng.nextUint32() % count;
+    const pick = (count: number): number => Math.floor(rng.next() * count);
     const turns = async (): Promise<void> => {
       for (let left = pick(20); left > 0; left--) await Promise.resolve();
     };
