@@ -154,7 +154,7 @@ it("expires old objects, but not one that is overwritten meanwhile", async () =>
   await Promise.all([b.put("a"), b.put("b")]);
   b.time.wallMs += DAY_MS;
   b.before(
-    (call) => call.kind === "commit",
+    (call) => call.kind === "commit" && call.batch.remove.includes(objectKey(b.bucket.id, "b")),
     () => b.put("b", "new"),
   );
   await b.sweep();
