@@ -64,7 +64,7 @@ it("a segment is no block device", async () => {
   await expect(openVolume({ mds: bed.mds, volumeId: id, node: "n" })).rejects.toThrow("Immutable");
 });
 
-it("appends, reads and a seal go on without a target, whose stale copy is never returned", async () => {
+it("work goes on without a target, and its stale copy is never returned", async () => {
   await Promise.all(opened.splice(0).map((segments) => segments.close()));
   const [mine, other, name] = [await open(), await open(), newName()];
   const writer = await mine.create(name, 4 * MIB);

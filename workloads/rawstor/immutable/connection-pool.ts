@@ -17,8 +17,8 @@ interface Entry<T> {
 }
 
 /**
- * At most `connectionsMax` connections are open or being opened. One more retires the least recently
- * used connection, and waits until the calls on some retired connection have ended.
+ * At most `connectionsMax` connections are open or being opened. One more retires the least
+ * recently used one, and waits until the calls on some retired connection have ended.
  */
 export class ConnectionPool<T extends PooledConnection> {
   readonly #connectionsMax: number;

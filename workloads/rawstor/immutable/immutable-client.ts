@@ -1,4 +1,4 @@
-// The client of volumes of mode Immutable: it appends to new ones, seals them, and reads all of them
+// The client of volumes of mode Immutable: it appends to new ones, seals them, and reads them
 // (docs/design/immutable-volumes.md).
 import { randomUUID } from "node:crypto";
 

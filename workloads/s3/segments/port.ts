@@ -55,7 +55,7 @@ export interface SegmentWriter {
   roomFor(bytes: number): boolean;
   /**
    * Stores 1 to MAX_CHUNK_BYTES bytes, durably on every current copy. `chunk` must not change until
-   * the call has settled. Throws FULL, SEALED or UNAVAILABLE; the caller then takes another segment.
+   * the call has settled. Throws FULL, SEALED or UNAVAILABLE; take another segment then.
    */
   append(chunk: Uint8Array): Promise<ChunkPlace>;
   /** Waits for running appends and ends the writer; `seal` is still due. Idempotent. */
@@ -65,8 +65,8 @@ export interface SegmentWriter {
 /** The segments of one store. Every call is bounded in time and throws {@link SegmentError}. */
 export interface Segments {
   /**
-   * Creates a segment; `sizeBytes` is a multiple of 1 MiB. Throws EXISTS, NO_SPACE if the disks have
-   * no room for that size, or UNAVAILABLE. After NO_SPACE and UNAVAILABLE the segment may exist:
+   * Creates a segment; `sizeBytes` is a multiple of 1 MiB. Throws EXISTS, NO_SPACE if the disks
+   * lack room for it, or UNAVAILABLE. After NO_SPACE and UNAVAILABLE the segment may exist:
    * `remove` it, and never use the name again.
    */
   create(name: string, sizeBytes: number): Promise<SegmentWriter>;

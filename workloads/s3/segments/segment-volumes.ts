@@ -105,7 +105,7 @@ export class SegmentVolumes {
     await this.#send("PATCH", name, { metadata: { uid, labels: { [LABELS.sealed]: "true" } } });
   }
 
-  /** Begins the deletion of the volume and its data. The uid protects a later volume of that name. */
+  /** Begins the deletion of the volume and its data. The uid protects a later namesake. */
   async remove({ metadata: { name, uid } }: SegmentVolume): Promise<void> {
     await this.#send("PATCH", name, { metadata: { uid }, spec: { deletionPolicy: "Delete" } });
     await this.#send("DELETE", name, { preconditions: { uid } });
