@@ -52,7 +52,7 @@ export function timestampOf(timeMs: number): string {
   return new Date(timeMs).toISOString().replace(/[-:]|\.\d+/g, "");
 }
 
-/** Signs `lines` under the name of an algorithm: the last step for requests, chunks and trailers. */
+/** Signs `lines` under an algorithm: the last step for requests, chunks and trailers. */
 export function signLines(
   algorithm: string,
   lines: readonly string[],
