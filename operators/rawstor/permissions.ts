@@ -40,7 +40,7 @@ export const ownPermissions: readonly Rule[] = [
   },
 ];
 
-/** Further rules with --s3: in the operator's namespace, in that of the stores, and cluster-wide. */
+/** Further rules with --s3: in the operator's namespace, in the stores', and cluster-wide. */
 export const s3Permissions: Readonly<Record<"own" | "stores" | "cluster", readonly Rule[]>> = {
   own: [
     {

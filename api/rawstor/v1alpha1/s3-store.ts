@@ -68,7 +68,11 @@ export interface S3Store extends KubeResource<S3StoreSpec, S3StoreStatus> {
  *     default: "key",
  *     mend: "copy the objects into a new store",
  *   },
- *   {field: "index.storageClassName", default: "", mend: "claims cannot change their StorageClass"},
+ *   {
+ *     field: "index.storageClassName",
+ *     default: "",
+ *     mend: "claims cannot change their StorageClass",
+ *   },
  * ]
  * @growonly [{field: "index.size", default: "10Gi", mend: "claims only grow (default 10Gi)"}]
  */

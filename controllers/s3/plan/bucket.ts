@@ -35,7 +35,7 @@ export function planBucket({ bucket, recorded }: ObservedBucket): BucketPlan {
   const settings = settingsOf(bucket);
   const own = recorded.value;
   if (own !== undefined && own.settings.owner !== settings.owner) {
-    const message = `another namespace owns the bucket ${name} of S3Store ${store}; use another name`;
+    const message = `another namespace owns the bucket ${name} of ${store}; use another name`;
     // Held, not refused: the name becomes free without an edit when its owner deletes the bucket.
     const halt: Halt = { kind: "held", reason: REASONS.NameConflict, message };
     return { halt, own: undefined, calls: [] };

@@ -1,4 +1,4 @@
-// The three controllers on an API server in memory, with a kubelet and an index that are played here.
+// The three controllers on an API server in memory, with a simulated kubelet and index.
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
