@@ -80,7 +80,7 @@ async function releaseFiles(
 
 /** Images that manifests name, and those that the operators run beside their own. */
 function imagesOf(manifests: string, { registry, version }: { registry: string; version: string }) {
-  const run = ["odgm", "ost", "runner"].map((name) => `${registry}/${name}:${version}`);
+  const run = ["odgm", "ost", "runner", "s3"].map((name) => `${registry}/${name}:${version}`);
   return [...new Set([...imagesIn(manifests), ...run])].sort();
 }
 

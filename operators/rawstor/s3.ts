@@ -34,5 +34,5 @@ async function imageOf({ manager, options }: OperatorParts<OperatorOptions>): Pr
   const { s3Image, pod } = options;
   if (s3Image !== undefined) return s3Image;
   assert(pod !== undefined, "options name an image or a pod");
-  return requireImageBeside(await readOwnImage(manager.client, pod), "s3-gateway", "--s3-image");
+  return requireImageBeside(await readOwnImage(manager.client, pod), "s3", "--s3-image");
 }

@@ -294,6 +294,7 @@ const IMAGES = [
   "mds",
   "ost",
   "csi-driver",
+  "s3",
 ] as const;
 
 function podValues({ spec }: Workload): Readonly<Record<string, Value>> {

@@ -27,7 +27,7 @@ const FLAGS: Readonly<Record<string, readonly (readonly [flag: string, value: st
   "rawstor-operator": [
     ...BOTH_OPERATORS,
     ["ost-image", "$.Values.image.references.ost"],
-    ["s3-image", 'index $.Values.image.references "s3-gateway"'],
+    ["s3-image", "$.Values.image.references.s3"],
     [
       "force-delete-pods",
       'ternary "false" "" (eq (toString $.Values.rawstor.forceDeletePods) "false")',
