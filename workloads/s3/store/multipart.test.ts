@@ -89,6 +89,8 @@ it("repeats a Complete while its object exists", async () => {
   const [first, twin] = await Promise.all([complete(), complete()]);
   expect([codeOf(first), twin, await complete()]).toEqual(["ok", first, first]);
   expect(codeOf(await objects.complete(bucket, upload, requestFor(1)))).toBe("NoSuchUpload");
+  const stale = { ...request, parts: request.parts.map(({ number }) => ({ number, etag: "old" })) };
+  expect(codeOf(await objects.complete(bucket, upload, stale))).toBe("NoSuchUpload");
   await gateway.objects.delete(bucket, "a");
   expect(codeOf(await complete())).toBe("NoSuchUpload");
 });

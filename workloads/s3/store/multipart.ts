@@ -161,8 +161,9 @@ export async function completeUpload(
     if (!isRefusal(decision)) return decision;
     // An earlier or concurrent attempt of the same client may have made the object.
     const object = await readObject(context, bucket, ref.key);
-    const isMade = object !== undefined && isMadeBy(object, ref.uploadId, request.parts);
-    return isMade ? { result: infoOf(ref.key, object) } : decision;
+    if (object === undefined || !isMadeBy(object, ref.uploadId, request.parts)) return decision;
+    const isSame = !isRefusal(await checkParts(context, ref.uploadId, request.parts));
+    return isSame ? { result: infoOf(ref.key, object) } : decision;
   });
   if (!isRefusal(result)) writing.quotas.freed(bucket);
   return result;
