@@ -29,6 +29,7 @@ export const STORED_FORMATS: readonly string[] = [
   ...inFolder("workloads/odgm", "member/grid-classes", "member/fixed-member", "meta/fixed-layout"),
   "workloads/odgm/meta/stored-trace.ts",
   ...inFolder("workloads/s3/index", "local-index", "odgm-messages"),
+  "workloads/s3/sweeper/records.ts",
   "api/workload/files.ts",
   ...inFolder("workloads", "core/grid/entries/files", "odgm/files/unused-blobs"),
   "controllers/class-runtime/plan/goals/raised.ts",
