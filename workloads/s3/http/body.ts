@@ -10,6 +10,7 @@ import { signingHashes } from "#workloads/platform/hash/signing.ts";
 import type { Body, Digests } from "../store/object-store.ts";
 import type { Call } from "./call.ts";
 import { accepted, S3Error } from "./call.ts";
+import { documentBytes } from "./memory.ts";
 
 /** A request document. It fits 10,000 parts with their checksums. */
 export const DOCUMENT_BYTES_MAX = 4 * 2 ** 20;
@@ -20,6 +21,13 @@ const DOCUMENT_DEPTH_MAX = 8;
 /** What the request's headers promise about its body. */
 export function payloadOf({ head, claim }: Call): Payload {
   return accepted(parsePayload(head.headers, claim.payloadHash));
+}
+
+/** As {@link payloadOf}. HTTP takes a request without a length as empty, which must not be stored. */
+export function storedPayloadOf(call: Call): Payload {
+  const { headers } = call.head;
+  if (headers.has("content-length") || headers.has("transfer-encoding")) return payloadOf(call);
+  throw new S3Error("MissingContentLength", "The header Content-Length is required.");
 }
 
 /** `source` with its MD5 as entity tag and its checksum. `verify` runs after the last piece. */
@@ -114,15 +122,18 @@ export async function readDocument(call: Call, payload: Payload): Promise<XmlNod
     if (bytes <= DOCUMENT_BYTES_MAX) return;
     throw new S3Error("MaxMessageLengthExceeded", `XML may have ${DOCUMENT_BYTES_MAX} bytes.`);
   };
-  checkSize(payload.bytes ?? 0);
-  const pieces: Uint8Array[] = [];
+  const capacity = payload.bytes ?? DOCUMENT_BYTES_MAX;
+  checkSize(capacity);
+  await call.reserve(documentBytes(capacity));
+  // One buffer, because a list of tiny pieces would take far more memory than their bytes.
+  const buffer = Buffer.allocUnsafe(capacity);
   let bytes = 0;
   for await (const piece of requestBody(call, payload).bytes) {
+    checkSize(bytes + piece.length);
+    buffer.set(piece, bytes);
     bytes += piece.length;
-    checkSize(bytes);
-    pieces.push(piece);
   }
-  return parseDocument(utf8Decode(Buffer.concat(pieces)));
+  return parseDocument(utf8Decode(buffer.subarray(0, bytes)));
 }
 
 function parseDocument(text: string | undefined): XmlNode {

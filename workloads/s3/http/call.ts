@@ -34,6 +34,8 @@ export interface Call {
   readonly client: Client;
   readonly store: ObjectStore;
   readonly startDigest: StartDigest;
+  /** Waits for so much memory, which the request then holds to its end. Throws SlowDown. */
+  readonly reserve: (bytes: number) => Promise<void>;
 }
 
 /** A response. A text is an XML document. */

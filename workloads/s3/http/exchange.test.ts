@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
+import { buffer } from "node:stream/consumers";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
@@ -60,6 +61,27 @@ describe("an exchange", () => {
     put.flushHeaders();
     await expect((await next).receive().next()).rejects.toMatchObject({ code: "RequestTimeout" });
     await closed;
+  });
+
+  it("gives up on a client that sends a trickle", async () => {
+    const { url, next } = await serving(100);
+    const put = request(url, { method: "PUT", headers: { "content-length": 2 ** 20 } });
+    const trickle = setInterval(() => put.write("x"), 10);
+    const closed = once(put, "error").finally(() => clearInterval(trickle));
+    const body = buffer((await next).receive());
+    await expect(body).rejects.toMatchObject({ code: "RequestTimeout" });
+    await closed;
+  });
+
+  it("does not keep a document for a client that takes nothing", async () => {
+    const { url, next } = await serving(20);
+    const get = request(url, (response) => response.pause());
+    // The gateway's reset is the expected end of this request.
+    get.on("error", () => get.destroy()).end();
+    const exchange = await next;
+    await exchange.send({ status: 200, body: " ".repeat(2 ** 26) });
+    expect(exchange.isGone()).toBe(true);
+    get.destroy();
   });
 
   it("stops reading for a client that takes nothing", async () => {

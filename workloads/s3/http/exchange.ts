@@ -10,13 +10,18 @@ import { S3Error } from "./call.ts";
 
 /** Waits of an exchange, in milliseconds. */
 export interface Patience {
-  /** A client that sends or takes no byte for so long loses its connection. */
+  /** A client loses its connection unless it sends 16 KiB, or takes one piece, in this time. */
   readonly idleMs: number;
   /** How long the rest of a refused body is discarded, so that the client can read the answer. */
   readonly drainMs: number;
   /** After each such time, a slow copy sends a space, so that its client keeps waiting. */
   readonly keepAliveMs: number;
 }
+
+/** What a client must send within `idleMs`, so that a trickle cannot hold a request for ever. */
+const PROGRESS_BYTES = 16 * 1024;
+/** No error is this large, so only a signed request can outlast the writing of its answer. */
+const AWAITED_ANSWER_BYTES = 128 * 1024;
 
 /** The HTTP side of one request. */
 export class Exchange implements Client {
@@ -60,21 +65,29 @@ export class Exchange implements Client {
   async *receive(): AsyncGenerator<Uint8Array> {
     const request = this.#request;
     if (/100-continue/i.test(request.headers.expect ?? "")) this.#response.writeContinue();
-    // Time that the store takes between two reads does not count against the client.
-    let isWaiting = true;
     let isIdle = false;
-    const timer = setTimeout(() => {
-      isIdle = isWaiting;
-      if (isIdle) request.destroy();
-    }, this.#patience.idleMs).unref();
+    const giveUp = (): void => {
+      isIdle = true;
+      request.destroy();
+    };
+    // Time that the store takes between two reads does not count against the client.
+    const { idleMs } = this.#patience;
+    let progress = { bytes: 0, leftMs: idleMs };
+    let sinceMs = performance.now();
+    let timer = setTimeout(giveUp, idleMs).unref();
     try {
       const pieces: AsyncIterable<Buffer> = request.iterator({ destroyOnReturn: false });
       for await (const piece of pieces) {
+        clearTimeout(timer);
         this.receivedBytes += piece.length;
-        isWaiting = false;
+        progress.bytes += piece.length;
+        progress.leftMs -= performance.now() - sinceMs;
+        if (progress.bytes >= PROGRESS_BYTES) progress = { bytes: 0, leftMs: idleMs };
         yield piece;
-        isWaiting = true;
-        timer.refresh();
+        // A timer would never fire between pieces that follow each other at once.
+        if (progress.leftMs <= 0) giveUp();
+        sinceMs = performance.now();
+        timer = setTimeout(giveUp, Math.max(1, Math.ceil(progress.leftMs))).unref();
       }
     } catch (cause: unknown) {
       throw new S3Error(isIdle ? "RequestTimeout" : "IncompleteBody", "The body broke off.", cause);
@@ -112,6 +125,10 @@ export class Exchange implements Client {
       this.#response.end(bytes);
     }
     this.#discardRest();
+    if (this.#response.writableLength === 0 || this.isGone()) return;
+    // The request stays in progress while the gateway holds much of its answer.
+    const taken = this.#taken("finish");
+    if (this.sentBytes > AWAITED_ANSWER_BYTES) await taken;
   }
 
   #writeHead({ status, headers, body }: Answer, bytes: number | undefined): void {
@@ -130,7 +147,7 @@ export class Exchange implements Client {
         if (this.isGone()) return;
         if (!response.headersSent) this.#writeHead(answer, answer.bytes);
         this.sentBytes += piece.length;
-        if (!response.write(piece)) await this.#drained();
+        if (!response.write(piece)) await this.#taken("drain");
       }
       if (!this.isGone()) response.end();
     } catch (cause: unknown) {
@@ -140,19 +157,20 @@ export class Exchange implements Client {
     }
   }
 
-  #drained(): Promise<void> {
+  /** Closes the connection unless the client takes what has been written within `idleMs`. */
+  #taken(event: "drain" | "finish"): Promise<void> {
     const response = this.#response;
     return new Promise((resolve) => {
       const done = (): void => {
         clearTimeout(timer);
-        response.off("drain", done).off("close", done);
+        response.off(event, done).off("close", done);
         resolve();
       };
       const timer = setTimeout(() => {
         this.#request.socket.destroy();
         done();
-      }, this.#patience.idleMs);
-      response.on("drain", done).on("close", done);
+      }, this.#patience.idleMs).unref();
+      response.on(event, done).on("close", done);
     });
   }
 

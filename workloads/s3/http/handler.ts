@@ -1,4 +1,4 @@
-// The way of an S3 request: address, CORS, signature, route, headers, operation. Everything that
+// The way of an S3 request: address, signature, CORS, route, headers, operation. Everything that
 // can be refused is refused before the body is read, and every request ends in one report.
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage, RequestListener, Server } from "node:http";
@@ -18,6 +18,7 @@ import type {
 import {
   checkHeaders,
   corsHeadersOf,
+  isRefusal,
   parseAddress,
   parseClaim,
   parseOperation,
@@ -34,13 +35,17 @@ import { signingHashes } from "#workloads/platform/hash/signing.ts";
 
 import type { ObjectStore } from "../store/object-store.ts";
 import { StoreError } from "../store/object-store.ts";
+import type { Release } from "./budget.ts";
+import { Budget } from "./budget.ts";
 import type { Answer, Call } from "./call.ts";
 import { accepted, S3Error } from "./call.ts";
 import type { StartDigest } from "./digests.ts";
 import { loadDigests } from "./digests.ts";
 import type { Patience } from "./exchange.ts";
 import { Exchange } from "./exchange.ts";
+import { defaultMemoryBytes, UNRESERVED_BYTES_MAX } from "./memory.ts";
 import { runOperation } from "./operations.ts";
+import { UnsignedLookups } from "./unsigned-lookups.ts";
 
 /** One finished request, for metrics. */
 export interface S3RequestReport {
@@ -58,29 +63,38 @@ export interface S3RequestReport {
 export interface S3Limits extends Patience {
   /** Requests in progress; further ones answer SlowDown. */
   readonly requestsMax: number;
+  /** What the bytes of all requests may take together. */
+  readonly memoryBytes: number;
+  /** How long a request waits for its part of that memory, before it answers SlowDown. */
+  readonly memoryWaitMs: number;
+  /** Reads of unknown buckets and keys for requests without a valid signature. */
+  readonly unsignedLookupsPerSecond: number;
 }
 
 /** What the front needs. */
 export interface S3HandlerOptions {
   readonly store: ObjectStore;
-  /** The secret of a key that the store knows. It must not change while the handler lives. */
+  /** The secret for any id, also one that the store does not know. It must not change while the handler lives. */
   readonly secretOf: (accessKeyId: string) => string;
   readonly log: Logger;
   /** In lower case. A request to BUCKET.DOMAIN is virtual-hosted. */
   readonly domains?: readonly string[] | undefined;
   readonly onRequest?: ((report: S3RequestReport) => void) | undefined;
-  readonly clock?: Clock;
+  readonly clock?: Clock | undefined;
   readonly limits?: Partial<S3Limits>;
 }
 
-const LIMITS: S3Limits = {
+const LIMITS: Omit<S3Limits, "memoryBytes"> = {
   requestsMax: 1024,
+  memoryWaitMs: 30_000,
+  unsignedLookupsPerSecond: 50,
   idleMs: 60_000,
   drainMs: 10_000,
   keepAliveMs: 10_000,
 };
 /** Longer than clients and load balancers keep an idle connection, so that they close it first. */
 const CONNECTION_IDLE_MS = 120_000;
+const CONNECTIONS_MAX = 10_000;
 const VARY = "Origin, Access-Control-Request-Headers, Access-Control-Request-Method";
 
 interface Front extends S3HandlerOptions {
@@ -91,17 +105,36 @@ interface Front extends S3HandlerOptions {
   readonly signingKeys: LRUCache<string, Uint8Array>;
   /** Requests in progress; `serve` raises and lowers it. */
   requests: number;
+  /** The signed ones among them, by key. */
+  readonly signedRequests: Budget;
+  readonly memory: Budget;
+  readonly unsigned: UnsignedLookups;
 }
+
+/** What `answerOf` tells `serve`, also if it throws. */
+interface Progress {
+  operation: S3RequestReport["operation"];
+  /** What the request holds until its answer has been sent. */
+  readonly held: Release[];
+}
+
+/** Who has signed a request. A refusal names the key if only the signature is wrong. */
+type Signature = Pick<Call, "claim" | "signer"> | (Refusal & { readonly accessKeyId?: string });
 
 /** The S3 API. Give it to a server with {@link attachS3Handler}. */
 export async function createS3Handler(options: S3HandlerOptions): Promise<RequestListener> {
+  const { store, clock = systemClock } = options;
+  const limits = { ...LIMITS, memoryBytes: defaultMemoryBytes(), ...options.limits };
   const front: Front = {
     ...options,
-    clock: options.clock ?? systemClock,
-    limits: { ...LIMITS, ...options.limits },
+    clock,
+    limits,
     startDigest: await loadDigests(),
     signingKeys: new LRUCache({ max: 1024 }),
     requests: 0,
+    signedRequests: new Budget(limits.requestsMax),
+    memory: new Budget(limits.memoryBytes),
+    unsigned: new UnsignedLookups(store, clock, limits.unsignedLookupsPerSecond),
   };
   return (request, response) => {
     serve(front, request, new Exchange(request, response, front.limits)).catch((cause: unknown) => {
@@ -117,6 +150,9 @@ export async function createS3Handler(options: S3HandlerOptions): Promise<Reques
  */
 export function attachS3Handler(server: Server | TlsServer, handler: RequestListener): void {
   server.requestTimeout = 0;
+  // The parser obeys headers past this count, but hides them. Their size stays limited.
+  server.maxHeadersCount = 0;
+  server.maxConnections = CONNECTIONS_MAX;
   server.keepAliveTimeout = CONNECTION_IDLE_MS;
   for (const event of ["request", "checkContinue", "checkExpectation"]) server.on(event, handler);
 }
@@ -125,12 +161,12 @@ async function serve(front: Front, request: IncomingMessage, exchange: Exchange)
   const startMs = front.clock.monotonicMs();
   const requestId = randomUUID();
   exchange.addHeaders({ "x-amz-request-id": requestId });
-  let operation: S3RequestReport["operation"] = "Unknown";
+  const progress: Progress = { operation: "Unknown", held: [] };
   let status: number;
   let code: S3ErrorCode | undefined;
   front.requests += 1;
   try {
-    const answer = await answerOf(front, request, exchange, (routed) => (operation = routed));
+    const answer = await answerOf(front, request, exchange, progress);
     await exchange.send(answer);
     status = answer.status;
   } catch (cause: unknown) {
@@ -140,13 +176,15 @@ async function serve(front: Front, request: IncomingMessage, exchange: Exchange)
     if (!(cause instanceof S3Error)) {
       // The query is left out, because a presigned one is a credential.
       const path = request.url?.split("?", 1)[0];
-      const fields = { requestId, operation, path, error: errorReasons(cause) };
+      const fields = { requestId, operation: progress.operation, path, error: errorReasons(cause) };
       front.log[status === 500 ? "error" : "warn"]("S3 request failed", fields);
     }
     await exchange.send({ status, body: renderError(refusal, requestId) });
   } finally {
     front.requests -= 1;
+    for (const release of progress.held) release();
   }
+  const { operation } = progress;
   const { receivedBytes, sentBytes } = exchange;
   const seconds = (front.clock.monotonicMs() - startMs) / 1000;
   front.onRequest?.({ operation, status, code, seconds, receivedBytes, sentBytes });
@@ -156,7 +194,7 @@ async function answerOf(
   front: Front,
   { method = "", url = "" }: IncomingMessage,
   exchange: Exchange,
-  onRouted: (operation: S3RequestReport["operation"]) => void,
+  progress: Progress,
 ): Promise<Answer> {
   const { requestsMax } = front.limits;
   if (front.requests > requestsMax) {
@@ -164,57 +202,85 @@ async function answerOf(
   }
   const sent: RequestHead = { ...accepted(parseTarget(url)), method, headers: exchange.headers() };
   const address = accepted(parseAddress(sent, front.domains ?? []));
-  const cors = await corsOf(front, sent, address);
+  const signature = signatureOf(front, sent);
+  const cors = await corsOf(isRefusal(signature) ? front.unsigned : front.store, sent, address);
   exchange.addHeaders({ vary: VARY, ...cors });
   if (method === "OPTIONS") {
-    onRouted("Preflight");
+    progress.operation = "Preflight";
     if (cors !== undefined) return { status: 200 };
     throw new S3Error("AccessDenied", "No CORS rule of the S3Bucket admits this request.");
   }
-  const caller = await authenticate(front, sent);
+  const caller = await admit(front, signature, progress);
   const head = accepted(withQueryHeaders(sent));
   const operation = accepted(parseOperation(head, address));
-  onRouted(operation);
+  progress.operation = operation;
   accepted(checkHeaders(head, operation));
   if (operation === "CopyObject" || operation === "UploadPartCopy") exchange.keepAlive();
   const { store, startDigest } = front;
-  return runOperation(operation, {
-    ...caller,
-    head,
-    address,
-    client: exchange,
-    store,
-    startDigest,
-  });
+  const call = { ...caller, head, address, client: exchange, store, startDigest };
+  const answer = await runOperation(operation, call);
+  front.unsigned.learn(address.bucket);
+  return answer;
 }
 
-/** It comes before the signature, so that a page can also read why its request was refused. */
+/** Also a refused request gets these headers, so that a page can read the reason. */
 async function corsOf(
-  { store }: Front,
+  buckets: Pick<ObjectStore, "getBucket">,
   { method, headers }: RequestHead,
   address: Address,
 ): Promise<Readonly<Record<string, string>> | undefined> {
   if (!headers.has("origin") || address.bucket === "") return undefined;
-  const bucket = await store.getBucket(address.bucket);
+  const bucket = await buckets.getBucket(address.bucket);
   return corsHeadersOf(bucket?.settings.cors ?? [], method, headers);
 }
 
-async function authenticate(
-  front: Front,
-  head: RequestHead,
-): Promise<Pick<Call, "claim" | "signer" | "accessKey">> {
-  const claim = accepted(parseClaim(head, front.clock.nowMs()));
+/** It reads nothing from the index, because a secret is derived from the key's id. */
+function signatureOf(front: Front, head: RequestHead): Signature {
+  const claim = parseClaim(head, front.clock.nowMs());
+  if (isRefusal(claim)) return claim;
   const { accessKeyId, scope, timestamp } = claim;
-  const accessKey = await front.store.getKey(accessKeyId);
-  if (accessKey === undefined) {
-    throw new S3Error("InvalidAccessKeyId", `The access key ${accessKeyId} does not exist.`);
-  }
   const name = `${accessKeyId}/${scope}`;
   const key =
     front.signingKeys.get(name) ?? signingKeyOf(front.secretOf(accessKeyId), scope, signingHashes);
-  accepted(verifyClaim(head, claim, key, signingHashes));
+  const refusal = verifyClaim(head, claim, key, signingHashes);
+  if (refusal !== undefined) return { ...refusal, accessKeyId };
   front.signingKeys.set(name, key);
-  return { claim, signer: { key, timestamp, scope }, accessKey };
+  return { claim, signer: { key, timestamp, scope } };
+}
+
+/** Throws unless the key has signed, still exists, and is within its share of the requests. */
+async function admit(
+  front: Front,
+  signature: Signature,
+  { held }: Progress,
+): Promise<Pick<Call, "claim" | "signer" | "accessKey" | "reserve">> {
+  if (isRefusal(signature)) {
+    const { accessKeyId: id, refused, message } = signature;
+    if (id !== undefined && (await front.unsigned.isUnknownKey(id))) throw unknownKey(id);
+    throw new S3Error(refused, message);
+  }
+  const { accessKeyId } = signature.claim;
+  const hold = (release: Release | undefined, limit: string): void => {
+    if (release === undefined) throw new S3Error("SlowDown", `${limit} Send fewer at a time.`);
+    held.push(release);
+  };
+  const { signedRequests, memory, limits } = front;
+  hold(
+    signedRequests.takeNow(accessKeyId, 1),
+    `A gateway serves at most ${signedRequests.share} requests of one key.`,
+  );
+  const accessKey = await front.store.getKey(accessKeyId);
+  if (accessKey === undefined) throw unknownKey(accessKeyId);
+  const reserve = async (bytes: number): Promise<void> => {
+    if (bytes <= UNRESERVED_BYTES_MAX) return;
+    const release = await memory.take(accessKeyId, bytes, limits.memoryWaitMs);
+    hold(release, "The gateway has no memory for another large request.");
+  };
+  return { ...signature, accessKey, reserve };
+}
+
+function unknownKey(accessKeyId: string): S3Error {
+  return new S3Error("InvalidAccessKeyId", `The access key ${accessKeyId} does not exist.`);
 }
 
 /** The store's own messages name addresses and volumes, so they go only to the log. */

@@ -17,10 +17,11 @@ import {
 } from "#workloads/core/s3/protocol/index.ts";
 
 import type { Bucket, Digests, PartInfo, UploadInfo, UploadRef } from "../store/object-store.ts";
-import { badChecksum, payloadOf, readDocument, requestBody } from "./body.ts";
+import { badChecksum, payloadOf, readDocument, requestBody, storedPayloadOf } from "./body.ts";
 import type { Answer, Call } from "./call.ts";
 import { accepted, documentAnswer, documentTime, S3Error } from "./call.ts";
 import { algorithmOf, checksumHeaders, digestFields } from "./digests.ts";
+import { writingBytes } from "./memory.ts";
 import { copiedBody, openSource, writeConditionsOf } from "./writes.ts";
 
 /** The upload that the request names. */
@@ -56,12 +57,13 @@ export async function createUpload(call: Call, bucket: Bucket): Promise<Answer> 
 /** UploadPart. The upload's checksum is computed even if the client does not state it. */
 export async function uploadPart(call: Call, bucket: Bucket): Promise<Answer> {
   const number = accepted(parsePartNumber(call.head.query.get("partNumber")));
-  const payload = payloadOf(call);
+  const payload = storedPayloadOf(call);
   const upload = await openUpload(call, bucket);
   const algorithm = algorithmOf(upload.checksum) ?? payload.algorithm;
   if ((payload.algorithm ?? algorithm) !== algorithm) {
     throw new S3Error("InvalidRequest", `The parts of this upload need ${algorithm} checksums.`);
   }
+  await call.reserve(writingBytes(payload.bytes));
   const body = requestBody(call, { ...payload, algorithm });
   const part = accepted(await call.store.putPart(bucket, upload, number, body));
   return { status: 200, headers: { etag: `"${part.etag}"`, ...checksumHeaders(part.checksum) } };

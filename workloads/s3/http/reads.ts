@@ -11,6 +11,7 @@ import type { Bucket, OpenObject } from "../store/object-store.ts";
 import type { Answer, Call } from "./call.ts";
 import { accepted, S3Error } from "./call.ts";
 import { checksumHeaders } from "./digests.ts";
+import { readingBytes } from "./memory.ts";
 
 /** The current version. Throws NoSuchKey. */
 export async function openObject(call: Call, bucket: Bucket, key: string): Promise<OpenObject> {
@@ -55,6 +56,7 @@ export async function getObject(call: Call, bucket: Bucket): Promise<Answer> {
   if (wantsChecksum && range === undefined) Object.assign(headers, checksumHeaders(info.checksum));
   const answer = { status: isPartial ? 206 : 200, headers, bytes: end - start };
   if (head.method === "HEAD" || start === end) return answer;
+  await call.reserve(readingBytes(end - start, info.sizeBytes));
   return { ...answer, body: object.read(start, end) };
 }
 

@@ -14,10 +14,11 @@ import {
 
 import type { Body, Bucket, OpenObject, WriteConditions } from "../store/object-store.ts";
 import { grantedBucket } from "./access.ts";
-import { digestedBody, payloadOf, readDocument, requestBody } from "./body.ts";
+import { digestedBody, payloadOf, readDocument, requestBody, storedPayloadOf } from "./body.ts";
 import type { Answer, Call } from "./call.ts";
 import { accepted, documentAnswer, documentTime, S3Error } from "./call.ts";
 import { algorithmOf, checksumHeaders, digestFields } from "./digests.ts";
+import { copyingBytes, writingBytes } from "./memory.ts";
 import { openObject } from "./reads.ts";
 
 /** If-Match and If-None-Match of a write, each with one entity tag or `*`. */
@@ -35,7 +36,9 @@ export function writeConditionsOf({ head }: Call): WriteConditions {
 export async function putObject(call: Call, bucket: Bucket): Promise<Answer> {
   const headers = accepted(parseStoredHeaders(call.head.headers));
   const options = { headers, conditions: writeConditionsOf(call) };
-  const body = requestBody(call, payloadOf(call));
+  const payload = storedPayloadOf(call);
+  await call.reserve(writingBytes(payload.bytes));
+  const body = requestBody(call, payload);
   const info = accepted(await call.store.put(bucket, call.address.key, body, options));
   return { status: 200, headers: { etag: `"${info.etag}"`, ...checksumHeaders(info.checksum) } };
 }
@@ -60,6 +63,7 @@ export function copiedBody(
   algorithm: ChecksumAlgorithm | undefined,
 ): Body {
   async function* pieces(): AsyncGenerator<Uint8Array> {
+    await call.reserve(copyingBytes(end - start, object.info.sizeBytes));
     for await (const piece of object.read(start, end)) {
       if (call.client.isGone()) throw new S3Error("IncompleteBody", "The client has left.");
       yield piece;

@@ -1,5 +1,6 @@
 // The two request documents of S3 that the gateway reads: the keys of DeleteObjects and the parts
 // of CompleteMultipartUpload.
+import { checkKeyLength } from "./address.ts";
 import type { StatedChecksum } from "./checksum.ts";
 import { CHECKSUM_ALGORITHMS } from "./checksum.ts";
 import { unquoted } from "./conditions.ts";
@@ -53,8 +54,10 @@ export function parseDeleteDocument(root: XmlNode): DeleteDocument | Refusal {
     const keys = node.children.filter(({ name }) => name === "Key");
     const key = keys.length === 1 && keys[0]?.children.length === 0 ? keys[0].text : "";
     if (key === "") return refuse("MalformedXML", "Each Object must have one Key, as text.");
-    const etag = textOf(node, "ETag");
-    objects.push({ key, versionId: textOf(node, "VersionId"), etag: etag && unquoted(etag) });
+    const [etag, versionId] = [textOf(node, "ETag"), textOf(node, "VersionId")];
+    const tooLong = checkKeyLength(key, "A Key") ?? checkKeyLength(versionId ?? "", "A VersionId");
+    if (tooLong !== undefined) return tooLong;
+    objects.push({ key, versionId, etag: etag && unquoted(etag) });
   }
   return { quiet: textOf(root, "Quiet")?.toLowerCase() === "true", objects };
 }

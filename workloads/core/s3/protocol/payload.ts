@@ -46,6 +46,13 @@ export function parsePayload(headers: HeaderMap, payloadHash: string): Payload |
   }
   const bytes = parseSize(headers, framing);
   if (isRefusal(bytes)) return bytes;
+  // Such a body is aws-chunked, and its framing would be stored as data.
+  if (Number(headers.get("x-amz-decoded-content-length") ?? bytes ?? 0) !== (bytes ?? 0)) {
+    return refuse(
+      "InvalidRequest",
+      "An aws-chunked body requires an x-amz-content-sha256 that begins with STREAMING-.",
+    );
+  }
   const md5 = headers.get("content-md5");
   if (md5 !== undefined && !/^[A-Za-z0-9+/]{22}==$/.test(md5)) {
     return refuse("InvalidDigest", "Content-MD5 must be 16 bytes in base64.");
