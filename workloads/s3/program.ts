@@ -5,6 +5,8 @@ import type { RequestListener } from "node:http";
 import { createServer } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 
+import { collectDefaultMetrics } from "prom-client";
+
 import type { Logger } from "#api/base/index.ts";
 import { ANY_HOST } from "#api/base/index.ts";
 import type { S3GatewayConfig } from "#api/workload/s3.ts";
@@ -48,7 +50,8 @@ export async function startGateway(
   const segments = await openVolumeSegments({ ...config.segments, store: name, node, kube, log });
   const running = runStore({ name, index, segments, log, reclaimDelayMs });
   const { store } = running;
-  const { registry, onRequest } = createMetrics(running.sweeper);
+  const { registry, onRequest } = createMetrics(name, running);
+  collectDefaultMetrics({ register: registry });
   const handler = await createS3Handler({
     store: store.objects,
     secretOf,

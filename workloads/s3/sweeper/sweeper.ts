@@ -10,6 +10,8 @@ import { sweep, type Swept } from "./sweep.ts";
 /** What this process has done as the sweeper, for metrics. */
 export interface SweeperStats {
   readonly isElected: boolean;
+  /** A gateway has found no room for a segment. Only the elected sweeper knows that. */
+  readonly isShort: boolean;
   readonly sweeps: number;
   readonly failedSweeps: number;
   readonly movedChunks: number;
@@ -62,7 +64,9 @@ class Loops implements Sweeper {
 
   stats(): SweeperStats {
     const { sweeps, failedSweeps, movedChunks } = this.#stats;
-    return { isElected: this.#elected?.term.hasEnded === false, sweeps, failedSweeps, movedChunks };
+    const isElected = this.#elected?.term.hasEnded === false;
+    const isShort = isElected && this.#elected?.watch.isShort === true;
+    return { isElected, isShort, sweeps, failedSweeps, movedChunks };
   }
 
   async close(): Promise<void> {
