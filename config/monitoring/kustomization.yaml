@@ -13,6 +13,7 @@ configMapGenerator:
     files:
       - dashboards/class.json
       - dashboards/operators.json
+      - dashboards/s3-store.json
       - dashboards/storage-target.json
     options:
       disableNameSuffixHash: true

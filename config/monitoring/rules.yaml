@@ -119,9 +119,10 @@ spec:
             summary: "{{ $labels.kind }} {{ $labels.namespace }}/{{ $labels.name }} is not Ready"
             description: "Its condition Ready has not been True for 15 minutes; its message says why."
             runbook_url: docs/runbooks/not-ready.md
+        # An S3Store stands for its segments, of which it can have thousands.
         - alert: OaasRedundancyDegraded
           expr: |
-            max by (kind, namespace, name) (oaas_condition{type="FullyReplicated"} or rawstor_condition{type="Redundant"}) == 0
+            max by (kind, namespace, name) (oaas_condition{type="FullyReplicated"} or rawstor_condition{type="Redundant",namespace!="rawstor-s3"}) == 0
           for: 15m
           labels:
             severity: warning
@@ -259,3 +260,84 @@ spec:
             summary: "no operator is at work"
             description: "What runs goes on; no change of a custom resource is carried out."
             runbook_url: docs/runbooks/operator-away.md
+
+    - name: rawstor-s3
+      rules:
+        - alert: RawstorS3Down
+          expr: |
+            max by (store) (label_replace(rawstor_condition{kind="S3Store",type="DataReady"}, "store", "$1", "name", "(.*)")) == 0
+            or max by (store) (rawstor_s3_index_up) == 0
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: "S3Store {{ $labels.store }} serves no requests"
+            description: "It has no gateway, or its index is empty or does not answer."
+            runbook_url: docs/runbooks/s3-store.md
+        - alert: RawstorS3RequestsFail
+          expr: |
+            sum by (store) (rate(rawstor_s3_requests_total{status=~"500|503"}[10m]))
+            / sum by (store) (rate(rawstor_s3_requests_total[10m])) > 0.01
+            and sum by (store) (increase(rawstor_s3_requests_total{status=~"500|503"}[10m])) > 5
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "requests to S3Store {{ $labels.store }} fail"
+            description: "{{ $value | humanizePercentage }} of its requests were answered with 500 or 503 within ten minutes."
+            runbook_url: docs/runbooks/s3-store.md
+        - alert: RawstorS3SpaceShort
+          expr: |
+            max by (store) (rawstor_s3_space_short) == 1
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: "the disks have no room for new segments of S3Store {{ $labels.store }}"
+            description: "Uploads will be answered with 507 when the open segments are full."
+            runbook_url: docs/runbooks/s3-store.md
+        - alert: RawstorS3NotWritable
+          expr: |
+            min by (store) (rawstor_s3_writable) == 0
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: "uploads to S3Store {{ $labels.store }} fail"
+            description: "A gateway has no segment to write to and cannot create one; reads and deletes go on."
+            runbook_url: docs/runbooks/s3-store.md
+        - alert: RawstorS3SweeperStalled
+          expr: |
+            time() - max by (store) (rawstor_s3_last_scan_timestamp_seconds) > 3 * 3600
+            or (
+              sum by (store) (increase(rawstor_s3_sweeps_failed_total[3h])) > 1
+              unless sum by (store) (increase(rawstor_s3_sweeps_total[3h])) > 0
+            )
+          for: 1h
+          labels:
+            severity: warning
+          annotations:
+            summary: "the sweeper of S3Store {{ $labels.store }} completes no sweep"
+            description: "Deleted space does not return, objects do not expire, and usage is out of date."
+            runbook_url: docs/runbooks/s3-store.md
+        - alert: RawstorS3IndexBackupMissing
+          expr: |
+            max by (store) (label_replace(rawstor_condition{kind="S3Store",type="BackedUp"}, "store", "$1", "name", "(.*)")) == 0
+            or time() - max by (store) (rawstor_s3_index_backup_timestamp_seconds) > 86400
+          for: 2h
+          labels:
+            severity: warning
+          annotations:
+            summary: "the index of S3Store {{ $labels.store }} has no recent backup"
+            description: "It has none, its backups fail, or the last good one is older than a day. Losing the index loses every object written since."
+            runbook_url: docs/runbooks/s3-store.md
+        - alert: RawstorS3SegmentsMissing
+          expr: |
+            max by (store) (rawstor_s3_missing_segments) > 0
+          for: 5m
+          labels:
+            severity: critical
+          annotations:
+            summary: "{{ $value }} segments of S3Store {{ $labels.store }} do not exist"
+            description: "The objects in them cannot be read."
+            runbook_url: docs/runbooks/s3-store.md

@@ -1,9 +1,11 @@
-// The dashboards that config/monitoring brings: one class, the disks of Rawstor, the operators.
+// The dashboards that config/monitoring brings: one class, the disks of Rawstor, an S3 store, the
+// operators.
 import type { Dashboard } from "./model.ts";
 
 const OF_CLASS = 'namespace="$namespace",class="$class"';
 const OF_DATA = 'namespace="$namespace",collection="$class"';
 const OF_TARGET = 'pod=~"$pod"';
+const OF_STORE = 'store="$store"';
 const RATE = "[$__rate_interval]";
 
 const classPage: Dashboard = {
@@ -165,6 +167,69 @@ const targetPage: Dashboard = {
   ],
 };
 
+const s3Page: Dashboard = {
+  uid: "rawstor-s3-store",
+  title: "Rawstor: one S3 store",
+  variables: [{ name: "store", from: "rawstor_s3_index_up" }],
+  panels: [
+    {
+      title: "Requests",
+      unit: "reqps",
+      queries: [
+        [`sum by (status) (rate(rawstor_s3_requests_total{${OF_STORE}}${RATE}))`, "{{status}}"],
+      ],
+    },
+    {
+      title: "95th percentile of durations",
+      about: "A duration includes the transfer of the body.",
+      unit: "s",
+      queries: [
+        [
+          "histogram_quantile(0.95, sum by (le, operation) " +
+            `(rate(rawstor_s3_request_duration_seconds_bucket{${OF_STORE}}${RATE})))`,
+          "{{operation}}",
+        ],
+      ],
+    },
+    {
+      title: "Throughput",
+      unit: "Bps",
+      queries: [
+        [
+          `sum by (direction) (rate(rawstor_s3_body_bytes_total{${OF_STORE}}${RATE}))`,
+          "{{direction}}",
+        ],
+      ],
+    },
+    {
+      title: "Space",
+      about: "One copy, as of the last scan.",
+      unit: "bytes",
+      queries: [
+        [`max(rawstor_s3_segment_bytes{${OF_STORE}})`, "segments"],
+        [`max(rawstor_s3_live_bytes{${OF_STORE}})`, "in use"],
+        [`max(rawstor_s3_reclaimable_bytes{${OF_STORE}})`, "waiting for deletion"],
+      ],
+    },
+    {
+      title: "Size of the index",
+      unit: "short",
+      queries: [
+        [`max(rawstor_s3_index_entries{${OF_STORE}})`, "entries"],
+        [`max(rawstor_s3_objects{${OF_STORE}})`, "objects"],
+      ],
+    },
+    {
+      title: "Age of the last scan and index backup",
+      unit: "s",
+      queries: [
+        [`time() - max(rawstor_s3_last_scan_timestamp_seconds{${OF_STORE}} > 0)`, "scan"],
+        [`time() - max(rawstor_s3_index_backup_timestamp_seconds{${OF_STORE}})`, "backup"],
+      ],
+    },
+  ],
+};
+
 const operatorsPage: Dashboard = {
   uid: "oaas-operators",
   title: "OaaS and Rawstor: operators",
@@ -247,5 +312,6 @@ const operatorsPage: Dashboard = {
 export const DASHBOARDS: Readonly<Record<string, Dashboard>> = {
   class: classPage,
   operators: operatorsPage,
+  "s3-store": s3Page,
   "storage-target": targetPage,
 };

@@ -1,8 +1,9 @@
 // Every metric that a rule, an alert or a dashboard of config/monitoring asks for is in what the real
-// programs answer: a gateway, members of a Raft and of an Mst class, a storage target, and both
-// operators on an API server.
+// programs answer: a gateway, members of a Raft and of an Mst class, a storage target, an S3
+// gateway in this process, and both operators on an API server.
 import { join } from "node:path";
 
+import { ListBucketsCommand } from "@aws-sdk/client-s3";
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 import { stringify } from "yaml";
 
@@ -13,7 +14,11 @@ import type { OstProcess } from "#test/conformance/ost/ost-process.ts";
 import type { GatewayProgram } from "#test/conformance/gateway/support/process.ts";
 import { startGatewayProgram } from "#test/conformance/gateway/support/process.ts";
 import { explicitClass, writeRoutes } from "#test/conformance/gateway/support/routes.ts";
+import type { TestGateway } from "#test/conformance/s3/gateway-bed.ts";
+import { startTestGateway } from "#test/conformance/s3/gateway-bed.ts";
 import { freePort } from "#test/support/free-ports.ts";
+import { recordBackups } from "#workloads/s3/sweeper/index.ts";
+import { MemoryIndex } from "#workloads/s3/testing/memory-index.ts";
 
 import { startPrometheus } from "#hack/cluster/index.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
@@ -29,6 +34,7 @@ const folders = new Scratch();
 let world: World;
 let gateway: GatewayProgram;
 let ost: OstProcess;
+let s3: TestGateway;
 let grids: readonly Grid[] = [];
 let operators: readonly Running[] = [];
 /** Where /metrics is, by program. */
@@ -61,6 +67,11 @@ async function startOperator(name: "oaas" | "rawstor"): Promise<Running> {
 }
 
 beforeAll(async () => {
+  // It starts first, because its first scan comes after a while.
+  const index = new MemoryIndex();
+  s3 = await startTestGateway(index);
+  await recordBackups(index, { required: true, lastGoodStartMs: Date.now() });
+  await s3.s3.send(new ListBucketsCommand());
   // One after the other: what is slow here is the processor.
   world = await World.open("production");
   grids = [await startGrid("Raft", 2), await startGrid("Mst", 1)];
@@ -95,6 +106,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
+  await s3?.close();
   await gateway?.stop();
   if (ost !== undefined) await stopOst(ost);
   await folders.clear();
@@ -109,6 +121,7 @@ async function exported(): Promise<ReadonlySet<string>> {
   const texts = await Promise.all(
     [...pages.values()].map(async (url) => (await fetch(url)).text()),
   );
+  texts.push(await s3.metrics.registry.metrics());
   const lines = texts.flatMap((text) => text.split("\n").filter((line) => /^[a-z]/.test(line)));
   return new Set(lines.map((line) => line.replace(/[{ ].*/, "")));
 }

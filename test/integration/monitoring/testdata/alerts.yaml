@@ -197,3 +197,116 @@ tests:
             value: 1
       - expr: ALERTS
         eval_time: 30m
+
+  - name: S3 stores are down, full or failing for half an hour; one only has a bad gateway and bad clients
+    interval: 1m
+    input_series:
+      - series: rawstor_condition{kind="S3Store",name="stopped",type="DataReady"}
+        values: 0x30 1x30
+      - series: rawstor_s3_index_up{store="silent",pod="a"}
+        values: 0x30 1x30
+      - series: rawstor_condition{kind="S3Store",name="fine",type="DataReady"}
+        values: 1x10 0x2 1x47
+      - series: rawstor_s3_index_up{store="fine",pod="a"}
+        values: 0x60
+      - series: rawstor_s3_index_up{store="fine",pod="b"}
+        values: 1x60
+      - series: rawstor_s3_requests_total{store="fine",status="404"}
+        values: 0+100x60
+      - series: rawstor_s3_requests_total{store="fine",status="501"}
+        values: 0+100x60
+      - series: rawstor_s3_requests_total{store="fine",status="503"}
+        values: 0+1x60
+      - series: rawstor_s3_requests_total{store="failing",status="200"}
+        values: 0+100x60
+      - series: rawstor_s3_requests_total{store="failing",status="503"}
+        values: 0+10x30 300x29
+      - series: rawstor_s3_space_short{store="full",pod="a"}
+        values: 1x30 0x30
+      - series: rawstor_s3_space_short{store="full",pod="b"}
+        values: 0x60
+      - series: rawstor_s3_writable{store="full",pod="a"}
+        values: 1x60
+      - series: rawstor_s3_writable{store="full",pod="b"}
+        values: 0x30 1x30
+      - series: rawstor_s3_missing_segments{store="old"}
+        values: 2x30 0x30
+    promql_expr_test:
+      - expr: count by (alertname, store) (ALERTS{alertstate="firing",alertname=~"RawstorS3.*"})
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (alertname, store) (ALERTS{alertstate="firing",alertname=~"RawstorS3.*"})
+        eval_time: 25m
+        exp_samples:
+          - labels: '{alertname="RawstorS3Down",store="stopped"}'
+            value: 1
+          - labels: '{alertname="RawstorS3Down",store="silent"}'
+            value: 1
+          - labels: '{alertname="RawstorS3RequestsFail",store="failing"}'
+            value: 1
+          - labels: '{alertname="RawstorS3SpaceShort",store="full"}'
+            value: 1
+          - labels: '{alertname="RawstorS3NotWritable",store="full"}'
+            value: 1
+          - labels: '{alertname="RawstorS3SegmentsMissing",store="old"}'
+            value: 1
+      - expr: count by (alertname, store) (ALERTS{alertstate="firing",alertname=~"RawstorS3.*"})
+        eval_time: 50m
+        exp_samples: []
+
+  - name: sweeps and index backups of S3 stores stop; a new store and a busy one are well
+    interval: 1m
+    input_series:
+      - series: rawstor_s3_last_scan_timestamp_seconds{store="stalled"}
+        values: 600x300
+      - series: rawstor_s3_last_scan_timestamp_seconds{store="failing"}
+        values: 0+60x300
+      - series: rawstor_s3_sweeps_failed_total{store="failing"}
+        values: 0x120 0+1x179
+      - series: rawstor_s3_sweeps_total{store="failing"}
+        values: 5x300
+      - series: rawstor_s3_last_scan_timestamp_seconds{store="fine"}
+        values: 0x10 600+60x289
+      - series: rawstor_s3_sweeps_failed_total{store="fine"}
+        values: 0+1x300
+      - series: rawstor_s3_sweeps_total{store="fine"}
+        values: 0+1x300
+      - series: rawstor_condition{kind="S3Store",name="none",type="BackedUp"}
+        values: 0x300
+      - series: rawstor_condition{kind="S3Store",name="fine",type="BackedUp"}
+        values: 0x60 1x239
+      - series: rawstor_s3_index_backup_timestamp_seconds{store="fine"}
+        values: 3600x300
+      - series: rawstor_condition{kind="S3Store",name="old",type="BackedUp"}
+        values: 1x300
+      - series: rawstor_s3_index_backup_timestamp_seconds{store="old"}
+        values: -86400x300
+    promql_expr_test:
+      - expr: count by (alertname, store) (ALERTS{alertstate="firing",alertname=~"RawstorS3.*"})
+        eval_time: 110m
+        exp_samples: []
+      - expr: count by (alertname, store) (ALERTS{alertstate="firing",alertname=~"RawstorS3.*"})
+        eval_time: 280m
+        exp_samples:
+          - labels: '{alertname="RawstorS3SweeperStalled",store="stalled"}'
+            value: 1
+          - labels: '{alertname="RawstorS3SweeperStalled",store="failing"}'
+            value: 1
+          - labels: '{alertname="RawstorS3IndexBackupMissing",store="none"}'
+            value: 1
+          - labels: '{alertname="RawstorS3IndexBackupMissing",store="old"}'
+            value: 1
+
+  - name: a lost node raises one alert for an S3 store, and none for its segments
+    interval: 1m
+    input_series:
+      - series: rawstor_condition{kind="S3Store",name="main",type="Redundant"}
+        values: 0x30
+      - series: rawstor_condition{kind="RawstorVolume",namespace="rawstor-s3",name="main-1",type="Redundant"}
+        values: 0x30
+    promql_expr_test:
+      - expr: count by (alertname, kind) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="OaasRedundancyDegraded",kind="S3Store"}'
+            value: 1
