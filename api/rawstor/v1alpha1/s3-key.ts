@@ -30,7 +30,7 @@ export interface S3Key extends KubeResource<S3KeySpec, S3KeyStatus> {
 }
 
 /**
- * What the key may reach.
+ * The buckets that the key may reach.
  *
  * @immutable [{field: "store", mend: "create another S3Key for the other store"}]
  */
@@ -48,7 +48,7 @@ export interface S3KeySpec {
   readonly buckets: readonly S3BucketAccess[];
 }
 
-/** What a key may do with one bucket. */
+/** The access of a key to one bucket. */
 export interface S3BucketAccess {
   /** Name of the S3Bucket. */
   readonly name: DnsName;

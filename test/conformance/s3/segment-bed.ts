@@ -92,7 +92,7 @@ export class SegmentBed {
     if (this.volumes.has(name)) throw new KubeError("KUBE_REFUSED", "exists", 409);
     const uid = randomUUID();
     const spec = newMap({
-      sizeBytes: Number.parseInt(volume.spec.size) * 2 ** 20,
+      sizeBytes: Number.parseInt(String(volume.spec.size)) * 2 ** 20,
       policy: { copies: 3, minCopies: 2, failureDomain: "Host" },
       copies: this.targets.map(({ port }, at) => ({
         target: `t${String(at)}`,

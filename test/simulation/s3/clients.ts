@@ -1,4 +1,3 @@
-// Clients that write, read, copy, delete and list a few keys through any gateway.
 import type { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
 import { objectKey, objectPrefix } from "#workloads/core/s3/layout/entries.ts";
 import { isRefusal, StoreError } from "#workloads/s3/store/index.ts";
@@ -38,7 +37,7 @@ interface Upload {
 
 class BadDigest extends Error {}
 
-/** See the head of the file. */
+/** Clients that write, read, copy, delete and list a few keys through any gateway. */
 export class Clients {
   acknowledged = 0;
   readonly #world: World;

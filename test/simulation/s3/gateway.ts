@@ -1,4 +1,3 @@
-// One gateway: the real store and sweeper, with a clock, timers and connections of their own.
 import { type Clock, type Logger, PlatformError, type Scheduler } from "#api/base/index.ts";
 import type { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
 import { type Index, type IndexBatch, IndexError } from "#workloads/s3/index/port.ts";
@@ -13,7 +12,7 @@ import type { World } from "./world.ts";
 /** Which part of a gateway sends a batch. */
 export type Sender = "store" | "sweeper";
 
-/** See the head of the file. */
+/** One gateway: the real store and sweeper, with a clock, timers and connections of their own. */
 export class Gateway {
   readonly name: string;
   readonly store: Store;

@@ -1,5 +1,3 @@
-// What clients asked of each key and were told, and whether that is linearizable. A key's value is
-// its ETag, or empty. The loss of the index and its restore each begin an era with new values.
 import { checkLinearizable, type Model, tellViolation } from "../../support/linearizability.ts";
 
 /** A write of the empty value is a delete. */
@@ -35,7 +33,10 @@ const MODEL: Model<string, Input, string> = {
   isEqual: (one, two) => one === two,
 };
 
-/** See the head of the file. */
+/**
+ * What clients asked of each key and were told, and whether that is linearizable. A key's value is
+ * its ETag, or empty. The loss of the index and its restore each begin an era with new values.
+ */
 export class History {
   era = 0;
   readonly #calls: Call[] = [];

@@ -1,5 +1,3 @@
-// Sees every batch and every call of the disks at the instant of its effect, and checks the
-// invariants that concern one instant. It shares only the entries' formats with store and sweeper.
 import {
   BUCKET,
   type Chunk,
@@ -37,7 +35,10 @@ export function chunksOf(key: string, value: Value): readonly Chunk[] {
   return content?.kind === "chunks" ? content.chunks : [];
 }
 
-/** See the head of the file. */
+/**
+ * Sees every batch and every call of the disks at the instant of its effect, and checks the
+ * invariants that concern one instant. It shares only the entries' formats with store and sweeper.
+ */
 export class Judge {
   /** Called with the key of each object that a batch sets or removes. */
   readonly watchers = new Set<(key: string, exists: boolean) => void>();

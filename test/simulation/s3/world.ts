@@ -1,4 +1,3 @@
-// The index, the disks and the gateways of one store, and the operator who backs the index up.
 import type { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
 import { STORE_KEY } from "#workloads/core/s3/layout/entries.ts";
 import type { IndexBatch, IndexEntry, IndexOutcome } from "#workloads/s3/index/port.ts";
@@ -24,7 +23,7 @@ export const CALM: Weather = { slow: 0, refused: 0, unknown: 0, disk: 0 };
 
 const EPOCH_MS = 1_800_000_000_000;
 
-/** See the head of the file. */
+/** The index, the disks and the gateways of one store, and the operator who backs the index up. */
 export class World {
   readonly time = new SimTime();
   readonly index = new MemoryIndex();

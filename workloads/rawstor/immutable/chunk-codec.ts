@@ -13,7 +13,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { RawstorError } from "../errors.ts";
 
 /** Chunks begin at multiples of this, so that no two of them share a block of a target. */
-export const BLOCK_BYTES = 4096;
+export const CHUNK_ALIGN_BYTES = 4096;
 
 /** Bits of `encoding`. A new format takes a new bit, which older releases refuse. */
 const ZSTD = 1;
@@ -47,7 +47,7 @@ export interface ChunkCodecOptions {
 
 /** `bytes` rounded up to whole blocks. */
 export function alignedBytes(bytes: number): number {
-  return Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
+  return Math.ceil(bytes / CHUNK_ALIGN_BYTES) * CHUNK_ALIGN_BYTES;
 }
 
 /** Whether these are the bytes that were stored at a place. */
@@ -110,16 +110,16 @@ export class ChunkCodec {
 
   async #compress(chunk: Uint8Array): Promise<Uint8Array | undefined> {
     const plainSpace = this.spaceFor(chunk.byteLength);
-    if (plainSpace === BLOCK_BYTES) return undefined;
+    if (plainSpace === CHUNK_ALIGN_BYTES) return undefined;
     // An output buffer that holds the whole frame needs one trip to the thread pool.
-    const options = { chunkSize: plainSpace + BLOCK_BYTES };
+    const options = { chunkSize: plainSpace + CHUNK_ALIGN_BYTES };
     const frame = await resultOf((done) => zlib.zstdCompress(chunk, options, done));
     return this.spaceFor(frame.byteLength) < plainSpace ? frame : undefined;
   }
 }
 
 async function decompress(frame: Uint8Array, bytes: number): Promise<Uint8Array> {
-  const options = { chunkSize: bytes + BLOCK_BYTES, maxOutputLength: bytes };
+  const options = { chunkSize: bytes + CHUNK_ALIGN_BYTES, maxOutputLength: bytes };
   try {
     return await resultOf((done) => zlib.zstdDecompress(frame, options, done));
   } catch (cause: unknown) {

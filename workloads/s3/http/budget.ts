@@ -1,6 +1,3 @@
-// An amount that all requests of a gateway share, such as bytes of memory. One access key gets at
-// most three quarters of it, so a busy or stalled tenant leaves room for the others.
-
 const KEY_SHARE = 0.75;
 
 interface Waiter {
@@ -12,7 +9,10 @@ interface Waiter {
 /** Returns what was taken. Call it once. */
 export type Release = () => void;
 
-/** See the head of the file. */
+/**
+ * An amount that all requests of a gateway share, such as bytes of memory. One access key gets at
+ * most three quarters of it, so a busy or stalled tenant leaves room for the others.
+ */
 export class Budget {
   /** What one key may hold. */
   readonly share: number;

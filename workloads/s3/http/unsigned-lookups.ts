@@ -1,6 +1,3 @@
-// What a request without a valid signature may read from the index. The store caches only what
-// exists, so each made-up name costs reads; these lookups therefore have a rate. Buckets that are
-// known to exist are exempt, so a flood does not refuse their preflights.
 import { LRUCache } from "lru-cache";
 
 import type { Clock } from "#api/base/index.ts";
@@ -10,7 +7,11 @@ import { S3Error } from "./call.ts";
 
 const KNOWN_BUCKETS_MAX = 10_000;
 
-/** See the head of the file. */
+/**
+ * What a request without a valid signature may read from the index. The store caches only what
+ * exists, so each made-up name costs reads; these lookups therefore have a rate. Buckets that are
+ * known to exist are exempt, so a flood does not refuse their preflights.
+ */
 export class UnsignedLookups {
   readonly #store: ObjectStore;
   readonly #clock: Clock;

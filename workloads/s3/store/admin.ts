@@ -1,5 +1,3 @@
-// What the operator does to a store through a gateway's admin port. Every call is idempotent and
-// throws StoreError. Only `initialize` writes to an empty index, because a restore needs it empty.
 import { assert } from "#api/base/index.ts";
 import type { S3BucketReport, S3StoreReport } from "#api/workload/s3-admin.ts";
 import {
@@ -40,7 +38,11 @@ type Change = Pick<IndexBatch, "set" | "remove">;
 const ATTEMPTS = 8;
 const STORE_ID_LENGTH = 32;
 
-/** See the head of the file. The names that are put have 1 to 128 characters. */
+/**
+ * What the operator does to a store through a gateway's admin port. Every call is idempotent and
+ * throws StoreError. Only `initialize` writes to an empty index, because a restore needs it empty.
+ * The names that are put have 1 to 128 characters.
+ */
 export class StoreAdmin {
   readonly buckets: Lookup<BucketEntry>;
   readonly keys: Lookup<AccessKeyEntry>;

@@ -1,5 +1,3 @@
-// Stores the body of a PUT or of a part and commits the entry that refers to it. The body is cut
-// into chunks as it arrives, and only `chunksInFlight` of them are in memory.
 import { type Chunk, segmentKey } from "#workloads/core/s3/layout/entries.ts";
 
 import { awaitedLater, type Context, failureOf } from "./context.ts";
@@ -27,7 +25,10 @@ export interface BodyUse<Result> {
   ) => Promise<Decision<Result> | Refusal>;
 }
 
-/** See the head of the file. */
+/**
+ * Stores the body of a PUT or of a part and commits the entry that refers to it. The body is cut
+ * into chunks as it arrives, and only `chunksInFlight` of them are in memory.
+ */
 export async function storeBody<Result>(
   writing: Writing,
   bucket: Bucket,

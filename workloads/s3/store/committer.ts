@@ -1,9 +1,3 @@
-// Commits the writes of requests: many in one batch, and each exactly once.
-//
-// A gateway has a few lanes, each with one batch in flight and a receipt in the index. A batch is
-// conditional on the lane's receipt and replaces it. If the answer is lost, the receipt tells
-// whether the batch took effect, even after its object has been overwritten. If it did not, the
-// lane changes the receipt, so that the batch can never take effect, and then sends it again.
 import { assert, backoffMs } from "#api/base/index.ts";
 import { receiptKey, STORE_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
 
@@ -38,7 +32,14 @@ const ATTEMPTS = 6;
 const BACKOFF = { baseMs: 50, maxMs: 1000 };
 const RECEIPT_LENGTH = 16;
 
-/** See the head of the file. */
+/**
+ * Commits the writes of requests: many in one batch, and each exactly once.
+ *
+ * A gateway has a few lanes, each with one batch in flight and a receipt in the index. A batch is
+ * conditional on the lane's receipt and replaces it. If the answer is lost, the receipt tells
+ * whether the batch took effect, even after its object has been overwritten. If it did not, the
+ * lane changes the receipt, so that the batch can never take effect, and then sends it again.
+ */
 export class Committer {
   readonly #context: Context;
   readonly #presence: Presence;

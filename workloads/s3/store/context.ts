@@ -1,4 +1,3 @@
-// What all parts of the store are given: the ports, the tuning, and a few functions on top of them.
 import { PlatformError } from "#api/base/index.ts";
 import type { Clock, Logger, Rng, Scheduler } from "#api/base/index.ts";
 import { LayoutError, SEGMENT_SIZES, STORE, STORE_KEY } from "#workloads/core/s3/layout/entries.ts";
@@ -55,7 +54,9 @@ export const STORE_TUNING: StoreTuning = {
   recountEntries: 10_000,
 };
 
-/** See the head of the file. */
+/**
+ * What all parts of the store are given: the ports, the tuning, and a few functions on top of them.
+ */
 export interface Context {
   readonly index: Index;
   readonly segments: Segments;

@@ -1,6 +1,3 @@
-// The open segments of a gateway. A segment is a spare, then the current one of uploads or of
-// compaction, then retired: it takes no more chunks, and is sealed when the last placement that
-// holds it ends or times out. The largest spare is the reserve, which uploads leave to compaction.
 import { assert, type CancelTimer, errorMessage } from "#api/base/index.ts";
 import { type Chunk, segmentKey } from "#workloads/core/s3/layout/entries.ts";
 
@@ -30,7 +27,11 @@ const APPEND_ROUNDS_MAX = 256;
 /** How often a gateway without a heartbeat looks for the store's marker. */
 const POLL_MS = 1000;
 
-/** See the head of the file. */
+/**
+ * The open segments of a gateway. A segment is a spare, then the current one of uploads or of
+ * compaction, then retired: it takes no more chunks, and is sealed when the last placement that
+ * holds it ends or times out. The largest spare is the reserve, which uploads leave to compaction.
+ */
 export class Pool implements Placements {
   readonly presence: Presence;
   readonly #context: Context;

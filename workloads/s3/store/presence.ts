@@ -1,7 +1,3 @@
-// A gateway's heartbeat. It tells the sweeper which segments the gateway holds. A heartbeat that is
-// missing or older than the last one written means that the sweeper has given this gateway up or
-// that the index was restored. The gateway then drops its segments and takes a new id, so all
-// segments of the old id get sealed. Nothing is written to an index without the store's marker.
 import { GATEWAY, gatewayKey, receiptKey, STORE_KEY } from "#workloads/core/s3/layout/entries.ts";
 
 import type { IndexCondition, IndexEntry, IndexOutcome } from "../index/port.ts";
@@ -32,7 +28,12 @@ export interface Identity {
 const ATTEMPTS = 4;
 const ID_LENGTH = 16;
 
-/** See the head of the file. */
+/**
+ * A gateway's heartbeat. It tells the sweeper which segments the gateway holds. A heartbeat that is
+ * missing or older than the last one written means that the sweeper has given this gateway up or
+ * that the index was restored. The gateway then drops its segments and takes a new id, so all
+ * segments of the old id get sealed. Nothing is written to an index without the store's marker.
+ */
 export class Presence {
   /** Set by the first heartbeat that commits, and reset when the id is lost. */
   identity: Identity | undefined;

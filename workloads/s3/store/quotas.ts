@@ -1,6 +1,3 @@
-// Approximate quotas. A counter in the index would make all writes to a bucket conflict, so a
-// gateway adds its own writes to the last count: the sweeper's, or for a small bucket one that it
-// makes itself. Writes through other gateways show at the next count.
 import {
   OBJECT,
   objectPrefix,
@@ -41,7 +38,11 @@ const UPLOAD_WEIGHT = 50;
 const MARKS_MAX = 256;
 const TALLIES_MAX = 10_000;
 
-/** See the head of the file. */
+/**
+ * Approximate quotas. A counter in the index would make all writes to a bucket conflict, so a
+ * gateway adds its own writes to the last count: the sweeper's, or for a small bucket one that it
+ * makes itself. Writes through other gateways show at the next count.
+ */
 export class Quotas {
   readonly #tallies = new Map<string, Tally>();
   readonly #context: Context;

@@ -1,6 +1,3 @@
-// The steps that create and end one segment. The name is recorded before the volume exists and the
-// id before the first write; sealing happens first in the index and then in the map. Whatever an
-// interrupted step leaves is missing from the gateway's heartbeat, so the sweeper finishes it.
 import {
   computeSegmentSizes,
   PREFIX,
@@ -28,7 +25,11 @@ export interface OpenSegment {
 
 const NAME_LENGTH = 20;
 
-/** See the head of the file. */
+/**
+ * The steps that create and end one segment. The name is recorded before the volume exists and the
+ * id before the first write; sealing happens first in the index and then in the map. Whatever an
+ * interrupted step leaves is missing from the gateway's heartbeat, so the sweeper finishes it.
+ */
 export class SegmentLife {
   /** The gateway's id for each segment, from its recording until it has ended or is given up. */
   readonly #held = new Map<string, string>();

@@ -1,5 +1,3 @@
-// An index in memory, for tests and the simulation. It enforces the limits of the port, and a test
-// can make any call wait or fail.
 import { checkBatch, checkKey, checkScan, IndexError } from "../index/port.ts";
 import type {
   Index,
@@ -22,7 +20,10 @@ export type IndexCall =
  */
 export type IndexFault = "unavailable" | "applied" | "lost" | "late";
 
-/** See the head of the file. The methods that end in `Now` bypass `intercept`. */
+/**
+ * An index in memory, for tests and the simulation. It enforces the limits of the port, and a test
+ * can make any call wait or fail. The methods that end in `Now` bypass `intercept`.
+ */
 export class MemoryIndex implements Index {
   /** Runs before each call. It may wait, use the index, and name a fault. */
   intercept?: (call: IndexCall) => IndexFault | undefined | Promise<IndexFault | undefined>;

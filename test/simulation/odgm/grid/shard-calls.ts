@@ -88,6 +88,7 @@ export function replyOf(outcome: WriteOutcome, shard: RaftShard): Reply {
     case "growth-refused":
     case "crdt-merge":
     case "entry-missing":
+    case "condition-failed":
       return { kind: "refused", leader: undefined };
     default:
       return assertNever(outcome);

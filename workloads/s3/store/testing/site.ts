@@ -1,5 +1,3 @@
-// Gateways over one index and one set of disks in memory, on a clock that the test moves. Chunks
-// have 4 KiB and segments eight of them, so small bodies reach every boundary.
 import { createHash } from "node:crypto";
 import { setImmediate as nextTurn } from "node:timers/promises";
 
@@ -36,7 +34,10 @@ export interface Gateway extends Store {
   readonly segments: MemorySegments;
 }
 
-/** See the head of the file. */
+/**
+ * Gateways over one index and one set of disks in memory, on a clock that the test moves. Chunks
+ * have 4 KiB and segments eight of them, so small bodies reach every boundary.
+ */
 export class Site implements Clock, Scheduler {
   readonly index = new MemoryIndex();
   readonly disks = new MemoryDisks();
