@@ -48,6 +48,7 @@ const UNDERSTOOD: ReadonlySet<string> = new Set([
 const ONLY_VALUES: ReadonlyMap<string, readonly string[]> = new Map([
   ["x-amz-acl", ["", "private", "bucket-owner-full-control"]],
   ["x-amz-bucket-object-lock-enabled", ["false", "False"]],
+  ["x-amz-object-annotation-directive", ["COPY", "EXCLUDE"]],
   ["x-amz-object-ownership", ["BucketOwnerEnforced"]],
   ["x-amz-security-token", [""]],
   ["x-amz-storage-class", ["", "STANDARD"]],

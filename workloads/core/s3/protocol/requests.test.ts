@@ -37,6 +37,11 @@ describe("a request", () => {
     ["GET /abc/?list-type=2", { host: "s3.test" }, "ListObjectsV2 abc "],
     ["PUT /abc/k", { "x-amz-tagging": "", "x-amz-acl": "private" }, "PutObject abc k"],
     ["PUT /abc/k?x-amz-copy-source=abc/j", {}, "CopyObject abc k"],
+    [
+      "PUT /abc/k",
+      { "x-amz-copy-source": "abc/j", "x-amz-object-annotation-directive": "EXCLUDE" },
+      "CopyObject abc k",
+    ],
     ["PUT /abc/k?tagging", {}, "NotImplemented"],
     ["PUT /abc/k?partNumber=1", {}, "NotImplemented"],
     ["PUT /abc/k?x-amz-acl=public-read", {}, "NotImplemented"],
