@@ -166,6 +166,18 @@ describe("an aws-chunked body", () => {
     fc.assert(property, RUNS);
   });
 
+  it("yields exactly its stated size or is refused, whatever pieces it is made of", () => {
+    const unit = fc.constantFrom("1\r\na\r\n", "2\r\nab\r\n", "0\r\n\r\n", "1\r\n", "\r\n", "a");
+    const bodies = fc.string({ unit, maxLength: 5 });
+    const property = fc.property(bodies, fc.nat(2), (body, decodedBytes) => {
+      const got = decode({ decodedBytes, trailer: undefined, signing: undefined }, body, 3);
+      if (!got.includes("|")) return;
+      expect(got).toHaveLength(decodedBytes + 1);
+      expect(body).toMatch(/0(\r\n){2,}$/);
+    });
+    fc.assert(property, { ...RUNS, numRuns: 3000 });
+  });
+
   it.each([
     ["4\r\nabcd\r\n0\r\n\r\n", "IncompleteBody"],
     ["2\r\nab\r\n0\r\n\r\n", "IncompleteBody"],
