@@ -2,7 +2,7 @@
 import { createServer } from "node:http";
 import { join } from "node:path";
 
-import type { Logger } from "#api/base/index.ts";
+import type { Clock, Logger } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { S3CorsSettings, S3Grant } from "#api/workload/s3-admin.ts";
 
@@ -23,6 +23,8 @@ export interface StandaloneOptions {
   readonly secretAccessKey: string;
   readonly buckets: readonly { readonly name: string; readonly cors: readonly S3CorsSettings[] }[];
   readonly log: Logger;
+  /** Replaces the time against which signatures are checked. */
+  readonly clock?: Clock;
 }
 
 /** A standalone gateway that listens. */
@@ -36,7 +38,7 @@ const GRACE_MS = 2_000;
 
 /** Throws if the folder has segments but no index, or if the port is taken. */
 export async function startStandalone(options: StandaloneOptions): Promise<Standalone> {
-  const { folder, log } = options;
+  const { folder, log, clock } = options;
   const index = await openLocalIndex(join(folder, "index"));
   const segments = await openFolderSegments(join(folder, "segments")).catch(
     async (cause: unknown) => {
@@ -55,7 +57,7 @@ export async function startStandalone(options: StandaloneOptions): Promise<Stand
     await recordBackups(index, { required: false });
     await declare(admin, options);
     const secretOf = (): string => options.secretAccessKey;
-    const handler = await createS3Handler({ store: objects, secretOf, log });
+    const handler = await createS3Handler({ store: objects, secretOf, log, clock });
     const listener = await listen(createServer(), handler, options.listen);
     const close = async (): Promise<void> => {
       await listener.close(GRACE_MS);

@@ -32,6 +32,7 @@ export const STORED_FORMATS: readonly string[] = [
   "workloads/s3/sweeper/records.ts",
   "api/workload/files.ts",
   ...inFolder("workloads", "core/grid/entries/files", "odgm/files/unused-blobs"),
+  "workloads/odgm/files/folder-survey.ts",
   "controllers/class-runtime/plan/goals/raised.ts",
   ...inFolder("controllers/odgm-collection/plan", "grid/entries", "identity"),
   "controllers/ost-target/plan/record.ts",

@@ -30,6 +30,9 @@ import { Bed, PATIENT, read, soon } from "./slot-bed.ts";
 const KEYS = { accessKeyId: "files-test", secretAccessKey: "a secret of this test" };
 const DAY_MS = 86_400_000;
 
+/** How far the bucket's clock is ahead. */
+let bucketAheadMs = 0;
+const bucketClock = { ...nodeTime.clock, nowMs: () => Date.now() + bucketAheadMs };
 let folder: string;
 let s3: Awaited<ReturnType<typeof startStandalone>>;
 
@@ -62,6 +65,7 @@ beforeAll(async () => {
     ...KEYS,
     buckets: [{ name: "pictures", cors: [] }],
     log: silentLogger,
+    clock: bucketClock,
   });
 }, 120_000);
 
@@ -185,7 +189,7 @@ it("a program deletes the blobs that two scans have not found, and no others", a
   const headers = { [CALLER_HEADER]: callers.issue(COLLECTION) };
   const signer = createGrpcClient(Files, { address });
   const objects = new ObjectClient({ address, headers, timeoutMs: 60_000 });
-  const store = { ...storeOf("cleanup"), deleteUnusedAfterDays: 30 };
+  const store = { ...storeOf("cleanup"), deleteUnusedAfterDays: 3 };
   const storeFile = async (object: string, key: string): Promise<string> => {
     const request = { clsId: COLLECTION, objectId: object, key, size: 1n };
     const signed = await signer.signUpload(request, { ...options, headers });
@@ -194,35 +198,47 @@ it("a program deletes the blobs that two scans have not found, and no others", a
     await objects.batchSet({ class: COLLECTION, partition: 0, object }, { set });
     return name;
   };
-  const keysOnDay = async (day: number): Promise<readonly string[]> => {
-    const { look } = time;
-    Object.assign(time, { aheadMs: day * DAY_MS, look: undefined });
-    look?.();
-    await waitUntil(() => time.look !== undefined, soon("the end of the pass"));
+  const keysOnDay = async (day: number, bucketDay = day): Promise<readonly string[]> => {
+    [time.aheadMs, bucketAheadMs] = [day * DAY_MS, bucketDay * DAY_MS];
+    // A failed pass is repeated with every look, so one look is enough to see it fail.
+    for (let hour = 0; hour < (day === bucketDay ? 24 : 1); hour += 1) {
+      const { look } = time;
+      time.look = undefined;
+      look?.();
+      await waitUntil(() => time.look !== undefined, soon("the end of the pass"));
+    }
     const place = { store, prefix: `cleanup/${COLLECTION}/`, keys: () => KEYS };
     const keys: string[] = [];
-    const bucket = blobFolderOf({ ...place, signal: new AbortController().signal });
+    const bucket = blobFolderOf({ ...place, ...bucketClock, signal: new AbortController().signal });
     for await (const key of bucket.list("")) keys.push(key.replace(/unused1-\d+$/, "mark"));
-    return keys;
+    return keys.filter((key) => !key.includes(".scans1-"));
   };
   try {
     const methods = [{ name: "none", stateless: false, readonly: true }];
     const spec = collectionOf({ name: COLLECTION, url: "http://127.0.0.1:1", methods }, "Exact");
     const resolvedClassJson = JSON.stringify({ allow: {}, keys: KEY_SPECS, files: store });
-    await odgm.serve(create(CollectionSpecSchema, { ...spec, resolvedClassJson }));
+    const keys = [...KEY_SPECS, { name: "picture2", type: "File" }];
+    const earlier = JSON.stringify({ allow: {}, keys, files: store });
+    await odgm.serve(create(CollectionSpecSchema, { ...spec, resolvedClassJson: earlier }));
     const replaced = await storeFile("zoe", "picture");
     const used = [await storeFile("zoe", "picture"), await storeFile("zoe", "scan")];
-    // The files lie beyond the first page of the scan.
+    // The class no longer declares the key of this file.
+    used.push(await storeFile("zoe", "picture2"));
+    await odgm.serve(create(CollectionSpecSchema, { ...spec, resolvedClassJson }));
+    // The files lie beyond the first page of the objects, and of their entries.
     const fillers = Array.from({ length: 500 }, (_, at) => `filler-${at}`);
     await Promise.all(
       fillers.map((object) =>
         objects.batchSet({ class: COLLECTION, partition: 0, object }, { set: { a: "1" } }),
       ),
     );
+    const set = Object.fromEntries(fillers.map((key) => [key, "1"]));
+    await objects.batchSet({ class: COLLECTION, partition: 0, object: "zoe" }, { set });
     const marked = [replaced, `${replaced}.mark`, ...used].toSorted();
     expect(await keysOnDay(2)).toEqual(marked);
-    expect(await keysOnDay(31)).toEqual(marked);
-    expect(await keysOnDay(33)).toEqual(used.toSorted());
+    expect(await keysOnDay(4)).toEqual(marked);
+    expect(await keysOnDay(6, 4)).toEqual(marked);
+    expect(await keysOnDay(6)).toEqual(used.toSorted());
   } finally {
     signer.close();
     objects.close();

@@ -8,7 +8,7 @@ import { signedUrlOf } from "./urls.ts";
 
 /** The keys of a bucket below one prefix, which they are named without. All methods may throw. */
 export interface BlobFolder {
-  /** The keys that begin with `start`, in byte order. */
+  /** The keys that begin with `start`, in byte order. It throws unless it finds all. */
   list(start: string): AsyncIterable<string>;
   /** Creates an empty object. */
   touch(key: string): Promise<void>;
@@ -21,19 +21,23 @@ export interface FolderPlace {
   readonly store: FileStore;
   readonly prefix: string;
   readonly keys: () => AccessKeys;
+  /** Signs the requests. The server refuses them unless this time is close to its own. */
+  readonly nowMs: () => number;
   readonly signal: AbortSignal;
 }
 
 const REQUEST_MS = 60_000;
 /** A page has 1,000 keys of at most 1,024 bytes. */
 const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
+const PAGES_MAX = 10_000;
 
 /** The folder in the bucket of a class. */
 export function blobFolderOf(place: FolderPlace): BlobFolder {
   const { prefix } = place;
   return {
     async *list(start) {
-      for (let token: string | undefined = ""; token !== undefined;) {
+      let token = "";
+      for (let pages = 0; pages < PAGES_MAX; pages += 1) {
         const query: Record<string, string> = { "list-type": "2", prefix: prefix + start };
         if (token !== "") query["continuation-token"] = token;
         const page = await send(place, { method: "GET", key: "", query });
@@ -41,9 +45,12 @@ export function blobFolderOf(place: FolderPlace): BlobFolder {
         for (const key of textsOf(page, "Key")) {
           if (key.startsWith(prefix + start)) yield key.slice(prefix.length);
         }
-        const [next] = textsOf(page, "NextContinuationToken");
-        token = next === "" || next === token ? undefined : next;
+        if (textsOf(page, "IsTruncated")[0] === "false") return;
+        const [next = ""] = textsOf(page, "NextContinuationToken");
+        if (next === "" || next === token) throw new Error("the bucket's listing has broken off");
+        token = next;
       }
+      throw new Error(`the bucket's listing has more than ${PAGES_MAX} pages`);
     },
     touch: async (key) => void (await send(place, { method: "PUT", key: prefix + key })),
     remove: async (key) => void (await send(place, { method: "DELETE", key: prefix + key })),
@@ -57,11 +64,11 @@ function textsOf(xml: string, element: string): readonly string[] {
 }
 
 async function send(
-  { store, keys, signal }: FolderPlace,
+  { store, keys, nowMs, signal }: FolderPlace,
   request: Pick<BucketRequest, "method" | "key" | "query">,
 ): Promise<string> {
   const { method } = request;
-  const url = signedUrlOf(store, keys(), { ...request, headers: {}, nowMs: Date.now() });
+  const url = signedUrlOf(store, keys(), { ...request, headers: {}, nowMs: nowMs() });
   const limited = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_MS)]);
   const response = await fetch(url, { method, redirect: "error", signal: limited });
   const chunks: Uint8Array[] = [];

@@ -1,17 +1,18 @@
 // Finds the blobs that the entries of a collection name, by ordinary strong reads. Any failure ends
-// the scan, so an entry that cannot be read never counts as absent.
+// the scan, so an entry that cannot be read never counts as absent. It searches all entries,
+// because a key that was renamed or got another type still holds its names.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import type { Clock } from "#api/base/index.ts";
-import { utf8Decode } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import {
   ListObjectsRequestSchema,
+  ListValuesRequestSchema,
   ObjectMetaEnvelopeSchema,
   SingleKeyRequestSchema,
-  ValueResponseSchema,
+  ValueEnvelopeSchema,
 } from "#api/gen/oprc-data_pb.ts";
-import { blobNameIn } from "#api/workload/files.ts";
+import { blobNamesIn } from "#api/workload/files.ts";
 
 import type { Scan } from "./unused-blobs.ts";
 
@@ -20,8 +21,8 @@ export interface ScannedClass {
   readonly cls: string;
   /** The partitions to list; only 0 for a Hashed class, whose listing covers all. */
   readonly partitions: readonly number[];
-  /** The File keys. */
-  readonly keys: readonly string[];
+  /** The File keys that are not Public. */
+  readonly closedKeys: readonly string[];
   /** Makes a strong read as the class itself, and resolves to its responses. */
   readonly read: (method: Method, request: Uint8Array) => Promise<readonly Uint8Array[]>;
 }
@@ -36,15 +37,18 @@ function fingerprintOf(name: string): number {
 }
 
 /** Scans the whole class. Rejects if a read fails, or if it has too many files. */
-export async function scanReferences(scanned: ScannedClass, clock: Clock): Promise<Scan> {
+export async function scanReferences(
+  scanned: ScannedClass,
+  clock: Pick<Clock, "nowMs">,
+): Promise<Scan> {
   const startedAtMs = clock.nowMs();
   const used = new Set<number>();
   let objects = 0;
   for await (const object of objectsOf(scanned)) {
     objects += 1;
-    const names = await Promise.all(scanned.keys.map((key) => nameIn(scanned, object, key)));
-    for (const name of names) if (name !== undefined) used.add(fingerprintOf(name));
-    if (used.size > SCANNED_FILES_MAX) {
+    for await (const name of namesIn(scanned, object)) {
+      used.add(fingerprintOf(name));
+      if (used.size <= SCANNED_FILES_MAX) continue;
       throw new Error(`the class has more than ${SCANNED_FILES_MAX} files`);
     }
   }
@@ -73,13 +77,25 @@ async function* objectsOf({ cls, partitions, read }: ScannedClass): AsyncGenerat
   }
 }
 
-async function nameIn(
-  { cls, read }: ScannedClass,
+async function* namesIn(
+  { cls: clsId, closedKeys, read }: ScannedClass,
   place: Place,
-  key: string,
-): Promise<string | undefined> {
-  const request = create(SingleKeyRequestSchema, { clsId: cls, ...place, key });
-  const [response] = await read(Method.GET_VALUE, toBinary(SingleKeyRequestSchema, request));
-  const data = response && fromBinary(ValueResponseSchema, response).value?.data;
-  return data && blobNameIn(utf8Decode(data) ?? "");
+): AsyncGenerator<string> {
+  // A listing leaves out what its caller may not read, but a read of one entry is refused.
+  for (const key of closedKeys) {
+    const request = create(SingleKeyRequestSchema, { clsId, ...place, key });
+    await read(Method.GET_VALUE, toBinary(SingleKeyRequestSchema, request));
+  }
+  let cursor: Uint8Array | undefined;
+  do {
+    const page = { clsId, ...place, limit: PAGE, ...(cursor && { cursor }) };
+    const request = toBinary(ListValuesRequestSchema, create(ListValuesRequestSchema, page));
+    const entries = (await read(Method.LIST_VALUES, request))
+      .filter(({ byteLength }) => byteLength > 0)
+      .map((response) => fromBinary(ValueEnvelopeSchema, response));
+    for (const { value } of entries) {
+      yield* blobNamesIn(Buffer.from(value?.data ?? []).toString("latin1"));
+    }
+    cursor = entries.at(-1)?.nextCursor;
+  } while (cursor !== undefined && cursor.byteLength > 0);
 }

@@ -6,7 +6,7 @@ import type { BlobFolder } from "./bucket.ts";
 import { clearUnused } from "./unused-blobs.ts";
 
 const DAY_MS = 86_400_000;
-const OWNER = "a".repeat(12);
+const [OWNER, OTHER] = ["a".repeat(12), "b".repeat(12)];
 
 function nameOf(digit: string, issuedDay = 0, owner = OWNER): string {
   const parts = { entry: "e".repeat(32), random: digit.repeat(32) };
@@ -34,11 +34,21 @@ class MemoryFolder implements BlobFolder {
     return this.#change(() => this.keys.delete(key));
   }
 
+  /** Without the records of scans. */
+  get others(): readonly string[] {
+    return [...this.keys].filter((key) => !key.includes(".scans1-"));
+  }
+
+  /** A pass on each of these days and of those between them. */
+  async passes(first: number, last: number, used: readonly string[]): Promise<void> {
+    for (let day = first; day <= last; day += 1) await this.pass(day, used);
+  }
+
   /** A scan that takes half a day. */
-  async pass(day: number, used: readonly string[], objects = 1): Promise<void> {
+  async pass(day: number, used: readonly string[], objects = 1, owner = OWNER): Promise<void> {
     const times = { startedAtMs: day * DAY_MS, endedAtMs: (day + 0.5) * DAY_MS };
     const scan = { ...times, objects, isUsed: (name: string) => used.includes(name) };
-    await clearUnused(this, scan, { owner: OWNER, keptMs: 30 * DAY_MS });
+    await clearUnused(this, scan, { owner, keptMs: 30 * DAY_MS });
   }
 
   #change(make: () => unknown): Promise<void> {
@@ -52,48 +62,77 @@ const [USED, UNUSED] = [nameOf("1"), nameOf("2")];
 
 it("deletes a blob when a scan begins 30 days after the end of the one that marked it", async () => {
   const folder = new MemoryFolder([USED, UNUSED]);
-  for (const day of [100, 101, 130]) await folder.pass(day, [USED]);
-  expect([...folder.keys]).toEqual([USED, UNUSED, `${UNUSED}.unused1-${100.5 * 86_400}`]);
+  await folder.passes(95, 99, [USED, UNUSED]);
+  await folder.passes(100, 130, [USED]);
+  expect(folder.others).toEqual([USED, UNUSED, `${UNUSED}.unused1-${100.5 * 86_400}`]);
   await folder.pass(130.5, [USED]);
-  expect([...folder.keys]).toEqual([USED]);
+  expect([...folder.keys]).toEqual([USED, `f1-${OWNER}.scans1-${95.5 * 86_400}-${131 * 86_400}`]);
 });
 
 it("counts anew after a scan has found the name again", async () => {
   const folder = new MemoryFolder([UNUSED]);
-  await folder.pass(100, []);
+  await folder.passes(100, 109, []);
   await folder.pass(110, [UNUSED]);
-  expect([...folder.keys]).toEqual([UNUSED]);
-  for (const day of [120, 140]) await folder.pass(day, []);
+  expect(folder.others).toEqual([UNUSED]);
+  await folder.passes(111, 141, []);
   expect(folder.keys).toContain(UNUSED);
 });
 
-it("keeps a marked blob that the second scan finds", async () => {
-  const folder = new MemoryFolder([USED]);
-  await folder.pass(100, []);
-  await folder.pass(200, [USED]);
-  expect([...folder.keys]).toEqual([USED]);
+it("counts anew after a pause, in which a restore may have brought the name back", async () => {
+  const folder = new MemoryFolder([UNUSED]);
+  await folder.passes(100, 127, []);
+  await folder.passes(131, 161, []);
+  expect(folder.keys).toContain(UNUSED);
+  await folder.pass(162, []);
+  expect(folder.others).toEqual([]);
 });
 
-it("leaves young blobs, other owners' blobs and unknown keys alone", async () => {
-  const others = [nameOf("3", 199.5), nameOf("4", 0, "b".repeat(12)), `${UNUSED}.unused2-1`];
+it("keeps a marked blob that the last scan finds", async () => {
+  const folder = new MemoryFolder([USED]);
+  await folder.passes(100, 130, []);
+  await folder.pass(131, [USED]);
+  expect(folder.others).toEqual([USED]);
+});
+
+it("leaves young blobs, a predecessor's blobs and unknown keys alone", async () => {
+  const others = [nameOf("3", 139.5), nameOf("4", 0, OTHER), `${UNUSED}.unused2-1`];
   const folder = new MemoryFolder(others);
-  for (const day of [100, 200]) await folder.pass(day, []);
-  expect([...folder.keys]).toEqual(others);
+  await folder.passes(100, 140, []);
+  expect(folder.others).toEqual(others);
 });
 
 it("does nothing for a collection without objects", async () => {
   const folder = new MemoryFolder([UNUSED]);
-  await folder.pass(100, []);
-  await folder.pass(200, [], 0);
+  await folder.passes(100, 130, []);
+  await folder.pass(131, [], 0);
   expect(folder.keys).toContain(UNUSED);
 });
 
-it("finishes a deletion that was interrupted", async () => {
+it("deletes nothing once a restored copy has said that it names a blob", async () => {
   const folder = new MemoryFolder([UNUSED]);
-  await folder.pass(100, []);
-  folder.changesLeft = 1;
-  await expect(folder.pass(200, [])).rejects.toThrow("the bucket is away");
+  await folder.passes(100, 130, []);
+  await folder.pass(130, [UNUSED], 1, OTHER);
+  await expect(folder.pass(131, [])).rejects.toThrow(`delete the keys that contain ${OTHER}`);
+  expect(folder.keys).toContain(UNUSED);
+  for (const key of folder.keys) if (key.includes(OTHER)) folder.keys.delete(key);
+  await folder.pass(132, []);
+  expect(folder.others).toEqual([]);
+});
+
+it("deletes nothing while a later collection has blobs in the folder", async () => {
+  const folder = new MemoryFolder([UNUSED]);
+  await folder.passes(100, 130, []);
+  folder.keys.add(nameOf("4", 1, OTHER));
+  await expect(folder.pass(131, [])).rejects.toThrow("another collection uses");
+  expect(folder.keys).toContain(UNUSED);
+});
+
+it.each([0, 1, 2, 3])("finishes a pass that was interrupted after %d changes", async (changes) => {
+  const folder = new MemoryFolder([UNUSED]);
+  await folder.passes(100, 130, []);
+  folder.changesLeft = changes;
+  await expect(folder.pass(131, [])).rejects.toThrow("the bucket is away");
   folder.changesLeft = Infinity;
-  await folder.pass(201, []);
-  expect([...folder.keys]).toEqual([]);
+  await folder.pass(132, []);
+  expect([...folder.keys]).toEqual([`f1-${OWNER}.scans1-${100.5 * 86_400}-${132.5 * 86_400}`]);
 });

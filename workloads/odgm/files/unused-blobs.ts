@@ -6,10 +6,13 @@
 //
 // A scan is no snapshot. That is safe because a name cannot be written to an entry once it is an
 // hour old, and younger blobs are left alone. A restore can bring a name back; the next scan then
-// removes the mark.
+// removes the mark. So the time of a mark counts only while scans follow each other closely, and
+// nothing is deleted while another collection may name the blobs (folder-survey.ts).
 import { parseBlobName } from "#api/workload/files.ts";
 
 import type { BlobFolder } from "./bucket.ts";
+import type { Series } from "./folder-survey.ts";
+import { seriesKeyOf, sharedKeyOf, surveyFolder } from "./folder-survey.ts";
 
 /** A complete scan of a collection. */
 export interface Scan {
@@ -36,17 +39,49 @@ export interface Cleared {
 
 /** Far more than the hour in which a name can be written, and than clocks differ. */
 const YOUNG_MS = 86_400_000;
+/** After a longer pause between two scans, all marks count from the later scan. */
+const PAUSE_MS_MAX = 3 * 86_400_000;
 const MARK = /^(.+)\.unused1-(\d{1,12})$/;
 
-/** One pass over the folder. Throws what the folder throws; it can be repeated at any point. */
+/**
+ * One pass over the folder; it can be repeated at any point. Throws what the folder throws, and
+ * also if another collection shares the folder.
+ */
 export async function clearUnused(
   folder: BlobFolder,
   scan: Scan,
+  retention: Retention,
+): Promise<Cleared> {
+  const { owner } = retention;
+  // A collection without objects may be waiting for its restore.
+  if (scan.objects === 0) return { marked: 0, deleted: 0 };
+  const { lenders, sharer, series } = await surveyFolder(folder, owner, scan.isUsed);
+  for (const lender of lenders) await folder.touch(sharedKeyOf(lender, owner));
+  if (sharer !== undefined) {
+    throw new Error(
+      `the key ${sharer.key} shows that another collection uses the same files.folder; ` +
+        `if it is gone for good, delete the keys that contain ${sharer.owner}`,
+    );
+  }
+  const [latest] = series;
+  const isUnbroken = latest !== undefined && scan.startedAtMs - latest.lastMs <= PAUSE_MS_MAX;
+  const now = { sinceMs: isUnbroken ? latest.sinceMs : scan.endedAtMs, lastMs: scan.endedAtMs };
+  const cleared = await markAndDelete(folder, scan, retention, now);
+  const record = seriesKeyOf(owner, now);
+  await folder.touch(record);
+  for (const key of series.map((earlier) => seriesKeyOf(owner, earlier))) {
+    if (key !== record) await folder.remove(key);
+  }
+  return cleared;
+}
+
+async function markAndDelete(
+  folder: BlobFolder,
+  scan: Scan,
   { owner, keptMs }: Retention,
+  { sinceMs }: Series,
 ): Promise<Cleared> {
   const cleared = { marked: 0, deleted: 0 };
-  // A collection without objects may be waiting for its restore.
-  if (scan.objects === 0) return cleared;
   for await (const { name, marks } of blobsOf(folder, owner)) {
     const isYoung = (parseBlobName(name)?.issuedAtMs ?? Infinity) > scan.startedAtMs - YOUNG_MS;
     const isKept = isYoung || scan.isUsed(name);
@@ -54,7 +89,9 @@ export async function clearUnused(
       await folder.touch(`${name}.unused1-${Math.ceil(scan.endedAtMs / 1000)}`);
       cleared.marked += 1;
     }
-    const isDue = marks.length > 0 && marks.every(({ atMs }) => atMs + keptMs <= scan.startedAtMs);
+    const isDue =
+      marks.length > 0 &&
+      marks.every(({ atMs }) => Math.max(atMs, sinceMs) + keptMs <= scan.startedAtMs);
     if (!isKept && !isDue) continue;
     if (!isKept) {
       await folder.remove(name);

@@ -109,7 +109,8 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
     specOf: (cls) => member.collections.find(({ name }) => name === cls)?.spec,
     call: (...one) => context.calls.handle(...one),
   });
-  const host = { functions, inner, events, callers, log, cleanupTime };
+  const issuer = tls?.peers.identity ?? "";
+  const host = { functions, inner, events, callers, log, cleanupTime, issuer };
   const calls: Calls = new Calls(member, config, host);
   const context = { calls, metrics, callers };
   const servers = await startServers(options, { member, context, tls, fixed });

@@ -63,6 +63,8 @@ interface CallParts extends Omit<CallingHost, "member" | "data"> {
   readonly log: Logger;
   /** The time by which unused files are deleted. */
   readonly cleanupTime: Time;
+  /** The identity in this member's certificate; empty without one. */
+  readonly issuer: string;
 }
 
 /** Answers calls for one member. */
@@ -82,7 +84,7 @@ export class Calls {
   constructor(
     member: Member,
     settings: InvokeSettings & { readonly fileSecretsDir: string | undefined },
-    { log, cleanupTime, ...parts }: CallParts,
+    { log, cleanupTime, issuer, ...parts }: CallParts,
   ) {
     this.#member = member;
     this.#settings = settings;
@@ -92,7 +94,7 @@ export class Calls {
     this.#invocations = new Invocations({ ...parts, member, data }, settings, log);
     this.#polls = new VersionPolls(member, settings, nodeTime);
     const secrets = new FileSecrets(settings.fileSecretsDir);
-    this.#files = { member, settings, secrets, callers: parts.callers, read: this.#read };
+    this.#files = { member, settings, secrets, issuer, callers: parts.callers, read: this.#read };
     this.#stopCleanup = cleanUpFiles({ ...this.#files, data, log, time: cleanupTime });
     this.invoker = new Invoker(
       data,

@@ -1,6 +1,6 @@
 // Clears away the unused blobs of each class that asks for it (`files.deleteUnusedAfterDays`), once
 // a day. The leader of partition 0 does it. Two members that do it at once only repeat each other.
-import type { CancelTimer, Logger } from "#api/base/index.ts";
+import type { CancelTimer, Clock, Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
 import { blobPrefixOf } from "#api/workload/files.ts";
@@ -19,6 +19,8 @@ import { classState } from "./class-state.ts";
 /** What the cleanup works with. */
 export interface CleanupHost extends Pick<CallingHost, "member" | "data" | "callers"> {
   readonly secrets: FileSecrets;
+  /** See `blobOwnerOf`. */
+  readonly issuer: string;
   readonly time: Time;
   readonly log: Logger;
 }
@@ -26,6 +28,7 @@ export interface CleanupHost extends Pick<CallingHost, "member" | "data" | "call
 const DAY_MS = 86_400_000;
 /** How often it is checked whether a class is due. A failed pass is repeated after this time. */
 const LOOK_MS = 3_600_000;
+const LOOKS_PER_PASS = DAY_MS / LOOK_MS;
 const READ_MS = 30_000;
 const STRONG = { ...NO_DEMAND, strong: true };
 
@@ -33,15 +36,17 @@ const STRONG = { ...NO_DEMAND, strong: true };
 export function cleanUpFiles(host: CleanupHost): () => void {
   const { member, time, log } = host;
   const closing = new AbortController();
-  const lastPassMs = new Map<string, number>();
+  let looks = 0;
+  /** By class: the number of the look that made its last pass. */
+  const lastPass = new Map<string, number>();
   let stop: CancelTimer;
   const look = async (): Promise<void> => {
+    looks += 1;
     for (const collection of member.collections) {
       const { name: cls } = collection;
-      const nowMs = time.clock.nowMs();
-      if (nowMs < (lastPassMs.get(cls) ?? -Infinity) + DAY_MS) continue;
+      if (looks < (lastPass.get(cls) ?? -Infinity) + LOOKS_PER_PASS) continue;
       try {
-        if (await cleanUp(host, collection, closing.signal)) lastPassMs.set(cls, nowMs);
+        if (await cleanUp(host, collection, closing.signal)) lastPass.set(cls, looks);
       } catch (cause: unknown) {
         if (closing.signal.aborted) return;
         log.warn("unused files are not deleted", { collection: cls, error: errorReasons(cause) });
@@ -63,25 +68,38 @@ async function cleanUp(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { name: cls, spec, isHashed, owners } = collection;
-  const { files: store, types } = classState(spec) ?? {};
+  const { files: store, types, access } = classState(spec) ?? {};
   const [first] = owners;
   const isLeader = first?.kind === "local" && first.shard.lead.kind === "here";
   if (store?.deleteUnusedAfterDays === undefined || !isLeader) return false;
   if (spec.disabled || spec.resting) return false;
-  const owner = blobOwnerOf(host.member.founder);
+  if (spec.sites.length > 1) {
+    throw new Error("files.deleteUnusedAfterDays is not served for a class with several sites");
+  }
+  const owner = blobOwnerOf(host.member.founder, host.issuer);
+  const nowMs = steadyTime(host.time.clock);
   const scanned = {
     cls,
     partitions: isHashed ? [0] : [...owners.keys()],
-    keys: [...(types ?? [])].flatMap(([key, type]) => (type === "File" ? [key] : [])),
+    closedKeys: [...(access?.keys() ?? [])].filter((key) => types?.get(key) === "File"),
     read: (method: Method, request: Uint8Array) => read(host, cls, { method, request }, signal),
   };
-  const scan = await scanReferences(scanned, host.time.clock);
+  const scan = await scanReferences(scanned, { nowMs });
   const keys = () => host.secrets.keysOf(store.secretRef.name);
-  const folder = blobFolderOf({ store, prefix: blobPrefixOf(store, cls), keys, signal });
+  const folder = blobFolderOf({ store, prefix: blobPrefixOf(store, cls), keys, nowMs, signal });
   const keptMs = store.deleteUnusedAfterDays * DAY_MS;
   const cleared = await clearUnused(folder, scan, { owner, keptMs });
   host.log.info("unused files", { collection: cls, objects: scan.objects, ...cleared });
   return true;
+}
+
+/**
+ * The time of one pass, which no step of the clock changes. It also signs the requests to the
+ * bucket, so a pass that began with a wrong time is refused there and changes nothing.
+ */
+function steadyTime(clock: Clock): () => number {
+  const offsetMs = clock.nowMs() - clock.monotonicMs();
+  return () => Math.floor(offsetMs + clock.monotonicMs());
 }
 
 /** The credential of the class opens its Private entries. */

@@ -53,6 +53,8 @@ export interface FileHost {
   readonly member: Member;
   readonly settings: NameSettings;
   readonly secrets: FileSecrets;
+  /** See `blobOwnerOf`. */
+  readonly issuer: string;
   readonly callers: Callers | undefined;
   /** Answers a call of GET_VALUE that has passed the door. */
   readonly read: (call: DataCall, respond: Responder) => Cancel;
@@ -76,7 +78,7 @@ export function answerFile(host: FileHost, call: DataCall, respond: Responder): 
   const located = locate(host, call, request);
   const headers = uploadHeadersOf(located, request);
   const name = issueBlobName(located.entry, {
-    owner: blobOwnerOf(host.member.founder),
+    owner: blobOwnerOf(host.member.founder, host.issuer),
     nowMs: Date.now(),
     random: randomBytes(BLOB_DIGITS.random / 2).toString("hex"),
   });

@@ -12,7 +12,7 @@ export function memoryUpload(ref: ObjectRef, key: string, { contentType }: Uploa
   const name = issueBlobName(
     { cls: ref.cls, partition: ref.partition, id: ref.id, key },
     {
-      owner: blobOwnerOf(ORIGIN),
+      owner: blobOwnerOf(ORIGIN, ""),
       nowMs: Date.now(),
       random: crypto.randomUUID().replaceAll("-", ""),
     },

@@ -8,12 +8,16 @@ import { blobOwnerOf, commitProblem, issueBlobName } from "./files.ts";
 const ENTRY = { cls: "album.Profile", partition: 0, id: "anna", key: "picture" };
 const ISSUED_MS = Date.UTC(2030, 0, 1);
 const HOUR_MS = 3_600_000;
-const issuer = { owner: blobOwnerOf("history"), nowMs: ISSUED_MS, random: "0f".repeat(16) };
+const issuer = {
+  owner: blobOwnerOf("history", "issuer"),
+  nowMs: ISSUED_MS,
+  random: "0f".repeat(16),
+};
 const NAME = issueBlobName(ENTRY, issuer);
 
 it("names keep their stored form", () => {
   expect(NAME).toBe(
-    "f1-19d9456faf27-0070dbd880-2b7bac4de3d54cc983b59b007279689f-0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f",
+    "f1-81f2ca861828-0070dbd880-2b7bac4de3d54cc983b59b007279689f-0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f",
   );
 });
 

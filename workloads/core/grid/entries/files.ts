@@ -33,9 +33,12 @@ function entryDigestOf({ cls, partition, id, key }: FileEntry): string {
   return digestOf([cls, partition, id, key], BLOB_DIGITS.entry);
 }
 
-/** The owner part of the names that a collection with this history issues. */
-export function blobOwnerOf(history: string): string {
-  return digestOf([history], BLOB_DIGITS.owner);
+/**
+ * The owner part of the names that a collection issues. `issuer` is the identity of its members,
+ * which names cluster and namespace: a copy of the disks elsewhere has the same history.
+ */
+export function blobOwnerOf(history: string, issuer: string): string {
+  return digestOf([history, issuer], BLOB_DIGITS.owner);
 }
 
 /** A name for a new blob of this entry. `random` has {@link BLOB_DIGITS} digits. */
