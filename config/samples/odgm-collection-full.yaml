@@ -133,3 +133,14 @@ spec:
         environment: sample-remote
         cluster: 5d0c7a52-4f3b-4c1e-9a67-0b8e2f6d1c34
   deletionPolicy: Delete
+---
+# Only clients with its certificate reach this collection.
+apiVersion: oaas.io/v1alpha1
+kind: OdgmCollection
+metadata:
+  name: sample-private
+spec:
+  collection: sample.Private
+  shardType: Raft
+  private: true
+  deletionPolicy: Delete

@@ -18,7 +18,13 @@ import {
   ODGM_RESTORE,
   OPACKAGE,
 } from "#api/oaas/v1alpha1/index.ts";
-import { OST_TARGET, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
+import {
+  OST_TARGET,
+  RAWSTOR_VOLUME,
+  S3_BUCKET,
+  S3_KEY,
+  S3_STORE,
+} from "#api/rawstor/v1alpha1/index.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
@@ -38,6 +44,9 @@ export const KINDS: readonly KindId[] = [
   ODGM_RESTORE,
   OST_TARGET,
   RAWSTOR_VOLUME,
+  S3_STORE,
+  S3_BUCKET,
+  S3_KEY,
 ];
 
 /** An object as it is sent. */

@@ -21,6 +21,7 @@ import {
 import { odgmBackupRefusals, odgmRestoreRefusals } from "./refusals/backup.ts";
 import { ostTargetRefusals, rawstorVolumeRefusals } from "./refusals/rawstor.ts";
 import type { Refusal } from "./refusals/row.ts";
+import { s3BucketRefusals, s3KeyRefusals, s3StoreRefusals } from "./refusals/s3.ts";
 import { fieldsOf, fieldsSet, samples, specSchema } from "./samples.ts";
 import { growingFields, heldFields } from "./transitions.ts";
 
@@ -52,6 +53,9 @@ const REFUSALS: Readonly<Record<string, readonly Refusal[]>> = {
   OdgmRestore: odgmRestoreRefusals,
   OstTarget: ostTargetRefusals,
   RawstorVolume: rawstorVolumeRefusals,
+  S3Store: s3StoreRefusals,
+  S3Bucket: s3BucketRefusals,
+  S3Key: s3KeyRefusals,
 };
 
 describe.each(KINDS.map(({ kind }) => kind))("%s refuses by name", (kind) => {
@@ -62,7 +66,7 @@ describe.each(KINDS.map(({ kind }) => kind))("%s refuses by name", (kind) => {
   });
 
   it.each(rows.map((row) => [row.name, row] as const))("%s", async (_name, row) => {
-    const answer = await api.create(manifest(kind, row.spec), { dryRun: true });
+    const answer = await api.create(manifest(kind, row.spec, "bad"), { dryRun: true });
     expect(answer.ok ? "accepted" : answer.message).toContain(row.field);
     if (row.says !== undefined) {
       expect(answer.ok ? "accepted" : answer.message).toContain(row.says);
@@ -85,6 +89,19 @@ describe("Issuer", () => {
       expect(answer.ok ? "accepted" : answer.message).toContain("metadata.name");
     },
   );
+});
+
+describe("S3", () => {
+  it.each([
+    ["S3Store", "1st", {}],
+    ["S3Store", "a".repeat(33), {}],
+    ["S3Bucket", "ab", { store: "main" }],
+    ["S3Bucket", "a".repeat(64), { store: "main" }],
+    ["S3Bucket", "192.0.2.1", { store: "main" }],
+  ])("%s refuses the name %s", async (kind, name, spec) => {
+    const answer = await api.create(manifest(kind, spec, name), { dryRun: true });
+    expect(answer.ok ? "accepted" : answer.message).toContain("metadata.name");
+  });
 });
 
 describe("a new object", () => {
@@ -142,6 +159,7 @@ const SHOWN_ELSEWHERE: Readonly<Record<string, RegExp>> = {
   ClassRuntime:
     /^spec\.((resolvedClass|functions|requirements|constraints|enforcement|telemetry)\.|collection\.(assignments|group))/,
   OdgmCollection: /^spec\.(resolvedClass|telemetry)\./,
+  S3Store: /^spec\.(index\.(backup\.target|restore\.source)|policy\.selector)\./,
 };
 
 describe("converted documents of upstream", () => {

@@ -2,7 +2,15 @@
 
 /** One immutable field. */
 export interface HeldField {
-  readonly kind: "Environment" | "ClassRuntime" | "OdgmCollection" | "OstTarget" | "RawstorVolume";
+  readonly kind:
+    | "Environment"
+    | "ClassRuntime"
+    | "OdgmCollection"
+    | "OstTarget"
+    | "RawstorVolume"
+    | "S3Store"
+    | "S3Bucket"
+    | "S3Key";
   /** Dotted path below spec, as the message must name it. */
   readonly field: string;
   readonly base: object;
@@ -25,6 +33,7 @@ const collection = { collection: "shop.Cart" };
 const disk = { nodeName: "node-1", path: "/var/lib/rawstor/disks/a" };
 const claim = { nodeName: "node-1", volumeClaimTemplate: { size: "1Gi" } };
 const volume = { size: "1Gi" };
+const buckets = [{ name: "photos", access: "Read" }];
 const id = "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d8";
 
 /** Every immutable field. */
@@ -226,11 +235,56 @@ export const heldFields: readonly HeldField[] = [
     set: { ...volume, source: { volume: "a" } },
     other: { ...volume, source: { volume: "b" } },
   },
+  {
+    kind: "OdgmCollection",
+    field: "private",
+    base: { ...collection, shardType: "Raft" },
+    set: { ...collection, shardType: "Raft", private: true },
+    other: { ...collection, shardType: "Raft", private: false },
+    written: { ...collection, shardType: "Raft", private: false },
+  },
+  {
+    kind: "S3Store",
+    field: "policy.encryption.secretRef.name",
+    base: {},
+    set: { policy: { encryption: { secretRef: { name: "a" } } } },
+    other: { policy: { encryption: { secretRef: { name: "b" } } } },
+  },
+  {
+    kind: "S3Store",
+    field: "policy.encryption.secretRef.key",
+    base: { policy: { encryption: { secretRef: { name: "a" } } } },
+    set: { policy: { encryption: { secretRef: { name: "a", key: "a" } } } },
+    other: { policy: { encryption: { secretRef: { name: "a", key: "b" } } } },
+  },
+  {
+    kind: "S3Store",
+    field: "index.storageClassName",
+    base: {},
+    set: { index: { storageClassName: "a" } },
+    other: { index: { storageClassName: "b" } },
+  },
+  {
+    kind: "S3Bucket",
+    field: "store",
+    base: { store: "a" },
+    set: { store: "a" },
+    other: { store: "b" },
+    required: true,
+  },
+  {
+    kind: "S3Key",
+    field: "store",
+    base: { store: "a", buckets },
+    set: { store: "a", buckets },
+    other: { store: "b", buckets },
+    required: true,
+  },
 ];
 
 /** A quantity that may only grow. */
 export interface GrowingField {
-  readonly kind: "OdgmCollection" | "OstTarget" | "RawstorVolume";
+  readonly kind: "OdgmCollection" | "OstTarget" | "RawstorVolume" | "S3Store";
   readonly field: string;
   /** Specs from small to large, in different spellings. */
   readonly small: object;
@@ -259,5 +313,12 @@ export const growingFields: readonly GrowingField[] = [
     field: "size",
     small: { size: "1000Mi" },
     large: { size: "1Gi" },
+  },
+  {
+    kind: "S3Store",
+    field: "index.size",
+    small: { index: { size: "1Gi" } },
+    large: { index: { size: "20Gi" } },
+    unset: {},
   },
 ];

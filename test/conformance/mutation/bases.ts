@@ -22,7 +22,7 @@ export interface Base {
 const NAMESPACED = new Set([
   ...["OPackage", "ClassRuntime", "OdgmCollection", "OdgmBackup", "OdgmRestore"],
   "OdgmGroup",
-  "RawstorVolume",
+  ...["RawstorVolume", "S3Bucket", "S3Key"],
 ]);
 
 function documents(path: string): readonly Manifest[] {
@@ -165,6 +165,21 @@ const RELATED = {
   ],
 };
 
+/** A bucket shows only in a class with a File key. */
+const FILED = {
+  keys: [{ name: "photo", type: "File" }],
+  files: {
+    bucket: "photos",
+    folder: "shop",
+    endpoint: "https://s3.example.com",
+    region: "rawstor",
+    addressing: "VirtualHosted",
+    secretRef: { name: "photos-key" },
+    maxSize: "2Gi",
+    deleteUnusedAfterDays: 30,
+  },
+};
+
 const NOTES = { classes: undefined, collections: ["notes"] };
 /** What a backup says shows in the Job that it begins at once. */
 const ONCE = { ...NOTES, schedule: undefined, timeZone: undefined, suspend: undefined };
@@ -231,6 +246,9 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
       classes: [{ name: "Greeter", consistency: "BoundedStaleness", stalenessBoundSeconds: 15 }],
       deployments: [],
     }),
+    base("filed", sample("sample-minimal", "OPackage"), {
+      classes: [{ name: "Greeter", ...FILED }],
+    }),
     base("greeter", sample("sample-minimal", "OPackage")),
   ],
   ClassRuntime: [
@@ -254,6 +272,10 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
       functions: [{ name: "f", provision: { deployment: { image: "example.com/f:1" } } }],
       resolvedClass: { allow, callers, functions: [{ name: "f", allow: "true" }] },
     }),
+    base("filed", sample("sample-minimal", "ClassRuntime"), {
+      collection: {},
+      resolvedClass: FILED,
+    }),
     base("account", sample("sample-minimal", "ClassRuntime")),
     base("account-dev", sample("sample-minimal", "ClassRuntime"), {
       environment: "edge-dev",
@@ -271,6 +293,8 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
       routes: [{ name: "make", url: "http://make:80" }],
     }),
     base("pages", document("odgm-collection/testdata/memory.yaml")),
+    base("filed", sample("sample-minimal", "OdgmCollection"), { resolvedClass: FILED }),
+    base("private", sample("sample-private", "OdgmCollection")),
     base("notes", sample("sample-minimal", "OdgmCollection")),
     base("ledger", sample("sample-group", "OdgmCollection"), {
       group: { members: [{ id: 1, environment: "default" }] },
@@ -313,6 +337,9 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
     }),
     base("volume-archive", sample("sample-archive", "RawstorVolume")),
   ],
+  S3Store: [base("store", sample("sample-full", "S3Store"))],
+  S3Bucket: [base("photos", sample("sample-full", "S3Bucket"))],
+  S3Key: [base("writer", sample("photos-writer", "S3Key"))],
 };
 
 /** Packages that go to the environments of the first base only because of where those are. */

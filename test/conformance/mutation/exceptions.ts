@@ -161,7 +161,12 @@ export const CHOSEN_ONCE: ByProperty<string> = {
   },
 };
 
+const BEHIND_GATEWAYS = "it needs gateways that answer; the tests in controllers/s3 have those";
+
 /** Kinds whose objects this world does not run; only their wrong values are tried. */
 export const NOT_PLAYED: Readonly<Record<string, string>> = {
   OdgmGroup: "its fields show in members of several clusters; test/simulation/sites has those",
+  S3Store: BEHIND_GATEWAYS,
+  S3Bucket: BEHIND_GATEWAYS,
+  S3Key: BEHIND_GATEWAYS,
 };

@@ -41,6 +41,7 @@ const SAMPLES: Readonly<Record<string, readonly [string, (length: number) => str
     "http://h",
     (n) => `https://${long("h", n - 14)}:65535`,
   ],
+  "^[-A-Za-z0-9_.:/\\[\\]]*\\*?[-A-Za-z0-9_.:/\\[\\]]*$": ["*", (n) => long("h", n)],
   "^[0-9a-f]{64}$": ["0a".repeat(32), () => "1b".repeat(32)],
   "^[!-~]+$": ["t", (n) => long("t", n)],
   "^[A-Za-z0-9._:-]+$": ["k", (n) => long("k", n)],

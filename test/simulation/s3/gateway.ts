@@ -6,11 +6,8 @@ import { openStore, type Store } from "#workloads/s3/store/index.ts";
 import { startSweeper, type Sweeper } from "#workloads/s3/sweeper/index.ts";
 import { MemorySegments } from "#workloads/s3/testing/memory-segments.ts";
 
+import type { Scene, Sender } from "./scene.ts";
 import { RECLAIM_DELAY_MS, SKEW_MS, STORE_TUNING, SWEEPER_TUNING } from "./tuning.ts";
-import type { World } from "./world.ts";
-
-/** Which part of a gateway sends a batch. */
-export type Sender = "store" | "sweeper";
 
 /** One gateway: the real store and sweeper, with a clock, timers and connections of their own. */
 export class Gateway {
@@ -23,10 +20,10 @@ export class Gateway {
   pausedUntilMs = 0;
   /** Until then the index refuses every call. */
   cutUntilMs = 0;
-  readonly #world: World;
+  readonly #world: Scene;
   readonly #dice: Dice;
 
-  constructor(world: World, name: string, dice: Dice) {
+  constructor(world: Scene, name: string, dice: Dice) {
     this.name = name;
     this.#world = world;
     this.#dice = dice;
@@ -101,9 +98,9 @@ export class Gateway {
     };
   }
 
-  #commit(sender: Sender, batch: IndexBatch): ReturnType<World["commit"]> {
+  #commit(sender: Sender, batch: IndexBatch): ReturnType<Scene["commit"]> {
     const world = this.#world;
-    const apply = (): ReturnType<World["commit"]> => world.commit(this.name, sender, batch);
+    const apply = (): ReturnType<Scene["commit"]> => world.commit(this.name, sender, batch);
     if (!this.#dice.chance(world.weather.unknown)) return apply();
     const fate = this.#dice.pick(["applied", "lost", "late"]);
     world.count(`unknown-${fate}`);

@@ -21,9 +21,8 @@ import { DAY_MS } from "#workloads/s3/sweeper/options.ts";
 import { ELECTION_KEY } from "#workloads/s3/sweeper/records.ts";
 import type { SegmentCall } from "#workloads/s3/testing/memory-segments.ts";
 
-import type { Sender } from "./gateway.ts";
+import type { Scene, Sender } from "./scene.ts";
 import { RECLAIM_DELAY_MS, SKEW_MS, SWEEPER_TUNING } from "./tuning.ts";
-import type { World } from "./world.ts";
 
 type Value = Uint8Array | undefined;
 
@@ -42,13 +41,13 @@ export function chunksOf(key: string, value: Value): readonly Chunk[] {
 export class Judge {
   /** Called with the key of each object that a batch sets or removes. */
   readonly watchers = new Set<(key: string, exists: boolean) => void>();
-  readonly #world: World;
+  readonly #world: Scene;
   /** By segment: the id that the index has recorded; undefined while it has only the name. */
   readonly #recorded = new Map<string, string | undefined>();
   /** By segment: when it was last sealed or lost a reference. */
   readonly #usedMs = new Map<string, number>();
 
-  constructor(world: World) {
+  constructor(world: Scene) {
     this.#world = world;
   }
 

@@ -9,7 +9,8 @@ import { BUCKETS, Clients } from "./clients.ts";
 import { FAULTS, settingsOf } from "./faults.ts";
 import { unrest } from "./rest.ts";
 import { SEGMENT_BYTES } from "./tuning.ts";
-import { CALM, type Weather, World } from "./world.ts";
+import type { Weather } from "./scene.ts";
+import { CALM, World } from "./world.ts";
 
 const STEPS = 6;
 const STEP_MS = 4000;

@@ -6,17 +6,10 @@ import { MemoryIndex } from "#workloads/s3/testing/memory-index.ts";
 import { MemoryDisks, type SegmentCall } from "#workloads/s3/testing/memory-segments.ts";
 
 import { SimTime } from "../volume/sim-time.ts";
-import { Gateway, type Sender } from "./gateway.ts";
+import { Gateway } from "./gateway.ts";
 import { History } from "./history.ts";
 import { Judge } from "./judge.ts";
-
-/** The probability of each small fault, per call. */
-export interface Weather {
-  readonly slow: number;
-  readonly refused: number;
-  readonly unknown: number;
-  readonly disk: number;
-}
+import type { Scene, Sender, Weather } from "./scene.ts";
 
 /** No small faults. */
 export const CALM: Weather = { slow: 0, refused: 0, unknown: 0, disk: 0 };
@@ -24,7 +17,7 @@ export const CALM: Weather = { slow: 0, refused: 0, unknown: 0, disk: 0 };
 const EPOCH_MS = 1_800_000_000_000;
 
 /** The index, the disks and the gateways of one store, and the operator who backs the index up. */
-export class World {
+export class World implements Scene {
   readonly time = new SimTime();
   readonly index = new MemoryIndex();
   readonly disks = new MemoryDisks();
