@@ -2819,8 +2819,8 @@ spec:
                             description: "Type of the value; writes of another type are refused. A String is stored as plain
                               text; Integer, Double, Boolean and Json as JSON. Counter, Map and
                               CrdtMap merge and need Mst shards. A File holds the name of a blob in
-                              the bucket of `files`, as a JSON string, or null; Mst shards refuse
-                              it. Default Bytes: any value."
+                              the bucket of `files`, as a JSON string, or null. File needs that
+                              bucket, and Basic or Raft shards. Default Bytes: any value."
                             type: string
                             enum:
                               - String

@@ -38,14 +38,14 @@ spec:
             metadata:
               type: object
             spec:
-              description: What the key may reach.
+              description: The buckets that the key may reach.
               type: object
               properties:
                 buckets:
                   description: S3Buckets of this namespace and store.
                   type: array
                   items:
-                    description: What a key may do with one bucket.
+                    description: The access of a key to one bucket.
                     type: object
                     properties:
                       access:

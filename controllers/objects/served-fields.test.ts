@@ -264,12 +264,28 @@ function packageWithGrid(spec: OPackage["spec"]): OPackage["spec"] {
   return { ...spec, deployments };
 }
 
-// Nor do they name other classes, so that their goldens show a class without related ones.
+// Nor do they name a bucket or other classes, so that their goldens show a class without those.
+const FILES = {
+  bucket: "photos",
+  folder: "shop",
+  endpoint: "https://s3.example.com",
+  region: "rawstor",
+  addressing: "VirtualHosted",
+  secretRef: { name: "photos-key" },
+  maxSize: "2Gi",
+  deleteUnusedAfterDays: 30,
+} as const;
+
 function withLinks<Class extends ClassBody>(cls: Class): Class {
   const functions = (cls.functions ?? []).map((binding) =>
     binding.name === "add" ? { ...binding, outputClass: "Cart" } : binding,
   );
-  return { ...cls, functions, references: [{ name: "next", class: "Cart", access: "Internal" }] };
+  return {
+    ...cls,
+    functions,
+    files: FILES,
+    references: [{ name: "next", class: "Cart", access: "Internal" }],
+  };
 }
 
 function linked<Spec extends Pick<OPackage["spec"], "functions">>(spec: Spec): Spec {

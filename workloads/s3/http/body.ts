@@ -23,7 +23,7 @@ export function payloadOf({ head, claim }: Call): Payload {
   return accepted(parsePayload(head.headers, claim.payloadHash));
 }
 
-/** As {@link payloadOf}. HTTP takes a request without a length as empty, which must not be stored. */
+/** As {@link payloadOf}, but refuses a request without a length, which HTTP takes as empty. */
 export function storedPayloadOf(call: Call): Payload {
   const { headers } = call.head;
   if (headers.has("content-length") || headers.has("transfer-encoding")) return payloadOf(call);

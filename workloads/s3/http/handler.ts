@@ -74,7 +74,7 @@ export interface S3Limits extends Patience {
 /** What the front needs. */
 export interface S3HandlerOptions {
   readonly store: ObjectStore;
-  /** The secret for any id, also one that the store does not know. It must not change while the handler lives. */
+  /** The secret for any id, also an unknown one. It must not change while the handler lives. */
   readonly secretOf: (accessKeyId: string) => string;
   readonly log: Logger;
   /** In lower case. A request to BUCKET.DOMAIN is virtual-hosted. */
