@@ -110,7 +110,7 @@ spec:
                 deletionPolicy:
                   description: "Retain: when this object is deleted, the bucket stays with its objects and settings,
                     for a later S3Bucket of this name and namespace. Delete: all objects are
-                    deleted. Default Retain."
+                    deleted; if the store is down or gone, once it is back. Default Retain."
                   type: string
                   enum:
                     - Retain

@@ -40,6 +40,18 @@ spec:
               description: Gateways, storage policy and index of a store.
               type: object
               properties:
+                allowedNamespaces:
+                  description: "Namespaces whose S3Buckets and S3Keys are served. Taking one out revokes its keys and
+                    keeps its buckets. Default: all namespaces."
+                  type: array
+                  items:
+                    description: A DNS label (RFC 1123).
+                    type: string
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                    minLength: 1
+                    maxLength: 63
+                  maxItems: 1024
+                  x-kubernetes-list-type: set
                 domains:
                   description: "A request to BUCKET.DOMAIN is virtual-hosted. Default: only path-style requests."
                   type: array
@@ -644,6 +656,12 @@ spec:
                       maximum: 2147483647
                     lost:
                       description: Segments without a current copy.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    missing:
+                      description: Segments that objects referred to at the last scan, and that do not exist.
                       type: integer
                       format: int32
                       minimum: 0

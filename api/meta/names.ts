@@ -86,8 +86,8 @@ export const ANNOTATIONS = {
   deleteData: "rawstor.io/delete-data",
   /** On a retained RawstorMap: the namespace whose RawstorVolumes may adopt it. */
   adoptableBy: "rawstor.io/adoptable-by",
-  /** On the Secret of an S3Key: digest of the entries that the operator wrote. */
-  s3KeyDigest: "rawstor.io/s3-key-digest",
+  /** On a retained RawstorMap: the name of the S3 segment that it holds. */
+  s3Segment: "rawstor.io/s3-segment",
   /** In the pod template of S3 gateways: uid of the master Secret, so that a new one rolls them. */
   s3Master: "rawstor.io/s3-master",
   /** RFC 3339 end of the certificate in such a Secret. */
@@ -129,6 +129,7 @@ export const FINALIZERS = {
   rawstorVolume: "rawstor.io/rawstor-volume",
   /** Only with deletionPolicy Delete. */
   s3Bucket: "rawstor.io/s3-bucket",
+  s3Key: "rawstor.io/s3-key",
 } as const;
 
 /** Field managers: one per controller, one writer per field. */

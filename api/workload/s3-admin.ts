@@ -51,6 +51,8 @@ export interface S3ScanReport extends S3Usage {
   readonly segmentBytes: number;
   /** Volumes of this store that the index does not record. They are never deleted. */
   readonly unknownSegments: number;
+  /** Segments that objects refer to and that have no volume, as after restoring an older backup. */
+  readonly missingSegments: number;
 }
 
 /** Objects and the sum of their sizes. */

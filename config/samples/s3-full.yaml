@@ -4,6 +4,7 @@ kind: S3Store
 metadata:
   name: sample-full
 spec:
+  allowedNamespaces: [default, shop]
   replicas: 3
   resources:
     requests: { cpu: 500m, memory: 512Mi }

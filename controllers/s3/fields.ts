@@ -2,6 +2,7 @@
 
 /** Served fields of S3Store, relative to spec, alphabetical. */
 export const STORE_SERVED: readonly string[] = [
+  "allowedNamespaces",
   "domains",
   "index",
   "policy",

@@ -2,23 +2,44 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { errorMessage } from "#api/base/index.ts";
-import { conditions, LABELS, REASONS } from "#api/meta/index.ts";
+import { ANNOTATIONS, conditions, LABELS, REASONS } from "#api/meta/index.ts";
 import type { OdgmBackup, OdgmCollection, OdgmRestore } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_BACKUP, ODGM_COLLECTION, ODGM_RESTORE } from "#api/oaas/v1alpha1/index.ts";
-import type { RawstorVolume, S3Bucket, S3Key, S3Store } from "#api/rawstor/v1alpha1/index.ts";
-import { RAWSTOR_VOLUME, S3_BUCKET, S3_KEY, S3_STORE } from "#api/rawstor/v1alpha1/index.ts";
+import type {
+  RawstorMap,
+  RawstorVolume,
+  S3Bucket,
+  S3Key,
+  S3Store,
+} from "#api/rawstor/v1alpha1/index.ts";
+import {
+  RAWSTOR_MAP,
+  RAWSTOR_VOLUME,
+  S3_BUCKET,
+  S3_KEY,
+  S3_STORE,
+} from "#api/rawstor/v1alpha1/index.ts";
 import { S3_NAMESPACE } from "#api/workload/s3.ts";
 import type { S3BucketReport, S3StoreReport } from "#api/workload/s3-admin.ts";
 import { oneLine } from "#controllers/objects/index.ts";
-import type { ObjectKey, Reader } from "#controllers/runtime/index.ts";
+import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
 import type { ObservedBucket } from "./plan/bucket.ts";
 import type { ObservedKey } from "./plan/key.ts";
-import type { Asked, Trouble } from "./plan/model.ts";
-import { accessKeyIdOf, bytesOf, conditionOf, storeNames, storeTrouble } from "./plan/model.ts";
-import type { ObservedStore } from "./plan/store.ts";
+import type { Asked, Stored, Trouble } from "./plan/model.ts";
+import {
+  accessKeyIdOf,
+  bytesOf,
+  conditionOf,
+  namespaceTrouble,
+  storeNames,
+  storeTrouble,
+} from "./plan/model.ts";
+import type { RetainedSegment } from "./plan/segments.ts";
+import type { ObservedDeletion, ObservedStore } from "./plan/store.ts";
 import type { S3Port } from "./port.ts";
+import { deletionSelector } from "./render/deletion.ts";
 import { gatewaySelector } from "./render/store.ts";
 
 /** Stores. */
@@ -29,95 +50,155 @@ export const BUCKETS = defineKind<S3Bucket>(S3_BUCKET);
 export const KEYS = defineKind<S3Key>(S3_KEY);
 /** Volumes, of which those with the label of a store are its segments. */
 export const VOLUMES = defineKind<RawstorVolume>(RAWSTOR_VOLUME);
-/** The kinds of a store's index. */
+/** Maps, of which those with the label of a store hold segments that have lost their volume. */
+export const MAPS = defineKind<RawstorMap>(RAWSTOR_MAP);
+/** The kinds of a store's index. Without their CRDs, the operator must still serve volumes. */
 export const INDEX_KINDS = {
-  collections: defineKind<OdgmCollection>(ODGM_COLLECTION),
-  backups: defineKind<OdgmBackup>(ODGM_BACKUP),
-  restores: defineKind<OdgmRestore>(ODGM_RESTORE),
+  collections: defineKind<OdgmCollection>({ ...ODGM_COLLECTION, optional: true }),
+  backups: defineKind<OdgmBackup>({ ...ODGM_BACKUP, optional: true }),
+  restores: defineKind<OdgmRestore>({ ...ODGM_RESTORE, optional: true }),
 } as const;
 
-/** Reads a store; `ownNamespace` is the operator's. Undefined if the object is gone. */
+const DELETIONS_PER_PASS = 16;
+
+/** The port, and the operator's own namespace. */
+export interface Surroundings {
+  readonly port: S3Port;
+  readonly ownNamespace: string;
+}
+
+/** Reads a store; undefined if the object is gone. */
 export async function observeStore(
   { name }: ObjectKey,
   reader: Reader,
-  { port, ownNamespace }: { readonly port: S3Port; readonly ownNamespace: string },
+  around: Surroundings,
 ): Promise<ObservedStore | undefined> {
   const namespace = S3_NAMESPACE;
   const pods = reader.list(KINDS.Pod, { namespace, labels: gatewaySelector(name) });
   const noPod = { reason: REASONS.WaitingForPods, message: "no gateway is ready" };
-  const asked = await ask(pods.some(isReady) ? undefined : noPod, reader, async () => {
-    const report = await port.admin.status(name, reader.signal);
-    const ids = report.index === "Ready" ? await port.admin.keyIds(name, reader.signal) : [];
-    return { report, ids };
-  });
+  const asked = await ask(pods.some(isReady) ? undefined : noPod, reader, () =>
+    readStore(name, reader, around),
+  );
   // The caches are read after the gateway, so they have every S3Key whose key it has listed.
   const store = reader.get(STORES, { namespace: "", name });
   if (store === undefined) return undefined;
-  const keys = reader.list(KEYS).filter((key) => key.metadata.deletionTimestamp === undefined);
-  const wanted = new Set(keys.map((key) => accessKeyIdOf(key.metadata.uid)));
+  const wanted = wantedKeyIds(store, reader);
   const report: Asked<S3StoreReport> =
     asked.kind === "known" ? { kind: "known", value: asked.value.report } : asked;
   const names = storeNames(name);
   const index = { namespace, name: names.index };
-  const record = reader.get(KINDS.ConfigMap, { namespace: ownNamespace, name: names.record });
+  const record = { namespace: around.ownNamespace, name: names.record };
   const secrets = reader.list(KINDS.Secret, { namespace });
+  const claims = reader.list(KINDS.PersistentVolumeClaim, {
+    namespace,
+    labels: { [LABELS.component]: "odgm", [LABELS.instance]: names.index },
+  });
   return {
     store,
-    hasRecord: record !== undefined,
+    hasRecord: reader.get(KINDS.ConfigMap, record) !== undefined,
     secrets: new Map(secrets.map(({ metadata }) => [metadata.name, metadata.uid])),
+    hasIndexKinds: Object.values(INDEX_KINDS).every((kind) => reader.isInstalled(kind)),
     index: reader.get(INDEX_KINDS.collections, index),
+    hasIndexClaims: claims.some(isLiving),
     backup: reader.get(INDEX_KINDS.backups, index),
     restore: reader.get(INDEX_KINDS.restores, index),
     deployment: reader.get(KINDS.Deployment, { namespace, name }),
     pods,
-    segments: countSegments(
-      reader.list(VOLUMES, { namespace, labels: { [LABELS.s3Store]: name } }),
-    ),
+    ...observeSegments(name, reader),
     report,
     revokedKeys: asked.kind === "known" ? asked.value.ids.filter((id) => !wanted.has(id)) : [],
+    deletions: asked.kind === "known" ? asked.value.deletions : [],
   };
+}
+
+async function readStore(
+  name: string,
+  reader: Reader,
+  around: Surroundings,
+): Promise<Pick<ObservedStore, "deletions"> & { report: S3StoreReport; ids: readonly string[] }> {
+  const { admin } = around.port;
+  const report = await admin.status(name, reader.signal);
+  if (report.index !== "Ready") return { report, ids: [], deletions: [] };
+  const deletions: ObservedDeletion[] = [];
+  for (const one of deletionsOf(name, reader, around).slice(0, DELETIONS_PER_PASS)) {
+    const found = await admin.bucket(name, one.bucket, reader.signal);
+    deletions.push({ ...one, exists: found?.id === one.id && found.settings.owner === one.owner });
+  }
+  return { report, ids: await admin.keyIds(name, reader.signal), deletions };
+}
+
+function wantedKeyIds(store: Stored<S3Store>, reader: Reader): ReadonlySet<string> {
+  const keys = reader
+    .list(KEYS)
+    .filter((key) => isLiving(key) && key.spec.store === store.metadata.name)
+    .filter(({ metadata }) => namespaceTrouble(store, metadata.namespace) === undefined);
+  return new Set(keys.map(({ metadata }) => accessKeyIdOf(metadata.uid)));
+}
+
+function deletionsOf(
+  store: string,
+  reader: Reader,
+  { ownNamespace: namespace }: Surroundings,
+): readonly Omit<ObservedDeletion, "exists">[] {
+  const records = reader.list(KINDS.ConfigMap, { namespace, labels: deletionSelector(store) });
+  return records.map(({ metadata: { name }, data }) => {
+    const { bucket = "", id = "", owner = "" } = data ?? {};
+    return { bucket, id, owner, record: { namespace, name } };
+  });
 }
 
 /** Reads a bucket; undefined if the object is gone. */
 export async function observeBucket(
   key: ObjectKey,
   reader: Reader,
-  { admin }: S3Port,
+  around: Surroundings,
 ): Promise<ObservedBucket | undefined> {
   const bucket = reader.get(BUCKETS, key);
   if (bucket === undefined) return undefined;
   const { store: name } = bucket.spec;
   const store = reader.get(STORES, { namespace: "", name });
+  // A record goes after its bucket, so it is read first.
+  const deletions = deletionsOf(name, reader, around);
   const recorded = await ask(storeTrouble(name, store), reader, () =>
-    admin.bucket(name, key.name, reader.signal),
+    around.port.admin.bucket(name, key.name, reader.signal),
   );
-  return { bucket, hasStore: store !== undefined, recorded };
+  return { bucket, forbidden: namespaceTrouble(store, key.namespace), deletions, recorded };
 }
 
 /** Reads a key; undefined if the object is gone. */
 export async function observeKey(
   objectKey: ObjectKey,
   reader: Reader,
-  { admin, secrets }: S3Port,
+  around: Surroundings,
 ): Promise<ObservedKey | undefined> {
+  const { admin, kube } = around.port;
   const key = reader.get(KEYS, objectKey);
   if (key === undefined) return undefined;
   const { store } = key.spec;
   const bucketStores = new Map<string, string>();
   for (const { name } of key.spec.buckets) {
     const bucket = reader.get(BUCKETS, { namespace: objectKey.namespace, name });
-    if (bucket === undefined || bucket.metadata.deletionTimestamp !== undefined) continue;
-    bucketStores.set(name, bucket.spec.store);
+    if (bucket !== undefined && isLiving(bucket)) bucketStores.set(name, bucket.spec.store);
   }
-  const trouble = storeTrouble(store, reader.get(STORES, { namespace: "", name: store }));
-  const recorded = await ask(trouble, reader, async () => {
+  const found = reader.get(STORES, { namespace: "", name: store });
+  const deleted = new Set(deletionsOf(store, reader, around).map(({ id }) => id));
+  const recorded = await ask(storeTrouble(store, found), reader, async () => {
     const buckets = new Map<string, S3BucketReport | undefined>();
     for (const name of bucketStores.keys()) {
-      buckets.set(name, await admin.bucket(store, name, reader.signal));
+      const report = await admin.bucket(store, name, reader.signal);
+      buckets.set(name, report === undefined || deleted.has(report.id) ? undefined : report);
     }
     return { key: await admin.key(store, accessKeyIdOf(key.metadata.uid), reader.signal), buckets };
   });
-  return { key, bucketStores, recorded, secret: await secrets.metadata(objectKey, reader.signal) };
+  const data = conditionOf(found, conditions.DATA_READY);
+  return {
+    key,
+    bucketStores,
+    recorded,
+    secret: await kube.keySecret(objectKey, reader.signal),
+    forbidden: namespaceTrouble(found, objectKey.namespace),
+    mayStoreServe: data?.status === "True" || data?.reason === REASONS.Unreachable,
+  };
 }
 
 /** What a segment adds to the counts of its store. */
@@ -128,14 +209,36 @@ export function segmentState(volume: RawstorVolume): "Whole" | "Degraded" | "Los
   return isAllocated && redundant?.status === "False" ? "Degraded" : "Whole";
 }
 
-function countSegments(volumes: readonly RawstorVolume[]): ObservedStore["segments"] {
+function observeSegments(
+  store: string,
+  reader: Reader,
+): Pick<ObservedStore, "segments" | "retained"> {
+  const [namespace, labels] = [S3_NAMESPACE, { [LABELS.s3Store]: store }];
+  const volumes = reader.list(VOLUMES, { namespace, labels });
+  const retained = reader.list(MAPS, { labels }).flatMap((map): RetainedSegment[] => {
+    const { name: volumeId, annotations = {} } = map.metadata;
+    const name = annotations[ANNOTATIONS.s3Segment];
+    const isFree = map.spec.volume === undefined && isLiving(map);
+    const isOurs = name !== undefined && annotations[ANNOTATIONS.adoptableBy] === namespace;
+    if (!isFree || !isOurs || reader.get(VOLUMES, { namespace, name }) !== undefined) return [];
+    return [{ name, volumeId, map: map.spec }];
+  });
   const states = volumes.map(segmentState);
-  return {
-    total: volumes.length,
-    bytes: volumes.reduce((sum, { spec }) => sum + bytesOf(spec.size), 0),
+  const sizes = [
+    ...volumes.map(({ spec }) => bytesOf(spec.size)),
+    ...retained.map(({ map }) => map.sizeBytes),
+  ];
+  const segments = {
+    total: sizes.length,
+    bytes: sizes.reduce((sum, size) => sum + size, 0),
     degraded: states.filter((state) => state === "Degraded").length,
     lost: states.filter((state) => state === "Lost").length,
   };
+  return { segments, retained };
+}
+
+function isLiving({ metadata }: Live): boolean {
+  return metadata.deletionTimestamp === undefined;
 }
 
 function isReady({ status }: Pod): boolean {

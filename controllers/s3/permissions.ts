@@ -18,6 +18,13 @@ export const storePermissions: readonly Rule[] = [
     namespaces: [S3_NAMESPACE],
     reason: "the master Secret of each store, which is never read",
   },
+  {
+    apiGroups: ["rawstor.io"],
+    resources: ["rawstorvolumes"],
+    verbs: ["create"],
+    namespaces: [S3_NAMESPACE],
+    reason: "a segment whose RawstorVolume was deleted gets it back",
+  },
 ];
 
 /** The rules of the S3Key controller. */
@@ -25,7 +32,7 @@ export const keyPermissions: readonly Rule[] = [
   {
     apiGroups: [""],
     resources: ["secrets"],
-    verbs: ["create", "list", "patch"],
-    reason: "the Secret of each key; only the metadata of that one name is read",
+    verbs: ["create", "patch"],
+    reason: "the Secret of each key; config/optional/s3/secret-policy.yaml refuses other patches",
   },
 ];

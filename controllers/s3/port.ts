@@ -2,8 +2,8 @@
 import type { S3BucketReport, S3KeyReport, S3StoreReport } from "#api/workload/s3-admin.ts";
 import type { ObjectKey } from "#controllers/runtime/index.ts";
 
-import type { SecretMetadata } from "./plan/key.ts";
-import type { AdminCall, S3Call, SecretCall } from "./plan/model.ts";
+import type { KeySecret } from "./plan/key.ts";
+import type { AdminCall, KubeCall, S3Call } from "./plan/model.ts";
 
 /** The admin API of the stores. Every method rejects if no gateway gives the answer. */
 export interface AdminPort {
@@ -14,25 +14,25 @@ export interface AdminPort {
   call(call: AdminCall, signal: AbortSignal): Promise<void>;
 }
 
-/** Secrets. Their data never reaches the operator. */
-export interface SecretPort {
-  metadata(key: ObjectKey, signal: AbortSignal): Promise<SecretMetadata | undefined>;
-  call(call: SecretCall, signal: AbortSignal): Promise<void>;
+/** The API server. No Secret but those of S3Keys reaches the operator through it. */
+export interface KubePort {
+  keySecret(key: ObjectKey, signal: AbortSignal): Promise<KeySecret>;
+  call(call: KubeCall, signal: AbortSignal): Promise<void>;
 }
 
 /** Both. */
 export interface S3Port {
   readonly admin: AdminPort;
-  readonly secrets: SecretPort;
+  readonly kube: KubePort;
 }
 
 /** Makes the calls one after the other, and stops at the first that fails. */
 export async function act(
   calls: readonly S3Call[],
-  { admin, secrets }: S3Port,
+  { admin, kube }: S3Port,
   signal: AbortSignal,
 ): Promise<void> {
   for (const call of calls) {
-    await ("store" in call ? admin.call(call, signal) : secrets.call(call, signal));
+    await ("store" in call ? admin.call(call, signal) : kube.call(call, signal));
   }
 }

@@ -3,13 +3,15 @@ import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { Secret } from "kubernetes-types/core/v1.js";
 
-import { LABELS } from "#api/meta/index.ts";
+import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
+import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_ENV } from "#api/workload/backup.ts";
 import { S3_NAMESPACE } from "#api/workload/s3.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 
-import { BUCKETS, INDEX_KINDS, KEYS, STORES, VOLUMES } from "./observe.ts";
-import { GATEWAYS, S3World } from "./testing/world.ts";
+import { BUCKETS, INDEX_KINDS, KEYS, MAPS, STORES, VOLUMES } from "./observe.ts";
+import { segmentMarksOf } from "./plan/segments.ts";
+import { CLAIM, GATEWAYS, S3World } from "./testing/world.ts";
 
 const STORE = { namespace: "", name: "main" };
 const INDEX = { namespace: S3_NAMESPACE, name: "main-index" };
@@ -18,6 +20,7 @@ const BUCKET = { namespace: "shop", name: "photos" };
 const KEY = { namespace: "shop", name: "writer" };
 const WRITER = { store: "main", buckets: [{ name: "photos", access: "ReadWrite" }] };
 const BACKUP = { target: { claim: { name: "backups" } } };
+const CLAIM_LABELS = { [LABELS.component]: "odgm", [LABELS.instance]: INDEX.name };
 
 let world: S3World;
 
@@ -78,6 +81,8 @@ describe("a store", () => {
   it("with segments is not initialized", async () => {
     const segment = { labels: { [LABELS.s3Store]: "main" }, spec: { size: "256Mi" } };
     world.put(VOLUMES, { namespace: S3_NAMESPACE, name: "main-1" }, segment);
+    world.put(KINDS.Secret, MASTER, {});
+    world.put(KINDS.PersistentVolumeClaim, CLAIM, { labels: CLAIM_LABELS });
     await applyAll();
     expect(world.condition(STORES, STORE)?.message).toContain("has 1 segment");
     expect(initializations()).toBe(0);
@@ -124,6 +129,65 @@ describe("a store", () => {
     expect([gateways(), world.server.read(INDEX_KINDS.restores, INDEX)]).toEqual([2, undefined]);
   });
 
+  it("waits for a person after its namespace was deleted, and gets its segments back", async () => {
+    await applyAll();
+    const segment = { namespace: S3_NAMESPACE, name: "main-0a1b" };
+    const map: RawstorMapSpec = {
+      sizeBytes: 2 ** 28,
+      epoch: 3,
+      copies: [],
+      policy: { copies: 3, minCopies: 2, failureDomain: "Host" },
+      features: ["immutable", "zstd", "sealed"],
+    };
+    const marks = segmentMarksOf({ ...map, volume: { ...segment, uid: "id" } });
+    const annotations = { ...marks?.annotations, [ANNOTATIONS.adoptableBy]: S3_NAMESPACE };
+    world.put(MAPS, { namespace: "", name: "id" }, { ...marks, annotations, spec: map });
+    world.server.userDelete(KINDS.Secret, MASTER);
+    world.server.userDelete(KINDS.PersistentVolumeClaim, CLAIM);
+    world.server.userDelete(INDEX_KINDS.collections, INDEX);
+    await world.settle();
+    expect(world.condition(STORES, STORE, "Stalled")).toMatchObject({ reason: "IdentityLost" });
+    expect(world.server.read(KINDS.Secret, MASTER)).toBeUndefined();
+    expect(world.server.read(VOLUMES, segment)).toMatchObject({
+      metadata: { labels: { [LABELS.s3Store]: "main" } },
+      spec: { volumeId: "id", size: "256Mi", mode: "Immutable", policy: { compression: "Zstd" } },
+    });
+
+    world.put(KINDS.Secret, MASTER, {});
+    await world.settle();
+    expect(world.condition(STORES, STORE, "Stalled")).toMatchObject({ reason: "IndexEmpty" });
+    expect(world.server.read(INDEX_KINDS.collections, INDEX)).toBeUndefined();
+
+    world.put(KINDS.PersistentVolumeClaim, CLAIM, { labels: CLAIM_LABELS });
+    await world.settle();
+    expect(world.condition(STORES, STORE)).toMatchObject({ status: "True" });
+  });
+
+  it("is not Ready while objects refer to missing segments", async () => {
+    const counts = { objects: 1, bytes: 1, segments: 1, segmentBytes: 1, unknownSegments: 0 };
+    world.index.scan = { ...counts, finishedMs: 0, missingSegments: 1 };
+    await applyAll();
+    expect(world.condition(STORES, STORE)).toMatchObject({ status: "False", reason: "Lost" });
+  });
+
+  it("says so if the CRDs of the oaas operator are missing", async () => {
+    await world.end();
+    world = new S3World([]);
+    await applyAll();
+    expect(world.condition(STORES, STORE, "Stalled")).toMatchObject({ reason: "OperatorMissing" });
+  });
+
+  it("serves only allowed namespaces, and keeps the buckets of one that is taken out", async () => {
+    await applyAll({}, { allowedNamespaces: ["other"] });
+    expect(world.condition(BUCKETS, BUCKET, "Stalled")).toMatchObject({ reason: "Forbidden" });
+    expect([world.index.buckets.size, world.index.keys.size]).toEqual([0, 0]);
+    await applyAll({}, { allowedNamespaces: ["shop"] });
+    expect(world.condition(KEYS, KEY)).toMatchObject({ status: "True" });
+    await applyAll({}, { allowedNamespaces: [] });
+    expect(world.condition(KEYS, KEY, "Stalled")).toMatchObject({ reason: "Forbidden" });
+    expect([world.index.buckets.size, world.index.keys.size]).toEqual([1, 0]);
+  });
+
   it("refuses to back up into itself", async () => {
     const s3 = { bucket: "b", endpoint: "http://main.rawstor-s3.svc:8080" };
     await applyAll({}, { index: { backup: { target: { s3 } } } });
@@ -151,29 +215,66 @@ describe("a bucket", () => {
     expect(world.condition(KEYS, KEY)).toMatchObject({ status: "True" });
   });
 
-  it("under Delete waits for the index, and is then deleted", async () => {
+  it("under Delete is deleted with its S3Bucket", async () => {
     await applyAll({ deletionPolicy: "Delete" });
-    world.index.isDown = true;
     world.server.userDelete(BUCKETS, BUCKET);
-    await world.settle();
-    expect(world.server.read(BUCKETS, BUCKET)).toBeDefined();
-    world.index.isDown = false;
     await world.settle();
     expect([world.server.read(BUCKETS, BUCKET), world.index.buckets.size]).toEqual([undefined, 0]);
   });
 
-  it("under Delete does not wait for a store that is gone", async () => {
+  it.each(["down", "gone"])("under Delete is deleted later if its store is %s", async (state) => {
     await applyAll({ deletionPolicy: "Delete" });
-    world.server.userDelete(STORES, STORE);
+    const id = world.index.buckets.get("photos")?.id;
+    world.index.isDown = true;
+    if (state === "gone") world.server.userDelete(STORES, STORE);
     await world.settle();
     world.server.userDelete(BUCKETS, BUCKET);
     await world.settle();
     expect([world.server.read(BUCKETS, BUCKET), world.index.buckets.size]).toEqual([undefined, 1]);
+
+    world.index.isDown = false;
+    await applyAll();
+    await world.settle();
+    expect(world.index.buckets.get("photos")?.id).not.toBe(id);
+    expect(world.condition(KEYS, KEY)).toMatchObject({ status: "True" });
+    const records = world.server.readAll(KINDS.ConfigMap).map(({ metadata }) => metadata.name);
+    expect(records).toEqual(["main-s3-store"]);
+  });
+
+  it("is not deleted by the record of an earlier bucket of its name", async () => {
+    await applyAll({ deletionPolicy: "Delete" });
+    world.index.isDown = true;
+    world.server.userDelete(BUCKETS, BUCKET);
+    await world.settle();
+    world.index.buckets.set("photos", { id: "later", settings: { owner: "shop", cors: [] } });
+    world.index.isDown = false;
+    await world.settle();
+    expect(world.index.buckets.get("photos")?.id).toBe("later");
   });
 });
 
 describe("a key", () => {
-  it("goes at once while the index is down, and is revoked when it is back", async () => {
+  it("stays for as long as gateways may accept it", async () => {
+    await applyAll();
+    world.index.isCutOff = true;
+    world.server.userDelete(KEYS, KEY);
+    await world.settle();
+    await world.settle();
+    expect(world.condition(KEYS, KEY)?.message).toContain("may still be valid");
+    world.index.isCutOff = false;
+    await world.settle();
+    expect([world.server.read(KEYS, KEY), world.index.keys.size]).toEqual([undefined, 0]);
+  });
+
+  it("repairs its edited Secret", async () => {
+    await applyAll();
+    const data = world.server.read<Secret>(KINDS.Secret, KEY)?.data;
+    world.server.userPatch(KINDS.Secret, KEY, { data: { [S3_ENV.secretAccessKey]: "eA==" } });
+    await applyAll({}, { replicas: 1 });
+    expect(world.server.read<Secret>(KINDS.Secret, KEY)?.data).toEqual(data);
+  });
+
+  it("goes while the index is down, and is revoked when it is back", async () => {
     await applyAll();
     world.index.isDown = true;
     world.server.userDelete(KEYS, KEY);

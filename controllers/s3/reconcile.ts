@@ -6,6 +6,7 @@ import type { AnyController } from "#controllers/runtime/index.ts";
 import { defineController, KINDS } from "#controllers/runtime/index.ts";
 
 import { BUCKET_SERVED, KEY_SERVED, STORE_SERVED } from "./fields.ts";
+import type { Surroundings } from "./observe.ts";
 import {
   BUCKETS,
   INDEX_KINDS,
@@ -19,30 +20,31 @@ import { keyPermissions, storePermissions } from "./permissions.ts";
 import type { BucketPlan, ObservedBucket } from "./plan/bucket.ts";
 import { finalizeBucket, planBucket } from "./plan/bucket.ts";
 import type { KeyPlan, ObservedKey } from "./plan/key.ts";
-import { planKey } from "./plan/key.ts";
+import { finalizeKey, planKey } from "./plan/key.ts";
 import type { S3Call } from "./plan/model.ts";
 import { READ_BACK_MS } from "./plan/model.ts";
 import type { ObservedStore, StoreDefaults, StorePlan } from "./plan/store.ts";
-import { indexCalls, planStore } from "./plan/store.ts";
+import { planStore, upkeepCalls } from "./plan/store.ts";
 import type { S3Port } from "./port.ts";
 import { act } from "./port.ts";
 import { renderStore } from "./render/store.ts";
 import { storeStatus } from "./status/store.ts";
 import { bucketStatus, keyStatus } from "./status/tenant.ts";
-import { BUCKET_WATCHES, KEY_WATCHES, STORE_WATCHES } from "./watches.ts";
+import { BUCKET_WATCHES, keyWatches, STORE_WATCHES } from "./watches.ts";
 
 /** The index cannot be watched, so it is asked this often: when all is well, and when not. */
-const LOOK_MS = { store: 10_000, tenant: 60_000, troubled: 3_000, troubledKey: 10_000 } as const;
+const LOOK_MS = { store: 10_000, tenant: 60_000, troubled: 3_000, troubledTenant: 10_000 } as const;
 const DELETION_TIMEOUT_MS = 300_000;
 
 const callsOf = ({ calls }: { readonly calls: readonly S3Call[] }): readonly S3Call[] => calls;
 
 /** The controllers of S3Store, S3Bucket and S3Key. */
 export function s3Controllers(defaults: StoreDefaults, port: S3Port): readonly AnyController[] {
-  return [storeController(defaults, port), bucketController(port), keyController(port)];
+  const around = { port, ownNamespace: defaults.namespace };
+  return [storeController(defaults, around), bucketController(around), keyController(around)];
 }
 
-function storeController(defaults: StoreDefaults, port: S3Port): AnyController {
+function storeController(defaults: StoreDefaults, around: Surroundings): AnyController {
   const namespaces = [S3_NAMESPACE];
   const plain = [KINDS.NetworkPolicy, KINDS.PodDisruptionBudget, KINDS.Service, KINDS.Deployment];
   return defineController({
@@ -58,68 +60,68 @@ function storeController(defaults: StoreDefaults, port: S3Port): AnyController {
     permissions: storePermissions,
     served: STORE_SERVED,
     unserved: [],
-    port,
+    port: around.port,
     defaults,
-    observe: (key, reader) => observeStore(key, reader, { port, ownNamespace: defaults.namespace }),
+    observe: (key, reader) => observeStore(key, reader, around),
     plan: planStore,
     render: renderStore,
     calls: callsOf,
-    urgentCalls: indexCalls,
+    urgentCalls: upkeepCalls,
     act,
     computeStatus: storeStatus,
-    requeueAfterMs: ({ report }: ObservedStore, { halt, calls }: StorePlan) => {
-      if (halt === undefined && calls.length > 0) return READ_BACK_MS;
+    requeueAfterMs: ({ report }: ObservedStore, { calls }: StorePlan) => {
+      if (calls.length > 0) return READ_BACK_MS;
       const isWell = report.kind === "known" && report.value.index === "Ready";
       return isWell ? LOOK_MS.store : LOOK_MS.troubled;
     },
   });
 }
 
-function bucketController(port: S3Port): AnyController {
+function bucketController(around: Surroundings): AnyController {
   return defineController({
     name: "s3-bucket",
     kind: BUCKETS,
     fieldManager: FIELD_MANAGERS.s3Bucket,
-    children: [],
+    children: [{ kind: KINDS.ConfigMap, namespaces: [around.ownNamespace] }],
     watches: BUCKET_WATCHES,
     permissions: [],
     served: BUCKET_SERVED,
     unserved: [],
-    port,
+    port: around.port,
     defaults: undefined,
-    observe: observeBucket,
+    observe: (key, reader) => observeBucket(key, reader, around),
     plan: planBucket,
     render: (_observed, { halt }: BucketPlan) => (halt === undefined ? [] : renderHalt(halt)),
     calls: callsOf,
     act,
     computeStatus: bucketStatus,
-    requeueAfterMs: ({ recorded }: ObservedBucket, { calls }: BucketPlan) => {
+    requeueAfterMs: (_observed: ObservedBucket, { halt, calls }: BucketPlan) => {
       if (calls.length > 0) return READ_BACK_MS;
-      return recorded.kind === "known" ? LOOK_MS.tenant : LOOK_MS.troubled;
+      return halt === undefined ? LOOK_MS.tenant : LOOK_MS.troubledTenant;
     },
     finalizer: {
       name: FINALIZERS.s3Bucket,
       needed: ({ bucket }) => bucket.spec.deletionPolicy === "Delete",
-      finalize: finalizeBucket,
+      finalize: (observed) => finalizeBucket(observed, around.ownNamespace),
       timeoutMs: DELETION_TIMEOUT_MS,
       escapeAnnotation: ANNOTATIONS.abandonRawstor,
     },
   });
 }
 
-function keyController(port: S3Port): AnyController {
+function keyController(around: Surroundings): AnyController {
   return defineController({
     name: "s3-key",
     kind: KEYS,
     fieldManager: FIELD_MANAGERS.s3Key,
     children: [],
-    watches: KEY_WATCHES,
+    watches: keyWatches(around.ownNamespace),
     permissions: keyPermissions,
     served: KEY_SERVED,
     unserved: [],
-    port,
+    port: around.port,
     defaults: undefined,
-    observe: observeKey,
+    observe: (key, reader) => observeKey(key, reader, around),
     plan: planKey,
     render: () => [],
     calls: callsOf,
@@ -127,7 +129,13 @@ function keyController(port: S3Port): AnyController {
     computeStatus: keyStatus,
     requeueAfterMs: (_observed: ObservedKey, { trouble, calls }: KeyPlan) => {
       if (calls.length > 0) return READ_BACK_MS;
-      return trouble === undefined ? LOOK_MS.tenant : LOOK_MS.troubledKey;
+      return trouble === undefined ? LOOK_MS.tenant : LOOK_MS.troubledTenant;
+    },
+    finalizer: {
+      name: FINALIZERS.s3Key,
+      finalize: finalizeKey,
+      timeoutMs: DELETION_TIMEOUT_MS,
+      escapeAnnotation: ANNOTATIONS.abandonRawstor,
     },
   });
 }

@@ -1,14 +1,21 @@
 // What the three controllers read beside their own objects and children, and whom a change wakes.
-import type { Pod, Secret } from "kubernetes-types/core/v1.js";
+import type { ConfigMap, PersistentVolumeClaim, Pod, Secret } from "kubernetes-types/core/v1.js";
 
 import { conditions, LABELS } from "#api/meta/index.ts";
-import type { RawstorVolume, S3Bucket, S3Key, S3Store } from "#api/rawstor/v1alpha1/index.ts";
+import type {
+  RawstorMap,
+  RawstorVolume,
+  S3Bucket,
+  S3Key,
+  S3Store,
+} from "#api/rawstor/v1alpha1/index.ts";
 import { S3_COMPONENT, S3_NAMESPACE } from "#api/workload/s3.ts";
 import type { Kind, Live, ObjectKey, WatchedKind } from "#controllers/runtime/index.ts";
 import { keyOf, KINDS, watch } from "#controllers/runtime/index.ts";
 
-import { BUCKETS, KEYS, segmentState, STORES, VOLUMES } from "./observe.ts";
+import { BUCKETS, KEYS, MAPS, segmentState, STORES, VOLUMES } from "./observe.ts";
 import { conditionOf } from "./plan/model.ts";
+import { DELETION_COMPONENT } from "./render/deletion.ts";
 
 const namespaces = [S3_NAMESPACE];
 
@@ -26,6 +33,19 @@ export const STORE_WATCHES: readonly WatchedKind<never>[] = [
     metadataOnly: true,
     wakes: (_secret, reader) => reader.list(STORES).map(keyOf),
     matters: () => false,
+  }),
+  watch<PersistentVolumeClaim>({
+    kind: KINDS.PersistentVolumeClaim,
+    namespaces,
+    metadataOnly: true,
+    wakes: (_claim, reader) => reader.list(STORES).map(keyOf),
+    matters: () => false,
+  }),
+  watch<RawstorMap>({
+    kind: MAPS,
+    labelSelector: LABELS.s3Store,
+    wakes: labelledStore,
+    matters: (now, before) => now.spec.volume?.uid !== before.spec.volume?.uid,
   }),
   watch<RawstorVolume>({
     kind: VOLUMES,
@@ -45,20 +65,28 @@ export const STORE_WATCHES: readonly WatchedKind<never>[] = [
 /** The watches of the S3Bucket controller. */
 export const BUCKET_WATCHES: readonly WatchedKind<never>[] = [storeWatch(BUCKETS)];
 
-/** The watches of the S3Key controller. */
-export const KEY_WATCHES: readonly WatchedKind<never>[] = [
-  storeWatch(KEYS),
-  watch<S3Bucket>({
-    kind: BUCKETS,
-    wakes: ({ metadata: { namespace = "", name } }, reader) =>
-      reader
-        .list(KEYS, { namespace })
-        .filter(({ spec }) => spec.buckets.some((bucket) => bucket.name === name))
-        .map(keyOf),
-    matters: (now, before) =>
-      now.status?.id !== before.status?.id || now.metadata.deletionTimestamp !== undefined,
-  }),
-];
+/** The watches of the S3Key controller; `ownNamespace` is the operator's. */
+export function keyWatches(ownNamespace: string): readonly WatchedKind<never>[] {
+  const deletions = watch<ConfigMap>({
+    kind: KINDS.ConfigMap,
+    namespaces: [ownNamespace],
+    labelSelector: `${LABELS.component}=${DELETION_COMPONENT}`,
+  });
+  return [
+    storeWatch(KEYS),
+    deletions,
+    watch<S3Bucket>({
+      kind: BUCKETS,
+      wakes: ({ metadata: { namespace = "", name } }, reader) =>
+        reader
+          .list(KEYS, { namespace })
+          .filter(({ spec }) => spec.buckets.some((bucket) => bucket.name === name))
+          .map(keyOf),
+      matters: (now, before) =>
+        now.status?.id !== before.status?.id || now.metadata.deletionTimestamp !== undefined,
+    }),
+  ];
+}
 
 function storeWatch<T extends S3Bucket | S3Key>(kind: Kind<T>): WatchedKind<never> {
   const stateOf = (store: S3Store): string | undefined =>
@@ -73,7 +101,10 @@ function storeWatch<T extends S3Bucket | S3Key>(kind: Kind<T>): WatchedKind<neve
         .list(kind)
         .filter(({ spec }) => spec.store === metadata.name)
         .map(keyOf),
-    matters: (now, before) => stateOf(now) !== stateOf(before) || isReady(now) !== isReady(before),
+    matters: (now, before) =>
+      now.metadata.generation !== before.metadata.generation ||
+      stateOf(now) !== stateOf(before) ||
+      isReady(now) !== isReady(before),
   });
 }
 

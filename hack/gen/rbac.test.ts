@@ -115,12 +115,21 @@ it("the rawstor operator writes workloads in its own namespace only", () => {
   expect(secrets.flatMap(({ verbs }) => verbs)).toEqual(["create"]);
 });
 
-it("--s3 adds workloads in the namespace of the stores only, and no get on Secrets", () => {
+it("--s3 adds workloads in the namespace of the stores only, and no reading of other Secrets", () => {
   const { cluster, stores } = s3Rights();
   const kinds = new Set(cluster.flatMap(({ resources }) => resources[0]?.split("/")[0]));
-  expect([...kinds].sort()).toEqual(["namespaces", "s3buckets", "s3keys", "s3stores", "secrets"]);
-  const secrets = [...cluster, ...stores].filter(({ resources }) => resources.includes("secrets"));
-  expect(secrets.flatMap(({ verbs }) => verbs)).not.toContain("get");
+  expect([...kinds].sort()).toEqual([
+    "namespaces",
+    "rawstormaps",
+    "s3buckets",
+    "s3keys",
+    "s3stores",
+    "secrets",
+  ]);
+  const onSecrets = (rules: typeof cluster): readonly string[] =>
+    rules.filter(({ resources }) => resources.includes("secrets")).flatMap(({ verbs }) => verbs);
+  expect(onSecrets(cluster)).toEqual(["create", "patch"]);
+  expect(onSecrets(stores)).not.toContain("get");
 });
 
 it("every rule that does not follow from a declaration has its reason", async () => {

@@ -10,6 +10,7 @@ import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";
 import type { Client, Live } from "#controllers/runtime/index.ts";
 import { defineKind, isStatus } from "#controllers/runtime/index.ts";
+import { segmentMarksOf } from "#controllers/s3/plan/segments.ts";
 
 import { createExportKey } from "./export-key.ts";
 
@@ -24,11 +25,14 @@ class MapRefusedError extends PlatformError {
   override readonly code = "MAP_REFUSED";
 }
 
-/** A map that loses its RawstorVolume records that volume's namespace in the same write. */
+/** A map that loses its RawstorVolume records in the same write who may adopt it, and as what. */
 function metadataAfter({ metadata, spec }: Live<RawstorMap>, change: MapChange): Live["metadata"] {
   if (change.kind !== "disown" || spec.volume === undefined) return metadata;
   const annotations = { ...metadata.annotations, [ANNOTATIONS.adoptableBy]: spec.volume.namespace };
-  return { ...metadata, annotations };
+  const marks = segmentMarksOf(spec);
+  if (marks === undefined) return { ...metadata, annotations };
+  const labels = { ...metadata.labels, ...marks.labels };
+  return { ...metadata, labels, annotations: { ...annotations, ...marks.annotations } };
 }
 
 /** A deleted volume gets no new snapshot, because mds may already be releasing its objects. */

@@ -6,7 +6,7 @@ import type { AnyController, OperatorParts } from "#controllers/runtime/index.ts
 import { readOwnImage, requireImageBeside } from "#controllers/runtime/index.ts";
 import { storeHost } from "#controllers/s3/plan/model.ts";
 import { s3Controllers } from "#controllers/s3/reconcile.ts";
-import { KubeSecretPort } from "#controllers/s3/secret-port.ts";
+import { OperatorKubePort } from "#controllers/s3/kube-port.ts";
 
 import type { OperatorOptions } from "./options.ts";
 import { HttpsAdminPort } from "./s3-admin.ts";
@@ -25,8 +25,8 @@ export async function s3ControllersOf(
     gatewayIdentity: s3GatewayIdentity(clusterUid),
     originOf: (store) => `https://${storeHost(store)}:${s3Ports.admin}`,
   });
-  const secrets = new KubeSecretPort(manager.client);
-  return s3Controllers({ image, namespace, imagePullSecrets }, { admin, secrets });
+  const kube = new OperatorKubePort(manager.client);
+  return s3Controllers({ image, namespace, imagePullSecrets }, { admin, kube });
 }
 
 /** The image that the flag names, or the one beside the operator's own. */

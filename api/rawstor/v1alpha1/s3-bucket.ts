@@ -71,7 +71,8 @@ export interface S3BucketSpec {
   readonly expiryDays?: Int32;
   /**
    * Retain: when this object is deleted, the bucket stays with its objects and settings, for a
-   * later S3Bucket of this name and namespace. Delete: all objects are deleted. Default Retain.
+   * later S3Bucket of this name and namespace. Delete: all objects are deleted; if the store is
+   * down or gone, once it is back. Default Retain.
    */
   readonly deletionPolicy?: "Retain" | "Delete";
 }

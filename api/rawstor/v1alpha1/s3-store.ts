@@ -1,6 +1,7 @@
 // S3Store: gateways that serve buckets from segments on the targets, and the index of their keys.
 
 import type {
+  DnsLabel,
   DnsName,
   Int32,
   Int64,
@@ -77,6 +78,14 @@ export interface S3Store extends KubeResource<S3StoreSpec, S3StoreStatus> {
  * @growonly [{field: "index.size", default: "10Gi", mend: "claims only grow (default 10Gi)"}]
  */
 export interface S3StoreSpec {
+  /**
+   * Namespaces whose S3Buckets and S3Keys are served. Taking one out revokes its keys and keeps its
+   * buckets. Default: all namespaces.
+   *
+   * @maxItems 1024
+   * @x-kubernetes-list-type set
+   */
+  readonly allowedNamespaces?: readonly DnsLabel[];
   /**
    * Gateway pods. Default 2.
    *
@@ -255,6 +264,8 @@ export interface SegmentCounts {
   readonly lost?: Int32;
   /** Segments that the index did not record at the last scan. They are never deleted. */
   readonly unknown?: Int32;
+  /** Segments that objects referred to at the last scan, and that do not exist. */
+  readonly missing?: Int32;
 }
 
 /** Stored objects. */

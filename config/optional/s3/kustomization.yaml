@@ -9,3 +9,4 @@ resources:
   - namespace.yaml
   - gateway-rbac.yaml
   - operator-rbac.yaml
+  - secret-policy.yaml

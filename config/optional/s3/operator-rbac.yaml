@@ -20,8 +20,14 @@ rules:
       - secrets
     verbs:
       - create
-      - list
       - patch
+  - apiGroups:
+      - rawstor.io
+    resources:
+      - rawstormaps
+    verbs:
+      - list
+      - watch
   - apiGroups:
       - rawstor.io
     resources:
@@ -34,6 +40,12 @@ rules:
   - apiGroups:
       - rawstor.io
     resources:
+      - s3buckets/finalizers
+    verbs:
+      - update
+  - apiGroups:
+      - rawstor.io
+    resources:
       - s3buckets/status
     verbs:
       - patch
@@ -42,7 +54,9 @@ rules:
     resources:
       - s3keys
     verbs:
+      - get
       - list
+      - patch
       - watch
   - apiGroups:
       - rawstor.io
@@ -131,6 +145,13 @@ metadata:
   name: rawstor-operator-s3
   namespace: rawstor-s3
 rules:
+  - apiGroups:
+      - ""
+    resources:
+      - persistentvolumeclaims
+    verbs:
+      - list
+      - watch
   - apiGroups:
       - ""
     resources:
@@ -237,6 +258,7 @@ rules:
     resources:
       - rawstorvolumes
     verbs:
+      - create
       - list
       - watch
 ---

@@ -6,13 +6,16 @@ import type { S3BucketReport, S3BucketSettings } from "#api/workload/s3-admin.ts
 import type { Halt } from "#controllers/objects/index.ts";
 import { present } from "#controllers/objects/index.ts";
 
-import type { Asked, S3Call, Stored, Trouble } from "./model.ts";
+import { renderDeletion } from "../render/deletion.ts";
+import type { Asked, BucketDeletion, Ending, S3Call, Stored, Trouble } from "./model.ts";
 import { bytesOf, isSameJson, READ_BACK_MS } from "./model.ts";
 
 /** Everything that one pass knows about a bucket. */
 export interface ObservedBucket {
   readonly bucket: Stored<S3Bucket>;
-  readonly hasStore: boolean;
+  /** Why its namespace may not use the store. */
+  readonly forbidden: Trouble | undefined;
+  readonly deletions: readonly BucketDeletion[];
   /** The value is undefined if the index has no bucket of this name. */
   readonly recorded: Asked<S3BucketReport | undefined>;
 }
@@ -20,46 +23,47 @@ export interface ObservedBucket {
 /** The decisions of one pass. */
 export interface BucketPlan {
   readonly halt: Halt | undefined;
-  /** The bucket in the index, if this namespace owns it. */
+  /** The bucket in the index, if it belongs to this S3Bucket. */
   readonly own: S3BucketReport | undefined;
   readonly calls: readonly S3Call[];
 }
 
 /** Decides. */
-export function planBucket({ bucket, recorded }: ObservedBucket): BucketPlan {
-  if (recorded.kind === "unknown") {
-    const { reason, message } = recorded;
-    return { halt: { kind: "held", reason, message }, own: undefined, calls: [] };
-  }
+export function planBucket({ bucket, forbidden, deletions, recorded }: ObservedBucket): BucketPlan {
+  // Held, not refused: each of these troubles can end without an edit of the S3Bucket.
+  const held = ({ reason, message }: Trouble, own?: S3BucketReport): BucketPlan => {
+    return { halt: { kind: "held", reason, message }, own, calls: [] };
+  };
+  if (recorded.kind === "unknown") return held(forbidden ?? recorded);
   const [{ name }, { store }] = [bucket.metadata, bucket.spec];
   const settings = settingsOf(bucket);
   const own = recorded.value;
+  if (deletions.some(({ id }) => id === own?.id)) {
+    const message = `an earlier bucket ${name} is being deleted`;
+    return held(forbidden ?? { reason: REASONS.Progressing, message });
+  }
   if (own !== undefined && own.settings.owner !== settings.owner) {
     const message = `another namespace owns the bucket ${name} of ${store}; use another name`;
-    // Held, not refused: the name becomes free without an edit when its owner deletes the bucket.
-    const halt: Halt = { kind: "held", reason: REASONS.NameConflict, message };
-    return { halt, own: undefined, calls: [] };
+    return held(forbidden ?? { reason: REASONS.NameConflict, message });
   }
+  if (forbidden !== undefined) return held(forbidden, own);
   const put: S3Call = { kind: "put-bucket", store, name, settings };
   return { halt: undefined, own, calls: isSameJson(settings, own?.settings) ? [] : [put] };
 }
 
-/** What stands between a deleted S3Bucket and its end. */
-export type BucketEnding =
-  | { readonly kind: "done" }
-  | (Trouble & {
-      readonly kind: "waiting";
-      readonly calls?: readonly S3Call[];
-      readonly requeueAfterMs?: number;
-    });
-
-/** Deletes the bucket if its policy says so. Without a store, the data stays in the index. */
-export function finalizeBucket({ bucket, hasStore, recorded }: ObservedBucket): BucketEnding {
+/**
+ * Deletes the bucket if its policy says so. If the store cannot be asked, the deletion is recorded
+ * in `namespace` for later. An S3Bucket whose status has no id then leaves the index as it is.
+ */
+export function finalizeBucket({ bucket, recorded }: ObservedBucket, namespace: string): Ending {
   const { name, namespace: owner = "" } = bucket.metadata;
   const { store, deletionPolicy } = bucket.spec;
-  if (deletionPolicy !== "Delete" || !hasStore) return { kind: "done" };
+  if (deletionPolicy !== "Delete") return { kind: "done" };
   if (recorded.kind === "unknown") {
-    return { kind: "waiting", reason: recorded.reason, message: recorded.message };
+    const id = bucket.status?.id;
+    if (id === undefined) return { kind: "done" };
+    const record = renderDeletion(store, { bucket: name, id, owner }, namespace);
+    return { kind: "done", children: [record] };
   }
   if (recorded.value?.settings.owner !== owner) return { kind: "done" };
   return {

@@ -2,25 +2,25 @@
 //
 // A grant needs both an S3Bucket in the key's namespace and the index's word that this namespace
 // owns the bucket. The other grants are recorded even if one is missing, so that taking a right
-// away never waits. The store's controller revokes the keys of deleted S3Keys.
-import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
+// away never waits. The store's controller revokes every key that no S3Key of an allowed namespace
+// asks for, also after a restore of the index.
+import { REASONS } from "#api/meta/index.ts";
 import type { S3Key } from "#api/rawstor/v1alpha1/index.ts";
 import type { S3BucketReport, S3Grant, S3KeyReport } from "#api/workload/s3-admin.ts";
 
 import { renderKeySecret } from "../render/key-secret.ts";
-import type { Asked, S3Call, Stored, Trouble } from "./model.ts";
-import { accessKeyIdOf, isSameJson } from "./model.ts";
+import type { Asked, Ending, S3Call, Stored, Trouble } from "./model.ts";
+import { accessKeyIdOf, isSameJson, READ_BACK_MS } from "./model.ts";
 
-/** The metadata of the Secret that has a key's name. */
-export interface SecretMetadata {
-  readonly uid: string;
-  readonly annotations?: Readonly<Record<string, string>>;
-  readonly ownerReferences?: readonly {
-    readonly kind: string;
-    readonly name: string;
-    readonly uid: string;
-  }[];
-}
+/** The Secret that has a key's name. `owned`: by this S3Key, or by an earlier one of its name. */
+export type KeySecret =
+  | { readonly kind: "absent" | "foreign" }
+  | {
+      readonly kind: "owned";
+      readonly uid: string;
+      readonly ownerUid: string | undefined;
+      readonly entries: Readonly<Record<string, string>>;
+    };
 
 /** What the index records about a key and the buckets that it names. */
 export interface RecordedKey {
@@ -34,7 +34,11 @@ export interface ObservedKey {
   /** The store of each named S3Bucket of the key's namespace that exists and is not deleted. */
   readonly bucketStores: ReadonlyMap<string, string>;
   readonly recorded: Asked<RecordedKey>;
-  readonly secret: SecretMetadata | undefined;
+  readonly secret: KeySecret;
+  /** Why its namespace may not use the store. */
+  readonly forbidden: Trouble | undefined;
+  /** False if the store is gone, or reports that no gateway answers from its index. */
+  readonly mayStoreServe: boolean;
 }
 
 /** The decisions of one pass. */
@@ -46,7 +50,8 @@ export interface KeyPlan {
 
 /** Decides. */
 export function planKey(observed: ObservedKey): KeyPlan {
-  const { key, recorded, secret } = observed;
+  const { key, forbidden, recorded, secret } = observed;
+  if (forbidden !== undefined) return { trouble: forbidden, calls: [] };
   if (recorded.kind === "unknown") return { trouble: recorded, calls: [] };
   const { namespace: owner = "", uid } = key.metadata;
   const decided = key.spec.buckets.map((_, at) => grantOf(observed, recorded.value, at));
@@ -59,13 +64,31 @@ export function planKey(observed: ObservedKey): KeyPlan {
   const conflict = secretConflict(observed);
   if (report !== undefined && conflict === undefined) {
     const wanted = renderKeySecret(key, report.secretAccessKey);
-    const digest = ANNOTATIONS.s3KeyDigest;
-    if (secret === undefined) calls.push({ kind: "write-secret", secret: wanted });
-    else if (secret.annotations?.[digest] !== wanted.metadata.annotations?.[digest]) {
+    if (secret.kind !== "owned") calls.push({ kind: "write-secret", secret: wanted });
+    else if (!isSameJson({ ...secret.entries, ...wanted.stringData }, secret.entries)) {
       calls.push({ kind: "write-secret", secret: wanted, uid: secret.uid });
     }
   }
   return { trouble: conflict ?? decided.find((one) => "reason" in one), calls };
+}
+
+/**
+ * A deleted S3Key stays for as long as a gateway may accept its key. A store that serves nobody is
+ * not waited for, because it revokes the key by itself when it answers again.
+ */
+export function finalizeKey({ key, recorded, mayStoreServe }: ObservedKey): Ending {
+  if (recorded.kind === "unknown") {
+    const message = `the key may still be valid: ${recorded.message}`;
+    return mayStoreServe ? { kind: "waiting", reason: recorded.reason, message } : { kind: "done" };
+  }
+  if (recorded.value.key === undefined) return { kind: "done" };
+  return {
+    kind: "waiting",
+    reason: REASONS.Deleting,
+    message: "the key is being revoked",
+    calls: [{ kind: "delete-key", store: key.spec.store, id: accessKeyIdOf(key.metadata.uid) }],
+    requeueAfterMs: READ_BACK_MS,
+  };
 }
 
 function grantOf(
@@ -91,9 +114,9 @@ function grantOf(
 
 function secretConflict({ key, secret }: ObservedKey): Trouble | undefined {
   const { name, uid } = key.metadata;
-  const owners = secret?.ownerReferences ?? [];
-  if (secret === undefined || owners.some((one) => one.uid === uid)) return undefined;
-  if (owners.some((one) => one.kind === key.kind && one.name === name)) {
+  if (secret.kind === "absent") return undefined;
+  if (secret.kind === "owned") {
+    if (secret.ownerUid === uid) return undefined;
     const message = `the Secret ${name} of an earlier S3Key is being deleted`;
     return { reason: REASONS.Progressing, message };
   }

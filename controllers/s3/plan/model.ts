@@ -40,14 +40,42 @@ export type AdminCall = { readonly store: string } & (
   | { readonly kind: "delete-key"; readonly id: string }
 );
 
-/** A call that writes a Secret. */
-export type SecretCall =
+/** A call of the API server. */
+export type KubeCall =
+  | { readonly kind: "adopt-segment"; readonly volume: Rendered }
+  | {
+      readonly kind: "end-deletion";
+      readonly record: { readonly namespace: string; readonly name: string };
+    }
   | { readonly kind: "create-master"; readonly name: string }
   /** `uid` names the Secret to change; without it, the Secret must not exist. */
   | { readonly kind: "write-secret"; readonly secret: Rendered<Secret>; readonly uid?: string };
 
 /** Any call of a plan. */
-export type S3Call = AdminCall | SecretCall;
+export type S3Call = AdminCall | KubeCall;
+
+/** A child that outlives its parent. */
+export interface KeptChild {
+  readonly object: Rendered;
+  readonly ownership: "Label";
+  readonly prune: "Keep";
+}
+
+/** A bucket that its store is yet to delete. The id protects a later bucket of the same name. */
+export interface BucketDeletion {
+  readonly bucket: string;
+  readonly id: string;
+  readonly owner: string;
+}
+
+/** The verdict on a deleted S3Bucket or S3Key. */
+export type Ending =
+  | { readonly kind: "done"; readonly children?: readonly KeptChild[] }
+  | (Trouble & {
+      readonly kind: "waiting";
+      readonly calls?: readonly S3Call[];
+      readonly requeueAfterMs?: number;
+    });
 
 /** The effect of a call is read back after this time. */
 export const READ_BACK_MS = 250;
@@ -96,6 +124,14 @@ export function storeTrouble(
   const data = conditionOf(store, conditions.DATA_READY);
   if (data?.status === "True") return undefined;
   return { reason, message: `S3Store ${name} is not ready (${data?.reason ?? REASONS.Pending})` };
+}
+
+/** Why a namespace may not use a store; undefined if it may. */
+export function namespaceTrouble(store: S3Store | undefined, namespace = ""): Trouble | undefined {
+  if (store?.spec.allowedNamespaces?.includes(namespace) !== false) return undefined;
+  const mend = `a cluster administrator can add ${namespace} to its spec.allowedNamespaces`;
+  const message = `spec.store: this namespace may not use the S3Store; ${mend}`;
+  return { reason: REASONS.Forbidden, message };
 }
 
 /** Whole bytes of a quantity, at most the largest exact integer. */

@@ -1,20 +1,22 @@
 // What a store needs next. Pure.
 //
-// An empty index is initialized only if nothing shows that the store has had one: no record, no
-// segment, and no wish to restore. Otherwise it is a lost index, and the store waits for a restore.
+// A store that has a record or a segment has had data. It never gets a new master Secret, new
+// claims or an initialized index unasked: it waits until a person brings back what is lost.
 import type { Deployment } from "kubernetes-types/apps/v1.js";
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { OdgmBackup, OdgmCollection, OdgmRestore } from "#api/oaas/v1alpha1/index.ts";
 import type { S3Store, SegmentCounts } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_NAMESPACE } from "#api/workload/s3.ts";
+import { S3_NAMESPACE, s3Master } from "#api/workload/s3.ts";
 import type { S3StoreReport } from "#api/workload/s3-admin.ts";
 import type { Halt } from "#controllers/objects/index.ts";
 import { haltAt, present } from "#controllers/objects/index.ts";
 
-import type { Asked, S3Call, Stored } from "./model.ts";
+import type { Asked, BucketDeletion, S3Call, Stored } from "./model.ts";
 import { conditionOf, isSameJson, storeHost, storeNames } from "./model.ts";
+import type { RetainedSegment } from "./segments.ts";
+import { adoptionCalls } from "./segments.ts";
 
 /** Settings of the operator. */
 export interface StoreDefaults {
@@ -33,15 +35,28 @@ export interface ObservedStore {
   readonly hasRecord: boolean;
   /** uid by name of the Secrets in the namespace of the stores. */
   readonly secrets: ReadonlyMap<string, string>;
+  /** Whether the API server serves the kinds of the index. */
+  readonly hasIndexKinds: boolean;
   readonly index: Stored<OdgmCollection> | undefined;
+  readonly hasIndexClaims: boolean;
   readonly backup: Stored<OdgmBackup> | undefined;
   readonly restore: Stored<OdgmRestore> | undefined;
   readonly deployment: Deployment | undefined;
   readonly pods: readonly Pod[];
-  readonly segments: Required<Omit<SegmentCounts, "unknown">>;
+  /** Includes `retained`. */
+  readonly segments: Required<Omit<SegmentCounts, "unknown" | "missing">>;
+  readonly retained: readonly RetainedSegment[];
   readonly report: Asked<S3StoreReport>;
-  /** Keys that the index records although their S3Key is gone. */
+  /** Keys that the index records although no S3Key of an allowed namespace asks for them. */
   readonly revokedKeys: readonly string[];
+  /** The next deletions of buckets that were recorded while the store was away. */
+  readonly deletions: readonly ObservedDeletion[];
+}
+
+/** A recorded deletion, and whether the index still has that bucket. */
+export interface ObservedDeletion extends BucketDeletion {
+  readonly record: { readonly namespace: string; readonly name: string };
+  readonly exists: boolean;
 }
 
 /**
@@ -62,27 +77,45 @@ export interface StorePlan {
 
 /** Decides. */
 export function planStore(observed: ObservedStore): StorePlan {
-  const { store, hasRecord, segments } = observed;
+  const { store } = observed;
   const { name } = store.metadata;
-  const isNew = !hasRecord && segments.total === 0 && store.spec.index?.restore === undefined;
+  const isNew = !hasHadData(observed) && store.spec.index?.restore === undefined;
   const isEmpty = isIndexEmpty(observed);
   const { master } = storeNames(name);
+  const halt =
+    circularBackup(store) ??
+    missingKinds(observed) ??
+    lostMaster(observed) ??
+    missingSecret(observed) ??
+    lostClaims(observed);
   const calls: S3Call[] = [];
   if (!observed.secrets.has(master)) calls.push({ kind: "create-master", name: master });
   if (isEmpty && isNew) calls.push({ kind: "initialize", store: name });
   return {
-    halt: circularBackup(store) ?? missingSecret(observed),
+    halt,
     restore: restorePhase(observed),
     isIndexLost: isEmpty && !isNew,
-    calls: [...calls, ...indexCalls(observed)],
+    calls: halt === undefined ? [...calls, ...upkeepCalls(observed)] : [],
   };
 }
 
-/** What the index must be told, also while the spec is refused: revoked keys, and backups. */
-export function indexCalls({ store, backup, report, revokedKeys }: ObservedStore): S3Call[] {
+/** The calls that are made also while the store is refused or held. Revoked keys come first. */
+export function upkeepCalls(observed: ObservedStore): S3Call[] {
+  return [...indexCalls(observed), ...adoptionCalls(observed.store, observed.retained)];
+}
+
+function hasHadData({ hasRecord, segments }: ObservedStore): boolean {
+  return hasRecord || segments.total > 0;
+}
+
+function indexCalls({ store, backup, report, revokedKeys, deletions }: ObservedStore): S3Call[] {
   if (report.kind !== "known" || report.value.index !== "Ready") return [];
   const { name } = store.metadata;
   const calls = revokedKeys.map((id): S3Call => ({ kind: "delete-key", store: name, id }));
+  for (const { bucket, owner, record, exists } of deletions) {
+    if (exists) calls.push({ kind: "delete-bucket", store: name, name: bucket, owner });
+    calls.push({ kind: "end-deletion", record });
+  }
   const startedAt = backup?.status?.lastBackup?.startedAt;
   const recorded = report.value.backups;
   const record = present({
@@ -139,4 +172,32 @@ function missingSecret({ store: { spec }, secrets }: ObservedStore): Halt | unde
     path: missing.path,
     message: `there is no Secret ${missing.name} in the namespace ${S3_NAMESPACE}`,
   });
+}
+
+function missingKinds({ hasIndexKinds }: ObservedStore): Halt | undefined {
+  if (hasIndexKinds) return undefined;
+  const message = "the index is an OdgmCollection: install the oaas operator with its CRDs";
+  return { kind: "held", reason: REASONS.OperatorMissing, message };
+}
+
+function lostMaster(observed: ObservedStore): Halt | undefined {
+  const { master } = storeNames(observed.store.metadata.name);
+  if (observed.secrets.has(master) || !hasHadData(observed)) return undefined;
+  const message =
+    `the master Secret ${S3_NAMESPACE}/${master} is gone: restore it. Or give every S3Key a new ` +
+    `secret key, which loses no object: kubectl create secret generic -n ${S3_NAMESPACE} ` +
+    `${master} --from-literal=${s3Master.entry}="$(openssl rand -hex ${s3Master.bytes})"`;
+  return { kind: "held", reason: REASONS.IdentityLost, message };
+}
+
+/** New claims would take the names under which the retained volumes of the index can return. */
+function lostClaims(observed: ObservedStore): Halt | undefined {
+  const { store, index, hasIndexClaims } = observed;
+  if (index !== undefined || hasIndexClaims || !hasHadData(observed)) return undefined;
+  if (store.spec.index?.restore !== undefined) return undefined;
+  const message =
+    `the store is not new, and the claims of its index ${storeNames(store.metadata.name).index} ` +
+    "are gone: create them again from their PersistentVolumes " +
+    "(docs/runbooks/restore-after-namespace-deletion.md), or set spec.index.restore";
+  return { kind: "held", reason: REASONS.IndexEmpty, message };
 }

@@ -1,6 +1,6 @@
 // The children of a store. Its data is not among them: the claims of the index are retained, and
 // segments and the master Secret have no owner.
-import { ANNOTATIONS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
+import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import { S3_STORE_DEFAULTS } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_COMPONENT, S3_NAMESPACE } from "#api/workload/s3.ts";
 import type { Rendered, RenderedHalt } from "#controllers/objects/index.ts";
@@ -13,17 +13,11 @@ import {
   service,
 } from "#controllers/objects/index.ts";
 
+import type { KeptChild } from "../plan/model.ts";
 import { storeNames } from "../plan/model.ts";
 import type { ObservedStore, StoreDefaults, StorePlan } from "../plan/store.ts";
 import { gatewayPorts, renderGatewayPod } from "./gateway.ts";
 import { renderIndex } from "./index-objects.ts";
-
-/** A child that outlives its store. */
-interface KeptChild {
-  readonly object: Rendered;
-  readonly ownership: "Label";
-  readonly prune: "Keep";
-}
 
 /** Labels that select the gateways of a store. */
 export function gatewaySelector(store: string): Readonly<Record<string, string>> {
@@ -87,8 +81,7 @@ function renderGateways(
     podDisruptionBudget({ ...base, selector, maxUnavailable: 1 }),
     service({ ...base, selector, ports: ports.filter((port) => port.name !== "health") }),
   ];
-  // Running gateways keep the master that they know until a lost one has been drawn again.
-  const masterUid = observed.secrets.get(storeNames(name).master) ?? lastMasterUid(observed);
+  const masterUid = observed.secrets.get(storeNames(name).master);
   if (masterUid === undefined) return around;
   const isStopped = restore === "Stopping" || restore === "Running";
   const gateways = deployment({
@@ -98,8 +91,4 @@ function renderGateways(
     template: renderGatewayPod(observed, { labels, selector, masterUid }, defaults),
   });
   return [...around, gateways];
-}
-
-function lastMasterUid({ deployment: live }: ObservedStore): string | undefined {
-  return live?.spec?.template.metadata?.annotations?.[ANNOTATIONS.s3Master];
 }

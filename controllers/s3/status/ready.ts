@@ -13,8 +13,11 @@ export type PassOutcome =
 /** Troubles that last until a person acts. */
 const STALLING: ReadonlySet<string> = new Set([
   REASONS.ChildStalled,
+  REASONS.Forbidden,
+  REASONS.IdentityLost,
   REASONS.IndexEmpty,
   REASONS.NameConflict,
+  REASONS.OperatorMissing,
 ]);
 
 /** What kept a pass from being applied; undefined if nothing did. */

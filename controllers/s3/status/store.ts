@@ -33,7 +33,11 @@ export function storeStatus(
     fields: present({
       endpoint: storeEndpoint(store.metadata.name),
       readyReplicas: deployment?.status?.readyReplicas ?? 0,
-      segments: present({ ...segments, unknown: scan?.unknownSegments }),
+      segments: present({
+        ...segments,
+        unknown: scan?.unknownSegments,
+        missing: scan?.missingSegments,
+      }),
       usage: scan && { objects: scan.objects, bytes: scan.bytes },
       lastScanAt: scan && `${new Date(scan.finishedMs).toISOString().slice(0, 19)}Z`,
       lastBackupAt: backup?.status?.lastBackup?.startedAt,
@@ -50,7 +54,12 @@ export function storeStatus(
 function dataTrouble(observed: ObservedStore, plan: StorePlan): Trouble | undefined {
   const { report, hasRecord } = observed;
   if (plan.restore === "Stopping" || plan.restore === "Running") return restoreTrouble(observed);
-  if (report.kind === "unknown") return indexTrouble(observed) ?? podsTrouble(observed) ?? report;
+  if (plan.halt !== undefined && observed.index === undefined) return plan.halt;
+  if (report.kind === "unknown") {
+    // Unreachable stays the reason while a gateway runs, because deleted keys then wait.
+    const pods = report.reason === REASONS.Unreachable ? undefined : podsTrouble(observed);
+    return indexTrouble(observed) ?? pods ?? report;
+  }
   if (report.value.index === "Unavailable") {
     const message = `the index does not answer: ${oneLine(report.value.message ?? "")}`;
     return indexTrouble(observed) ?? { reason: REASONS.WaitingForData, message };
@@ -100,8 +109,13 @@ function podsTrouble({ deployment, pods }: ObservedStore): Trouble | undefined {
 }
 
 function serviceTrouble(observed: ObservedStore): Trouble | undefined {
-  const { store, deployment, segments, report } = observed;
-  if (segments.lost > 0) return lostSegments(observed);
+  const { store, deployment, report, retained } = observed;
+  const lost = lostSegments(observed);
+  if (lost !== undefined) return lost;
+  if (retained.length > 0) {
+    const message = `restoring the RawstorVolumes of ${counted(retained.length, "segment")}`;
+    return { reason: REASONS.Restoring, message };
+  }
   const problem = report.kind === "known" ? report.value.writeProblem : undefined;
   if (problem !== undefined) {
     return { reason: REASONS.NotWritable, message: `uploads fail: ${oneLine(problem)}` };
@@ -115,22 +129,32 @@ function serviceTrouble(observed: ObservedStore): Trouble | undefined {
   return podsTrouble(observed) ?? { reason: REASONS.WaitingForPods, message };
 }
 
-function lostSegments({ segments }: ObservedStore): Trouble {
-  const message = `${counted(segments.lost, "segment")} without a current copy: ${LIST_SEGMENTS}`;
-  return { reason: REASONS.Lost, message };
+function lostSegments({ segments, report }: ObservedStore): Trouble | undefined {
+  const reason = REASONS.Lost;
+  if (segments.lost > 0) {
+    const message = `${counted(segments.lost, "segment")} without a current copy: ${LIST_SEGMENTS}`;
+    return { reason, message };
+  }
+  const missing = report.kind === "known" ? (report.value.scan?.missingSegments ?? 0) : 0;
+  if (missing === 0) return undefined;
+  const message =
+    `at the last scan, objects referred to ${counted(missing, "missing segment")}, which the ` +
+    "gateways' log names; delete the objects that cannot be read, or upload them again";
+  return { reason, message };
 }
 
 const LIST_SEGMENTS = `kubectl get rvol -n ${S3_NAMESPACE}`;
 
 function redundantCondition(observed: ObservedStore): ConditionDraft {
-  const { total, degraded, lost } = observed.segments;
+  const { total, degraded } = observed.segments;
   const type = conditions.REDUNDANT;
-  if (total === 0) {
+  const lost = lostSegments(observed);
+  if (total === 0 && lost === undefined) {
     return { type, status: "Unknown", reason: REASONS.NoData, message: "it has no segments" };
   }
   const message = `${counted(degraded, "segment")} without all copies: ${LIST_SEGMENTS}`;
   const some = degraded === 0 ? undefined : { reason: REASONS.Degraded, message };
-  return conditionFor(type, lost > 0 ? lostSegments(observed) : some, "no segment lacks a copy");
+  return conditionFor(type, lost ?? some, "no segment lacks a copy");
 }
 
 function backupCondition({ store, backup }: ObservedStore): ConditionDraft {

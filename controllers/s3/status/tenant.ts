@@ -18,22 +18,29 @@ export type Fields<Status> = Omit<Status, "conditions" | "observedGeneration">;
 export interface Draft<Status> {
   readonly fields: Fields<Status>;
   readonly conditions: readonly ConditionDraft[];
+  readonly events?: readonly (Trouble & { readonly type: "Warning" })[];
 }
 
 /** The status of a bucket. */
 export function bucketStatus(
-  { bucket }: ObservedBucket,
+  { bucket, recorded }: ObservedBucket,
   { own, calls }: BucketPlan,
   outcome: PassOutcome,
 ): Draft<S3BucketStatus> {
   const trouble = troubleOf(outcome) ?? underWay(calls, "the bucket is being recorded");
+  const lastId = bucket.status?.id;
+  const isLost = recorded.kind === "known" && lastId !== undefined && lastId !== own?.id;
+  const message = "the index has lost this bucket with its objects, as after a restore";
+  const isReported = isLost && outcome.kind !== "finalizing";
   return {
     fields: present({
       endpoint: own && storeEndpoint(bucket.spec.store),
-      id: own?.id,
+      // A deletion needs the id while the store is away.
+      id: recorded.kind === "known" ? own?.id : lastId,
       usage: own?.usage && { objects: own.usage.objects, bytes: own.usage.bytes },
     }),
     conditions: readyConditions(trouble, `S3Store ${bucket.spec.store} serves the bucket`),
+    events: isReported ? [{ type: "Warning", reason: REASONS.Lost, message }] : [],
   };
 }
 

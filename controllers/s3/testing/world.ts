@@ -3,12 +3,14 @@ import type { Deployment } from "kubernetes-types/apps/v1.js";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { Condition, StatusBase } from "#api/meta/index.ts";
+import { LABELS } from "#api/meta/index.ts";
 import { S3_NAMESPACE } from "#api/workload/s3.ts";
 import type {
   S3BackupRecord,
   S3BucketReport,
   S3KeyReport,
   S3KeySettings,
+  S3ScanReport,
   S3StoreReport,
 } from "#api/workload/s3-admin.ts";
 import type { Kind, KubeObject, ObjectKey } from "#controllers/runtime/index.ts";
@@ -16,15 +18,17 @@ import { KINDS, Manager } from "#controllers/runtime/index.ts";
 import { FakeApiServer, FakeClock, memoryLogger } from "#controllers/runtime/testing/index.ts";
 import type { LogLine } from "#controllers/runtime/testing/memory-logger.ts";
 
-import { BUCKETS, INDEX_KINDS, KEYS, STORES, VOLUMES } from "../observe.ts";
+import { OperatorKubePort } from "../kube-port.ts";
+import { BUCKETS, INDEX_KINDS, KEYS, MAPS, STORES, VOLUMES } from "../observe.ts";
 import type { AdminCall } from "../plan/model.ts";
 import type { AdminPort } from "../port.ts";
 import { s3Controllers } from "../reconcile.ts";
 import { gatewaySelector } from "../render/store.ts";
-import { KubeSecretPort } from "../secret-port.ts";
 
 /** The Deployment of the one store, and its one pod. */
 export const GATEWAYS = { namespace: S3_NAMESPACE, name: "main" };
+/** The one claim of its index. */
+export const CLAIM = { namespace: S3_NAMESPACE, name: "data-0" };
 const ROUNDS = 14;
 const ROUND_MS = 1_000;
 
@@ -32,14 +36,19 @@ const ROUND_MS = 1_000;
 export class PlayedIndex implements AdminPort {
   isInitialized = false;
   isDown = false;
+  /** The gateways serve, but the operator cannot reach them. */
+  isCutOff = false;
+  scan: S3ScanReport | undefined;
   backups: S3BackupRecord | undefined;
   readonly buckets = new Map<string, S3BucketReport>();
   readonly keys = new Map<string, S3KeySettings>();
   readonly calls: AdminCall[] = [];
 
   status(): Promise<S3StoreReport> {
+    if (this.isCutOff) return Promise.reject(new Error("timeout"));
     const index = this.isDown ? "Unavailable" : this.isInitialized ? "Ready" : "Empty";
-    return Promise.resolve({ index, ...(this.backups && { backups: this.backups }) });
+    const { backups, scan } = this;
+    return Promise.resolve({ index, ...(backups && { backups }), ...(scan && { scan }) });
   }
 
   bucket(_store: string, name: string): Promise<S3BucketReport | undefined> {
@@ -69,7 +78,7 @@ export class PlayedIndex implements AdminPort {
   }
 
   #answer<T>(value: T): Promise<T> {
-    const isUp = this.isInitialized && !this.isDown;
+    const isUp = this.isInitialized && !this.isDown && !this.isCutOff;
     return isUp ? Promise.resolve(value) : Promise.reject(new Error("HTTP 503"));
   }
 }
@@ -78,15 +87,14 @@ export class PlayedIndex implements AdminPort {
 export class S3World {
   readonly index = new PlayedIndex();
   readonly #clock = new FakeClock({ settleTurns: 2 });
-  readonly server = new FakeApiServer({
-    clock: this.#clock,
-    kinds: [STORES, BUCKETS, KEYS, VOLUMES, ...Object.values(INDEX_KINDS)],
-  });
+  readonly server: FakeApiServer;
   readonly #lines: LogLine[] = [];
   readonly #stop = new AbortController();
   readonly #running: Promise<void>;
 
-  constructor() {
+  constructor(indexKinds: readonly Kind[] = Object.values(INDEX_KINDS)) {
+    const kinds = [STORES, BUCKETS, KEYS, VOLUMES, MAPS, ...indexKinds];
+    this.server = new FakeApiServer({ clock: this.#clock, kinds });
     const manager = new Manager({
       name: "operator",
       identity: "pod-0",
@@ -96,7 +104,7 @@ export class S3World {
       timers: this.#clock,
       rng: seededRng(1),
     });
-    const port = { admin: this.index, secrets: new KubeSecretPort(manager.client) };
+    const port = { admin: this.index, kube: new OperatorKubePort(manager.client) };
     const defaults = { image: "example.com/s3-gateway:1", namespace: "rawstor-system" };
     for (const controller of s3Controllers(defaults, port)) manager.add(controller);
     this.#running = manager.run(this.#stop.signal);
@@ -106,9 +114,9 @@ export class S3World {
   put(kind: Kind, { namespace, name }: ObjectKey, rest: object): void {
     const apiVersion = kind.group === "" ? kind.version : `${kind.group}/${kind.version}`;
     const metadata = namespace === "" ? { name } : { name, namespace };
-    const { labels } = rest as { readonly labels?: Record<string, string> };
-    const { labels: _, ...fields } = rest as Record<string, unknown>;
-    const object = { apiVersion, kind: kind.kind, metadata: { ...metadata, labels }, ...fields };
+    const { labels, annotations, ...fields } = rest as Record<string, unknown>;
+    const marked = { ...metadata, labels, annotations };
+    const object = { apiVersion, kind: kind.kind, metadata: marked, ...fields };
     this.server.userApply(kind, JSON.parse(JSON.stringify(object)) as KubeObject);
   }
 
@@ -151,6 +159,13 @@ export class S3World {
       this.report(KINDS.Pod, GATEWAYS, { conditions: [{ type: "Ready", status: "True" }] });
     }
     if (live === undefined) return;
+    const index = { namespace: S3_NAMESPACE, name: "main-index" };
+    if (this.server.read(INDEX_KINDS.collections, index) !== undefined) {
+      const labels = { [LABELS.component]: "odgm", [LABELS.instance]: index.name };
+      this.put(KINDS.PersistentVolumeClaim, CLAIM, { labels });
+      const conditions = [{ type: "DataReady", status: this.index.isDown ? "False" : "True" }];
+      this.report(INDEX_KINDS.collections, index, { conditions });
+    }
     const status = { replicas, readyReplicas: replicas, updatedReplicas: replicas };
     this.report(KINDS.Deployment, GATEWAYS, status);
   }
