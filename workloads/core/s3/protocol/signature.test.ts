@@ -64,6 +64,15 @@ describe("a signed request", () => {
     expect(verdictOf("/test.txt", { ...HEADERS, ...changed }, NOW_MS + laterMs)).toBe(want);
   });
 
+  it("is refused if any one digit of its signature differs", () => {
+    const right = HEADERS.authorization;
+    for (let at = right.length - 64; at < right.length; at += 1) {
+      const authorization =
+        right.slice(0, at) + (right[at] === "0" ? "1" : "0") + right.slice(at + 1);
+      expect(verdictOf("/test.txt", { ...HEADERS, authorization })).toBe("SignatureDoesNotMatch");
+    }
+  });
+
   it("is refused with any damaged character in its Authorization header", () => {
     const property = fc.property(damaged(HEADERS.authorization), (authorization) => {
       expect(verdictOf("/test.txt", { ...HEADERS, authorization })).not.toBe("accepted");
