@@ -92,9 +92,9 @@ export class Appender {
     const offset = this.#tailBytes;
     this.#promisedBytes -= this.#codec.spaceFor(bytes);
     this.#tailBytes += blocks.byteLength;
-    const hash = xxh3(stored);
+    const place = { offset, storedBytes: stored.byteLength, bytes, hash: xxh3(stored), encoding };
     await this.#device.write(offset, blocks);
-    return { offset, storedBytes: stored.byteLength, bytes, hash, encoding };
+    return place;
   }
 }
 

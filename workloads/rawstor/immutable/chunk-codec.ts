@@ -23,6 +23,8 @@ const SALT_BYTES = 16;
 const TAG_BYTES = 16;
 const NONCE = new Uint8Array(12);
 const ROOT_SALT = "rawstor-chunks/1";
+/** Its length differs from that of a salt, so the check value is no chunk's key. */
+const KEY_CHECK_INPUT = Buffer.from("key check");
 const SCRYPT = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 << 20 };
 
 /** Where a chunk lies and how it is read. The user of the volume stores it. */
@@ -77,6 +79,12 @@ export class ChunkCodec {
 
   get encrypts(): boolean {
     return this.#rootKey !== undefined;
+  }
+
+  /** Tells passphrases apart, and reveals no more about them than a stored chunk does. */
+  get keyCheck(): string | undefined {
+    if (this.#rootKey === undefined) return undefined;
+    return Buffer.from(chunkKeyOf(this.#rootKey, KEY_CHECK_INPUT)).toString("hex");
   }
 
   /** The most space that a chunk of this length takes, with padding. */

@@ -68,6 +68,11 @@ export class ImmutableClient {
     return new ImmutableClient(options, codec, await dialMds(address, tlsFolder));
   }
 
+  /** See `ChunkCodec.keyCheck`. */
+  get keyCheck(): string | undefined {
+    return this.#codec.keyCheck;
+  }
+
   /**
    * Takes the only lease to write that the volume ever grants. Closing the appender seals the
    * volume. Rejects with RAWSTOR_FENCED if it is sealed, RAWSTOR_BUSY if it has a writer, and

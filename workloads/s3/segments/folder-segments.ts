@@ -66,6 +66,10 @@ class FolderSegments implements Segments {
     this.#codec = codec;
   }
 
+  get keyCheck(): string | undefined {
+    return this.#codec.keyCheck;
+  }
+
   create(name: string, sizeBytes: number): Promise<SegmentWriter> {
     const path = this.#pathOf(name);
     assertSize(sizeBytes);

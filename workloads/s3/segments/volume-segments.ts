@@ -52,6 +52,10 @@ class VolumeSegments implements Segments {
     this.#log = log;
   }
 
+  get keyCheck(): string | undefined {
+    return this.#client.keyCheck;
+  }
+
   create(name: string, sizeBytes: number): Promise<SegmentWriter> {
     assertSize(sizeBytes);
     return translated("create", name, async () => {

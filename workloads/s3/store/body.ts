@@ -1,6 +1,6 @@
 import { type Chunk, segmentKey } from "#workloads/core/s3/layout/entries.ts";
 
-import { awaitedLater, type Context, failureOf } from "./context.ts";
+import { awaitedLater, type Context, failureOf, isSameValue } from "./context.ts";
 import { STORE_LIMITS, StoreError } from "./object-store.ts";
 import type { Body, Bucket, Digests, Refusal } from "./object-store.ts";
 import type { Placement } from "./placement.ts";
@@ -50,7 +50,7 @@ export async function storeBody<Result>(
     let { chunks } = appended;
     const result = await transact(writing, bucket, async (failed) => {
       if (failed !== undefined && placement.failed(failed)) {
-        chunks = await moveChunks(context, placement, chunks, failed);
+        chunks = await moveChunks(context, placement, chunks);
       }
       const decision = await use.decide({ chunks, sizeBytes, digests }, failed);
       if (isRefusal(decision) || decision.batch === undefined) return decision;
@@ -96,16 +96,22 @@ async function appendBody(
   return { chunks: await Promise.all(appends), sizeBytes, digests };
 }
 
-/** Copies the chunks out of a segment that was sealed before the commit. */
+/**
+ * Copies the chunks out of the segments that were sealed before the commit. A commit names only one
+ * of them, and a slow upload through a busy gateway can have hundreds.
+ */
 async function moveChunks(
-  { segments }: Context,
+  { index, segments }: Context,
   placement: Placement,
   chunks: readonly Chunk[],
-  sealedKey: string,
 ): Promise<Chunk[]> {
+  const sealed = new Set<string>();
+  for (const { key, equals } of placement.conditions(chunks)) {
+    if (!isSameValue(await index.get(key), equals) && placement.failed(key)) sealed.add(key);
+  }
   const moved: Chunk[] = [];
   for (const chunk of chunks) {
-    if (segmentKey(chunk.segment.name) !== sealedKey) {
+    if (!sealed.has(segmentKey(chunk.segment.name))) {
       moved.push(chunk);
       continue;
     }

@@ -73,6 +73,45 @@ describe("a segment", () => {
     expect(await get(gateway, bucket, "a")).toBe(text);
   });
 
+  it("may be one of very many that are sealed under a slow upload", async () => {
+    const { site, gateway, bucket } = await startSite({ placementTimeoutMs: heartbeatMs });
+    const text = textOf(40 * SEGMENT_BYTES);
+    const body = bodyOf(text, () => site.pass(2 * heartbeatMs));
+    expect(codeOf(await put(gateway, bucket, "a", body))).toBe("ok");
+    expect(await get(gateway, bucket, "a")).toBe(text);
+  });
+
+  it("takes no room after its creation has timed out", async () => {
+    const { site, gateway, bucket } = await startSite();
+    gateway.segments.failNext("create", true);
+    await put(gateway, bucket, "a", "bytes");
+    await site.pass();
+    expect([...site.states().values()].sort()).toEqual(["creating", "open", "open"]);
+    expect(site.disks.volumes.size).toBe(2);
+  });
+
+  it("does not grow with failed creations and garbage", async () => {
+    const sizes = {
+      minBytes: SEGMENT_BYTES,
+      maxBytes: 2 ** 30,
+      shortBytes: CHUNK,
+      unitBytes: CHUNK,
+    };
+    const { site, gateway, bucket } = await startSite({ segmentSizes: sizes });
+    const entry = { state: "sealed", gateway: "g", sizeBytes: 2 ** 30, createdMs: 0 } as const;
+    const set = [
+      { key: segmentKey("failed"), value: SEGMENT.encode(entry) },
+      {
+        key: segmentKey("unused"),
+        value: SEGMENT.encode({ ...entry, id: "i", unreferencedMs: 0 }),
+      },
+    ];
+    site.index.commitNow({ conditions: [], set, remove: [] });
+    await put(gateway, bucket, "a", "bytes");
+    await site.pass();
+    expect(site.disks.usedBytes).toBe(3 * SEGMENT_BYTES);
+  });
+
   it("gets no new reference once the sweeper has sealed it in the index", async () => {
     const { site, gateway, bucket } = await startSite();
     const sealed = site.index.entries(PREFIX.segment).map(({ key, value }) => {
@@ -118,7 +157,7 @@ describe("when room is short", () => {
     await expect(put(gateway, bucket, "more", "x")).rejects.toMatchObject(FULL);
     await site.pass(heartbeatMs);
     expect(heartbeatOf(site, gateway)?.short).toBe(true);
-    expect((await gateway.admin.status()).writeProblem).toMatch(/no room/u);
+    expect((await gateway.admin.status()).writeProblem).toMatch(/add targets \(the disks have no/u);
     expect(site.states().size).toBe(site.disks.volumes.size);
     expect(await gateway.objects.delete(bucket, "0")).toBeUndefined();
 
@@ -148,6 +187,26 @@ describe("when room is short", () => {
 });
 
 describe("a gateway", () => {
+  it.each([
+    ["first", undefined],
+    ["second", "restore its Secret"],
+    [undefined, "set spec.policy.encryption"],
+  ])("stores only with the store's passphrase (%s)", async (keyCheck, problem) => {
+    const { site, bucket } = await startSite();
+    site.start().segments.keyCheck = "first";
+    await site.pass();
+    const gateway = site.start();
+    gateway.segments.keyCheck = keyCheck;
+    await site.pass();
+    const { writeProblem } = await gateway.admin.status();
+    const [result] = await Promise.allSettled([put(gateway, bucket, "a", "bytes")]);
+    expect([writeProblem, result.status]).toEqual(
+      problem === undefined
+        ? [undefined, "fulfilled"]
+        : [expect.stringContaining(problem), "rejected"],
+    );
+  });
+
   it("fills all its spares while no segment can be created", async () => {
     const { gateway, bucket } = await startSite();
     const { gate } = gateway.segments;

@@ -10,6 +10,7 @@ import {
 
 import { SegmentError, type SegmentWriter } from "../segments/port.ts";
 import { type Context, logged, randomHex } from "./context.ts";
+import { checkPassphrase } from "./key-check.ts";
 import { StoreError } from "./object-store.ts";
 import type { Presence } from "./presence.ts";
 import { scanAll } from "./scan.ts";
@@ -49,12 +50,14 @@ export class SegmentLife {
   /** A new segment, smaller than usual if room is short. Throws FULL if even that fails. */
   async create(isForCompaction: boolean): Promise<OpenSegment> {
     const { index, tuning, rng, segmentPrefix } = this.#context;
+    await checkPassphrase(this.#context);
     let storeBytes = 0;
     for await (const { value } of scanAll(index, PREFIX.segment)) {
-      const { state, sizeBytes } = SEGMENT.decode(value);
-      if (state === "open" || state === "sealed") storeBytes += sizeBytes;
+      // Failed creations and garbage must not make the next segments larger.
+      const { id, unreferencedMs, sizeBytes } = SEGMENT.decode(value);
+      if (id !== undefined && unreferencedMs === undefined) storeBytes += sizeBytes;
     }
-    let failure: unknown;
+    let failure: SegmentError | undefined;
     for (const sizeBytes of computeSegmentSizes(storeBytes, tuning.segmentSizes)) {
       const name = `${segmentPrefix}-${randomHex(rng, NAME_LENGTH)}`;
       try {
@@ -67,7 +70,7 @@ export class SegmentLife {
       }
     }
     const text = "the disks have no room for another segment; delete objects or add targets";
-    throw new StoreError("FULL", text, failure);
+    throw new StoreError("FULL", `${text} (${failure?.message ?? ""})`, failure);
   }
 
   /** Seals a segment, or destroys it if nothing was ever appended. */
@@ -112,7 +115,14 @@ export class SegmentLife {
   async #open(name: string, creating: SegmentEntry): Promise<OpenSegment> {
     const { index, segments, log } = this.#context;
     const { gateway, sizeBytes, createdMs } = creating;
-    const writer = await segments.create(name, sizeBytes);
+    const writer = await segments.create(name, sizeBytes).catch((cause: unknown) => {
+      // Each attempt during an outage of the operator would take its room once that is back. The
+      // entry stays for the sweeper, because the volume may still appear.
+      if (cause instanceof SegmentError && cause.code === "UNAVAILABLE") {
+        void logged(log, "an unfinished segment is left to the sweeper", segments.remove(name));
+      }
+      throw cause;
+    });
     const entry: SegmentEntry = { state: "open", gateway, sizeBytes, createdMs, id: writer.id };
     const [key, value] = [segmentKey(name), SEGMENT.encode(entry)];
     const segment = { name, entry, value, writer };

@@ -63,6 +63,8 @@ export class MemoryDisks {
 /** One gateway's access to the disks. */
 export class MemorySegments implements Segments {
   readonly disks: MemoryDisks;
+  /** A test sets it to play a passphrase. Nothing is encrypted. */
+  keyCheck: string | undefined;
   /** Every call passes through it. */
   gate: SegmentGate = (_call, effect) => Promise.resolve().then(effect);
 

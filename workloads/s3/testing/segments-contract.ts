@@ -70,6 +70,13 @@ function appendTests(open: OpenSegments): void {
 }
 
 function lifeTests(open: OpenSegments): void {
+  it("the key check follows the passphrase", async () => {
+    const all = await Promise.all([open("secret"), open("secret"), open("other"), open()]);
+    const checks = all.map(({ keyCheck }) => keyCheck);
+    expect(checks.map((check) => checks.indexOf(check))).toEqual([0, 0, 2, 3]);
+    expect(checks[3]).toBeUndefined();
+  });
+
   it("a seal from elsewhere fences the writer and keeps its chunks", async () => {
     const [mine, other, name] = [await open(), await open(), newName()];
     const writer = await mine.create(name, MIB);

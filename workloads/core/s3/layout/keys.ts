@@ -18,6 +18,8 @@ export const PREFIX = {
 
 /** The marker of an initialized index. */
 export const STORE_KEY = "m/store";
+/** The check value of the passphrase, set before the first encrypted segment. It never changes. */
+export const KEY_CHECK_KEY = "m/key-check";
 /** Set while compaction finds no room for a segment. No other segment is created meanwhile. */
 export const RESERVE_WANTED_KEY = "sweeper/reserve-wanted";
 
