@@ -149,6 +149,7 @@ class Round {
     const { segments, log } = this.#context;
     const { name } = chunk.segment;
     this.#term.check();
+    if (this.#unreadable.has(name)) return;
     let bytes: Uint8Array;
     try {
       bytes = await segments.read(chunk.segment, chunk);
@@ -157,6 +158,7 @@ class Round {
       const fields = { segment: name, entry: move.entry.key, error: errorMessage(cause) };
       if (!this.#unreadable.has(name)) log.error("compaction cannot read a chunk", fields);
       this.#unreadable.add(name);
+      this.#context.unreadable.add(name);
       return;
     }
     move.copies.set(chunk, await placement.append(bytes));

@@ -31,6 +31,8 @@ export interface SweeperSettings {
   readonly pageEntries: number;
   /** Memory for the keys that one round of compaction works on. */
   readonly compactionKeyBytes: number;
+  /** Segments that one round empties while uploads may not create any. */
+  readonly reserveVictims: number;
 }
 
 /** The arguments of `startSweeper`. */
@@ -55,6 +57,11 @@ export interface SweeperContext extends Required<
   /** Names this process in the election entry. */
   readonly id: string;
   readonly settings: SweeperSettings;
+  /**
+   * Segments in which compaction could not read a chunk. It adds them; a sweep removes those that
+   * no entry refers to.
+   */
+  readonly unreadable: Set<string>;
 }
 
 const HOUR_MS = 3_600_000;
@@ -82,10 +89,12 @@ export function contextOf(options: SweeperOptions): SweeperContext {
     uploadAgeMs: 7 * DAY_MS,
     pageEntries: 1024,
     compactionKeyBytes: 32 * 2 ** 20,
+    reserveVictims: 8,
   };
   const settings = Object.assign(defaults, options.tuning);
   const id = randomHex({ rng });
-  return { index, segments, placements, log, clock, rng, scheduler, id, settings };
+  const unreadable = new Set<string>();
+  return { index, segments, placements, log, clock, rng, scheduler, id, settings, unreadable };
 }
 
 /** 96 random bits. */

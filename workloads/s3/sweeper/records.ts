@@ -26,8 +26,7 @@ export interface SweepReport extends S3ScanReport {
   readonly awaitingBackupBytes: number;
   /** Volumes that the index does not record. They are never deleted. */
   readonly unknownNames: readonly string[];
-  /** Segments that entries refer to and that do not exist. Their objects are lost. */
-  readonly missingSegments: number;
+  /** Segments that entries refer to and that do not exist. */
   readonly missingNames: readonly string[];
 }
 

@@ -10,6 +10,7 @@ import {
 } from "#workloads/core/s3/layout/entries.ts";
 
 import type { IndexEntry } from "../index/port.ts";
+import { SegmentError } from "../segments/port.ts";
 import type { Term } from "./election.ts";
 import type { SweeperContext } from "./options.ts";
 import { commitProposals, replacing } from "./proposals.ts";
@@ -34,15 +35,26 @@ export function isSealed({ segment }: KnownSegment): boolean {
 
 /** Seals first in the index and then in the map. The next sweep repeats a failed second step. */
 export async function sealSegments(
-  { segments, clock, log }: SweeperContext,
+  context: SweeperContext,
   term: Term,
   known: readonly KnownSegment[],
 ): Promise<void> {
+  const { clock, log } = context;
   for (const entry of known) {
     const sealed = SEGMENT.encode(sealedSegment(entry.segment, clock.nowMs()));
     if (!(await term.commit(replacing(entry, sealed))).committed) continue;
     log.info("sealed a segment", { segment: entry.name, gateway: entry.segment.gateway });
-    await segments.seal(entry.name);
+    await sealVolume(context, entry.name);
+  }
+}
+
+/** The second step. A volume whose copies are lost cannot be sealed, which must not stop others. */
+export async function sealVolume({ segments, log }: SweeperContext, name: string): Promise<void> {
+  try {
+    await segments.seal(name);
+  } catch (cause: unknown) {
+    if (!(cause instanceof SegmentError)) throw cause;
+    log.warn("a segment cannot be sealed yet", { segment: name, error: cause.message });
   }
 }
 

@@ -2,9 +2,10 @@
 import { afterEach, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
-import { objectKey, PREFIX, RESERVE_WANTED_KEY } from "#workloads/core/s3/layout/entries.ts";
+import { objectKey, PREFIX, RESERVE_WANTED_KEY, TOKEN } from "#workloads/core/s3/layout/entries.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
 
+import { SegmentError } from "../segments/port.ts";
 import { isRefusal, openStore, type Store } from "../store/index.ts";
 import { type IndexCall, MemoryIndex } from "../testing/memory-index.ts";
 import { MemorySegments } from "../testing/memory-segments.ts";
@@ -207,12 +208,45 @@ it("compacts a full store into its reserve, and passes over a damaged chunk", as
   expect(b.index.getNow(RESERVE_WANTED_KEY)).toBeUndefined();
 });
 
-it("reports an unknown volume and keeps it", async () => {
+it("compacts other segments in the place of one that cannot be read", async () => {
+  const b = await withSparseSegments();
+  const context = { ...b.context, settings: { ...b.context.settings, compactionKeyBytes: 1 } };
+  const [first = ""] = (await b.segments.list()).flatMap((one) => (one.sealed ? one.name : []));
+  b.segments.disks.volumes.delete(first);
+  const { report, movedChunks } = await sweep(context, b.term, true);
+  expect([report.missingSegments, movedChunks]).toEqual([1, 0]);
+  expect((await sweep(context, b.term, true)).movedChunks).toBe(1);
+});
+
+it("lets uploads create segments again before all sparse ones are emptied", async () => {
+  const b = await withSparseSegments();
+  const context = { ...b.context, settings: { ...b.context.settings, reserveVictims: 2 } };
+  await b.term.commit({ set: [{ key: RESERVE_WANTED_KEY, value: TOKEN.encode("wanted") }] });
+  expect((await sweep(context, b.term, true)).movedChunks).toBe(2);
+  expect(b.index.getNow(RESERVE_WANTED_KEY)).toBeUndefined();
+});
+
+it("reports and compacts although a volume cannot be sealed", async () => {
+  const b = await withSparseSegments();
+  const { gate, disks } = b.segments;
+  for (const volume of disks.volumes.values()) volume.sealed = false;
+  b.segments.gate = (call, effect) =>
+    call.kind === "seal"
+      ? Promise.reject(new SegmentError("UNAVAILABLE", "a required copy is unavailable"))
+      : gate(call, effect);
+  expect(await sweep(b.context, b.term, true)).toMatchObject({
+    report: { objects: 4 },
+    movedChunks: 4,
+  });
+});
+
+it("reports an unknown volume, ends its lease and keeps it", async () => {
   const b = await bed();
   await (await b.segments.create("stranger", SIZE)).append(Buffer.from("x"));
   await b.sweep();
   b.time.wallMs += 9 * HOUR_MS;
   expect((await b.sweep()).report.unknownNames).toEqual(["stranger"]);
+  expect(b.segments.disks.volumes.get("stranger")?.sealed).toBe(true);
   expect(b.written()).toBe(1);
 });
 

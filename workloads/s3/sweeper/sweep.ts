@@ -7,8 +7,8 @@ import type { SweeperContext } from "./options.ts";
 import { reclaim, type Waiting } from "./reclaim.ts";
 import { REPORT, REPORT_KEY, type SweepReport } from "./records.ts";
 import { scanIndex, type ScanResult } from "./scan.ts";
-import { isSealed, type KnownSegment, readSegments, sealSegments } from "./sealing.ts";
-import { planVictims } from "./victims.ts";
+import { isSealed, type KnownSegment, readSegments, sealSegments, sealVolume } from "./sealing.ts";
+import { type Occupancy, planVictims } from "./victims.ts";
 
 /** What a sweep has done. */
 export interface Swept {
@@ -43,7 +43,9 @@ export async function sweep(context: SweeperContext, term: Term, isShort: boolea
     const liveBytes = scan.liveBytes.get(name);
     return liveBytes === undefined ? [] : [{ name, sizeBytes, liveBytes }];
   });
-  const victims = planVictims(occupied, isShort || wanted).map(({ name }) => name);
+  const all = chooseVictims(context, occupied, isShort || wanted);
+  // Uploads wait for the end of this round, also if targets have been added.
+  const victims = wanted ? all.slice(0, context.settings.reserveVictims) : all;
   const { movedChunks, isFull } = await compact(context, term, victims);
   if (isFull && !wanted) {
     await term.commit({ set: [{ key: RESERVE_WANTED_KEY, value: TOKEN.encode("wanted") }] });
@@ -58,32 +60,51 @@ export async function sweep(context: SweeperContext, term: Term, isShort: boolea
   return { report, movedChunks, wantsReserve: isFull, dueMs };
 }
 
+/** Segments that could not be read come last, so that they take the place of no other. */
+function chooseVictims(
+  { unreadable }: SweeperContext,
+  occupied: readonly Occupancy[],
+  isShort: boolean,
+): readonly string[] {
+  const names = new Set(occupied.map(({ name }) => name));
+  for (const name of unreadable) if (!names.has(name)) unreadable.delete(name);
+  const readable = occupied.filter(({ name }) => !unreadable.has(name));
+  const again = planVictims(occupied, isShort).filter(({ name }) => unreadable.has(name));
+  return [...planVictims(readable, isShort), ...again].map(({ name }) => name);
+}
+
 interface Volumes {
   readonly known: readonly KnownSegment[];
   readonly unknown: readonly string[];
   readonly missing: readonly string[];
 }
 
-/** Finds unknown and missing volumes, and seals in the map what the index has sealed. */
+/**
+ * Finds unknown and missing volumes. It seals in the map what the index has sealed, and the unknown
+ * volumes, because the lease of a crashed gateway would keep them from being repaired or drained.
+ */
 async function compareVolumes(
-  { segments, log }: SweeperContext,
+  context: SweeperContext,
   term: Term,
   before: readonly KnownSegment[],
   { liveBytes }: ScanResult,
 ): Promise<Volumes> {
+  const { segments, log } = context;
   // A name is recorded before its volume is created, so the volumes are read first.
   const listed = await segments.list();
   const known = await readSegments(term);
   const byName = new Map(known.map((one) => [one.name, one]));
-  for (const { name, sealed } of listed) {
-    const entry = byName.get(name);
-    if (!sealed && entry !== undefined && isSealed(entry)) await segments.seal(name);
-  }
   const recorded = new Set([...byName.keys(), ...before.map(({ name }) => name)]);
   const strangers = new Set(listed.map(({ name }) => name).filter((name) => !recorded.has(name)));
   // A gateway that found no room removes volume and entry, perhaps between the two reads.
   const again = strangers.size === 0 ? [] : await segments.list();
   const unknown = again.map(({ name }) => name).filter((name) => strangers.has(name));
+  for (const { name } of listed.filter(({ sealed }) => !sealed)) {
+    const entry = byName.get(name);
+    if (entry === undefined ? !unknown.includes(name) : !isSealed(entry)) continue;
+    term.check();
+    await sealVolume(context, name);
+  }
   const existing = new Set(listed.map(({ name }) => name));
   const missing = [...liveBytes.keys()].filter((name) => !existing.has(name));
   if (unknown.length > 0) {
