@@ -124,7 +124,7 @@ export class Judge {
 
   #segmentSet(key: string, old: Value, value: Uint8Array): void {
     const name = key.slice(PREFIX.segment.length);
-    const { id, state } = SEGMENT.decode(value);
+    const { id, state, unreferencedMs } = SEGMENT.decode(value);
     const previous = old === undefined ? undefined : SEGMENT.decode(old).state;
     this.#recorded.set(name, id ?? this.#recorded.get(name));
     const wasUnsealed = previous === "open" || previous === "creating";
@@ -132,6 +132,10 @@ export class Judge {
     if (state === "open" && previous !== "creating") {
       this.#world.violate("open", `${name} is opened in the state ${previous}`);
     }
+    // The second scan would hide a wrong mark. Only a restore may make one wrong.
+    if (unreferencedMs === undefined || this.#world.history.era > 0) return;
+    const user = this.#world.index.entries().find((entry) => refersTo(name, entry));
+    if (user !== undefined) this.#world.violate("reclaim", `${name} is marked under ${user.key}`);
   }
 
   #referencesChanged(sender: Sender, key: string, old: Value, value: Value): void {
@@ -203,8 +207,7 @@ export class Judge {
     } else if (world.wallMs - usedMs + SKEW_MS < RECLAIM_DELAY_MS) {
       world.violate("reclaim", `${name} is deleted ${world.wallMs - usedMs} ms after its last use`);
     }
-    const refers = ({ key, value }: IndexEntry): boolean =>
-      chunksOf(key, value).some(({ segment }) => segment.name === name);
+    const refers = (entry: IndexEntry): boolean => refersTo(name, entry);
     const user = world.index.entries().find(refers);
     if (user !== undefined) world.violate("reclaim", `${name} is deleted under ${user.key}`);
     if (world.hasBackups && (world.backup?.entries.some(refers) ?? true)) {
@@ -215,6 +218,10 @@ export class Judge {
   #isLive(bucketId: string): boolean {
     return this.#world.index.getNow(liveBucketKey(bucketId)) !== undefined;
   }
+}
+
+function refersTo(name: string, { key, value }: IndexEntry): boolean {
+  return chunksOf(key, value).some(({ segment }) => segment.name === name);
 }
 
 /** Everything but the places of the chunks. */

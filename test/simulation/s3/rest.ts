@@ -75,6 +75,9 @@ function* segments({ index, disks, gateways }: World): Generator<string> {
     sealedBytes += sizeBytes;
     liveBytes += live * CHUNK_ALIGNMENT_BYTES;
   }
+  for (const name of unknown) {
+    if (disks.volumes.get(name)?.sealed === false) yield `sealing: unknown ${name} keeps its lease`;
+  }
   if (3 * sealedBytes > 4 * liveBytes + 3 * SEGMENT_BYTES) {
     yield `space: sealed segments occupy ${sealedBytes} bytes for ${liveBytes} live ones`;
   }
