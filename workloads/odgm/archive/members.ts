@@ -108,12 +108,15 @@ export class Members {
     addresses: () => readonly string[],
     run: (client: BackupClient, address: string) => Promise<T>,
   ): Promise<T> {
-    const endMs = performance.now() + RETRY_FOR_MS;
+    let endMs = performance.now() + RETRY_FOR_MS;
     for (;;) {
       let last: GrpcFailure | undefined;
       for (const address of addresses()) {
+        const askedMs = performance.now();
         const answer = await this.#tryAt(address, run);
         if (!(answer instanceof GrpcFailure)) return answer;
+        // Emptying a large partition takes longer than all retries may, and counts as a short call.
+        endMs += Math.max(0, performance.now() - askedMs - CALL.timeoutMs);
         last = moreTelling(last, answer);
       }
       if (performance.now() > endMs) {
