@@ -1,4 +1,4 @@
-// What a class's folder says before any blob in it is deleted. Beside blobs and their marks, it
+// Surveys a class's folder before any blob in it is deleted. Beside blobs and their marks, it
 // holds two kinds of empty objects; times are seconds since 1970:
 //
 //   f1-OWNER.shared1-OTHER       the collection OTHER names blobs of OWNER, as after a restore

@@ -14,7 +14,7 @@ export type Release = () => void;
  * most three quarters of it, so a busy or stalled tenant leaves room for the others.
  */
 export class Budget {
-  /** What one key may hold. */
+  /** The amount that one key may hold. */
   readonly share: number;
   #free: number;
   /** By key; a key that holds nothing has no entry. */

@@ -18,7 +18,7 @@ export interface Patience {
   readonly keepAliveMs: number;
 }
 
-/** What a client must send within `idleMs`, so that a trickle cannot hold a request for ever. */
+/** A client must send this much within `idleMs`, so a trickle cannot hold a request for ever. */
 const PROGRESS_BYTES = 16 * 1024;
 /** No error is this large, so only a signed request can outlast the writing of its answer. */
 const AWAITED_ANSWER_BYTES = 128 * 1024;

@@ -63,7 +63,7 @@ export interface S3RequestReport {
 export interface S3Limits extends Patience {
   /** Requests in progress; further ones answer SlowDown. */
   readonly requestsMax: number;
-  /** What the bytes of all requests may take together. */
+  /** The memory for the bytes of all requests together. */
   readonly memoryBytes: number;
   /** How long a request waits for its part of that memory, before it answers SlowDown. */
   readonly memoryWaitMs: number;
@@ -111,10 +111,10 @@ interface Front extends S3HandlerOptions {
   readonly unsigned: UnsignedLookups;
 }
 
-/** What `answerOf` tells `serve`, also if it throws. */
+/** `answerOf` writes it and `serve` reads it, also after an exception. */
 interface Progress {
   operation: S3RequestReport["operation"];
-  /** What the request holds until its answer has been sent. */
+  /** The request holds these shares until its answer has been sent. */
   readonly held: Release[];
 }
 

@@ -1,4 +1,4 @@
-// What the requests of a gateway share, and bodies whose framing is in doubt, over loopback.
+// The limits that all requests share, and bodies whose framing is in doubt, over loopback.
 import { once } from "node:events";
 import type { ClientRequest, Server } from "node:http";
 import { createServer, request } from "node:http";

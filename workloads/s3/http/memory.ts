@@ -13,7 +13,7 @@ const { chunkBytes, chunksInFlight } = STORE_TUNING;
 /** The chunks in flight, and the one that is being filled or sent. */
 const STREAM_BYTES_MAX = (chunksInFlight + 1) * chunkBytes;
 
-/** What all requests together may reserve in this process. */
+/** The bytes that all requests together may reserve in this process. */
 export function defaultMemoryBytes(): number {
   // Without a limit, the constrained memory is 0 or greater than the machine's.
   const limit = process.constrainedMemory() || Infinity;

@@ -8,7 +8,7 @@ import { S3Error } from "./call.ts";
 const KNOWN_BUCKETS_MAX = 10_000;
 
 /**
- * What a request without a valid signature may read from the index. The store caches only what
+ * The reads of the index for requests without a valid signature. The store caches only what
  * exists, so each made-up name costs reads; these lookups therefore have a rate. Buckets that are
  * known to exist are exempt, so a flood does not refuse their preflights.
  */
