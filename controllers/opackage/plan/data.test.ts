@@ -102,11 +102,23 @@ describe("planData", () => {
         problems: [],
         why: [
           "partitions 1: no requirement needs more",
-          "replicas 1: shardType Basic has one, although replicas 3: requirements.availability " +
-            "0.999 at 0.99 per place",
+          "replicas 1: shardType Basic has one; another type would get replicas 3: " +
+            "requirements.availability 0.999 at 0.99 per place",
           "shardType Basic: set in the deployment",
           "requirements.availability 0.999 is not reached: 0.99 with 1 replica",
         ],
+      },
+    },
+    {
+      name: "existing Basic data that needs replicas names the conversion",
+      given: {
+        deployment: { requirements: { availability: "0.999" } },
+        memory: { shardType: "Basic" },
+      },
+      want: {
+        why: expect.arrayContaining([
+          "shardType Basic: of the existing data; set shardType Raft to convert it",
+        ]),
       },
     },
     {

@@ -232,7 +232,7 @@ function plannedReplicas(input: DataInput): Decision<number> {
 /** Basic has one replica, whatever would be wanted. */
 function basicReplicas(input: DataInput, wanted: Decision<number>): Decision<number> {
   if (wanted.value === 1 || input.deployment.replicas !== undefined) return wanted;
-  const why = `replicas 1: shardType Basic has one, although ${wanted.why}`;
+  const why = `replicas 1: shardType Basic has one; another type would get ${wanted.why}`;
   return { value: 1, why, path: wanted.path };
 }
 
@@ -248,9 +248,9 @@ function shardTypeOf(input: DataInput, replicas: Decision<number>): Decision<Sha
   const why = `shardType ${planned}: ${given}`;
   const there = memory?.shardType;
   if (there === undefined || there === planned) return { value: planned, why, path: cause };
-  const change = isConversion(there, planned)
+  const change = isConversion(there, "Raft")
     ? "set shardType Raft to convert it"
-    : `it cannot be changed to ${planned}`;
+    : `it cannot be changed, but new data would be ${planned}`;
   return { value: there, why: `shardType ${there}: of the existing data; ${change}`, path: cause };
 }
 

@@ -21,8 +21,9 @@ export function isVerdict({ code, reason }: CallFault): boolean {
   }
 }
 
-/** What the caller of a write hears that may have been carried out. */
-export function unknownOutcome({ message }: CallFault): CallFault {
-  const advice = "it may have been carried out; with Idempotency-Key it can be sent again safely";
-  return { code: GrpcCode.unknown, reason: "OUTCOME_UNKNOWN", message: `${message}: ${advice}` };
+/** The error for a write that may have been carried out. A member's OUTCOME_UNKNOWN says that. */
+export function unknownOutcome({ reason, message }: CallFault): CallFault {
+  const doubt = reason === "OUTCOME_UNKNOWN" ? message : `${message}: it may have been carried out`;
+  const advice = "with Idempotency-Key it can be sent again safely";
+  return { code: GrpcCode.unknown, reason: "OUTCOME_UNKNOWN", message: `${doubt}; ${advice}` };
 }

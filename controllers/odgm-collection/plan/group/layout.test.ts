@@ -15,7 +15,7 @@ function plan(
   settings: readonly Partial<GroupSite>[],
   shape: Partial<OdgmGroupSpec>,
   held?: readonly string[],
-): { readonly sites: readonly string[]; readonly paths: readonly string[] } {
+): Readonly<Record<"sites" | "paths" | "messages", readonly string[]>> {
   const sites = settings.map((site, index) => ({
     spec: { environment: NAMES.charAt(index), collection: "cart", id: index + 1, ...site },
     index,
@@ -31,6 +31,7 @@ function plan(
   return {
     sites: layout.map((owners) => owners.map((site) => site.spec.environment).join("")),
     paths: problems.map(({ path }) => path),
+    messages: problems.map(({ message }) => message),
   };
 }
 
@@ -66,7 +67,7 @@ describe("planLayout", () => {
     ],
     ["assignments", [{}, {}, {}], { assignments: [{ owners: [3, 3, 2], primary: 3 }] }, "ccb"],
   ])("%s", (_name, sites, shape, want) => {
-    expect(plan(sites, shape)).toEqual({ sites: want.split(" "), paths: [] });
+    expect(plan(sites, shape)).toEqual({ sites: want.split(" "), paths: [], messages: [] });
   });
 
   it.each<Row>([
@@ -97,6 +98,12 @@ describe("planLayout", () => {
     ],
   ])("refuses %s", (_name, sites, shape, path) => {
     expect(plan(sites, shape).paths).toEqual([path]);
+  });
+
+  it("says how many replicas fit when every site is at its maxShards", () => {
+    const { messages } = plan([{ maxShards: 1 }, { maxShards: 1 }], { replicas: 3, partitions: 2 });
+    const message = "the sites have room for 2 of 6 replicas; raise the limit, or lower replicas";
+    expect(messages).toEqual([message, message]);
   });
 
   it("keeps a layout that has the right shares", () => {

@@ -204,7 +204,10 @@ function limitProblems(
     const path = `spec.sites[${site.index}]`;
     const count = countOf(all, site);
     if (maxShards !== undefined && (count > maxShards || missing > 0)) {
-      const needs = `${environment} would hold ${counted(count + missing, "replica")}`;
+      const needs =
+        missing > 0
+          ? `the sites have room for ${all.length} of ${counted(all.length + missing, "replica")}`
+          : `${environment} would hold ${counted(count, "replica")}`;
       return [invalid(`${path}.maxShards`, `${needs}; raise the limit, or lower replicas`)];
     }
     const lacking = layout.findIndex((owners) => countOf(owners, site) === 0);
