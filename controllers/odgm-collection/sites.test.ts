@@ -180,6 +180,8 @@ describe("stores that belong to a group", () => {
     edge.apply(specOf(1, { group: { site: 5, members: [{ id: 6, environment: "env-1" }] } }));
     await pass(3);
     expect(edge.told("Stalled")).toMatch(/spec.group.site: the existing stores belong to site 1/);
+    expect(edge.told("Stalled")).toContain(`then ConfigMap ${NAMES.identity}, in this site's`);
+    expect(edge.told("DataReady")).not.toContain("ordinals.start");
     expect(edge.status?.site?.number).toBe(1);
     expect(edge.pods).toEqual([256]);
   });

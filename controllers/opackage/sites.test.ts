@@ -593,6 +593,29 @@ describe("deletion", () => {
     expect(policies()).toEqual([]);
   });
 
+  it.each([
+    ["is younger than its unedited runtime", "2999-01-01T00:00:00Z", 0],
+    ["may have had another policy", "1999-01-01T00:00:00Z", 1],
+  ])("of a site whose refused collection %s", async (_name, creationTimestamp, left) => {
+    const hub = await deployed(THREE);
+    const [runtime] = hub.remotes.list("b", RUNTIMES);
+    if (runtime === undefined) throw new Error("b has no runtime");
+    const created = { ...runtime.metadata, creationTimestamp: "2030-01-01T00:00:00Z" };
+    hub.remotes.put("b", { ...runtime, metadata: created });
+    const name = collectionNameOf("shop", runtime.metadata.name);
+    const collection = objectOf("OdgmCollection", { ...KEY, name }, { deletionPolicy: "Retain" });
+    const conditions = [{ type: "Stalled", status: "True", message: "delete the claims" }];
+    for (const nodes of [1, 2]) {
+      const metadata = { ...collection.metadata, creationTimestamp };
+      hub.remotes.put("b", { ...collection, metadata, spec: { nodes }, status: { conditions } });
+    }
+    hub.server.userDelete(PACKAGES, KEY);
+    await hub.settled();
+    expect(hub.remotes.list("b", RUNTIMES)).toHaveLength(left);
+    if (left === 0) return;
+    expect(hub.condition("Ready")?.message).toContain("delete the claims); otherwise leave");
+  });
+
   it("of a deployment keeps its policy Delete for a site that was away", async () => {
     const hub = await deployed({ ...THREE, deletionPolicy: "Delete" });
     hub.remotes.setProblem("b", AWAY);

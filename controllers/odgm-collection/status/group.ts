@@ -7,7 +7,7 @@ import { siteNumberOf } from "#api/workload/odgm-sites.ts";
 import type { FieldRefusal } from "#controllers/objects/index.ts";
 import { present, refusedFields, statusProblems } from "#controllers/objects/index.ts";
 
-import { losesQuorum } from "../plan/group/losses.ts";
+import { losesQuorum, presentLossOf } from "../plan/group/losses.ts";
 import { collectionOf, isActive } from "../plan/group/observed.ts";
 import type { GroupPlan, Told } from "../plan/group/plan.ts";
 import { membersOf } from "../plan/group/roster.ts";
@@ -153,7 +153,7 @@ function fullyReplicated(
   return draft(type, false, away ?? { reason: REASONS.WaitingForData, message });
 }
 
-function survivesSiteLoss({ current }: GroupPlan, rows: Rows): ConditionDraft {
+function survivesSiteLoss({ current, observed, history }: GroupPlan, rows: Rows): ConditionDraft {
   const type = conditions.SURVIVES_SITE_LOSS;
   if (current === undefined) {
     const message = "the generation is not known";
@@ -165,6 +165,17 @@ function survivesSiteLoss({ current }: GroupPlan, rows: Rows): ConditionDraft {
     const what = current.shardType === "Raft" ? "the Raft quorum" : "the only complete copy";
     const message = `losing ${names(fatal)} loses ${what} of a partition; keep backups`;
     return draft(type, false, { reason: REASONS.Degraded, message });
+  }
+  const away = rows.filter(({ state }) => state === "Unreachable");
+  const exposed = rows.filter((row) => {
+    const numbers = new Set([row, ...away].map(({ number }) => number));
+    return (
+      !away.includes(row) && presentLossOf(observed, current, history.known, numbers) === "Data"
+    );
+  });
+  if (away.length > 0 && exposed.length > 0) {
+    const message = `losing ${names(exposed)} loses data unless ${names(away)} comes back`;
+    return { type, status: "Unknown", reason: REASONS.Unreachable, message };
   }
   const deciding = rows.filter(({ number }) =>
     losesQuorum(current.metaVoters, new Set(membersOf(current, number).map(({ id }) => id))),

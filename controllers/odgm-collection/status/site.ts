@@ -33,6 +33,8 @@ export function ordinalsProblem(observed: Observed): string | undefined {
   const { set } = observed;
   if (set === undefined || set.isPredecessors === true || !awaitsOrdinals(observed))
     return undefined;
+  // The StatefulSet of a refused site keeps the ordinals of its stores.
+  if ((siteOfStores(observed) ?? ownSite(observed)) !== ownSite(observed)) return undefined;
   return (
     `spec.group.site: the API server has dropped ordinals.start of the StatefulSet, which site ` +
     `${ownSite(observed)} needs; use Kubernetes 1.31 or newer`
@@ -66,7 +68,7 @@ export function withSiteView(
   const names = silent.map(({ environment }) => environment).join(", ");
   const kept =
     plan.committed === undefined || silent.length === group.members.length - 1
-      ? "; while it is cut off from the hub, this site keeps its old class, rules and API keys"
+      ? "; a site that the hub cannot reach keeps its old class, rules and API keys"
       : "";
   const isVague = data.reason === REASONS.WaitingForData;
   const message = `${data.message}; no contact with ${names}${kept}`;

@@ -9,11 +9,10 @@ import { dependentsOf, usesRemotes } from "./observed.ts";
 import type { RemoteCall } from "./remote.ts";
 import { planRemote } from "./remote.ts";
 import { remoteRuntimesOf } from "./remote-record.ts";
-import { awaitsRetain } from "./retention.ts";
+import { awaitsRetain, whyRetainWaits } from "./retention.ts";
 
-const WAYS_OUT =
-  `annotate an Environment that is lost with ${GIVE_UP_ANNOTATION}, ` +
-  `or leave the objects behind with ${ANNOTATIONS.abandonOaas}=true`;
+const GIVE_UP = `annotate an Environment that is lost with ${GIVE_UP_ANNOTATION}`;
+const ABANDON = `leave the objects behind with ${ANNOTATIONS.abandonOaas}=true`;
 
 /** Whether the package may go. */
 export type Ending =
@@ -48,13 +47,16 @@ export function planEnding(observed: ObservedPackage): Ending {
   const away = left.flatMap((name) => {
     const { problem, runtimes = [] } = observed.remotes?.get(name) ?? {};
     if (problem !== undefined) return [`${name} (${problem.message})`];
-    const isHeld = runtimes.some((one) => awaitsRetain(observed, name, one));
-    return isHeld ? [`${name} (its operator has not confirmed deletionPolicy Retain yet)`] : [];
+    const waiting = runtimes.find((one) => awaitsRetain(observed, name, one));
+    return waiting === undefined ? [] : [`${name} (${whyRetainWaits(observed, name, waiting)})`];
   });
+  // Giving a cluster up revokes it for every class, so it is no advice for one that answers.
+  const isAnySilent = left.some((name) => observed.remotes?.get(name)?.problem !== undefined);
+  const waysOut = isAnySilent ? `${GIVE_UP}, or ${ABANDON}` : `otherwise ${ABANDON}`;
   const message =
     away.length === 0
       ? `deleting its objects in ${left.join(", ")}`
-      : `waiting to delete its objects in ${away.join(", ")}; ${WAYS_OUT}`;
+      : `waiting to delete its objects in ${away.join(", ")}; ${waysOut}`;
   const reason = away.length === 0 ? REASONS.Deleting : REASONS.Unreachable;
   return { kind: "waiting", reason, message, told: message, calls };
 }

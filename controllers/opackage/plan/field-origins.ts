@@ -58,6 +58,7 @@ export function runtimeOrigins(
     ["spec.disabledFunctions", `${member}.disabledFunctions`],
     ["spec.standbyFunctions", `${member}.standbyFunctions`],
     ["spec.collection", plan.path],
+    ["spec.collection.group.site", environment],
     ["spec.requirements", `${plan.path}.requirements`],
     ["spec.constraints", `${plan.path}.constraints`],
     ["spec.deletionPolicy", `${plan.path}.deletionPolicy`],

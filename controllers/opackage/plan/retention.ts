@@ -1,7 +1,7 @@
 // A site may have missed the change of deletionPolicy to Retain, and would delete its volumes with
 // its ClassRuntime. The hub therefore deletes a runtime only once the site has applied Retain.
 
-import { LABELS } from "#api/meta/index.ts";
+import { conditions, LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNameOf } from "#api/oaas/v1alpha1/index.ts";
 
@@ -12,23 +12,50 @@ import { lastPolicyOf } from "./remote-record.ts";
 export function awaitsRetain(
   observed: ObservedPackage,
   environment: string,
-  { metadata, spec }: ClassRuntime,
+  runtime: ClassRuntime,
 ): boolean {
+  const { metadata, spec } = runtime;
   const deployment = metadata.labels?.[LABELS.instance] ?? "";
   if (metadata.deletionTimestamp !== undefined) return false;
   if (lastPolicyOf(observed, { deployment, environment }) === "Delete") return false;
   if (spec.deletionPolicy === "Delete") return true;
-  const name = collectionNameOf(metadata.namespace ?? "", metadata.name ?? "");
-  const collections = observed.remotes?.get(environment)?.collections ?? [];
-  const collection = collections.find((one) => one.metadata.name === name);
+  const collection = collectionOf(observed, environment, runtime);
   if (collection === undefined) return false;
-  return collection.spec.deletionPolicy === "Delete" || !hasAppliedPolicy(collection);
+  if (collection.spec.deletionPolicy === "Delete") return true;
+  return !hadOnePolicy(runtime, collection) && !hasAppliedPolicy(collection);
+}
+
+/** Why the site has not applied Retain, with the fix if its OdgmCollection names one. */
+export function whyRetainWaits(
+  observed: ObservedPackage,
+  environment: string,
+  runtime: ClassRuntime,
+): string {
+  const text = "its operator has not confirmed deletionPolicy Retain yet";
+  const stalled = collectionOf(observed, environment, runtime)?.status?.conditions?.find(
+    ({ type, status }) => type === conditions.STALLED && status === "True",
+  );
+  return stalled === undefined ? text : `${text}, as its OdgmCollection says: ${stalled.message}`;
+}
+
+function collectionOf(
+  { remotes }: ObservedPackage,
+  environment: string,
+  { metadata }: ClassRuntime,
+): OdgmCollection | undefined {
+  const name = collectionNameOf(metadata.namespace ?? "", metadata.name ?? "");
+  return remotes?.get(environment)?.collections?.find((one) => one.metadata.name === name);
+}
+
+/** True if the collection was never edited, or was created by a runtime that was never edited. */
+function hadOnePolicy({ metadata: runtime }: ClassRuntime, { metadata }: OdgmCollection): boolean {
+  if ((metadata.generation ?? 1) === 1) return true;
+  const isYounger =
+    Date.parse(metadata.creationTimestamp ?? "") >= Date.parse(runtime.creationTimestamp ?? "");
+  return runtime.generation === 1 && isYounger;
 }
 
 /** `observedGeneration` alone is no proof: a refused, suspended or failed pass raises it too. */
 function hasAppliedPolicy({ metadata, spec, status }: OdgmCollection): boolean {
-  const { generation = 1 } = metadata;
-  // A collection that was never edited has had no other policy.
-  if (generation === 1) return true;
-  return status?.acceptedGeneration === generation && spec.suspend !== true;
+  return status?.acceptedGeneration === metadata.generation && spec.suspend !== true;
 }

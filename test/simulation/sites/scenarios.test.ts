@@ -215,6 +215,22 @@ describe("the cost of losing a site", () => {
     expect(world.condition("SurvivesSiteLoss")).toBe("False");
   });
 
+  it.each([
+    ["Raft", "a b c", 3, "Unknown"],
+    ["Mst", "a b", 2, "Unknown"],
+    ["Mst", "a b c", 3, "True"],
+  ] as const)(
+    "of %s over %s does not rely on a silent site",
+    (shardType, names, replicas, want) => {
+      const world = running(names, { shardType, replicas });
+      world.fleet.cut.add("b");
+      world.rounds(5);
+      expect(world.condition("SurvivesSiteLoss")).toBe(want);
+      world.fleet.cut.clear();
+      expect(settled(world).condition("SurvivesSiteLoss")).toBe("True");
+    },
+  );
+
   it("keeps a site that is given up until another Mst replica has started", () => {
     const world = running("a b", { shardType: "Mst", replicas: 2 });
     const before = world.fleet.committed;
@@ -436,6 +452,25 @@ describe("what returns changes nothing", () => {
     },
   );
 });
+
+it.each(["Raft", "Mst"] as const)(
+  "a drained %s site with retained stores joins again once they are deleted",
+  (shardType) => {
+    const world = running("a b c", { shardType, replicas: 3 });
+    const site = world.site("c");
+    jest.spyOn(site, "delete").mockImplementationOnce(() => site.retain());
+    world.setState("c", "Draining");
+    add(settled(world), "c");
+    world.rounds(10);
+    expect(row(world, "c")).toMatchObject({
+      state: "Refused",
+      message: expect.stringMatching(/site 2, not to site 3: delete the claims of OdgmCollection/),
+    });
+    site.deleteStores();
+    expect(placement(settled(world))).toEqual(["a b c"]);
+    expect(row(world, "c")).toMatchObject({ state: "Ready", number: 3 });
+  },
+);
 
 describe("the simulation", () => {
   it("replays a seed exactly", () => {

@@ -80,11 +80,16 @@ export class SimSite {
 
   /** Its namespace is deleted, with the record and the claims. */
   wipe(): void {
+    this.deleteStores();
+    this.retain();
+  }
+
+  /** Deletes its claims and its record, and keeps its OdgmCollection. */
+  deleteStores(): void {
     const { fleet } = this.#around;
     for (const { site, ordinal } of fleet.disksOf(this.name)) {
       fleet.disks.delete(addressOf(site, ordinal));
     }
-    this.retain();
     this.#record = undefined;
   }
 

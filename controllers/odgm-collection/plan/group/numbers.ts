@@ -144,11 +144,13 @@ function objection(
   return `its stores belong to site ${claim}, ${why}: ${emptyItAdvice(namespace, spec.collection)}`;
 }
 
-/** How a site whose stores cannot join starts again. */
+/** How a site whose stores cannot join starts again with a new number. */
 export function emptyItAdvice(namespace: string, collection: string): string {
+  return `remove the site, ${discardAdvice(namespace, collection)}, and add it again`;
+}
+
+/** How a site that already has its new number gets empty stores. */
+export function discardAdvice(namespace: string, collection: string): string {
   const record = collectionNames(namespace, collection).identity;
-  return (
-    `remove the site, delete the claims of OdgmCollection ${collection} and ConfigMap ${record} ` +
-    "there, and add it again"
-  );
+  return `delete the claims of OdgmCollection ${collection} and ConfigMap ${record} there`;
 }

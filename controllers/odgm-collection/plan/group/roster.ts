@@ -14,7 +14,7 @@ import type { History } from "./history.ts";
 import { founderOf } from "./history.ts";
 import { hasLostStore, losesQuorum } from "./losses.ts";
 import type { NumberedSite } from "./numbers.ts";
-import { claimOf, emptyItAdvice } from "./numbers.ts";
+import { claimOf, discardAdvice, emptyItAdvice } from "./numbers.ts";
 import type { ObservedGroup } from "./observed.ts";
 import { collectionOf, isActive } from "./observed.ts";
 
@@ -111,7 +111,7 @@ function strayStores({ observed }: RosterInput, site: NumberedSite): string | un
   }
   const claim = claimOf(site);
   if (collection.status?.site === undefined || claim === site.number) return undefined;
-  const advice = emptyItAdvice(observed.namespace, site.spec.collection);
+  const advice = discardAdvice(observed.namespace, site.spec.collection);
   return `its stores belong to site ${claim ?? 0}, not to site ${site.number ?? 0}: ${advice}`;
 }
 

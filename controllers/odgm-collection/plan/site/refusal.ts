@@ -3,6 +3,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { FieldProblem } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import type { ReplicationGroup } from "#api/oaas/v1alpha1/index.ts";
+import { collectionNames } from "#api/workload/odgm-names.ts";
 import { siteNumberOf } from "#api/workload/odgm-sites.ts";
 import { groupProblems, invalid } from "#controllers/objects/index.ts";
 
@@ -50,7 +51,9 @@ export function siteRefusal(
   if (spec.gridOf !== undefined) {
     return invalid("spec.group", "a grid stays in one environment; remove group");
   }
-  return groupProblems(spec, "spec")[0] ?? namesRefusal(observed, group) ?? movedRefusal(observed);
+  return (
+    groupProblems(spec, "spec")[0] ?? namesRefusal(observed, group) ?? movedRefusal(observed, group)
+  );
 }
 
 /** Two sites of one cluster would otherwise take each other's pods for their own. */
@@ -74,12 +77,19 @@ function namesRefusal(
   return invalid(`spec.group.members[${at}]`, message);
 }
 
-function movedRefusal(observed: Observed): FieldProblem | undefined {
+/** A site that is listed again has a new number, and Retain has kept the stores of its old one. */
+function movedRefusal(observed: Observed, { members }: ReplicationGroup): FieldProblem | undefined {
   const site = siteOfStores(observed);
   if (site === undefined || site === ownSite(observed)) return undefined;
-  const message =
-    `the existing stores belong to site ${site}: set it to ${site}, or delete their claims and ` +
-    "the identity record if the data is not needed any more";
+  const { namespace, name } = observed.collection.metadata;
+  const record = collectionNames(namespace, name).identity;
+  const discard = `delete the claims of OdgmCollection ${name}, then ConfigMap ${record}`;
+  const hasLeft = site < ownSite(observed) && members.every(({ id }) => id !== site + 1);
+  const message = hasLeft
+    ? `the existing stores belong to site ${site}, which has left the group. If the other sites ` +
+      `have the data, ${discard}, in this site's cluster; it then joins with empty stores`
+    : `the existing stores belong to site ${site}: give it that number, or, if their data is ` +
+      `not needed any more, ${discard}`;
   return { reason: REASONS.NameConflict, path: "spec.group.site", message };
 }
 
