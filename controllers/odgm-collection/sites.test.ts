@@ -8,6 +8,7 @@ import type { OdgmCollectionSpec, ShardType } from "#api/oaas/v1alpha1/index.ts"
 import { KINDS } from "#controllers/runtime/index.ts";
 import { FakeClock } from "#controllers/runtime/testing/fake-clock.ts";
 
+import { COLLECTION } from "./observe.ts";
 import { CERTIFICATE_ANNOTATIONS } from "./port.ts";
 import { KEY, NAMES, SiteCluster } from "./testing/site-cluster.ts";
 import { SiteMembers } from "./testing/site-members.ts";
@@ -184,6 +185,23 @@ describe("stores that belong to a group", () => {
     expect(edge.told("DataReady")).not.toContain("ordinals.start");
     expect(edge.status?.site?.number).toBe(1);
     expect(edge.pods).toEqual([256]);
+  });
+
+  it("make room for a new number once their claims and record are deleted", async () => {
+    await found("Raft");
+    const [, edge] = sites;
+    edge.server.userDelete(COLLECTION, KEY);
+    await pass(3);
+    edge.stop(256);
+    edge.apply(specOf(1, { group: { site: 5, members: [{ id: 6, environment: "env-1" }] } }));
+    await pass(3);
+    const claim = { ...KEY, name: `data-${NAMES.statefulSet}-256` };
+    edge.server.userDelete(KINDS.PersistentVolumeClaim, claim);
+    await pass(3);
+    expect(edge.told("Stalled")).toMatch(/^True NameConflict/);
+    edge.server.userDelete(KINDS.ConfigMap, { ...KEY, name: NAMES.identity });
+    await pass(8);
+    expect([edge.pods, edge.status?.site?.number]).toEqual([[5 * 256], 5]);
   });
 });
 
