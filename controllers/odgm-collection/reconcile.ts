@@ -41,7 +41,7 @@ import type { SharedPlan } from "./plan/grid/choose-plan.ts";
 import { planShared } from "./plan/grid/choose-plan.ts";
 import { gridSeen } from "./plan/grid/view.ts";
 import type { ObservedCollection } from "./plan/observed.ts";
-import { planTrustUpdate } from "./plan/plan.ts";
+import { planTrustUpdate } from "./plan/certificates.ts";
 import type { CollectionPort } from "./port.ts";
 import type { CollectionDefaults } from "./render.ts";
 import { COMPONENT, renderShared } from "./render.ts";

@@ -12,6 +12,7 @@ import { MemberStatusSchema, StoreState } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { expectGolden } from "#test/support/golden.ts";
 
+import { planTrustUpdate } from "./plan/certificates.ts";
 import type { Observed } from "./plan/observed.ts";
 import { plan } from "./plan/plan.ts";
 import type { CollectionChild } from "./render.ts";
@@ -305,6 +306,16 @@ describe("a private collection", () => {
     const podSelector = { matchLabels: { "oaas.io/client-of": name } };
     expect(ingress[0]?.from).toContainEqual({ podSelector });
     expect(JSON.stringify(ingress)).not.toContain("gateway");
+  });
+
+  it("gives its clients new CAs even while it is refused", () => {
+    const updated = (bundle: string) => {
+      const clientCertificate = { renewAtMs: Infinity, bundle, issuer: "i" };
+      return planTrustUpdate({ ...observed, clientCertificate });
+    };
+    const call = expect.objectContaining({ secretName: `${name}-client-cert` });
+    expect(updated("outdated")).toContainEqual(call);
+    expect(updated("b")).not.toContainEqual(call);
   });
 
   it("gets a client certificate, which is renewed when it is due", () => {

@@ -33,11 +33,23 @@ export function planCertificates(
   return dueMs.length === 0 ? { calls } : { calls, wakeAtMs: Math.min(...dueMs) };
 }
 
-/** Issues the certificate of the members. */
-export function membersCertificateCall(
-  { collection }: Observed,
-  clusterUid: string,
-): CollectionCall {
+/**
+ * Reissues each existing certificate whose CAs or peers are outdated. Running pods must learn of a
+ * revocation even while the collection is suspended or refused.
+ */
+export function planTrustUpdate(observed: Observed): readonly CollectionCall[] {
+  const { trust, certificate, clientCertificate } = observed;
+  if (trust === undefined) return [];
+  const issued = [
+    { found: certificate, call: membersCertificateCall(observed, trust.clusterUid) },
+    { found: clientCertificate, call: clientCertificateCall(observed, trust.clusterUid) },
+  ];
+  return issued
+    .filter(({ found }) => found !== undefined && found.bundle !== trust.bundle)
+    .map(({ call }) => call);
+}
+
+function membersCertificateCall({ collection }: Observed, clusterUid: string): CollectionCall {
   const { namespace, name } = collection.metadata;
   const secretName = collectionNames(namespace, name).tlsSecret;
   const identity = collectionIdentity(clusterUid, { namespace, name });

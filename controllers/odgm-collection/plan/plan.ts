@@ -18,7 +18,7 @@ import {
 } from "#controllers/objects/index.ts";
 
 import type { CollectionCall } from "./calls.ts";
-import { membersCertificateCall, planCertificates } from "./certificates.ts";
+import { planCertificates } from "./certificates.ts";
 import { durableProblems } from "./functions.ts";
 import { classModelProblems } from "./class-model.ts";
 import type { ConversionPlan } from "./conversion.ts";
@@ -256,16 +256,4 @@ function unsupportedValue(observed: Observed): Refusal | undefined {
   const [timer] = timerProblems(observed.collection.spec.resolvedClass?.timers, RESOLVED);
   if (timer !== undefined) return timer;
   return accessProblems(observed.collection.spec.resolvedClass)[0] ?? sizeRefusal(observed);
-}
-
-/**
- * Reissues an existing certificate whose CAs or peers are outdated. Running pods must learn of a
- * revocation even while the collection is suspended or refused.
- */
-export function planTrustUpdate(observed: Observed): readonly CollectionCall[] {
-  const { trust, certificate } = observed;
-  if (trust === undefined || certificate === undefined) return [];
-  return certificate.bundle === trust.bundle
-    ? []
-    : [membersCertificateCall(observed, trust.clusterUid)];
 }
