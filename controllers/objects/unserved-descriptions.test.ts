@@ -109,10 +109,11 @@ describe.each(["opackages", "classruntimes", "odgmcollections", "environments"])
   });
 });
 
-describe.each<[string, (spec: never) => readonly Problem[]]>([
-  ["opackages.oaas.io", opackage.unsupportedValues],
-  ["classruntimes.oaas.io", runtime.unsupportedValues],
-])("the CRD %s", (crdName, unsupportedValues) => {
+describe.each<[string, (spec: never) => readonly Problem[], boolean]>([
+  // Whether a type of key is served depends on the shard type, which planning chooses later.
+  ["opackages.oaas.io", opackage.unsupportedValues, false],
+  ["classruntimes.oaas.io", runtime.unsupportedValues, true],
+])("the CRD %s", (crdName, unsupportedValues, refusesSome) => {
   it("names each refused enum value in a sentence that states the restriction", () => {
     const refused = readSpecFields(crdName).flatMap(({ path, schema }) => {
       const isRefused = (value: string): boolean => {
@@ -126,7 +127,7 @@ describe.each<[string, (spec: never) => readonly Problem[]]>([
         .filter(isRefused)
         .map((value) => ({ path, value, isDescribed: restrictions.includes(value) }));
     });
-    expect(refused.length).toBeGreaterThan(0);
+    expect(refused.length > 0).toBe(refusesSome);
     expect(refused.filter(({ isDescribed }) => !isDescribed)).toEqual([]);
   });
 });

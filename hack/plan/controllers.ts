@@ -18,6 +18,8 @@ import { ostTargetController } from "#controllers/ost-target/reconcile.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
 import { NO_REMOTES } from "#controllers/runtime/index.ts";
+import type { S3Port } from "#controllers/s3/port.ts";
+import { s3Controllers } from "#controllers/s3/reconcile.ts";
 import { OAAS_SYSTEM_NAMESPACE, RAWSTOR_SYSTEM_NAMESPACE, REASONS } from "#api/meta/index.ts";
 import type { Collector } from "#api/workload/tracing.ts";
 
@@ -26,6 +28,7 @@ export interface PlanSettings {
   readonly odgmImage: string;
   readonly runnerImage: string;
   readonly ostImage: string;
+  readonly s3Image: string;
   readonly clusterUid: string;
   readonly imagePullSecrets: readonly string[];
   readonly storageClass: string | undefined;
@@ -101,7 +104,19 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
       { replaceAfterMs: 300_000 },
       { change: () => Promise.reject(new Error(NOBODY)) },
     ),
+    ...s3Controllers(
+      { image: settings.s3Image, namespace: RAWSTOR_SYSTEM_NAMESPACE, imagePullSecrets },
+      s3Port(),
+    ),
   ];
+}
+
+function s3Port(): S3Port {
+  const refuse = (): Promise<never> => Promise.reject(new Error("a dry-run asks no S3 gateway"));
+  return {
+    admin: { status: refuse, bucket: refuse, key: refuse, keyIds: refuse, call: refuse },
+    kube: { keySecret: () => Promise.resolve({ kind: "absent" }), call: refuse },
+  };
 }
 
 function collectionPort(clusterUid: string): CollectionPort {

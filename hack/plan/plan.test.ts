@@ -20,7 +20,7 @@ const SAMPLES = "config/samples";
 function sample(file: string): readonly KubeObject[] {
   return parseAllDocuments(readFileSync(`${SAMPLES}/${file}`, "utf8")).map((document) => {
     const object = document.toJS() as KubeObject;
-    const namespaced = !["Environment", "OstTarget"].includes(object.kind);
+    const namespaced = !["Environment", "OstTarget", "S3Store"].includes(object.kind);
     const metadata = { ...object.metadata, ...(namespaced ? { namespace: "shop" } : {}) };
     return { ...object, metadata };
   });

@@ -13,6 +13,7 @@ import type { PlanSettings } from "./controllers.ts";
 const DEFAULT_ODGM_IMAGE = "oaas-operator.local/odgm:dev";
 const DEFAULT_RUNNER_IMAGE = "oaas-operator.local/runner:dev";
 const DEFAULT_OST_IMAGE = "oaas-operator.local/ost:dev";
+const DEFAULT_S3_IMAGE = "oaas-operator.local/s3:dev";
 const OAAS = "operator-oaas";
 const RAWSTOR = "operator-rawstor";
 const DEFAULT_PREFIX = "/var/lib/rawstor/disks";
@@ -41,6 +42,7 @@ export async function readSettings(
     odgmImage: flags.odgmImage ?? told("odgm-image") ?? beside(OAAS, "odgm") ?? DEFAULT_ODGM_IMAGE,
     runnerImage: told("runner-image") ?? beside(OAAS, "runner") ?? DEFAULT_RUNNER_IMAGE,
     ostImage: flags.ostImage ?? told("ost-image") ?? beside(RAWSTOR, "ost") ?? DEFAULT_OST_IMAGE,
+    s3Image: told("s3-image") ?? beside(RAWSTOR, "s3") ?? DEFAULT_S3_IMAGE,
     imagePullSecrets: told("image-pull-secrets")?.split(",") ?? [],
     sites: args.includes("--sites"),
     storageClass: told("storage-class"),

@@ -40,11 +40,11 @@ export const QUICK_CONFORMANCE: readonly string[] = [
 ];
 
 /** Test files that guard data run before the others of their step. */
-const GUARDS_DATA = /^test\/\w+\/(odgm|kv|ost|volumes?|mds|csi)\//;
+const GUARDS_DATA = /^test\/\w+\/(odgm|kv|ost|volumes?|mds|csi|s3)\//;
 
 /** A test file belongs to the first step that matches. `seconds` is the average of a file. */
 const FILE_STEPS = [
-  { step: "data-plane", files: /^test\/conformance\/(odgm|gateway)\//, seconds: 16 },
+  { step: "data-plane", files: /^test\/conformance\/(odgm|gateway|s3)\//, seconds: 16 },
   { step: "mutation", files: /^test\/conformance\/mutation\//, seconds: 180 },
   { step: "conformance", files: /^test\/conformance\//, seconds: 8 },
   { step: "integration", files: /^test\/(integration|guides)\//, seconds: 15 },
