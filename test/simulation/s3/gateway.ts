@@ -1,5 +1,6 @@
 import { type Clock, type Logger, PlatformError, type Scheduler } from "#api/base/index.ts";
 import type { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
+import { PREFIX } from "#workloads/core/s3/layout/entries.ts";
 import { type Index, type IndexBatch, IndexError } from "#workloads/s3/index/port.ts";
 import { SegmentError } from "#workloads/s3/segments/port.ts";
 import { openStore, type Store } from "#workloads/s3/store/index.ts";
@@ -90,10 +91,19 @@ export class Gateway {
         if (!isCut && !this.#dice.chance(world.weather.refused)) return effect();
         throw new IndexError("UNAVAILABLE", "the index does not answer");
       });
+    // The sweeper's races need a whole request between two of its calls, which chance rarely gives.
+    const stalled = <T>(isRacy: boolean, effect: () => T): Promise<T> => {
+      const { stall = 0 } = world.weather;
+      if (sender !== "sweeper" || !isRacy || !this.#dice.chance(stall)) return call(effect);
+      return world.time.sleep(this.#dice.int(300, 2500)).then(() => call(effect));
+    };
     return {
-      get: (key) => call(() => world.index.getNow(key)),
-      scan: (scan) => call(() => world.index.scanNow(scan)),
-      commit: (batch) => call(() => this.#commit(sender, batch)),
+      get: (key) => stalled(key.startsWith(PREFIX.upload), () => world.index.getNow(key)),
+      scan: (scan) => stalled(scan.prefix === PREFIX.part, () => world.index.scanNow(scan)),
+      commit: (batch) => {
+        const isRacy = batch.remove.some((key) => key.startsWith(PREFIX.object));
+        return stalled(isRacy, () => this.#commit(sender, batch));
+      },
       close: () => Promise.resolve(),
     };
   }

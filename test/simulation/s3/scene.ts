@@ -15,6 +15,8 @@ export interface Weather {
   readonly refused: number;
   readonly unknown: number;
   readonly disk: number;
+  /** Of a long wait between what the sweeper has read and what it does next. */
+  readonly stall?: number;
 }
 
 /** `World` implements and describes these members. */

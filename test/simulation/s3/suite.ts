@@ -26,6 +26,7 @@ const WEATHERS: readonly Weather[] = [
   { slow: 0.01, refused: 0, unknown: 0.02, disk: 0 },
   { slow: 0.1, refused: 0, unknown: 0, disk: 0 },
   { slow: 0.03, refused: 0.005, unknown: 0.1, disk: 0.02 },
+  { ...CALM, stall: 0.6 },
 ];
 
 /** Runs one seed. In every fifth the disks stay nearly full to the end, and no gateway fails. */
