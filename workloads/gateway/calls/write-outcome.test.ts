@@ -11,7 +11,8 @@ it.each([
   "says once that a write which ended as %s may have been carried out",
   (reason, text) => {
     expect(unknownOutcome({ code: GrpcCode.unknown, reason, message: text }).message).toBe(
-      "the link broke: it may have been carried out; with Idempotency-Key it can be sent again safely",
+      "the link broke: it may have been carried out; " +
+        "with Idempotency-Key it can be sent again safely",
     );
   },
 );
