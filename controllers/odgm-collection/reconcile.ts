@@ -35,13 +35,13 @@ import {
 import { isCordoned, sitesBeside } from "./observe-site.ts";
 import { permissions } from "./permissions.ts";
 import type { CollectionCall } from "./plan/calls.ts";
+import { planTrustUpdate } from "./plan/certificates.ts";
 import { awaitsErasure } from "./plan/grid/class.ts";
 import type { ObservedShared } from "./plan/grid/observed.ts";
 import type { SharedPlan } from "./plan/grid/choose-plan.ts";
 import { planShared } from "./plan/grid/choose-plan.ts";
 import { gridSeen } from "./plan/grid/view.ts";
 import type { ObservedCollection } from "./plan/observed.ts";
-import { planTrustUpdate } from "./plan/certificates.ts";
 import type { CollectionPort } from "./port.ts";
 import type { CollectionDefaults } from "./render.ts";
 import { COMPONENT, renderShared } from "./render.ts";

@@ -99,7 +99,7 @@ export class World {
       const pods = await this.list("pods", namespace);
       return pods.find(({ metadata }) => metadata.name.startsWith(`${name}-operator-`));
     });
-    const kubeconfig = await this.#kubeconfigOf(name);
+    const kubeconfig = await this.kubeconfigOf(name);
     const args = [
       OPERATORS[name],
       `--kubeconfig=${kubeconfig}`,
@@ -118,7 +118,7 @@ export class World {
   }
 
   /** A kubeconfig with a token of the operator's ServiceAccount and nothing else. */
-  async #kubeconfigOf(name: OperatorName): Promise<string> {
+  async kubeconfigOf(name: OperatorName): Promise<string> {
     const { stdout } = await this.cluster.kubectl([
       ...["create", "token", `${name}-operator`, "-n", `${name}-system`, "--duration=1h"],
     ]);
@@ -138,7 +138,7 @@ export class World {
 
   /** kubectl with an operator's token; never rejects for an exit code. */
   async kubectlAs(name: OperatorName, args: readonly string[]): Promise<string> {
-    const kubeconfig = await this.#kubeconfigOf(name);
+    const kubeconfig = await this.kubeconfigOf(name);
     const result = await this.cluster.kubectl([`--kubeconfig=${kubeconfig}`, ...args], {
       check: false,
     });
