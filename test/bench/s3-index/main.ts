@@ -1,120 +1,50 @@
-// Whether three replicas of odgm carry the index of a large S3 store. Linux only.
-//   npm run bench -- s3-index [--entries 100000]
-// Loads entries in batches, lists them all, and replaces a member while clients write. Prints one
-// JSON line for each phase. `anonymousMiB` is the memory that a member needs at the most, sampled
-// twice a second; `residentMiB` also counts its mapped file, which the kernel can reclaim.
-import { createHash, randomBytes } from "node:crypto";
-import { readFileSync } from "node:fs";
+// Measures whether three replicas of odgm carry the index of a large S3 store. Linux only.
+//   npm run bench -- s3-index [--entries 1000000,10000000]
+// At each size it lists the entries and replaces a member while clients write. At the first size
+// it also makes a backup and restores it. SIGUSR2 ends the loading at the size that it has reached.
+// Each phase prints one JSON line. `anonymousMiB` is the memory that a member needs at the most;
+// `residentMiB` also counts its mapped file, which the kernel can reclaim.
 import { parseArgs } from "node:util";
 
-import { assert } from "#api/base/index.ts";
+import { bundle, nodeArgs, removeBundles } from "#test/bench/odgm/subject.ts";
+import { scratch } from "#test/conformance/odgm/odgm-process.ts";
 import { IndexBed } from "#test/conformance/s3/index-bed.ts";
-import type { Index } from "#workloads/s3/index/port.ts";
 
-const BATCH_ENTRIES = 1000;
-/** About the entry of a small object with its content type and one chunk. */
-const VALUE_BYTES = 200;
-const WRITERS = 16;
-
-/** Keys arrive in random order, which is the worst case for the store. */
-function keyOf(number: number): string {
-  const folder = createHash("md5").update(String(number)).digest("hex").slice(0, 16);
-  return `o/0123456789abcdef/pictures/${folder}/${number}.jpg`;
-}
-
-async function load(index: Index, entries: number): Promise<object> {
-  let next = 0;
-  const loader = async (): Promise<void> => {
-    while (next < entries) {
-      const first = next;
-      next = Math.min(entries, first + BATCH_ENTRIES);
-      const value = randomBytes(VALUE_BYTES);
-      const set = Array.from({ length: next - first }, (_, at) => ({
-        key: keyOf(first + at),
-        value,
-      }));
-      await index.commit({ conditions: [], set, remove: [] });
-    }
-  };
-  await Promise.all([loader(), loader()]);
-  return { entries };
-}
-
-async function list(index: Index, entries: number): Promise<object> {
-  const pagesMs: number[] = [];
-  let listed = 0;
-  let after: string | undefined;
-  for (let more = true; more;) {
-    const startedAtMs = performance.now();
-    const page = await index.scan({ prefix: "o/", after, limit: 1000 });
-    pagesMs.push(Math.round(performance.now() - startedAtMs));
-    listed += page.entries.length;
-    after = page.entries.at(-1)?.key;
-    more = page.more;
-  }
-  assert(listed === entries, `${listed} of ${entries} entries were listed`);
-  pagesMs.sort((a, b) => a - b);
-  return { pageMsMedian: pagesMs[pagesMs.length >> 1], pageMsMax: pagesMs.at(-1) };
-}
-
-async function replaceUnderLoad(bed: IndexBed, index: Index): Promise<object> {
-  const stop = new AbortController();
-  let [writes, writeMsMax] = [0, 0];
-  const writer = async (): Promise<void> => {
-    while (!stop.signal.aborted) {
-      const key = `n/${randomBytes(16).toString("hex")}`;
-      const set = [{ key, value: randomBytes(VALUE_BYTES) }];
-      const startedAtMs = performance.now();
-      const outcome = await index.commit({
-        conditions: [{ key, equals: undefined }],
-        set,
-        remove: [],
-      });
-      assert(outcome.committed, "a write that is repeated runs once");
-      writeMsMax = Math.max(writeMsMax, Math.round(performance.now() - startedAtMs));
-      writes += 1;
-    }
-  };
-  const replaced = bed.replaceMember(3_600_000).finally(() => stop.abort());
-  await Promise.all([replaced, ...Array.from({ length: WRITERS }, writer)]);
-  return { writes, writeMsMax };
-}
-
-/** Runs a phase, and prints its figures with its time and the peak memory of each member. */
-async function measure(bed: IndexBed, phase: string, run: () => Promise<object>): Promise<void> {
-  const peaks = { anonymousMiB: [0, 0, 0], residentMiB: [0, 0, 0] };
-  const sample = (): void => {
-    for (const { ordinal, odgm } of bed.grid.pods) {
-      const { pid, exitCode, signalCode } = odgm.child;
-      if (exitCode !== null || signalCode !== null) continue;
-      const text = readFileSync(`/proc/${String(pid)}/status`, "utf8");
-      const raise = (list: number[], field: string): void => {
-        const kibibytes = Number(new RegExp(`${field}:\\s+(\\d+)`).exec(text)?.[1] ?? 0);
-        list[ordinal] = Math.max(list[ordinal] ?? 0, Math.round(kibibytes / 1024));
-      };
-      raise(peaks.anonymousMiB, "RssAnon");
-      raise(peaks.residentMiB, "VmRSS");
-    }
-  };
-  const timer = setInterval(sample, 500);
-  const startedAtMs = performance.now();
-  const figures = await run().finally(() => clearInterval(timer));
-  const seconds = Math.round((performance.now() - startedAtMs) / 100) / 10;
-  sample();
-  console.log(JSON.stringify({ phase, seconds, ...figures, ...peaks }));
-}
+import { listAll, listPages, load, replaceUnderLoad } from "./entries.ts";
+import { measure } from "./measure.ts";
+import { backUp, restoreInterrupted } from "./restore.ts";
 
 const { values } = parseArgs({ options: { entries: { type: "string", default: "100000" } } });
-const entries = Number(values.entries);
-if (!Number.isSafeInteger(entries) || entries < 1) {
-  throw new Error(`--entries must be a positive integer, not "${values.entries}"`);
+const sizes = values.entries.split(",").map(Number);
+if (!sizes.every((size, at) => Number.isSafeInteger(size) && size > (sizes[at - 1] ?? 0))) {
+  throw new Error(`--entries must be ascending positive integers, not "${values.entries}"`);
 }
-const bed = await IndexBed.start({ logBytesMax: String(256 << 20), logEntriesMax: "1000000" });
+const stop = new AbortController();
+process.on("SIGUSR2", () => stop.abort());
+
+const program = { main: await bundle("odgm"), nodeArgs: nodeArgs("odgm") };
+const bed = await IndexBed.start({ logBytesMax: "268435456", logEntriesMax: "1000000" }, program);
 try {
   const index = await bed.open();
-  await measure(bed, "load", () => load(index, entries));
-  await measure(bed, "list", () => list(index, entries));
-  await measure(bed, "replace", () => replaceUnderLoad(bed, index));
+  let from = 0;
+  for (const to of sizes) {
+    const range = { from, to, stop: stop.signal };
+    const { entries } = await measure(bed, "load", () => load(index, range));
+    await measure(bed, "pages", () => listPages(index, entries));
+    await measure(bed, "replace", () => replaceUnderLoad(bed, index));
+    if (from === 0) {
+      const folder = scratch();
+      const { bytes } = await measure(bed, "backup", () => backUp(bed, folder));
+      await measure(bed, "restore", () => restoreInterrupted(bed, folder, bytes));
+    }
+    await measure(bed, "scan", () => listAll(index, entries));
+    if (stop.signal.aborted) break;
+    from = entries;
+  }
+} catch (cause: unknown) {
+  for (const { odgm } of bed.grid.pods) console.error(odgm.log().slice(-4000));
+  throw cause;
 } finally {
   await bed.close();
+  removeBundles();
 }

@@ -23,7 +23,8 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 
 /** The id of the volume. */
 export const ID = "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d8";
-const KEY = Buffer.from("k".repeat(32));
+/** The cluster key of the bed's targets. */
+export const KEY = Buffer.from("k".repeat(32));
 /** The key of a volume on the bed's targets. */
 export const keyOf = (volumeId: string): Uint8Array => volumeKeyOf(KEY, volumeId);
 

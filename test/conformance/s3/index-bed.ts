@@ -7,6 +7,7 @@ import { create } from "@bufbuild/protobuf";
 import type { ShardStatus } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, RaftRole } from "#api/gen/oaas-admin_pb.ts";
 import { SERVER_IDENTITY_FILE } from "#api/workload/odgm-names.ts";
+import type { MemberProgram } from "#test/conformance/odgm/members.ts";
 import { COLLECTION, GATEWAY, Grid, MEMBER, options } from "#test/conformance/odgm/members.ts";
 import { clearAll } from "#test/conformance/odgm/odgm-process.ts";
 import { waitUntil } from "#test/support/wait.ts";
@@ -31,8 +32,11 @@ export class IndexBed {
   }
 
   /** Resolves when the partition has a leader. */
-  static async start(collectionOptions: Readonly<Record<string, string>>): Promise<IndexBed> {
-    const grid = await Grid.make({ env: { ODGM_PRIVATE: "true" } });
+  static async start(
+    collectionOptions: Readonly<Record<string, string>>,
+    program: MemberProgram = {},
+  ): Promise<IndexBed> {
+    const grid = await Grid.make({ ...program, env: { ODGM_PRIVATE: "true" } });
     await Promise.all(ORDINALS.map((ordinal) => grid.start(ordinal)));
     const bed = new IndexBed(grid, collectionOptions);
     bed.#incarnations = [...(await grid.format())];

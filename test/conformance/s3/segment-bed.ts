@@ -34,8 +34,8 @@ export class SegmentBed {
   readonly #listeners = new Set<(id: string) => void>();
   #stopMds = (): Promise<void> => Promise.resolve();
 
-  constructor(folder: string) {
-    this.targets = ["t0", "t1", "t2"].map((name) => new Target(join(folder, name)));
+  constructor(folder: string, targetIn = (path: string): Target => new Target(path)) {
+    this.targets = ["t0", "t1", "t2"].map((name) => targetIn(join(folder, name)));
   }
 
   async start(): Promise<void> {
