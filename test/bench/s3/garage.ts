@@ -44,7 +44,7 @@ async function startNode(folder: string, secret: string, defer: Defer): Promise<
   ];
   mkdirSync(folder, { recursive: true });
   writeFileSync(config, lines.join("\n"));
-  const env = { RUST_LOG: "error" };
+  const env = { RUST_LOG: "error", NO_COLOR: "1" };
   const child = spawn(program, ["-c", config, "server"], { env, stdio: ["ignore", 2, 2] });
   defer(async () => child.kill("SIGKILL") && (await once(child, "exit")));
   const command = async (...args: readonly string[]): Promise<string> =>

@@ -12,10 +12,10 @@ import { ensureCondaProgram } from "#test/support/conda.ts";
 import type { Subject } from "./subject.ts";
 import { BUCKET, KEY, REGION } from "./subject.ts";
 
-const SMALL = { name: "16KiB", bytes: 16 << 10, count: 1000 };
-const LARGE = { name: "16MiB", bytes: 16 << 20, count: 8 };
+const SMALL = { name: "16KiB", bytes: 16 << 10, count: 400 };
+const LARGE = { name: "16MiB", bytes: 16 << 20, count: 4 };
 const WORKERS = 32;
-const LISTINGS = 20;
+const LISTINGS = 25;
 const run = promisify(execFile);
 
 /** The result of one operation in one round. */
