@@ -38,16 +38,22 @@ export class Gateway {
         return () => (isCancelled = true);
       },
     };
-    const [segments, log, { rng }] = [this.#segments(), this.#log(), dice.fork()];
+    const shared = {
+      segments: this.#segments(),
+      log: this.#log(),
+      rng: dice.fork().rng,
+      clock,
+      scheduler,
+    };
     this.store = openStore({
       index: this.#index("store"),
-      ...{ segments, log, clock, rng, scheduler },
+      ...shared,
       segmentPrefix: "s",
       tuning: STORE_TUNING,
     });
     this.sweeper = startSweeper({
       index: this.#index("sweeper"),
-      ...{ segments, log, clock, rng, scheduler },
+      ...shared,
       placements: this.store.placements,
       reclaimDelayMs: RECLAIM_DELAY_MS,
       tuning: { ...SWEEPER_TUNING, compactionKeyBytes: dice.pick([200, 1000, 1e6]) },

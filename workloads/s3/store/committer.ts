@@ -94,7 +94,7 @@ export class Committer {
         const removals: Write[] = canRemove
           ? left.filter((write) => write.batch.set.length === 0)
           : [];
-        for (const write of left) if (!removals.includes(write)) write.reject(cause);
+        for (const write of left.filter((one) => !removals.includes(one))) write.reject(cause);
         [left, isFull] = [removals, true];
       }
     }

@@ -117,8 +117,7 @@ async function* readRange(
         missing -= to - from;
         const read = readChunk(context, list, at).then((bytes) => bytes.subarray(from, to));
         const isAhead = ahead.push(awaitedLater(read)) >= context.tuning.chunksInFlight;
-        const next = isAhead ? ahead.shift() : undefined;
-        if (next !== undefined) yield await next;
+        yield* ahead.splice(0, isAhead ? 1 : 0);
       }
     }
     if (missing !== 0) throw new StoreError("DAMAGED", "the object's chunks do not match its size");

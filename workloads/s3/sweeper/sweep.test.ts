@@ -48,7 +48,15 @@ async function bed(expiryDays?: number) {
   const term = await new Candidate(context).campaign();
   assert(bucket !== undefined && term !== undefined, "the store is set up");
   return {
-    ...{ index, segments, time, store, objects, bucket, options, context, term },
+    index,
+    segments,
+    time,
+    store,
+    objects,
+    bucket,
+    options,
+    context,
+    term,
     sweep: () => sweep(context, term, false),
     put: (key: string, text = key) => objects.put(bucket, key, bodyOf(text), { headers: [] }),
     async read(key: string) {
