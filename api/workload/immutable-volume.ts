@@ -49,11 +49,11 @@ export function immutablePolicyProblem(
 ): { readonly path: string; readonly message: string } | undefined {
   const { chunkSize, targets, locality, compression, checksum, redundancy } =
     effectivePolicy(given);
-  const whole = "each copy of an immutable volume is whole: remove this field";
+  const whole = "with mode Immutable each copy is whole: remove this field";
   const rules: readonly (readonly [boolean, string, string])[] = [
     [chunkSize === "Whole", "chunkSize", whole],
     [targets <= 1, "distribution.targets", whole],
-    [locality === "None", "locality", "an immutable volume has no node: remove this field"],
+    [locality === "None", "locality", "mode Immutable has no node: remove this field"],
     [compression !== "Lz4", "compression", "this value is not served yet; served: None, Zstd"],
     [checksum === "Xxh3", "checksum", "this value is not served yet; served: Xxh3"],
     [redundancy.kind === "copies", "redundancy.dataShards", "not served yet: set copies"],
