@@ -9,12 +9,15 @@ import type { BuiltImage } from "#hack/images/index.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
-const OVERLAY = join(ROOT, "config", "overlays", "local");
+const OVERLAYS = join(ROOT, "config", "overlays");
 const FIELD_MANAGER = "oaas-doors";
 const ROLLOUT_TIMEOUT = "180s";
 
 /** Told about progress, one line at a time. */
 export type Say = (line: string) => void;
+
+/** A folder of config/overlays for a throw-away cluster. */
+export type LocalOverlay = "local" | "local-s3";
 
 /** What {@link substituteImages} needs to know of an image. */
 export type ImageTag = Pick<BuiltImage, "repository" | "tag">;
@@ -58,9 +61,13 @@ export async function shipImages(cluster: Cluster, say: Say): Promise<readonly B
   return images;
 }
 
-/** The local overlay with the tags of these images. */
-export async function renderSystem(cluster: Cluster, images: readonly ImageTag[]): Promise<string> {
-  const rendered = await cluster.kubectl(["kustomize", OVERLAY]);
+/** A local overlay with the tags of these images. */
+export async function renderSystem(
+  cluster: Cluster,
+  images: readonly ImageTag[],
+  overlay: LocalOverlay = "local",
+): Promise<string> {
+  const rendered = await cluster.kubectl(["kustomize", join(OVERLAYS, overlay)]);
   return substituteImages(rendered.stdout, images, cluster.imageRegistry);
 }
 
@@ -79,9 +86,10 @@ export async function deploySystem(
   cluster: Cluster,
   images: readonly ImageTag[],
   say: Say,
+  overlay: LocalOverlay = "local",
 ): Promise<void> {
   await installKinds(cluster);
-  const manifests = await renderSystem(cluster, images);
+  const manifests = await renderSystem(cluster, images, overlay);
   await cluster.kubectl([...applyServerSide(), "-f", "-"], { input: manifests });
   for (const { namespace, name } of deploymentsIn(manifests)) {
     await cluster.kubectl([

@@ -66,7 +66,10 @@ async function containerOf({ kube }: World, pod: string): Promise<string | undef
 }
 
 /** Ends the process of a pod's first container at once, as a crash does. */
-export async function killProcess(world: World, { pod, node }: Place): Promise<void> {
+export async function killProcess(
+  world: World,
+  { pod, node }: Pick<Place, "pod" | "node">,
+): Promise<void> {
   const id = await containerOf(world, pod);
   if (id === undefined) throw new Error(`${pod} does not run`);
   await onNode(world, node, "ctr", "-n", "k8s.io", "tasks", "kill", "-s", "SIGKILL", id);

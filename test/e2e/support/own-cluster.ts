@@ -1,6 +1,7 @@
 // Clusters that a test file brings up and removes by itself.
 import { join } from "node:path";
 
+import type { DiskSpec } from "#hack/cluster/engine.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { nameInCheckout, openCluster } from "#hack/cluster/index.ts";
 import { FAILURE_LOGS } from "#hack/doors/e2e-cluster.ts";
@@ -8,8 +9,12 @@ import { FAILURE_LOGS } from "#hack/doors/e2e-cluster.ts";
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 
 /** An empty cluster. `name` has at most 13 characters. */
-export async function openOwnCluster(name: string, nodes: number): Promise<Cluster> {
-  return await openCluster({ name: nameInCheckout(name), nodes, fresh: true });
+export async function openOwnCluster(
+  name: string,
+  nodes: number,
+  disks: DiskSpec = {},
+): Promise<Cluster> {
+  return await openCluster({ name: nameInCheckout(name), nodes, disks, fresh: true });
 }
 
 /** The folder for the logs of this cluster and of programs beside it. */
