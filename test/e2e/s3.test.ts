@@ -21,7 +21,7 @@ import { freePort } from "#test/support/free-ports.ts";
 import { Collection } from "./support/collection.ts";
 import { emptyDisk, killProcess, placesOf } from "./support/faults.ts";
 import type { AnyObject, Kube } from "./support/kube.ts";
-import { condition, eventually, waitCondition } from "./support/kube.ts";
+import { condition, eventually } from "./support/kube.ts";
 import { logsOf, openOwnCluster, orLogs } from "./support/own-cluster.ts";
 import { openRunbook } from "./support/runbook.ts";
 import type { Access, Client, Programs } from "./support/s3/clients.ts";
@@ -117,13 +117,27 @@ function step(name: string, act: () => Promise<void>): void {
   it(name, run, TEST_MS);
 }
 
-function storeIs(type: string, status: string, reason?: string): Promise<AnyObject> {
-  const wanted = reason === undefined ? { type, status } : { type, status, reason };
-  return waitCondition(s3, { kind: "s3store", name: STORE }, wanted, WAIT_MS);
+/** kubectl watches, which costs far less than polling. Returns the object. */
+async function watch(kind: string, name: string, until: string): Promise<AnyObject | undefined> {
+  const wait = ["wait", `${kind}/${name}`, `--for=${until}`, `--timeout=${WAIT_MS}ms`];
+  const args = ["-n", world.kube.namespace, ...wait];
+  const { code, stderr } = await world.cluster.kubectl(args, { check: false, timeoutMs: TEST_MS });
+  const object = await world.kube.get(kind, name);
+  if (code === 0) return object;
+  throw new Error(`${until}: ${stderr}${JSON.stringify(object?.status, null, 1)}`);
 }
 
-function isReady(kind: string, name: string): Promise<AnyObject> {
-  return waitCondition(world.kube, { kind, name }, { type: "Ready", status: "True" }, WAIT_MS);
+function storeIs(type: string, status: string): Promise<AnyObject | undefined> {
+  return watch("s3store", STORE, `condition=${type}=${status}`);
+}
+
+async function storeHasReason(type: string, reason: string): Promise<void> {
+  const path = `{.status.conditions[?(@.type=="${type}")].reason}`;
+  await watch("s3store", STORE, `jsonpath=${path}=${reason}`);
+}
+
+async function isReady(kind: string, name: string): Promise<void> {
+  await watch(kind, name, "condition=Ready");
 }
 
 async function storeStatus(): Promise<Partial<S3StoreStatus>> {
@@ -245,7 +259,7 @@ step(
     const lose = async (): Promise<void> => {
       await uploadInProgress();
       await world.cluster.node(lost).stop();
-      await storeIs("Redundant", "False", "Degraded");
+      await storeHasReason("Redundant", "Degraded");
       await storeIs("DataReady", "True");
     };
     stored.push(...(await rounds.during(clients, lose)));
@@ -296,9 +310,9 @@ step("a collection is backed up to the bucket and restored, with the key's Secre
 step("every segment gets its third copy again, and deleted space returns", async () => {
   await storeIs("Redundant", "True");
   say("all segments have three copies");
-  await eventually(`the deletion of ${garbage.join(", ")}`, WAIT_MS, async () =>
-    (await segments()).some((name) => garbage.includes(name)) ? undefined : true,
-  );
+  const names = garbage.map((name) => `rawstorvolume/${name}`);
+  const wait = ["wait", "-n", S3_NAMESPACE, "--for=delete", `--timeout=${WAIT_MS}ms`, ...names];
+  await world.cluster.kubectl(wait, { timeoutMs: TEST_MS });
   const { usage, segments: counts } = await storeStatus();
   expect(usage?.objects).toBeGreaterThan(0);
   expect(counts).toMatchObject({ degraded: 0, lost: 0, unknown: 0 });
@@ -319,7 +333,7 @@ step("the store serves again from the backup of its index", async () => {
   await runbook.run("kubectl delete s3store", { STORE });
   await runbook.run("kubectl delete pvc", { STORE });
   await s3.apply(manifest);
-  await storeIs("Stalled", "True", "IndexEmpty");
+  await storeHasReason("Stalled", "IndexEmpty");
   await runbook.run("kubectl patch s3store STORE --type=merge", { STORE });
   await runbook.run("kubectl patch s3store STORE --type=json", { STORE });
   await storeIs("Ready", "True");

@@ -22,6 +22,8 @@ export interface AdminRequest {
 }
 
 const NAMED = /^(\/v1\/[a-z]+)(?:\/([\w.-]{1,128}))?$/;
+/** Calls to the index are repeated for 20 s, but the operator waits only 15 s for the status. */
+const STATUS_SECONDS = 10;
 const DONE: Page = { status: 204, type: "application/json", body: "" };
 
 function json(value: object, status = 200): Page {
@@ -52,7 +54,7 @@ async function route(target: Administered, { method, url, body }: AdminRequest):
   const [, base = "", name = ""] = NAMED.exec(path) ?? [];
   switch (`${method} ${base}${name === "" ? "" : "/"}`) {
     case `GET ${s3AdminPaths.status}`:
-      return json(await reportOf(target));
+      return json(await timelyReportOf(target));
     case `POST ${s3AdminPaths.initialize}`:
       if ((await admin.initialize()) === "done") return DONE;
       return adminError(409, "the index is empty although segments exist; restore its backup");
@@ -91,6 +93,15 @@ async function route(target: Administered, { method, url, body }: AdminRequest):
 
 function bucketChange(outcome: "done" | "other-owner"): Page {
   return outcome === "done" ? DONE : adminError(409, "another namespace owns the bucket's name");
+}
+
+async function timelyReportOf(target: Administered): Promise<S3StoreReport> {
+  const message = `it has been silent for ${STATUS_SECONDS} s; the gateways' log says why`;
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<S3StoreReport>((resolve) => {
+    timer = setTimeout(() => resolve({ index: "Unavailable", message }), STATUS_SECONDS * 1000);
+  });
+  return await Promise.race([reportOf(target), late]).finally(() => clearTimeout(timer));
 }
 
 async function reportOf({ index, store }: Administered): Promise<S3StoreReport> {

@@ -1,0 +1,22 @@
+import { afterEach, expect, it, jest } from "@jest/globals";
+
+import { s3AdminPaths } from "#api/workload/s3-admin.ts";
+import { silentLogger as log } from "#workloads/platform/index.ts";
+
+import { openStore } from "../store/index.ts";
+import { MemoryIndex } from "../testing/memory-index.ts";
+import { MemorySegments } from "../testing/memory-segments.ts";
+import { adminPage } from "./routes.ts";
+
+afterEach(() => void jest.useRealTimers());
+
+it("reports a silent index before the operator gives up", async () => {
+  jest.useFakeTimers();
+  const index = new MemoryIndex();
+  const store = openStore({ index, segments: new MemorySegments(), log, segmentPrefix: "test" });
+  jest.spyOn(index, "get").mockReturnValue(new Promise<undefined>(() => undefined));
+  const request = { method: "GET", url: s3AdminPaths.status, body: "" };
+  const page = adminPage({ index, store, secretOf: (id) => id }, request);
+  await jest.advanceTimersByTimeAsync(14_000);
+  expect((await page).body).toMatch(/^\{"index":"Unavailable","message":"it has been silent/);
+});
