@@ -15,13 +15,11 @@ import { openRedundantVolume } from "#workloads/rawstor/volume/redundant-volume.
 
 import type { MapStore } from "./maps.ts";
 import { MapRefusedError } from "./maps.ts";
-import { downForMs } from "./target-health.ts";
+import { downForMs, isSkipped } from "./target-health.ts";
 
 const POLL_INTERVAL_MS = 200;
 /** A repair is blocked if it has reported a failure and has not advanced for this long since. */
 const BLOCKED_AFTER_MS = 3_000;
-/** A repair does not try to connect to a target that has not been ready for this long. */
-const SKIP_TARGET_AFTER_MS = 20_000;
 const TIMEOUT_MS = 60_000;
 /** The rate limit of a background rebuild, which leaves bandwidth for volumes that are in use. */
 const REBUILD_BYTES_PER_SECOND = 50_000_000;
@@ -117,7 +115,7 @@ export class Repair {
   }
 
   /**
-   * Connects to targets, but fails at once for one that is known to be down while another current
+   * Connects to targets, but fails at once for one that is down or deleted while another current
    * replica is up. Otherwise every volume of a lost target would wait for the same timeouts.
    */
   #connectUnlessDown(volumeId: string): Connect {
@@ -125,11 +123,8 @@ export class Repair {
     return (request) => {
       const copies = this.#maps.get(volumeId)?.spec.copies ?? [];
       const copy = copies.find(({ address }) => address === request.address);
-      const downMs = copy === undefined ? undefined : downForMs(this.#maps, copy.target);
-      const hasSource = copies.some(
-        ({ target, state }) => state === "Current" && downForMs(this.#maps, target) === undefined,
-      );
-      if ((downMs ?? 0) < SKIP_TARGET_AFTER_MS || !hasSource) return connect(request);
+      if (copy === undefined || !isSkipped(this.#maps, copy.target, copies))
+        return connect(request);
       return Promise.reject(new RawstorError("RAWSTOR_REFUSED", "its OstTarget is not ready"));
     };
   }

@@ -19,3 +19,24 @@ export function runningCopiesOf(
 ): readonly MapCopy[] {
   return copiesIn(spec, "Current").filter(({ target }) => downForMs(maps, target) === undefined);
 }
+
+/** A repair does not try to connect to a target that has not been ready for this long. */
+const SKIP_TARGET_AFTER_MS = 20_000;
+
+/**
+ * Whether a repair goes on without this target: it is down or its OstTarget was deleted, and another
+ * current replica is up.
+ */
+export function isSkipped(
+  maps: Pick<MapStore, "targets">,
+  name: string,
+  copies: readonly Pick<MapCopy, "target" | "state">[],
+): boolean {
+  const exists = (target: string): boolean =>
+    maps.targets().some(({ metadata }) => metadata.name === target);
+  const sources = copies.filter(
+    ({ target, state }) => state === "Current" && downForMs(maps, target) === undefined,
+  );
+  if (!exists(name)) return sources.some(({ target }) => exists(target));
+  return (downForMs(maps, name) ?? 0) >= SKIP_TARGET_AFTER_MS && sources.length > 0;
+}
