@@ -11,6 +11,7 @@ import {
 
 import type { IndexEntry } from "../index/port.ts";
 import { SegmentError } from "../segments/port.ts";
+import { mapBounded } from "./bounded.ts";
 import type { Term } from "./election.ts";
 import type { SweeperContext } from "./options.ts";
 import { commitProposals, replacing } from "./proposals.ts";
@@ -40,12 +41,13 @@ export async function sealSegments(
   known: readonly KnownSegment[],
 ): Promise<void> {
   const { clock, log } = context;
-  for (const entry of known) {
+  // Several at once, because each volume with a copy on a lost node waits for the same timeouts.
+  await mapBounded(known, async (entry) => {
     const sealed = SEGMENT.encode(sealedSegment(entry.segment, clock.nowMs()));
-    if (!(await term.commit(replacing(entry, sealed))).committed) continue;
+    if (!(await term.commit(replacing(entry, sealed))).committed) return;
     log.info("sealed a segment", { segment: entry.name, gateway: entry.segment.gateway });
     await sealVolume(context, entry.name);
-  }
+  });
 }
 
 /** The second step. A volume whose copies are lost cannot be sealed, which must not stop others. */

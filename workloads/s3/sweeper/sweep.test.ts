@@ -12,7 +12,7 @@ import { MemorySegments } from "../testing/memory-segments.ts";
 import { Candidate } from "./election.ts";
 import { contextOf, DAY_MS } from "./options.ts";
 import { recordBackups } from "./records.ts";
-import { GatewayWatch } from "./sealing.ts";
+import { GatewayWatch, readSegments, sealSegments } from "./sealing.ts";
 import { sweep } from "./sweep.ts";
 
 const HOUR_MS = 3_600_000;
@@ -246,6 +246,22 @@ it("reports and compacts although a volume cannot be sealed", async () => {
     report: { objects: 4 },
     movedChunks: 4,
   });
+});
+
+it("seals other segments while one waits for a lost target", async () => {
+  const b = await bed();
+  await b.put("k");
+  const known = await readSegments(b.term);
+  const { gate } = b.segments;
+  const second = Promise.withResolvers<undefined>();
+  let seals = 0;
+  b.segments.gate = async (call, effect) => {
+    if (call.kind === "seal" && (seals += 1) === 2) second.resolve(undefined);
+    if (call.kind === "seal") await second.promise;
+    return await gate(call, effect);
+  };
+  await sealSegments(b.context, b.term, known);
+  expect(seals).toBeGreaterThan(1);
 });
 
 it("reports an unknown volume, ends its lease and keeps it", async () => {
