@@ -9,9 +9,9 @@ import { expect } from "@jest/globals";
 
 import type { Client } from "./clients.ts";
 
-/** Sizes by name. Every client sends the largest file in parts. */
+/** Sizes by name. All clients but restic send the largest file in parts. */
 const FILES = { large: 9 * 2 ** 20, "a b+c.txt": 20_000, "ü%20&<x>?#": 100, empty: 0 };
-const PAUSE_MS = 1_000;
+const PAUSE_MS = 3_000;
 
 /** SHA-256 by file name. */
 type Digests = Readonly<Record<string, string>>;
@@ -61,9 +61,11 @@ export class Rounds {
     const stored: Stored[] = [];
     let hasEnded = false;
     const loops = clients.map(async (client) => {
-      for (let isLast = false; !isLast; await delay(PAUSE_MS)) {
-        isLast = hasEnded;
+      for (;;) {
+        const isLast = hasEnded;
         stored.push(await this.run(client));
+        if (isLast) return;
+        await delay(PAUSE_MS);
       }
     });
     const all = [fault().finally(() => (hasEnded = true)), ...loops];
