@@ -166,12 +166,14 @@ function survivesSiteLoss({ current, observed, history }: GroupPlan, rows: Rows)
     const message = `losing ${names(fatal)} loses ${what} of a partition; keep backups`;
     return draft(type, false, { reason: REASONS.Degraded, message });
   }
-  const away = rows.filter(({ state }) => state === "Unreachable");
-  const exposed = rows.filter((row) => {
+  const holders = rows.filter(({ replicas = 0 }) => replicas > 0);
+  const away = holders.filter(({ members = [] }) =>
+    members.every((ordinal) => observed.members.get(ordinal)?.kind !== "known"),
+  );
+  const exposed = holders.filter((row) => {
     const numbers = new Set([row, ...away].map(({ number }) => number));
-    return (
-      !away.includes(row) && presentLossOf(observed, current, history.known, numbers) === "Data"
-    );
+    const loss = presentLossOf(observed, current, history.known, numbers);
+    return !away.includes(row) && loss === "Data";
   });
   if (away.length > 0 && exposed.length > 0) {
     const message = `losing ${names(exposed)} loses data unless ${names(away)} comes back`;

@@ -464,7 +464,7 @@ it.each(["Raft", "Mst"] as const)(
     world.rounds(10);
     expect(row(world, "c")).toMatchObject({
       state: "Refused",
-      message: expect.stringMatching(/site 2, not to site 3: delete the claims of OdgmCollection/),
+      message: expect.stringMatching(/not to site 3: if their data is not needed any more, delete/),
     });
     site.deleteStores();
     expect(placement(settled(world))).toEqual(["a b c"]);

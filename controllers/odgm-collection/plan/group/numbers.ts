@@ -7,6 +7,9 @@ import type { MemberSeen } from "../observed.ts";
 import type { ObservedGroup, ObservedSite, ObservedSites } from "./observed.ts";
 import { collectionOf, isActive } from "./observed.ts";
 
+/** Stores that cannot join may hold an earlier class's data, or writes that no other site has. */
+const IF_NOT_NEEDED = "if their data is not needed any more";
+
 /** A site with its place in the group. */
 export interface NumberedSite extends ObservedSite {
   /** Its position in the spec. */
@@ -146,11 +149,15 @@ function objection(
 
 /** How a site whose stores cannot join starts again with a new number. */
 export function emptyItAdvice(namespace: string, collection: string): string {
-  return `remove the site, ${discardAdvice(namespace, collection)}, and add it again`;
+  return `${IF_NOT_NEEDED}, remove the site, ${deletion(namespace, collection)}, and add it again`;
 }
 
 /** How a site that already has its new number gets empty stores. */
 export function discardAdvice(namespace: string, collection: string): string {
+  return `${IF_NOT_NEEDED}, ${deletion(namespace, collection)}`;
+}
+
+function deletion(namespace: string, collection: string): string {
   const record = collectionNames(namespace, collection).identity;
   return `delete the claims of OdgmCollection ${collection} and ConfigMap ${record} there`;
 }

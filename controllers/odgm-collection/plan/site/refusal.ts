@@ -83,13 +83,12 @@ function movedRefusal(observed: Observed, { members }: ReplicationGroup): FieldP
   if (site === undefined || site === ownSite(observed)) return undefined;
   const { namespace, name } = observed.collection.metadata;
   const record = collectionNames(namespace, name).identity;
-  const discard = `delete the claims of OdgmCollection ${name}, then ConfigMap ${record}`;
   const hasLeft = site < ownSite(observed) && members.every(({ id }) => id !== site + 1);
-  const message = hasLeft
-    ? `the existing stores belong to site ${site}, which has left the group. If the other sites ` +
-      `have the data, ${discard}, in this site's cluster; it then joins with empty stores`
-    : `the existing stores belong to site ${site}: give it that number, or, if their data is ` +
-      `not needed any more, ${discard}`;
+  const whose = hasLeft ? "which has left the group" : `not to site ${ownSite(observed)}`;
+  const message =
+    `the existing stores belong to site ${site}, ${whose}. If their data is not needed any more, ` +
+    `delete the claims of OdgmCollection ${name}, then ConfigMap ${record}, in this site's ` +
+    "cluster; the site then joins with empty stores";
   return { reason: REASONS.NameConflict, path: "spec.group.site", message };
 }
 
