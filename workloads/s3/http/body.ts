@@ -32,7 +32,7 @@ export function storedPayloadOf(call: Call): Payload {
 
 /** `source` with its MD5 as entity tag and its checksum. `verify` runs after the last piece. */
 export function digestedBody(
-  { startDigest }: Call,
+  { startDigest, client }: Call,
   source: AsyncIterable<Uint8Array>,
   shape: Pick<Payload, "bytes" | "algorithm">,
   verify?: (digests: Digests) => void,
@@ -61,6 +61,10 @@ export function digestedBody(
     digests: () => {
       assert(digests !== undefined, "digests are asked for after the body's end");
       return digests;
+    },
+    // A client that has given up may have repeated the write and then changed or deleted the key.
+    beforeCommit: () => {
+      if (client.isGone()) throw new S3Error("RequestTimeout", "The client has disconnected.");
     },
   };
 }

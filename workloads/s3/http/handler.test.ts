@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createServer, request } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
 import { Readable } from "node:stream";
 
 import * as sdk from "@aws-sdk/client-s3";
@@ -26,9 +26,10 @@ const Bucket = "own";
 const credentials = { accessKeyId: "key", secretAccessKey: "secret" };
 const reports: S3RequestReport[] = [];
 const server = createServer();
+const segments = new MemorySegments();
 const store = openStore({
   index: new MemoryIndex(),
-  segments: new MemorySegments(),
+  segments,
   log: silentLogger,
   segmentPrefix: "test",
   tuning: {
@@ -220,4 +221,23 @@ describe("a refused request", () => {
     });
     await expect(read("broken")).rejects.toMatchObject({ name: "NoSuchKey" });
   });
+});
+
+it("does not commit an upload whose client gave up while it waited for the disks", async () => {
+  const { gate } = segments;
+  const [waiting, resumed] = [Promise.withResolvers<null>(), Promise.withResolvers<null>()];
+  segments.gate = async (call, effect) => {
+    if (call.kind === "append") waiting.resolve(null);
+    await resumed.promise;
+    return await gate(call, effect);
+  };
+  const connected = once(server, "connection") as Promise<[Socket]>;
+  const sent = request(urlOf("PUT", "/own/lock"), { method: "PUT", agent: false }).end("held");
+  const [[socket]] = await Promise.all([connected, waiting.promise]);
+  const earlier = reports.length;
+  await Promise.all([once(socket, "close"), once(sent.destroy(), "error")]);
+  segments.gate = gate;
+  resumed.resolve(null);
+  await waitUntil(() => reports.length > earlier, { what: "the end of the upload" });
+  expect(await codeOf(fetch(urlOf("GET", "/own/lock")))).toBe("NoSuchKey");
 });

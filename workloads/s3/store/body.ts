@@ -54,6 +54,7 @@ export async function storeBody<Result>(
       }
       const decision = await use.decide({ chunks, sizeBytes, digests }, failed);
       if (isRefusal(decision) || decision.batch === undefined) return decision;
+      body.beforeCommit?.();
       const { set, remove } = decision.batch;
       const conditions = [...decision.batch.conditions, ...placement.conditions(chunks)];
       return { batch: { conditions, set, remove }, result: decision.result };

@@ -89,6 +89,8 @@ export interface Body {
   readonly sizeBytes?: number | undefined;
   /** Called once, after the last piece and before the commit. It may throw, like `bytes`. */
   readonly digests: () => Digests;
+  /** Called before each attempt to commit. If it throws, the store rethrows that error. */
+  readonly beforeCommit?: () => void;
 }
 
 /** Conditions of a write, checked atomically with it. Each is an ETag or `*`. */
