@@ -24,8 +24,8 @@ export function runningCopiesOf(
 const SKIP_TARGET_AFTER_MS = 20_000;
 
 /**
- * Whether a repair goes on without this target: it is down or its OstTarget was deleted, and another
- * current replica is up.
+ * Whether a repair goes on without this target: it is down or its OstTarget was deleted, and
+ * another current replica is up.
  */
 export function isSkipped(
   maps: Pick<MapStore, "targets">,

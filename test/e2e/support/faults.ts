@@ -68,7 +68,7 @@ async function containerOf({ kube }: World, pod: string): Promise<string | undef
 /** Ends the process of a pod's first container at once, as a crash does. */
 export async function killProcess(
   world: World,
-  { pod, node }: Pick<Place, "pod" | "node">,
+  { pod, node }: Pick<Place, "pod" | "node"> & Partial<Place>,
 ): Promise<void> {
   const id = await containerOf(world, pod);
   if (id === undefined) throw new Error(`${pod} does not run`);

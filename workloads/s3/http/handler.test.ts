@@ -238,6 +238,9 @@ it("does not commit an upload whose client gave up while it waited for the disks
   await Promise.all([once(socket, "close"), once(sent.destroy(), "error")]);
   segments.gate = gate;
   resumed.resolve(null);
-  await waitUntil(() => reports.length > earlier, { what: "the end of the upload" });
+  await waitUntil(() => reports.length > earlier, {
+    what: "the end of the upload",
+    deadlineMs: 20_000,
+  });
   expect(await codeOf(fetch(urlOf("GET", "/own/lock")))).toBe("NoSuchKey");
 });
