@@ -60,7 +60,8 @@ try {
       const measured = await runRound(subjects[name], folder, round);
       const rates = measured.map(({ perSecond }) => perSecond.toFixed(1)).join(" ");
       console.error(`round ${round}, ${name}: ${rates}; load ${loadavg()[0]?.toFixed(1) ?? ""}`);
-      if (round > 0) samples[name].push(...measured);
+      // Round 0 warms up.
+      samples[name].push(...(round > 0 ? measured : []));
     }
   }
   report(samples);
