@@ -52,6 +52,17 @@ const GUARDING_DATA: readonly E2eSuite[] = [
   { name: "shared-pods", minutes: 1, about: [...GRID, "controllers/opackage"] },
   { name: "claim", minutes: 6, about: [...CLAIMS, "docs/guides/volumes.md"] },
   { name: "stripes", minutes: 5, about: CLAIMS },
+  {
+    name: "s3",
+    minutes: 11,
+    about: [
+      "workloads/s3/main.ts",
+      "controllers/s3",
+      "config/optional/s3",
+      "docs/runbooks/lost-s3-index.md",
+    ],
+    cluster: "own",
+  },
   { name: "disaster", minutes: 4, about: BACKUPS },
   { name: "restore", minutes: 2, about: BACKUPS, cluster: "own" },
   { name: "claim-database", minutes: 12, about: [...CLAIMS, "docs/runbooks/wrong-disk.md"] },
