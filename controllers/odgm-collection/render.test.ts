@@ -295,7 +295,7 @@ describe("a private collection", () => {
   const members = `spiffe://cluster/ns/shop/odgm/${name}`;
   const clients = `spiffe://cluster/ns/shop/odgm-client/${name}`;
 
-  it("admits its own clients in place of the gateway, and nobody on the data port", () => {
+  it("admits its own clients in place of the gateway, and no pod on the data port", () => {
     const found = children(observed);
     const pod = childOf<StatefulSet>(found, "StatefulSet").spec?.template.spec;
     const env = pod?.containers[0]?.env;

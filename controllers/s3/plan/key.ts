@@ -73,8 +73,8 @@ export function planKey(observed: ObservedKey): KeyPlan {
 }
 
 /**
- * A deleted S3Key stays for as long as a gateway may accept its key. A store that serves nobody is
- * not waited for, because it revokes the key by itself when it answers again.
+ * A deleted S3Key stays for as long as a gateway may accept its key. The deletion does not wait
+ * for a store that is down, because the operator revokes the key once that store answers again.
  */
 export function finalizeKey({ key, recorded, mayStoreServe }: ObservedKey): Ending {
   if (recorded.kind === "unknown") {

@@ -118,7 +118,7 @@ interface Progress {
   readonly held: Release[];
 }
 
-/** Who has signed a request. A refusal names the key if only the signature is wrong. */
+/** The signer of a request. A refusal names the key if only the signature is wrong. */
 type Signature = Pick<Call, "claim" | "signer"> | (Refusal & { readonly accessKeyId?: string });
 
 /** The S3 API. Give it to a server with {@link attachS3Handler}. */

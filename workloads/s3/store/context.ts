@@ -114,7 +114,7 @@ export function translated<T>(promise: Promise<T>): Promise<T> {
   });
 }
 
-/** For work that nobody waits for and that is repeated later: logs a failure, but not a bug. */
+/** For background work that is retried later: logs a failure, but not a bug. */
 export async function logged(log: Logger, message: string, work: Promise<unknown>): Promise<void> {
   try {
     await work;

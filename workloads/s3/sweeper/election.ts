@@ -152,7 +152,7 @@ export class Candidate {
   }
 
   /**
-   * Takes over if nobody is elected, this process is, or the entry has not changed for a lease.
+   * Takes over if the entry names no sweeper or this process, or has not changed for a lease.
    * An index without a store marker stays empty, because a restore needs it so.
    */
   async campaign(): Promise<Term | undefined> {
