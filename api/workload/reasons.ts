@@ -88,6 +88,7 @@ export const REASON_ROWS = {
   NO_FUNCTION: { code: notFound, http: 404 },
   NO_QUERYABLE: { code: notFound, http: 404 },
   NO_INVOCATION: { code: notFound, http: 404 },
+  NO_CALL: { code: notFound, http: 404 },
   UNSUPPORTED: { code: unimplemented, http: 501 },
   CRDT_UNSUPPORTED: { code: unimplemented, http: 501 },
   STRING_KEYS_DISABLED: { code: unimplemented, http: 501 },
@@ -106,6 +107,12 @@ export const REASON_ROWS = {
   CALL_CYCLE: { code: failedPrecondition, http: 409 },
   /** A call that holds an object would wait for one that an older call holds. */
   LOCK_CONFLICT: { code: aborted, http: 409, later: true },
+  /** The result of a stored call that was cancelled. */
+  CALL_CANCELLED: { code: failedPrecondition, http: 409 },
+  /** A call cannot be cancelled during an attempt whose effects cannot be discarded. */
+  CALL_RUNNING: { code: failedPrecondition, http: 409 },
+  /** A dead letter cannot be queued again. */
+  NOT_RETRYABLE: { code: failedPrecondition, http: 409 },
   /** The idempotency key came with another request before. */
   KEY_REUSED: { code: failedPrecondition, http: 422 },
   /** The client session is not known (any more): whether the write ran before cannot be told. */
