@@ -57,6 +57,7 @@ function restRequests(): readonly (readonly [string, string])[] {
   const bases = ["/api/class/p.C", "/api/namespaces/n/class/p.C/0"];
   for (const base of bases) visit(base, 6);
   for (const base of bases) visit(`${base}/objects/x/files`, 2);
+  for (const base of bases) visit(`${base}/objects/x/changes`, 1);
   for (const path of ["/health", "/healthz", "/readyz"]) visit(path, 0);
   return [...found.values()];
 }
@@ -88,8 +89,8 @@ function serve(method: string, path: string, isRefusing: boolean): readonly stri
 describe("REST", () => {
   const requests = restRequests();
 
-  it("the search finds the 20 routes under both bases, and the three of health", () => {
-    expect(requests).toHaveLength(2 * 20 + 3);
+  it("the search finds the 21 routes under both bases, and the three of health", () => {
+    expect(requests).toHaveLength(2 * 21 + 3);
   });
 
   it.each(requests)("%s %s", (method, path) => {

@@ -66,6 +66,7 @@ const REST_OPERATIONS: Readonly<
   "invoke-class": { post: Method.INVOKE_FN, put: Method.INVOKE_FN },
   "invoke-object": { post: Method.INVOKE_OBJ, put: Method.INVOKE_OBJ },
   result: { get: Method.GET_INVOCATION },
+  changes: { get: Method.GET },
   watch: { post: Method.INVOKE_OBJ },
 };
 

@@ -55,7 +55,7 @@ import { base64 } from "./base64.ts";
 import { serveFile } from "./rest-files.ts";
 import { objectIdsAt, withCheckedId } from "./rest-ids.ts";
 import { serveInvoke, serveResult } from "./rest-invocations.ts";
-import { serveWatch } from "./rest-watches.ts";
+import { serveChanges, serveWatch } from "./rest-watches.ts";
 import type { ApiRoute, RestCall } from "./rest.ts";
 import { encoded, headerOf, reader } from "./rest.ts";
 
@@ -106,6 +106,9 @@ function serveAdmitted(call: RestCall, route: ApiRoute): void {
       return;
     case "watch":
       serveWatch(call, route);
+      return;
+    case "changes":
+      serveChanges(call, route);
       return;
     case "result":
       serveResult(call, route);

@@ -30,6 +30,7 @@ const BASES: Readonly<Record<RestRoute["kind"], string>> = {
   "invoke-class": BASE,
   "invoke-object": BASE,
   result: BASE,
+  changes: BASE,
   watch: BASE,
 };
 

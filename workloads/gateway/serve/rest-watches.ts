@@ -1,4 +1,4 @@
-// Watches over REST: the request of a call, answered with server-sent events by the watch hub.
+// Watches over REST: a method's results or an object's versions, as server-sent events of the hub.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { WATCH_OPTION } from "#api/workload/watch.ts";
@@ -12,6 +12,7 @@ import type { ApiRoute, RestCall } from "./rest.ts";
 import { encoded } from "./rest.ts";
 
 type Watch = Extract<ApiRoute, { readonly kind: "watch" }>;
+type Changes = Extract<ApiRoute, { readonly kind: "changes" }>;
 
 /** These options differ between clients and would keep them from sharing runs. */
 const DROPPED_OPTIONS: ReadonlySet<string> = new Set(["accept", "traceparent", "tracestate"]);
@@ -39,23 +40,36 @@ export function serveWatch(call: RestCall, route: Watch): void {
       options: { ...Object.fromEntries(kept), [WATCH_OPTION]: "true" },
       payload: given.payload,
     });
-    const { timeoutMs } = call;
-    const watch = { head: call.headOf(route), call: runOf(call, route, request), timeoutMs };
-    call.exchange.onGone(call.options.watches.open(watch, clientOf(call)));
+    open(call, route, request);
   });
 }
 
+/** Streams the versions of an object. */
+export function serveChanges(call: RestCall, route: Changes): void {
+  open(call, route, new Uint8Array(0));
+}
+
+function open(call: RestCall, route: Watch | Changes, request: Uint8Array): void {
+  const { timeoutMs } = call;
+  const watch = { head: call.headOf(route), call: runOf(call, route, request), timeoutMs };
+  call.exchange.onGone(call.options.watches.open(watch, clientOf(call)));
+}
+
 /** Of the request's headers only the credential applies to every run. */
-function runOf({ pass, headers }: RestCall, route: Watch, request: Uint8Array): GatewayCall {
+function runOf(
+  { pass, headers }: RestCall,
+  route: Watch | Changes,
+  request: Uint8Array,
+): GatewayCall {
   const { cls, namespace, partition } = route.scope;
   return {
-    method: Method.INVOKE_OBJ,
+    method: route.kind === "watch" ? Method.INVOKE_OBJ : Method.GET,
     cls,
     namespace,
     partition,
     zeroIsNone: false,
     object: route.object,
-    fn: route.fn,
+    fn: route.kind === "watch" ? route.fn : "",
     request,
     timeoutMs: undefined,
     headers: { ...NO_CALL_HEADERS, caller: headers?.caller },
@@ -66,7 +80,11 @@ function runOf({ pass, headers }: RestCall, route: Watch, request: Uint8Array): 
 
 function clientOf(call: RestCall): WatchClient {
   return {
-    open: (onDrained) => call.openStream(STREAM_HEADERS, onDrained),
+    open: (onDrained) => {
+      if (call.exchange.method !== "HEAD") return call.openStream(STREAM_HEADERS, onDrained);
+      call.respond(200, STREAM_HEADERS);
+      return undefined;
+    },
     refuse: ({ fault, response }) => {
       if (response === undefined) call.fault(fault);
       else answerInvocation(call, response);

@@ -11,7 +11,9 @@ import { failureOf } from "./outcomes.ts";
 import type { WatchClient, WatchHost, WatchRequest } from "./parts.ts";
 import { Query } from "./query.ts";
 import { RunPlaces } from "./run-places.ts";
-import { findTarget } from "./target.ts";
+import { findTarget, isOfVersions } from "./target.ts";
+import { VersionFeed } from "./version-feed.ts";
+import type { Feed } from "./watched-object.ts";
 import { WatchedObject } from "./watched-object.ts";
 import type { WatcherOwner } from "./watcher.ts";
 import { Watcher } from "./watcher.ts";
@@ -35,8 +37,8 @@ interface Seat {
   readonly classKey: string;
   readonly objectKey: string;
   readonly object: WatchedObject;
-  readonly queryKey: string;
-  readonly query: Query;
+  readonly feedKey: string;
+  readonly feed: Feed;
   readonly identity: string;
   /** Whose share it counts against: that of the caller who opened it. */
   readonly holder: string;
@@ -63,7 +65,7 @@ export class WatchHub {
   readonly #owner: WatcherOwner = {
     want: (watcher) => {
       const seat = this.#seats.get(watcher);
-      seat?.query.want(seat.identity);
+      seat?.feed.want(watcher, seat.identity);
     },
     readmitted: (watcher) => this.#reseat(watcher),
     ended: (watcher) => this.#remove(watcher),
@@ -137,23 +139,26 @@ export class WatchHub {
     const objectKey = JSON.stringify([call.namespace, call.cls, call.partition, call.object]);
     const object = this.#objects.get(objectKey) ?? new WatchedObject(this.#host, call);
     this.#objects.set(objectKey, object);
-    // An outside caller's request loses reserved options, so it is not the same request.
-    const queryKey = `${call.pass?.outside === undefined} ${hash("sha256", call.request)}`;
-    const query = object.queries.get(queryKey) ?? new Query(this.#host, object, cls.places);
-    object.queries.set(queryKey, query);
+    const feedKey = feedKeyOf(call);
+    const feed =
+      object.feeds.get(feedKey) ??
+      (isOfVersions(call)
+        ? new VersionFeed(this.#host, object)
+        : new Query(this.#host, object, cls.places));
+    object.feeds.set(feedKey, feed);
     const identity = identityOf(call);
-    this.#seats.set(watcher, { classKey, objectKey, object, queryKey, query, identity, holder });
-    query.add(watcher, identity);
+    this.#seats.set(watcher, { classKey, objectKey, object, feedKey, feed, identity, holder });
+    feed.add(watcher, identity);
   }
 
   #unseat(watcher: Watcher, seat: Seat): void {
-    const { classKey, objectKey, object, queryKey, query, identity } = seat;
-    query.remove(watcher, identity);
+    const { classKey, objectKey, object, feedKey, feed, identity } = seat;
+    feed.remove(watcher, identity);
     const cls = this.#classes.get(classKey);
     if (cls !== undefined && cls.watchers > 1) cls.watchers -= 1;
     else this.#classes.delete(classKey);
-    if (query.isEmpty) object.queries.delete(queryKey);
-    if (object.queries.size > 0) return;
+    if (feed.isEmpty) object.feeds.delete(feedKey);
+    if (object.feeds.size > 0) return;
     object.close();
     this.#objects.delete(objectKey);
   }
@@ -185,6 +190,12 @@ export class WatchHub {
       this.#scheduleTick();
     });
   }
+}
+
+function feedKeyOf(call: GatewayCall): string {
+  if (isOfVersions(call)) return "versions";
+  // An outside caller's request loses reserved options, so it is not the same request.
+  return `${call.pass?.outside === undefined} ${hash("sha256", call.request)}`;
 }
 
 /** Equal for two calls only if the method sees the same caller in both, claims included. */

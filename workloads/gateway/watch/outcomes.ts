@@ -70,6 +70,13 @@ export function outcomeOfAnsweredRun(bytes: Uint8Array): RunOutcome {
   }
 }
 
+/** What a stream of changes gets in place of a run's outcome. */
+export function outcomeOfVersion(version: number, stamp: string): RunOutcome {
+  const event = Buffer.from(`event: change\ndata: ${JSON.stringify({ version })}\n\n`);
+  const answer: Result = { kind: "result", event, digest: stamp };
+  return { answer, version, isShareable: true, isPassing: false };
+}
+
 function failedRun(fault: RestFault): RunOutcome {
   return { answer: failureOf(fault), version: undefined, isShareable: false, isPassing: false };
 }

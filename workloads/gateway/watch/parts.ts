@@ -19,7 +19,7 @@ export interface Failure {
 export interface WatchRequest {
   /** What the guard was asked. It is asked again while the stream is open. */
   readonly head: CallHead;
-  /** The call of the method, with the guard's pass. */
+  /** The call of the method or the read of the object, with the guard's pass. */
   readonly call: GatewayCall;
   /** How long the client waits for the first result; undefined: as long as a call may take. */
   readonly timeoutMs: number | undefined;

@@ -10,6 +10,7 @@ import type { RunOutcome } from "./outcomes.ts";
 import { outcomeOfAnsweredRun, outcomeOfFailedRun } from "./outcomes.ts";
 import type { WatchHost } from "./parts.ts";
 import type { RunPlaces } from "./run-places.ts";
+import type { Feed } from "./watched-object.ts";
 import type { Watcher } from "./watcher.ts";
 
 /** The least time between the starts of two runs for one audience. */
@@ -40,7 +41,7 @@ interface Run {
 }
 
 /** Schedules the runs for its watchers. Runs start from a timer, never inside a method call. */
-export class Query {
+export class Query implements Feed {
   readonly #host: WatchHost;
   readonly #object: { readonly version: number | undefined };
   readonly #places: RunPlaces;
@@ -100,7 +101,7 @@ export class Query {
   }
 
   /** Asks for a run for the watchers with this identity. */
-  want(identity: string): void {
+  want(_watcher: Watcher, identity: string): void {
     const audience = this.#audiences.get(identity);
     if (audience !== undefined) this.#want(audience);
   }

@@ -1,4 +1,5 @@
 // Whether a call can be watched, decided from the routing table.
+import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 
@@ -6,11 +7,17 @@ import type { GatewayCall } from "../calls/call.ts";
 import type { Dispatcher } from "../calls/dispatcher.ts";
 import type { ClassRoute, FunctionTarget } from "../routing/class-route.ts";
 
-/** A method that can be watched. */
+/** A method or an object that can be watched. */
 export interface WatchTarget {
   readonly kind: "target";
   readonly route: ClassRoute;
-  readonly fn: FunctionTarget;
+  /** Undefined for a stream of versions. */
+  readonly fn: FunctionTarget | undefined;
+}
+
+/** Whether the watch streams versions. It is checked and routed as a read, which is never sent. */
+export function isOfVersions({ method }: GatewayCall): boolean {
+  return method === Method.GET;
 }
 
 /** Applies the checks of an ordinary call, such as Internal and Private, and those of a watch. */
@@ -22,10 +29,10 @@ export function findTarget(
   if (destination.kind === "fault") return destination;
   const { fn, namespace } = destination;
   const route = calls.routeOf({ cls: call.cls, namespace: namespace || undefined });
-  if (route === undefined || fn === undefined) {
+  if (route === undefined) {
     return unsupported("a gateway without a routing table serves no watches");
   }
-  if (!fn.immutable || fn.stateless || fn.durable) {
+  if (fn !== undefined && (!fn.immutable || fn.stateless || fn.durable)) {
     const message = `"${fn.name}" cannot be watched: it is not a readonly method of an object`;
     const fault = { code: GrpcCode.invalidArgument, reason: "INVALID_REQUEST", message };
     return { kind: "fault", fault };

@@ -1,4 +1,4 @@
-// An object that has watchers: one long poll at its leader, and the queries that the poll wakes.
+// An object that has watchers: one long poll at its leader, and the feeds that the poll wakes.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { backoffMs, errorMessage } from "#api/base/index.ts";
@@ -13,7 +13,7 @@ import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 
 import type { CallSubject } from "../routing/resolve.ts";
 import type { WatchHost } from "./parts.ts";
-import type { Query } from "./query.ts";
+import type { Watcher } from "./watcher.ts";
 
 /** The deadline of a poll. The member answers shortly before it if nothing has changed. */
 export const POLL_MS = 30_000;
@@ -30,10 +30,23 @@ const OLD_MEMBER: CallFault = {
 /** Where an object is. */
 export type ObjectAddress = Pick<CallSubject, "cls" | "namespace" | "partition" | "object">;
 
+/** Supplies the watchers of one request. `identity` is equal for callers that look the same. */
+export interface Feed {
+  readonly isEmpty: boolean;
+  readonly watchers: readonly Watcher[];
+  add(watcher: Watcher, identity: string): void;
+  /** A feed that becomes empty stops its work and is not used again. */
+  remove(watcher: Watcher, identity: string): void;
+  /** The watcher has missed an event. */
+  want(watcher: Watcher, identity: string): void;
+  /** The object has changed. */
+  wantAll(): void;
+}
+
 /** Polls from its creation until `close`. */
 export class WatchedObject {
   /** By a digest of the request. The hub adds and removes them. */
-  readonly queries = new Map<string, Query>();
+  readonly feeds = new Map<string, Feed>();
   readonly #host: WatchHost;
   readonly #address: ObjectAddress;
   /** The last answer of the leader. */
@@ -51,6 +64,11 @@ export class WatchedObject {
   /** The version at the leader, 0 if the object does not exist; undefined until it has answered. */
   get version(): number | undefined {
     return this.#known && Number(this.#known.version);
+  }
+
+  /** Changes with the version, and also when a restore replaces the object. */
+  get stamp(): string {
+    return this.#known?.stamp ?? "";
   }
 
   close(): void {
@@ -95,7 +113,7 @@ export class WatchedObject {
     this.#failures = 0;
     this.#host.observer.polled(hasChanged ? "changed" : "unchanged");
     this.#pollAfter(startedAtMs + POLL_SPACING_MS - this.#host.clock.monotonicMs());
-    if (hasChanged) for (const query of this.queries.values()) query.wantAll();
+    if (hasChanged) for (const feed of this.feeds.values()) feed.wantAll();
   }
 
   /** Open streams outlast a failed poll, unless the member cannot answer polls at all. */
@@ -106,7 +124,7 @@ export class WatchedObject {
     this.#failures += 1;
     const isOldMember = fault.reason === "UNSUPPORTED";
     if (!isOldMember && this.#known !== undefined) return;
-    for (const watcher of [...this.queries.values()].flatMap(({ watchers }) => watchers)) {
+    for (const watcher of [...this.feeds.values()].flatMap(({ watchers }) => watchers)) {
       if (isOldMember) watcher.refuse(OLD_MEMBER);
       else if (!watcher.isOpen) watcher.refuse(fault);
     }

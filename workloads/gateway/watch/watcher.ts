@@ -77,7 +77,7 @@ export class Watcher {
     this.#head = { ...request.head, namespace };
     this.#call = { ...request.call, namespace };
     const nowMs = parts.host.clock.monotonicMs();
-    const callMs = target.fn.timeoutMs + target.fn.wakeTimeoutMs;
+    const callMs = target.fn === undefined ? 0 : target.fn.timeoutMs + target.fn.wakeTimeoutMs;
     const defaultMs = parts.host.calls.options.requestTimeoutMs + callMs;
     this.#opensByMs = nowMs + (request.timeoutMs ?? defaultMs);
     this.#checkAtMs = nowMs + RECHECK_MS;
@@ -168,7 +168,7 @@ export class Watcher {
       this.#checkFailed(target.fault);
       return;
     }
-    if (target.fn.revision !== this.#target.fn.revision) this.#hasMissed = true;
+    if (target.fn?.revision !== this.#target.fn?.revision) this.#hasMissed = true;
     this.#call = call;
     this.#target = target;
     this.#mayCheckAtMs = 0;

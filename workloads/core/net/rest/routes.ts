@@ -11,6 +11,7 @@
 //   .../objects/{oid}/invokes/{fn}/async/{id}                  PUT
 //   .../objects/{oid}/results/{fn}/async/{id}                  GET
 //   /api/class/{cls}[/{pid}]/objects/{oid}/watches/{fn}        POST
+//   /api/class/{cls}[/{pid}]/objects/{oid}/changes             GET
 //   /api/class/{cls}[/{pid}]/objects/{oid}/entries             GET
 //   /api/class/{cls}[/{pid}]/objects/{oid}/entries/{key}       GET PUT DELETE
 //   /api/class/{cls}[/{pid}]/objects/{oid}/batch-set           POST
@@ -69,6 +70,7 @@ export type RestRoute = { readonly template: string; readonly verb: RestVerb } &
       readonly fn: string;
     }
   | { readonly kind: "object"; readonly scope: RestScope; readonly object: string }
+  | { readonly kind: "changes"; readonly scope: RestScope; readonly object: string }
   | { readonly kind: "entries"; readonly scope: RestScope; readonly object: string }
   | {
       readonly kind: "entry";
@@ -211,6 +213,7 @@ function matchObjectPath({ method, scope, base, rest }: ClassPath): RouteMatch {
   const { verb } = checked;
   if (part === undefined) return route({ kind: "object", template, verb, scope, object });
   if (part === "batch-set") return route({ kind: "batch-set", template, verb, scope, object });
+  if (part === "changes") return route({ kind: "changes", template, verb, scope, object });
   if (name === undefined) return route({ kind: "entries", template, verb, scope, object });
   if (part === "watches") return route({ kind: "watch", template, verb, scope, object, fn: name });
   if (part === "files") return route({ kind: "file", template, verb, scope, object, key: name });
@@ -236,6 +239,7 @@ function objectShape(rest: readonly string[]): ObjectShape | undefined {
   if (rest.length === 1) return { suffix: "", allow: "write" };
   if (rest.length === 2) {
     if (part === "entries") return { suffix: "/entries", allow: "read" };
+    if (part === "changes") return { suffix: "/changes", allow: "read" };
     if (part === "batch-set") return { suffix: "/batch-set", allow: "post" };
     return undefined;
   }

@@ -7,7 +7,7 @@ type Fields = Readonly<Record<string, string>>;
 
 /** A client that reads everything at once, until it is paused. */
 export class TestClient implements Exchange {
-  readonly method = "POST";
+  readonly method: string;
   readonly path: string;
   readonly query = "";
   readonly headers: Fields;
@@ -28,8 +28,12 @@ export class TestClient implements Exchange {
     /** A token or an API key. */
     readonly as?: string;
     readonly headers?: Fields;
+    /** Requests the object's changes with this method, instead of a watch. */
+    readonly changes?: "GET" | "HEAD";
   }) {
-    this.path = `/api/class/p.C/0/objects/${asked.object ?? "one"}/watches/get`;
+    this.method = asked.changes ?? "POST";
+    const stream = asked.changes === undefined ? "watches/get" : "changes";
+    this.path = `/api/class/p.C/0/objects/${asked.object ?? "one"}/${stream}`;
     this.#body = asked.body ?? "";
     const credential = asked.as === undefined ? {} : { authorization: `Bearer ${asked.as}` };
     this.headers = { ...asked.headers, ...credential };
@@ -38,6 +42,11 @@ export class TestClient implements Exchange {
   /** The values of the result events. */
   get values(): readonly unknown[] {
     return this.#data("result").map((data) => (data as { readonly value: unknown }).value);
+  }
+
+  /** The versions of the change events. */
+  get versions(): readonly number[] {
+    return this.#data("change").map((data) => (data as { readonly version: number }).version);
   }
 
   /** The data of the error event. */
