@@ -3,6 +3,7 @@
 
 /** What stored a call: a durable method, a caller that did not wait, a write, or an event. */
 export const CALL_KINDS = ["durable", "queued", "send", "alarm", "trigger", "timer"] as const;
+/** One of {@link CALL_KINDS}. */
 export type CallKind = (typeof CALL_KINDS)[number];
 
 /**
@@ -14,6 +15,7 @@ export type CallKind = (typeof CALL_KINDS)[number];
  * - `dead`: the call was given up, and is kept as a dead letter.
  */
 export const CALL_STATES = ["running", "waiting", "failing", "dead"] as const;
+/** One of {@link CALL_STATES}. */
 export type CallState = (typeof CALL_STATES)[number];
 
 /** Why the last attempt failed. */

@@ -15,6 +15,8 @@ export interface AuditedCall {
   readonly method: Method;
   readonly object: string;
   readonly fn: string;
+  /** The id of the stored call that is shown, cancelled or retried. */
+  readonly storedCall?: string | undefined;
   /** Empty if the caller is anonymous or was not identified. */
   readonly callerId: string;
   /** Absent while a call is being admitted: its span begins after that. */
@@ -89,7 +91,8 @@ export class Audit {
   }
 }
 
-function fieldsOf({ policy, method, object, fn, callerId, traceparent }: AuditedCall): LogFields {
+function fieldsOf(call: AuditedCall): LogFields {
+  const { policy, method, object, fn, storedCall, callerId, traceparent } = call;
   return {
     namespace: policy.namespace,
     class: policy.cls,
@@ -97,6 +100,7 @@ function fieldsOf({ policy, method, object, fn, callerId, traceparent }: Audited
     object: cutText(object, NAME_LENGTH_MAX),
     function: cutText(fn, NAME_LENGTH_MAX),
     caller: cutText(callerId, NAME_LENGTH_MAX),
+    ...(storedCall === undefined ? {} : { call: cutText(storedCall, NAME_LENGTH_MAX) }),
     ...traceFields(traceparent),
   };
 }

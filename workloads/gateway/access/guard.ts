@@ -14,7 +14,7 @@ import type { AuditedCall } from "./audit.ts";
 import { Audit } from "./audit.ts";
 import type { Authenticated, Identity, Presented } from "./authenticate.ts";
 import { authenticate, isFromPackage } from "./authenticate.ts";
-import { isInvocation, METHOD_RULES } from "./operations.ts";
+import { isInspection, isInvocation, METHOD_RULES } from "./operations.ts";
 import type { Pass } from "./pass.ts";
 import type { ClassPolicy, ClassRules } from "./policy.ts";
 import { RateLimits } from "./rate-limits.ts";
@@ -26,6 +26,8 @@ export interface Intent {
   readonly object: string;
   /** As the request names it; empty for raw state and for the default function. */
   readonly fn: string;
+  /** The id of a stored call, for the audit log. */
+  readonly storedCall?: string | undefined;
   /** A running watch is checked again: it takes no token, and only a refusal is audited. */
   readonly isRecheck?: boolean;
 }
@@ -73,10 +75,10 @@ export class Guard {
       return this.#overLimit({ ...intent, policy, callerId: "" }) ?? OPEN;
     }
     const decide = (who: Authenticated): Admission => {
-      const { method, object } = intent;
+      const { method, object, storedCall } = intent;
       const fn = intent.fn === "" && isInvocation(method) ? policy.defaultFunction : intent.fn;
       const callerId = who.kind === "refused" ? "" : (who.principal?.id ?? "");
-      const call = { policy, method, object, fn, callerId };
+      const call = { policy, method, object, fn, storedCall, callerId };
       if (who.kind === "refused") return this.#refuse(call, who.reason, who.message);
       if (who.kind !== "inside") return this.#admitOutside(rules, call, who, isRecheck);
       if (rules.auditAll && !isRecheck) this.audit.allowed(call, presented.caller?.cls);
@@ -124,6 +126,7 @@ export class Guard {
     if (limited !== undefined) return limited;
     if ((rules.auditAll || rule === "write") && !isRecheck) this.audit.allowed(call, undefined);
     const maySeeState = method !== Method.MERGE || rules.read(facts) === undefined;
+    const maySeeCallValues = isInspection(method) ? mayReadAndWrite(rules, facts) : undefined;
     const { expiresAtMs = Infinity } = who;
     const isClass = who.kind === "class";
     return {
@@ -131,7 +134,7 @@ export class Guard {
       policy,
       // Raw state runs no function, so its frames need not carry the claims.
       header: rule === "call" ? who.header : ANONYMOUS,
-      outside: { callerId, isClass, rule, object, fn, maySeeState, expiresAtMs },
+      outside: { callerId, isClass, rule, object, fn, maySeeState, maySeeCallValues, expiresAtMs },
     };
   }
 
@@ -152,6 +155,14 @@ export class Guard {
     this.#options.onRefusal?.(call.policy, reason);
     return refused;
   }
+}
+
+/** A listing of a class has calls of many objects, so the rules are evaluated for each. */
+function mayReadAndWrite(rules: ClassRules, facts: Parameters<ClassRules["read"]>[0]) {
+  return (id: string): boolean => {
+    const ofObject = { ...facts, object: { ...facts.object, id } };
+    return rules.write(ofObject) === undefined && rules.read(ofObject) === undefined;
+  };
 }
 
 function refusal(reason: Reason, message: string): Extract<Admission, { kind: "refused" }> {

@@ -58,6 +58,9 @@ function restRequests(): readonly (readonly [string, string])[] {
   for (const base of bases) visit(base, 6);
   for (const base of bases) visit(`${base}/objects/x/files`, 2);
   for (const base of bases) visit(`${base}/objects/x/changes`, 1);
+  for (const owner of bases.flatMap((base) => [base, `${base}/objects/x`])) {
+    for (const rest of ["", "/x/cancel", "/x/retry"]) visit(`${owner}/calls${rest}`, 2);
+  }
   for (const path of ["/health", "/healthz", "/readyz"]) visit(path, 0);
   return [...found.values()];
 }
@@ -89,8 +92,8 @@ function serve(method: string, path: string, isRefusing: boolean): readonly stri
 describe("REST", () => {
   const requests = restRequests();
 
-  it("the search finds the 21 routes under both bases, and the three of health", () => {
-    expect(requests).toHaveLength(2 * 21 + 3);
+  it("the search finds the 29 routes under both bases, and the three of health", () => {
+    expect(requests).toHaveLength(2 * 29 + 3);
   });
 
   it.each(requests)("%s %s", (method, path) => {

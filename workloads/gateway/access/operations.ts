@@ -66,6 +66,10 @@ const REST_OPERATIONS: Readonly<
   "invoke-class": { post: Method.INVOKE_FN, put: Method.INVOKE_FN },
   "invoke-object": { post: Method.INVOKE_OBJ, put: Method.INVOKE_OBJ },
   result: { get: Method.GET_INVOCATION },
+  calls: { get: Method.LIST_CALLS },
+  call: { get: Method.GET_CALL },
+  "cancel-call": { post: Method.CANCEL_CALL },
+  "retry-call": { post: Method.RETRY_CALL },
   changes: { get: Method.GET },
   watch: { post: Method.INVOKE_OBJ },
 };
@@ -100,6 +104,18 @@ export const GRPC_OPERATIONS: ReadonlyMap<string, Operation> = new Map<string, O
 /** Whether the method runs a function. */
 export function isInvocation(method: Method): boolean {
   return method === Method.INVOKE_FN || method === Method.INVOKE_OBJ;
+}
+
+const INSPECTIONS: ReadonlySet<Method> = new Set([
+  Method.LIST_CALLS,
+  Method.GET_CALL,
+  Method.CANCEL_CALL,
+  Method.RETRY_CALL,
+]);
+
+/** Whether the method belongs to oaas.StoredCalls. */
+export function isInspection(method: Method): boolean {
+  return INSPECTIONS.has(method);
 }
 
 /** Whether the method answers with a stream of messages. */

@@ -14,11 +14,13 @@ import { GrpcCode, responseStatus } from "#workloads/core/net/rest/index.ts";
 import type { CallSink, ReplyAbout } from "../calls/call.ts";
 import { outcomeOfFault } from "../outcome.ts";
 import type { Audit, AuditedCall } from "./audit.ts";
-import { isInvocation } from "./operations.ts";
+import { shownCall, shownCallPage } from "./call-values.ts";
+import { isInspection, isInvocation } from "./operations.ts";
+import type { OutsideCall } from "./pass.ts";
 
 /** The call whose answers are filtered. */
-export interface AnsweredCall extends AuditedCall {
-  readonly maySeeState: boolean;
+export interface AnsweredCall
+  extends AuditedCall, Pick<OutsideCall, "maySeeState" | "maySeeCallValues"> {
   /** The invocation id that the caller knows, and the one that the partition stores. */
   readonly ids: { readonly known: string; readonly stored: string } | undefined;
 }
@@ -39,6 +41,8 @@ const OWN_STATUSES: ReadonlySet<number | undefined> = new Set([
 export function shownMessage(fault: CallFault, call: AuditedCall, audit: Audit): string {
   const { reason, message } = fault;
   if (SHOWN_REASONS.has(reason) || outcomeOfFault(fault) !== "system_error") return message;
+  // This text names only the class and what it lacks.
+  if (reason === "UNSUPPORTED" && isInspection(call.method)) return message;
   audit.hidden(call, reason, message);
   return HIDDEN;
 }
@@ -75,6 +79,8 @@ export class OutsideSink implements CallSink {
     const { method, maySeeState } = this.#call;
     if (isInvocation(method)) return this.#functionAnswer(response);
     if (method === Method.GET_INVOCATION) return this.#status(response);
+    if (method === Method.LIST_CALLS) return shownCallPage(response, this.#call);
+    if (method === Method.GET_CALL) return shownCall(response, this.#call);
     return maySeeState ? response : NOTHING;
   }
 

@@ -41,10 +41,20 @@ export function startOutside(
     sink.fail(AMBIGUOUS);
     return () => undefined;
   }
-  const { object, fn, callerId, maySeeState, expiresAtMs } = outside;
+  const { object, fn, callerId, maySeeState, maySeeCallValues, expiresAtMs } = outside;
   const ids = known === undefined ? undefined : { known, stored: inner.invocation ?? known };
   const traceparent = call.headers?.trace?.["traceparent"];
-  const answered = { policy, method, object, fn, callerId, maySeeState, ids, traceparent };
+  const answered = {
+    policy,
+    method,
+    object,
+    fn,
+    callerId,
+    maySeeState,
+    maySeeCallValues,
+    ids,
+    traceparent,
+  };
   const filtered = new OutsideSink(sink, answered, audit);
   const leftMs = isStreaming(method) ? expiresAtMs - Date.now() : Infinity;
   if (leftMs > TIMEOUT_MS_MAX) return start(inner, filtered);

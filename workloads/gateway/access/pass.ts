@@ -20,6 +20,8 @@ export interface OutsideCall {
   readonly fn: string;
   /** False if the answer must not contain the object's state. */
   readonly maySeeState: boolean;
+  /** Set for stored calls: whether those of this object keep their values and error messages. */
+  readonly maySeeCallValues?: ((object: string) => boolean) | undefined;
   /** When the caller's token expires, in the time of `Date.now()`; Infinity for other callers. */
   readonly expiresAtMs: number;
 }

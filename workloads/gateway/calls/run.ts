@@ -50,6 +50,8 @@ const READS: ReadonlySet<number> = new Set([
   Method.STATS,
   Method.CAPABILITIES,
   Method.GET_INVOCATION,
+  Method.LIST_CALLS,
+  Method.GET_CALL,
   Method.SIGN_UPLOAD,
   Method.SIGN_DOWNLOAD,
 ]);

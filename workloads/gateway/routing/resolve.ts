@@ -8,6 +8,7 @@ import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 
+import { isInspection } from "../access/operations.ts";
 import type { Pass } from "../access/pass.ts";
 import { mayReach, RULES_CHANGED } from "../access/pass.ts";
 import type { ClassRoute, FunctionTarget, ReplicaLink } from "./class-route.ts";
@@ -89,7 +90,7 @@ export function resolveStandalone(
     return refuse(GrpcCode.notFound, "NO_CLASS", message);
   }
   const invokesClass = subject.method === Method.INVOKE_FN;
-  if (subject.partition === undefined && !invokesClass) {
+  if (subject.partition === undefined && !invokesClass && !isInspection(subject.method)) {
     const message = "a standalone odgm needs the partition in the request";
     return refuse(GrpcCode.invalidArgument, "PARTITION_REQUIRED", message);
   }
@@ -199,6 +200,7 @@ function resolveOwner(
     const message = `class "${route.name}" has partitions 0 to ${route.partitionCount - 1}`;
     return refuse(GrpcCode.notFound, "NO_PARTITION", message);
   }
+  if (isInspection(subject.method)) return resolveInspection(route, subject, hash);
   const { invocation } = subject;
   if (invocation === undefined && subject.method === Method.INVOKE_FN) {
     return destination(route, given ?? 0, given, fn);
@@ -221,6 +223,18 @@ function resolveOwner(
     return refuse(GrpcCode.invalidArgument, "INVALID_OBJECT_ID", object.message);
   }
   return resolvePlace(route, subject, hash, { given, place: object.id, fn });
+}
+
+/** Any member answers for the stored calls of all partitions. That of the object is asked first. */
+function resolveInspection(route: ClassRoute, subject: CallSubject, hash: Hasher): Destination {
+  if (route.shardType === "" && route.links.every((link) => link === "")) {
+    const message = `class "${route.name}" has no data pods, so it stores no calls`;
+    return refuse(GrpcCode.unimplemented, "UNSUPPORTED", message);
+  }
+  const partition = route.slots?.[slotOf(hash, subject.object)] ?? subject.partition ?? 0;
+  const found = destination(route, partition, partition, undefined);
+  // The member finds the leaders itself, so its answer does not show that it leads this partition.
+  return found.kind === "member" ? { ...found, hasLeader: false } : found;
 }
 
 /** Calls that may be of the class instead of an object. */

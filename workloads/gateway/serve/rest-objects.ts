@@ -52,6 +52,7 @@ import {
 } from "#workloads/core/net/rest/index.ts";
 
 import { base64 } from "./base64.ts";
+import { serveCallList, serveStoredCall } from "./rest-calls.ts";
 import { serveFile } from "./rest-files.ts";
 import { objectIdsAt, withCheckedId } from "./rest-ids.ts";
 import { serveInvoke, serveResult } from "./rest-invocations.ts";
@@ -109,6 +110,14 @@ function serveAdmitted(call: RestCall, route: ApiRoute): void {
       return;
     case "changes":
       serveChanges(call, route);
+      return;
+    case "calls":
+      serveCallList(call, route);
+      return;
+    case "call":
+    case "cancel-call":
+    case "retry-call":
+      serveStoredCall(call, route);
       return;
     case "result":
       serveResult(call, route);

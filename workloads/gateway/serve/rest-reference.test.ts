@@ -31,6 +31,10 @@ const BASES: Readonly<Record<RestRoute["kind"], string>> = {
   "invoke-object": BASE,
   result: BASE,
   changes: BASE,
+  calls: BASE,
+  call: BASE,
+  "cancel-call": BASE,
+  "retry-call": BASE,
   watch: BASE,
 };
 

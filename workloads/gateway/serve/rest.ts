@@ -239,6 +239,7 @@ export class RestCall {
       namespace: route.scope.namespace,
       object: "object" in route ? route.object : "",
       fn: "fn" in route ? route.fn : "",
+      storedCall: "call" in route ? route.call : undefined,
       credential: this.headers?.caller,
       header: (name) => headerOf(this.exchange, name),
     };

@@ -33,11 +33,16 @@ export function restRequests(base: string, id: string): readonly RawRequest[] {
     ["PUT", `${object}/entries/balance`, VALUE],
     ["DELETE", `${object}/entries/balance`],
     ["POST", `${object}/batch-set`, { values: { balance: VALUE } }],
+    ["GET", `${object}/changes`],
     ...[object, ""].flatMap((on) => [
       ["POST", `${on}/invokes/spend`, 1] as const,
       ["POST", `${on}/invokes`, 1] as const,
       ["PUT", `${on}/invokes/spend/async/first`, 1] as const,
       ["GET", `${on}/results/spend/async/first`] as const,
+      ["GET", `${on}/calls`] as const,
+      ["GET", `${on}/calls/first`] as const,
+      ["POST", `${on}/calls/first/cancel`] as const,
+      ["POST", `${on}/calls/first/retry`] as const,
     ]),
   ];
   return routes.map(([method, path, body]) => ({

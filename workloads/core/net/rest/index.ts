@@ -1,5 +1,6 @@
 // Public face of the pure half of the REST gateway.
 export { GrpcCode } from "#api/workload/reasons.ts";
+export { parseCallQuery } from "./call-query.ts";
 export { conditionOf, refusedBy } from "./condition.ts";
 export { corsClassOf, corsHeaders, isPreflight, preflightHeaders, widenCors } from "./cors.ts";
 export type { CorsPolicy } from "./cors.ts";

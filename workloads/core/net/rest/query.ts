@@ -74,15 +74,21 @@ export function parseListQuery(query: string, of: ObjectIds | "entries"): Parsed
     );
   }
   const prefix = checked?.id ?? text;
-  const limitText = parsed.value.get("limit") ?? String(LIST_LIMIT_DEFAULT);
-  if (!/^\d{1,10}$/.test(limitText)) return fault("INVALID_LIMIT", `"${limitText}" is no limit`);
-  const limit = Number(limitText) === 0 ? LIST_LIMIT_DEFAULT : Number(limitText);
+  const limit = parseLimit(parsed.value);
+  if (limit.kind === "fault") return limit;
   const cursorText = parsed.value.get("cursor");
-  const value = { prefix, limit: Math.min(limit, LIST_LIMIT_MAX) };
+  const value = { prefix, limit: limit.value };
   if (cursorText === undefined || cursorText === "") return { kind: "ok", value };
   const cursor = decodeCursor(cursorText);
   if (cursor === undefined) return fault("INVALID_CURSOR", "the cursor is not base64url");
   return { kind: "ok", value: { ...value, cursor } };
+}
+
+/** The parameter `limit` of any listing: 1 to {@link LIST_LIMIT_MAX}. */
+export function parseLimit(values: ReadonlyMap<string, string>): Parsed<number> {
+  const text = values.get("limit") ?? "0";
+  if (!/^\d{1,10}$/.test(text)) return fault("INVALID_LIMIT", `"${text}" is no limit`);
+  return { kind: "ok", value: Math.min(Number(text) || LIST_LIMIT_DEFAULT, LIST_LIMIT_MAX) };
 }
 
 /** The bounds and direction of a listing of entries, named as in oprc.ListValuesRequest. */

@@ -59,6 +59,11 @@ describe("matchRoute", () => {
       "/api/namespaces/objects/class/class/invokes/f",
       { kind: "invoke-class", scope: { cls: "class", namespace: "objects" } },
     ],
+    ["GET", "/api/class/c/calls", { kind: "calls", object: "" }],
+    ["GET", "/api/class/c/2/objects/calls/calls", { kind: "calls", object: "calls" }],
+    ["GET", "/api/class/c/calls/retry", { kind: "call", object: "", call: "retry" }],
+    ["POST", "/api/class/c/calls/i/retry", { kind: "retry-call", call: "i" }],
+    ["POST", "/api/class/c/objects/a/calls/i/cancel", { kind: "cancel-call", object: "a" }],
     ["GET", "/healthz", { kind: "health" }],
     ["GET", "/readyz", { kind: "ready" }],
   ])("%s %s", (method, path, want) => {
@@ -94,6 +99,7 @@ describe("matchRoute", () => {
     ["PUT", "/api/class/c/1/results/f/async/i", 405, "METHOD_NOT_ALLOWED", "GET, HEAD"],
     ["POST", "/api/class/c/1/objects/a", 405, "METHOD_NOT_ALLOWED", "GET, HEAD, PUT, DELETE"],
     ["PATCH", "/api/class/c/1/objects", 405, "METHOD_NOT_ALLOWED", "GET, HEAD"],
+    ["GET", "/api/class/c/calls/i/cancel", 405, "METHOD_NOT_ALLOWED", "POST"],
     ["POST", "/health", 405, "METHOD_NOT_ALLOWED", "GET, HEAD"],
   ])("%s %s is a wrong verb", (method, path, status, code, allow) => {
     expect(fault(method, path)).toEqual({ status, code, allow });
@@ -111,6 +117,10 @@ describe("matchRoute", () => {
     ["/api/class/c/1/objects/a/invokes/f/g", 404, "NOT_FOUND"],
     ["/api/class/c/1/invokes/f/async/", 404, "NOT_FOUND"],
     ["/api/class/c/1/results/f", 404, "NOT_FOUND"],
+    ["/api/class/c/objects//calls", 400, "INVALID_OBJECT_ID"],
+    ["/api/class/c/calls/", 404, "NOT_FOUND"],
+    ["/api/class/c/calls/i/stop", 404, "NOT_FOUND"],
+    ["/api/class/c/calls/i/retry/now", 404, "NOT_FOUND"],
     ["/", 404, "NOT_FOUND"],
   ])("GET %s is a fault", (path, status, code) => {
     expect(fault("GET", path)).toEqual({ status, code });

@@ -16,6 +16,8 @@
 //   /api/class/{cls}[/{pid}]/objects/{oid}/entries/{key}       GET PUT DELETE
 //   /api/class/{cls}[/{pid}]/objects/{oid}/batch-set           POST
 //   /api/class/{cls}[/{pid}]/objects/{oid}/files/{key}         GET POST
+//   /api/class/{cls}[/{pid}][/objects/{oid}]/calls[/{id}]      GET
+//   .../calls/{id}/cancel, .../calls/{id}/retry                POST
 //   /api/namespaces/{ns}/class/...                             the same, of that namespace
 //   /health /healthz /readyz                                   GET
 import { isNamespace } from "#api/workload/class-address.ts";
@@ -68,6 +70,20 @@ export type RestRoute = { readonly template: string; readonly verb: RestVerb } &
       readonly scope: RestScope;
       readonly object: string;
       readonly fn: string;
+    }
+  | {
+      readonly kind: "calls";
+      readonly scope: RestScope;
+      /** Empty: the calls of the class and of all its objects. */
+      readonly object: string;
+    }
+  | {
+      readonly kind: "call" | "cancel-call" | "retry-call";
+      readonly scope: RestScope;
+      /** Empty: a call without an object. */
+      readonly object: string;
+      /** The id that a listing gives. */
+      readonly call: string;
     }
   | { readonly kind: "object"; readonly scope: RestScope; readonly object: string }
   | { readonly kind: "changes"; readonly scope: RestScope; readonly object: string }
@@ -171,6 +187,7 @@ function matchClassPath({ method, scope, base, rest }: ClassPath): RouteMatch {
   if (head === "invokes" || head === "results") {
     return matchCall({ method, scope, base, rest }, "");
   }
+  if (head === "calls") return matchStoredCalls({ method, scope, base, rest }, "");
   if (head !== "objects") return unknownPath();
   if (rest.length === 1) {
     const template = `${base}/objects`;
@@ -198,10 +215,25 @@ function matchCall({ method, scope, base, rest }: ClassPath, object: string): Ro
   return route({ ...named, kind: "invoke-object", object });
 }
 
+/** `rest` begins with "calls". */
+function matchStoredCalls({ method, scope, base, rest }: ClassPath, object: string): RouteMatch {
+  const [, call, action] = rest;
+  const isAction = action === "cancel" || action === "retry";
+  if (call === "" || rest.length > (isAction ? 3 : 2)) return unknownPath();
+  const suffix = isAction ? `/{id}/${action}` : "/{id}";
+  const template = `${base}/calls${call === undefined ? "" : suffix}`;
+  const checked = verbOf(method, isAction ? "post" : "read");
+  if ("fault" in checked) return { kind: "fault", template, fault: checked.fault };
+  const at = { template, verb: checked.verb, scope, object };
+  if (call === undefined) return route({ ...at, kind: "calls" });
+  return route({ ...at, kind: isAction ? `${action}-call` : "call", call });
+}
+
 function matchObjectPath({ method, scope, base, rest }: ClassPath): RouteMatch {
   const [object, part, name] = rest;
-  if (object !== undefined && (part === "invokes" || part === "results")) {
-    const matched = matchCall({ method, scope, base, rest: rest.slice(1) }, object);
+  if (object !== undefined && (part === "invokes" || part === "results" || part === "calls")) {
+    const match = part === "calls" ? matchStoredCalls : matchCall;
+    const matched = match({ method, scope, base, rest: rest.slice(1) }, object);
     return object === "" && matched.kind === "route" ? emptyId(matched.route.template) : matched;
   }
   const shape = objectShape(rest);
@@ -251,7 +283,7 @@ function objectShape(rest: readonly string[]): ObjectShape | undefined {
 }
 
 /** What follows the class and its partition. */
-const HEADS: ReadonlySet<string> = new Set(["objects", "invokes", "results"]);
+const HEADS: ReadonlySet<string> = new Set(["objects", "invokes", "results", "calls"]);
 
 /** Matches a method and a path (without its query). */
 export function matchRoute(method: string, path: string): RouteMatch {

@@ -1,0 +1,47 @@
+// The query of a listing of stored calls.
+import { cutText } from "#api/base/index.ts";
+import { CALL_KINDS, CALL_STATES } from "#api/workload/call-inspection.ts";
+
+import { restFault } from "./fault.ts";
+import type { Parsed } from "./query.ts";
+import { parseLimit, parseQuery } from "./query.ts";
+
+/** Named as in oaas.ListCallsRequest. An empty filter admits all calls. */
+export interface CallQuery {
+  readonly states: string[];
+  readonly kinds: string[];
+  readonly fnId: string;
+  readonly limit: number;
+  /** The data pods check it. */
+  readonly cursor: string;
+}
+
+/** `state`, `kind`, `function`, `limit` and `cursor`. */
+export function parseCallQuery(query: string): Parsed<CallQuery> {
+  const parsed = parseQuery(query);
+  if (parsed.kind === "fault") return parsed;
+  const values = parsed.value;
+  const states = parseChoices(values, "state", CALL_STATES);
+  if (states.kind === "fault") return states;
+  const kinds = parseChoices(values, "kind", CALL_KINDS);
+  if (kinds.kind === "fault") return kinds;
+  const limit = parseLimit(values);
+  if (limit.kind === "fault") return limit;
+  const [fnId = "", cursor = ""] = [values.get("function"), values.get("cursor")];
+  const value = { states: states.value, kinds: kinds.value, fnId, limit: limit.value, cursor };
+  return { kind: "ok", value };
+}
+
+function parseChoices(
+  values: ReadonlyMap<string, string>,
+  name: string,
+  choices: readonly string[],
+): Parsed<string[]> {
+  const text = values.get(name) ?? "";
+  const chosen = text === "" ? [] : [...new Set(text.split(","))];
+  const unknown = chosen.find((one) => !choices.includes(one));
+  if (unknown === undefined) return { kind: "ok", value: chosen };
+  const problem = `the parameter "${name}" has "${cutText(unknown, 100)}"`;
+  const message = `${problem}: choose from ${choices.join(", ")}`;
+  return { kind: "fault", fault: restFault(400, "INVALID_REQUEST", message) };
+}

@@ -1,0 +1,31 @@
+// Removes arguments, step results and error messages from inspected calls. They hold other callers'
+// input and stack traces, which the right to read an object's state does not cover.
+import { fromBinary, toBinary } from "@bufbuild/protobuf";
+
+import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
+import { ListCallsResponseSchema, StoredCallSchema } from "#api/gen/oaas-calls_pb.ts";
+
+import type { OutsideCall } from "./pass.ts";
+
+type Viewer = Pick<OutsideCall, "maySeeCallValues">;
+
+/** An oaas.ListCallsResponse as this caller may see it. Throws if the bytes are none. */
+export function shownCallPage(response: Uint8Array, viewer: Viewer): Uint8Array {
+  const page = fromBinary(ListCallsResponseSchema, response);
+  for (const call of page.calls) hideValues(call, viewer);
+  return toBinary(ListCallsResponseSchema, page);
+}
+
+/** An oaas.StoredCall as this caller may see it. Throws if the bytes are none. */
+export function shownCall(response: Uint8Array, viewer: Viewer): Uint8Array {
+  const call = fromBinary(StoredCallSchema, response);
+  hideValues(call, viewer);
+  return toBinary(StoredCallSchema, call);
+}
+
+function hideValues(call: StoredCall, { maySeeCallValues }: Viewer): void {
+  if (maySeeCallValues?.(call.objectId) === true) return;
+  delete call.argument;
+  for (const step of call.steps) delete step.result;
+  if (call.lastError !== undefined) call.lastError.message = "";
+}

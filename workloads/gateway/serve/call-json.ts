@@ -1,0 +1,75 @@
+// Decodes the answers of oaas.StoredCalls into the JSON of the REST routes.
+import { fromBinary } from "@bufbuild/protobuf";
+
+import type { StoredCall, StoredCallError, StoredCallValue } from "#api/gen/oaas-calls_pb.ts";
+import { ListCallsResponseSchema, StoredCallSchema } from "#api/gen/oaas-calls_pb.ts";
+import type {
+  CallDetail,
+  CallError,
+  CallKind,
+  CallPage,
+  CallState,
+  CallSummary,
+  CallValue,
+} from "#api/workload/call-inspection.ts";
+
+/** The last time that RFC 3339 can express. An alarm may be set for a later one. */
+const TIME_MS_MAX = Date.parse("9999-12-31T23:59:59.999Z");
+
+/** Throws if the bytes are no oaas.ListCallsResponse. */
+export function decodeCallPage(response: Uint8Array): CallPage {
+  const { calls, nextCursor } = fromBinary(ListCallsResponseSchema, response);
+  return { calls: calls.map(summaryOf), ...(nextCursor === "" ? {} : { next_cursor: nextCursor }) };
+}
+
+/** Throws if the bytes are no oaas.StoredCall. */
+export function decodeCallDetail(response: Uint8Array): CallDetail {
+  const call = fromBinary(StoredCallSchema, response);
+  return {
+    ...summaryOf(call),
+    ...(call.argument === undefined ? {} : { argument: valueOf(call.argument) }),
+    steps: call.steps.map(({ name, result }) =>
+      result === undefined ? { name } : { name, result: valueOf(result) },
+    ),
+  };
+}
+
+function summaryOf(call: StoredCall): CallSummary {
+  const { objectId, targetClsId, targetObjectId, name, acceptedAtMs, dueAtMs, lastError } = call;
+  const target = {
+    class: targetClsId,
+    ...(targetObjectId === "" ? {} : { object: targetObjectId }),
+  };
+  return {
+    id: call.id,
+    kind: call.kind as CallKind,
+    state: call.state as CallState,
+    partition: call.partition,
+    ...(objectId === "" ? {} : { object: objectId }),
+    function: call.fnId,
+    ...(targetClsId === "" ? {} : { target }),
+    ...(name === "" ? {} : { name }),
+    attempts: call.attempts,
+    ...(acceptedAtMs === 0n ? {} : { accepted_at: timeOf(acceptedAtMs) }),
+    ...(dueAtMs === 0n ? {} : { due_at: timeOf(dueAtMs) }),
+    ...(lastError === undefined ? {} : { last_error: errorOf(lastError) }),
+  };
+}
+
+function errorOf({ code, message, atMs }: StoredCallError): CallError {
+  return {
+    code,
+    ...(message === "" ? {} : { message }),
+    ...(atMs === 0n ? {} : { at: timeOf(atMs) }),
+  };
+}
+
+function valueOf({ start, bytes }: StoredCallValue): CallValue {
+  const truncated = start.length < bytes;
+  // In streaming mode, the decoder drops a character that the cut has split.
+  return { text: new TextDecoder().decode(start, { stream: truncated }), bytes, truncated };
+}
+
+function timeOf(atMs: bigint): string {
+  return new Date(Math.min(Number(atMs), TIME_MS_MAX)).toISOString();
+}

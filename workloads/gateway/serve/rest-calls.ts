@@ -1,0 +1,69 @@
+// Stored calls over REST: list, show, cancel and retry. One member answers for all partitions, and
+// checks that a call belongs to the object that the path names and the rule has seen.
+import { CallRequestSchema, ListCallsRequestSchema } from "#api/gen/oaas-calls_pb.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { NO_CALL_HEADERS } from "#workloads/core/grid/demand/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, parseCallQuery, restFromCall } from "#workloads/core/net/rest/index.ts";
+
+import { decodeCallDetail, decodeCallPage } from "./call-json.ts";
+import type { ApiRoute, RestCall, RestWhat } from "./rest.ts";
+import { encoded } from "./rest.ts";
+
+type Listing = Extract<ApiRoute, { readonly kind: "calls" }>;
+type OneCall = Extract<ApiRoute, { readonly call: string }>;
+
+const UNCACHED = { "cache-control": "no-store" };
+/** How a member of any release refuses a method that it does not know. */
+const UNKNOWN_METHOD = /\bmethod \d+ is not served/;
+const OLD_MEMBER: CallFault = {
+  code: GrpcCode.unavailable,
+  reason: "SHARD_NOT_READY",
+  message: "the calls of the class cannot be inspected until its data pods are upgraded",
+};
+
+/** Lists the calls of a class or an object. */
+export function serveCallList(call: RestCall, route: Listing): void {
+  const query = parseCallQuery(call.exchange.query);
+  if (query.kind === "fault") {
+    call.fault(query.fault);
+    return;
+  }
+  const request = encoded(ListCallsRequestSchema, { ...ownerOf(route), ...query.value });
+  ask(call, { method: Method.LIST_CALLS, route, request, read: decodeCallPage });
+}
+
+/** Shows, cancels or retries one call. */
+export function serveStoredCall(call: RestCall, route: OneCall): void {
+  const request = encoded(CallRequestSchema, { ...ownerOf(route), callId: route.call });
+  if (route.kind === "call") {
+    ask(call, { method: Method.GET_CALL, route, request, read: decodeCallDetail });
+    return;
+  }
+  const method = route.kind === "cancel-call" ? Method.CANCEL_CALL : Method.RETRY_CALL;
+  ask(call, { method, route, request, read: () => undefined });
+}
+
+function ownerOf({ scope, object }: Listing | OneCall) {
+  return { clsId: scope.cls, partitionId: scope.partition ?? 0, objectId: object };
+}
+
+/** Answers with the JSON of what `read` returns, or 204 if that is undefined. */
+function ask(call: RestCall, what: RestWhat<object | undefined>): void {
+  // Members do not remember these requests, so a key must not make the gateway repeat one.
+  const headers = { ...(call.headers ?? NO_CALL_HEADERS), idempotencyKey: undefined };
+  const failed = (fault: CallFault): boolean => {
+    call.fault(restFromCall(explained(fault)));
+    return true;
+  };
+  call.call({ ...what, headers, failed }, ([answer]) => {
+    if (answer === undefined) call.respond(204);
+    else call.json(JSON.stringify(answer), UNCACHED);
+  });
+}
+
+function explained(fault: CallFault): CallFault {
+  if (fault.reason === "UNSUPPORTED" && UNKNOWN_METHOD.test(fault.message)) return OLD_MEMBER;
+  if (fault.reason !== "OUTCOME_UNKNOWN") return fault;
+  return { ...fault, message: "the answer was lost: list the calls to see whether it took effect" };
+}
