@@ -1,11 +1,9 @@
-// The commands that call a gateway: invoke, watch, and object get, set, list and delete.
+// The commands that call a gateway: invoke, watch, calls, and object get, set, list and delete.
 import type { Command } from "commander";
-import { Option } from "commander";
 
-import { packageNameOf } from "../project.ts";
-import { TOKEN_ENV } from "./credential.ts";
-import type { ObjectName } from "./object-name.ts";
-import { parseObjectName, requireObject } from "./object-name.ts";
+import { nameOf, OBJECT, print, reading, withTarget, writing } from "./gateway-command.ts";
+import { addInspectCommands } from "./inspect-commands.ts";
+import { requireObject } from "./object-name.ts";
 import {
   deleteObject,
   getObject,
@@ -14,47 +12,7 @@ import {
   setFields,
   typeChanges,
 } from "./objects.ts";
-import type { GatewayUse, TargetOptions } from "./target.ts";
-import { withGateway } from "./target.ts";
-
-const OBJECT = "CLASS/ID, as in shop.Cart/anna; without the package in the folder of the project";
-
-function withTarget(command: Command): Command {
-  return command
-    .option(
-      "--cluster",
-      "use the cluster of the kubeconfig, also while oaas dev serves this folder",
-    )
-    .option("--context <name>", "context of the kubeconfig")
-    .option("-n, --namespace <name>", "namespace of the class; default: that of the context")
-    .option("--gateway <url>", "address of the gateway, http or https; replaces the options above")
-    .option("--token-file <path>", `file with a token or an API key; default: $${TOKEN_ENV}`)
-    .addOption(
-      new Option(
-        "--service-account <name>",
-        'in a cluster, call as this account of the class\'s namespace; default: "default"',
-      ).conflicts(["tokenFile", "gateway"]),
-    )
-    .addOption(
-      new Option("--as <caller>", "in oaas dev, call as ISSUER:SUBJECT or anonymous").conflicts([
-        "tokenFile",
-        "serviceAccount",
-      ]),
-    )
-    .option(
-      "--claim <name=value>",
-      `a claim of the caller of --as, as text or JSON ('groups=["admins"]'); can be repeated`,
-      (claim: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), claim],
-    );
-}
-
-async function nameOf(text: string): Promise<ObjectName> {
-  return parseObjectName(text, await packageNameOf(process.cwd()));
-}
-
-function print(text: string): void {
-  process.stdout.write(text.endsWith("\n") ? text : `${text}\n`);
-}
+import type { TargetOptions } from "./target.ts";
 
 function warn(line: string): void {
   process.stderr.write(`warning: ${line}\n`);
@@ -63,14 +21,6 @@ function warn(line: string): void {
 function tellWaiting(key: string): void {
   const rest = `it continues if you stop this command, and --key ${key} waits for it again`;
   process.stderr.write(`waiting: the call is stored and has not ended yet; ${rest}\n`);
-}
-
-function reading(options: TargetOptions, run: GatewayUse["run"]): Promise<void> {
-  return withGateway(process.cwd(), options, { isWrite: false, run });
-}
-
-function writing(options: TargetOptions, run: GatewayUse["run"]): Promise<void> {
-  return withGateway(process.cwd(), options, { isWrite: true, run });
 }
 
 /** Adds the commands to the program. */
@@ -109,6 +59,9 @@ export function addCallCommands(program: Command): void {
     },
   );
   addObjectCommands(program.command("object").description("reads, writes and deletes objects"));
+  addInspectCommands(
+    program.command("calls").description("lists, cancels and retries stored calls"),
+  );
 }
 
 function addObjectCommands(objects: Command): void {

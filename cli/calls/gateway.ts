@@ -13,6 +13,7 @@ import { IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { STATUS_HEADER } from "#workloads/core/net/rest/headers.ts";
 
 import { command } from "../command.ts";
+import { printableLines } from "../printable.ts";
 import { Problem } from "../problem.ts";
 import { TOKEN_ENV } from "./credential.ts";
 import type { ObjectName } from "./object-name.ts";
@@ -231,7 +232,8 @@ function problemOf(answer: GatewayAnswer): Problem {
 
 /** The problem of a request that the gateway or a method has refused. */
 export function refusalOf(refusal: Refusal): Problem {
-  const { status, code, message } = refusal;
+  const { status, code } = refusal;
+  const message = printableLines(refusal.message);
   if (code === "NO_CLASS") return new NoClass(message, adviceOn(refusal));
   if (code === "TOO_MANY_ROWS") return new TooManyRows(message, adviceOn(refusal));
   return new Problem(message === "" ? `status ${status}` : message, adviceOn(refusal));
@@ -272,6 +274,15 @@ function adviceOn({ status, code, retryAfter = "1", cls = "CLASS" }: Refusal): s
   }
   if (code === "NO_FUNCTION") return "only methods with @method() can be called";
   if (code === "NO_OBJECT") return `list the objects: ${command(`object list ${cls}`)}`;
+  if (code === "NO_CALL") {
+    return `name the object and the id that this prints: ${command(`calls list ${cls}`)}`;
+  }
+  if (code === "CALL_RUNNING") return "try again when the attempt has ended";
+  if (code === "NOT_RETRYABLE") return "make the call again yourself, and cancel the dead letter";
+  if (code === "CALL_CANCELLED") return "to run the method again, call it with a new key";
+  if (code === "NOT_FOUND") return "check the gateway's address, and upgrade it if it is older";
+  if (code === "SHARD_NOT_READY") return "try again, or check: kubectl get odgmcollections -A";
+  if (code === "UNSUPPORTED") return "check the shard type of the class";
   if (status < 400) return "the address redirects; name the final one with --gateway";
   if (status === 422) return "the method refused the call; nothing was changed";
   if (status === TIMED_OUT)

@@ -1,0 +1,64 @@
+import { expect, it } from "@jest/globals";
+
+import type { CallDetail } from "#api/workload/call-inspection.ts";
+
+import { renderCall, renderCalls } from "./call-text.ts";
+
+const at = (seconds: number): string => new Date(seconds * 1000).toISOString();
+const CALL: CallDetail = {
+  id: "one",
+  kind: "durable",
+  state: "failing",
+  partition: 0,
+  object: "anna",
+  function: "pay",
+  attempts: 3,
+  due_at: at(300),
+  last_error: { code: "SYSTEM_ERROR", message: "down\n  at pay" },
+  argument: { text: '{"cents', bytes: 9000, truncated: true },
+  steps: [{ name: "charge", result: { text: "7", bytes: 1, truncated: false } }, { name: "mail" }],
+};
+
+it("lists a call per line, with the code of an error whose message is hidden", () => {
+  const hidden = { ...CALL, id: "second", due_at: at(-90), last_error: { code: "TIMEOUT" } };
+  expect(renderCalls([CALL, hidden], 0).split("\n")).toEqual([
+    "OBJECT  ID      KIND     FUNCTION  STATE    ATTEMPTS  NEXT     LAST ERROR",
+    "anna    one     durable  pay       failing  3         in 5m    down",
+    "anna    second  durable  pay       failing  3         90s ago  TIMEOUT",
+  ]);
+});
+
+it("shows the fields that a call has", () => {
+  expect(renderCall(CALL, 0).split("\n")).toEqual([
+    "Id:         one",
+    "Kind:       durable",
+    "Object:     anna",
+    "Partition:  0",
+    "Function:   pay",
+    'Argument:   {"cents… (9000 bytes in all)',
+    "State:      failing",
+    "Attempts:   3",
+    `Next:       ${at(300)} (in 5m)`,
+    "Steps:      charge  7",
+    "            mail",
+    "Error:      SYSTEM_ERROR: down",
+    "              at pay",
+  ]);
+});
+
+it("lets no stored text control the terminal or begin a line", () => {
+  const text = "\u001b[2J\u009b\rx\nforged";
+  const value = { text, bytes: 1, truncated: false };
+  const call: CallDetail = {
+    ...CALL,
+    object: text,
+    function: text,
+    name: text,
+    target: { class: text, object: text },
+    last_error: { code: text, message: text },
+    argument: value,
+    steps: [{ name: text, result: value }],
+  };
+  const lines = `${renderCalls([call], 0)}\n${renderCall(call, 0)}`.split("\n");
+  expect(lines.filter((line) => /\p{Cc}|^forged/u.test(line))).toEqual([]);
+});

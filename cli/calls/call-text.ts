@@ -1,0 +1,95 @@
+// Stored calls as text for a terminal. Every stored string passes through `printable`.
+import type {
+  CallDetail,
+  CallError,
+  CallSummary,
+  CallValue,
+} from "#api/workload/call-inspection.ts";
+
+import { printable, printableLines } from "../printable.ts";
+
+const HEADINGS = ["OBJECT", "ID", "KIND", "FUNCTION", "STATE", "ATTEMPTS", "NEXT", "LAST ERROR"];
+/** Characters of an error in a table. */
+const ERROR_LENGTH_MAX = 60;
+const LABEL_WIDTH = 12;
+const ABSENT = "-";
+const UNITS = [
+  ["d", 86_400],
+  ["h", 3600],
+  ["m", 60],
+] as const;
+
+/** A table with one line per call. */
+export function renderCalls(calls: readonly CallSummary[], nowMs: number): string {
+  const rows = calls.map((call) => [
+    call.object ?? ABSENT,
+    call.id,
+    call.kind,
+    call.function,
+    call.state,
+    String(call.attempts),
+    call.due_at === undefined ? ABSENT : relativeTime(call.due_at, nowMs),
+    call.last_error === undefined ? ABSENT : shortError(call.last_error),
+  ]);
+  return renderTable([HEADINGS, ...rows]);
+}
+
+/** One call, a field per line. Further lines of a value are indented. */
+export function renderCall(call: CallDetail, nowMs: number): string {
+  const { target, last_error: error } = call;
+  const time = (at: string | undefined): string | undefined =>
+    at && `${at} (${relativeTime(at, nowMs)})`;
+  const steps = call.steps.map(({ name, result }) => [name, result ? valueText(result) : ""]);
+  const fields = {
+    Id: call.id,
+    Kind: call.kind,
+    Name: call.name,
+    Object: call.object,
+    Partition: String(call.partition),
+    Target: target && target.class + (target.object === undefined ? "" : `/${target.object}`),
+    Function: call.function,
+    Argument: call.argument && valueText(call.argument),
+    State: call.state,
+    Attempts: String(call.attempts),
+    Accepted: time(call.accepted_at),
+    Next: time(call.due_at),
+    Steps: renderTable(steps),
+    Failed: time(error?.at),
+    Error: error && `${error.code}: ${error.message ?? "(the message needs allow.write)"}`,
+  };
+  const indent = `\n${" ".repeat(LABEL_WIDTH)}`;
+  return Object.entries(fields)
+    .flatMap(([label, value = ""]) => {
+      const text = printableLines(value).replaceAll("\n", indent);
+      return text === "" ? [] : [`${label}:`.padEnd(LABEL_WIDTH) + text];
+    })
+    .join("\n");
+}
+
+function renderTable(rows: readonly (readonly string[])[]): string {
+  const cells = rows.map((row) => row.map(printable));
+  const widths = (cells[0] ?? []).map((_, column) =>
+    cells.reduce((width, row) => Math.max(width, row[column]?.length ?? 0), 0),
+  );
+  const padded = cells.map((row) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)));
+  return padded.map((row) => row.join("  ").trimEnd()).join("\n");
+}
+
+function shortError({ code, message = "" }: CallError): string {
+  const line = [...(message.split("\n", 1)[0] || code)];
+  return line.slice(0, ERROR_LENGTH_MAX).join("") + (line.length > ERROR_LENGTH_MAX ? "…" : "");
+}
+
+function valueText({ text, bytes, truncated }: CallValue): string {
+  return truncated ? `${text}… (${bytes} bytes in all)` : text;
+}
+
+/** Such as "in 90s" or "3h ago". A unit is used from two of it on. */
+function relativeTime(at: string, nowMs: number): string {
+  const aheadMs = Date.parse(at) - nowMs;
+  const seconds = Math.round(Math.abs(aheadMs) / 1000);
+  if (seconds === 0) return "now";
+  const [unit, size] = UNITS.find((one) => seconds >= 2 * one[1]) ?? ["s", 1];
+  const span = `${Math.round(seconds / size)}${unit}`;
+  return aheadMs > 0 ? `in ${span}` : `${span} ago`;
+}

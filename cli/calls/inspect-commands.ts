@@ -1,0 +1,97 @@
+// The commands `calls list`, `show`, `cancel` and `retry`.
+import type { Command } from "commander";
+import { InvalidArgumentError, Option } from "commander";
+
+import { CALL_KINDS, CALL_STATES } from "#api/workload/call-inspection.ts";
+
+import { printable } from "../printable.ts";
+import { renderCall, renderCalls } from "./call-text.ts";
+import { nameOf, OBJECT, print, reading, withTarget, writing } from "./gateway-command.ts";
+import type { CallFilter } from "./stored-calls.ts";
+import { changeCall, getCall, listCalls } from "./stored-calls.ts";
+import type { TargetOptions } from "./target.ts";
+
+type ReadOptions = TargetOptions & { readonly json?: true };
+
+const LIMIT_DEFAULT = 100;
+/** A table is held in memory until its widths are known. */
+const LIMIT_MAX = 100_000;
+const OWNER = `\nobject: ${OBJECT}
+For a send it is the sender. Write CLASS alone for a call without an object.`;
+const ACTIONS = [
+  ["cancel", "cancelled", "ends calls without another attempt, or removes dead letters"],
+  ["retry", "retrying", "runs waiting or failing calls now, or queues dead letters again"],
+] as const;
+
+/** Adds the commands below `calls`. */
+export function addInspectCommands(calls: Command): void {
+  addList(calls);
+  const show = calls
+    .command("show <object> <id>")
+    .description("prints a call with its argument, steps and last error")
+    .option("--json", "print JSON")
+    .addHelpText("after", OWNER);
+  withTarget(show).action(async (object: string, id: string, options: ReadOptions) => {
+    const name = await nameOf(object);
+    await reading(options, async (gateway) => {
+      const call = await getCall(gateway, name, id);
+      print(options.json ? JSON.stringify(call, undefined, 2) : renderCall(call, Date.now()));
+    });
+  });
+  for (const [action, done, description] of ACTIONS) {
+    withTarget(calls.command(`${action} <object> <ids...>`).description(description))
+      .addHelpText("after", OWNER)
+      .action(async (object: string, ids: readonly string[], options: TargetOptions) => {
+        const name = await nameOf(object);
+        await writing(options, async (gateway) => {
+          for (const id of ids) {
+            await changeCall(gateway, name, id, action);
+            print(`${done} ${id}`);
+          }
+        });
+      });
+  }
+}
+
+function addList(calls: Command): void {
+  const list = calls
+    .command("list <class-or-object>")
+    .description("prints stored calls that have not ended, alarms and dead letters")
+    .addOption(listOption("--state <states>", CALL_STATES))
+    .addOption(listOption("--kind <kinds>", CALL_KINDS))
+    .option("--function <name>", "only calls of this method or function")
+    .option("--limit <count>", "the most calls to print", parseLimit, LIMIT_DEFAULT)
+    .option("--cursor <text>", "continue a listing that stopped at its limit")
+    .option("--json", "print JSON")
+    .addHelpText("after", `\nclass-or-object: CLASS, or ${OBJECT}`);
+  withTarget(list).action(async (object: string, options: ReadOptions & CallFilter) => {
+    const name = await nameOf(object);
+    await reading(options, async (gateway) => {
+      const page = await listCalls(gateway, name, options);
+      if (options.json) print(JSON.stringify(page, undefined, 2));
+      else if (page.calls.length > 0) print(renderCalls(page.calls, Date.now()));
+      else process.stderr.write("no calls found\n");
+      if (page.next_cursor === undefined) return;
+      const cursor = printable(page.next_cursor);
+      process.stderr.write(`more calls may follow: raise --limit, or add --cursor=${cursor}\n`);
+    });
+  });
+}
+
+/** An option that takes a comma-separated list of choices, and can be repeated. */
+function listOption(flags: string, choices: readonly string[]): Option {
+  const all = choices.join(", ");
+  return new Option(flags, `only these, separated by commas: ${all}`).argParser(
+    (text, earlier: readonly string[] | undefined) => {
+      const chosen = text.split(",");
+      if (chosen.every((one) => choices.includes(one))) return [...(earlier ?? []), ...chosen];
+      throw new InvalidArgumentError(`Choose from ${all}.`);
+    },
+  );
+}
+
+function parseLimit(text: string): number {
+  const limit = /^\d+$/.test(text) ? Number(text) : 0;
+  if (limit >= 1 && limit <= LIMIT_MAX) return limit;
+  throw new InvalidArgumentError(`A limit is a number from 1 to ${LIMIT_MAX}.`);
+}
