@@ -35,4 +35,9 @@ it("a write reads once what it replaces, and what it has set is what the next on
   state.set(key(2), undefined);
   expect(reads).toEqual([1, 2]);
   expect(state.bytes).toBe(25 - 10 - 10 - key(2).byteLength);
+  const batch = Array.from({ length: 100 }, (_, at) => 3 + at);
+  state.begin(4);
+  for (const name of batch) state.get(key(name));
+  for (const name of batch) state.set(key(name), new Uint8Array(20));
+  expect(reads).toEqual([1, 2, ...batch]);
 });

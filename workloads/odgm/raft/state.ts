@@ -36,6 +36,8 @@ const RECORD_VERSION = 1;
 const UNSEALED_MAX = 512;
 /** A write reads the record of its object and what it sets. */
 const READS_MAX = 8;
+/** A batch reads all its keys before it sets the first, so an entry may keep this much more. */
+const ENTRY_READ_BYTES = 1 << 20;
 
 const NO_REMOVALS: readonly Removal[] = [];
 
@@ -72,6 +74,8 @@ export class GroupState implements GroupWriter, GroupCommitMember {
   private writes: StoreWrite[] = [];
   /** What this entry has read last: what is set has nearly always been read just before. */
   private readonly reads = new Map<string, StoreValue | undefined>();
+  /** Bytes that `reads` may still take beyond READS_MAX. Set by `begin`, and to 0 by `flush`. */
+  private readRoom = 0;
   private readonly sum: StateDigest;
   /** What the next entry is expected to clear. Set by `expectRemovals`, taken over by `begin`. */
   private expected: readonly Removal[] = NO_REMOVALS;
@@ -120,11 +124,16 @@ export class GroupState implements GroupWriter, GroupCommitMember {
 
   get(key: Uint8Array): StoreValue | undefined {
     const text = keyText(key);
-    const pending = this.pending.get(text);
-    const value = pending === undefined ? this.stored(key) : pending.value;
-    if (this.reads.size >= READS_MAX) this.reads.clear();
+    const value = this.newest(text, key);
+    this.readRoom = Math.max(0, this.readRoom - text.length - (value?.value.byteLength ?? 0));
+    if (this.readRoom === 0 && this.reads.size >= READS_MAX) this.reads.clear();
     this.reads.set(text, value);
     return value;
+  }
+
+  private newest(text: string, key: Uint8Array): StoreValue | undefined {
+    const pending = this.pending.get(text);
+    return pending === undefined ? this.stored(key) : pending.value;
   }
 
   private stored(key: Uint8Array): StoreValue | undefined {
@@ -171,6 +180,7 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     assert(index > this.index, `entry ${index} was applied before`);
     this.index = index;
     this.unsealed += 1;
+    this.readRoom = ENTRY_READ_BYTES;
     this.reads.clear();
     this.removals = this.isPrepared ? this.expected : NO_REMOVALS;
     this.expected = NO_REMOVALS;
@@ -207,7 +217,7 @@ export class GroupState implements GroupWriter, GroupCommitMember {
   /** As {@link GroupWriter.set}; `index` if it is not of the entry that is being applied. */
   set(key: Uint8Array, value: Uint8Array | undefined, index: LogIndex = this.index): void {
     const text = keyText(key);
-    const old = this.reads.has(text) ? this.reads.get(text) : this.get(key);
+    const old = this.reads.has(text) ? this.reads.get(text) : this.newest(text, key);
     if (old !== undefined) this.sum.remove(key, old.value);
     if (value !== undefined) this.sum.add(key, value);
     for (const removal of this.removals) removal.noteWrite(key, old?.value, value);
@@ -233,6 +243,8 @@ export class GroupState implements GroupWriter, GroupCommitMember {
    * Gives what was set to the commit that is open. To be called in the turn in which it was set.
    */
   flush(): void {
+    this.readRoom = 0;
+    if (this.reads.size > READS_MAX) this.reads.clear();
     this.removals = NO_REMOVALS;
     if (this.writes.length === 0 && this.unsealed < UNSEALED_MAX) return;
     const { writes } = this;
