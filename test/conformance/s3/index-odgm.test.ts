@@ -73,8 +73,8 @@ test("a restore removes a large index in several commands, and writes go on afte
   const backup = createGrpcClient(Backup, { address, tls });
   const place = { collection: COLLECTION, partition: 0, restore: 1n, attempt: 1n };
   const { parts } = await backup.beginImport({ ...place, replace: true }, { timeoutMs: 120_000 });
-  // One part begins the restore, three remove entries, and one removes the object's record.
-  expect(parts).toBeGreaterThanOrEqual(5);
+  // One part begins the restore, 25 remove entries, and one removes the object's record.
+  expect(parts).toBeGreaterThanOrEqual(27);
   await backup.import({ ...place, part: parts + 1, last: true }, options);
   backup.close();
   expect(await index.scan({ prefix: "", limit: 1 })).toEqual({ entries: [], more: false });

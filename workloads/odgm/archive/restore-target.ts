@@ -14,6 +14,8 @@ import { CALL } from "./members.ts";
 
 /** A part is one command in the log of a partition, which takes 1 MiB. */
 const PART_BYTES = 256 * 1024;
+/** A replica applies a part in one turn of its event loop, however small the records are. */
+const PART_RECORDS = 1_000;
 const PIECE_BYTES = 512 * 1024;
 /** Longest time to empty one partition. */
 const BEGIN_MS = 3_600_000;
@@ -121,7 +123,9 @@ export class RestoreTarget {
   async #gather(partition: Partition, record: BackupRecord): Promise<void> {
     for (const piece of piecesOf(record)) {
       const bytes = piece.key.byteLength + piece.value.byteLength;
-      if (partition.bytes > 0 && partition.bytes + bytes > PART_BYTES) await this.#flush(partition);
+      const isFull =
+        partition.bytes + bytes > PART_BYTES || partition.gathered.length >= PART_RECORDS;
+      if (partition.bytes > 0 && isFull) await this.#flush(partition);
       partition.gathered.push(piece);
       partition.bytes += bytes;
     }

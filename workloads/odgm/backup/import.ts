@@ -46,7 +46,7 @@ import { refuseAt, requireEmpty } from "./refusals.ts";
 const FIRST_ID = 2 ** 52;
 const RESTORE_MAX = 2n ** 48n;
 const ALL_SLOTS: readonly SlotSpan[] = [{ first: 0, last: ODGM_SLOTS.count - 1 }];
-/** Objects or calls that are removed by one command. */
+/** Objects, calls or entries that one command removes. A replica applies it in one turn. */
 const WIPE_MAX = 1_000;
 /** Such a command also ends with the object that brings it to this many records. */
 const WIPE_RECORDS_MAX = 10_000;
@@ -239,7 +239,7 @@ class Target {
     for (const { key } of reader.scan(entryRange(reader.number, id, {}))) {
       changes.push({ kind: "remove", key: Uint8Array.from(key.subarray(4)) });
       bytes += key.byteLength;
-      if (changes.length === WIPE_RECORDS_MAX || bytes >= REMOVE_BYTES_MAX) break;
+      if (changes.length === WIPE_MAX || bytes >= REMOVE_BYTES_MAX) break;
     }
     return changes.length > 0 ? changes : [{ kind: "wipe", id }];
   }

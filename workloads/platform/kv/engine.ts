@@ -19,6 +19,7 @@ import type {
 } from "#workloads/core/grid/store/index.ts";
 import {
   byteText,
+  Gaps,
   mergedPage,
   openSealed,
   Overlay,
@@ -72,8 +73,7 @@ export class LogEngine implements KvEngine {
   #isRunning = false;
   readonly #maintenance = new SerialQueue();
   #isMaintaining = false;
-  /** Set by `#flush` after a frame of {@link BULK_RECORDS}; reset when it starts a checkpoint. */
-  #hasBulkFrame = false;
+  readonly #gaps = new Gaps();
   readonly #restoring = new SerialQueue();
   #cancelMark: (() => void) | undefined;
   #broken: StoreError | undefined;
@@ -114,7 +114,12 @@ export class LogEngine implements KvEngine {
     let rest: TextRange | undefined = clipped(range);
     while (rest !== undefined && left > 0) {
       this.#assertWell();
+      rest = this.#gaps.skip(rest, reverse);
+      if (rest === undefined) return;
       const page = mergedPage(this.#layers(), rest, { reverse, limit });
+      if (limit === LAST_PAGE && page.items.length === 0 && page.rest !== undefined) {
+        this.#gaps.noteEmpty(rest, page.rest, reverse);
+      }
       for (const item of page.items) {
         const value = this.#alive(this.#unseal(item));
         if (value === undefined) continue;
@@ -321,15 +326,16 @@ export class LogEngine implements KvEngine {
     this.#inflight = commits;
     const records = await this.#log.append(commits.flatMap(({ writes }) => writes));
     if (commits.some(({ sync }) => sync)) await this.#sync();
-    for (const record of records) this.#active.apply(record);
+    for (const record of records) {
+      const text = this.#active.apply(record);
+      if (record.sealed !== undefined) this.#gaps.noteSet(text);
+    }
     this.#inflight = [];
     this.#accepted = undefined;
     for (const { applied } of commits) applied();
     const { checkpointBytes } = this.#parts.limits;
-    this.#hasBulkFrame ||= records.length >= BULK_RECORDS;
-    const isDue = this.#hasBulkFrame || this.#logBytes() >= checkpointBytes;
+    const isDue = this.#active.removedKeys >= REMOVED_MAX || this.#logBytes() >= checkpointBytes;
     if (this.#isMaintaining || this.#isEnding || !isDue) return;
-    this.#hasBulkFrame = false;
     this.checkpoint().catch((cause: unknown) => this.#fail(cause));
   }
 
@@ -498,10 +504,10 @@ export class LogEngine implements KvEngine {
 const FIRST_PAGE = 16;
 const LAST_PAGE = 256;
 /**
- * A frame of this many records starts a checkpoint. Removed keys take little of the log, but every
- * scan of their range steps over them until they are checkpointed.
+ * This many removed keys start a checkpoint. They take little of the log, but until they are
+ * checkpointed the first scan of their range steps over them.
  */
-const BULK_RECORDS = 20_000;
+const REMOVED_MAX = 20_000;
 const ZERO = new Uint8Array(1);
 const NOTHING = (): void => undefined;
 

@@ -84,6 +84,7 @@ export {
 } from "./frame.ts";
 export type { Frame, FrameMark, LogIdentity, LogRecord } from "./frame.ts";
 export type { Checkpoint, Disk, DiskFile, SealedItem, SealedWrite, Timers } from "./backend.ts";
+export { Gaps } from "./gaps.ts";
 export { mergedPage, Overlay } from "./overlay.ts";
 export type { Layer, LayerItem, MergedPage } from "./overlay.ts";
 export { byteText, textBytes } from "./sorted.ts";

@@ -43,9 +43,14 @@ const REMOVED: Place = { frame: new ArrayBuffer(0), at: 0, length: 0 };
 export class Overlay implements Layer {
   readonly #places = new SortedMap<Place>();
   #liveBytes = 0;
+  #removedKeys = 0;
 
   get size(): number {
     return this.#places.size;
+  }
+
+  get removedKeys(): number {
+    return this.#removedKeys;
   }
 
   /** Bytes of keys and values that are set. */
@@ -64,7 +69,8 @@ export class Overlay implements Layer {
     return { sealed: sealed && shortLivedCopy(sealed) };
   }
 
-  apply({ key, sealed }: LogRecord): void {
+  /** Returns the {@link byteText} of the key. */
+  apply({ key, sealed }: LogRecord): string {
     const text = byteText(key);
     const place =
       sealed === undefined
@@ -72,6 +78,8 @@ export class Overlay implements Layer {
         : { frame: sealed.buffer, at: sealed.byteOffset, length: sealed.byteLength };
     const before = this.#places.set(text, place);
     this.#liveBytes += bytesOf(text, place) - bytesOf(text, before);
+    this.#removedKeys += Number(place === REMOVED) - Number(before === REMOVED);
+    return text;
   }
 
   page(
