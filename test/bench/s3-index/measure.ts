@@ -17,6 +17,11 @@ function diskMiB(folder: string): number {
   return Math.round(blocks / 2048);
 }
 
+async function termOf(bed: IndexBed): Promise<number> {
+  const shards = await Promise.all(bed.grid.pods.map(({ ordinal }) => bed.shardOf(ordinal)));
+  return Math.max(...shards.map((shard) => Number(shard?.raft?.term ?? 0)));
+}
+
 /** Runs a phase, and prints its figures with the peaks of each member as one JSON line. */
 export async function measure<Figures extends object>(
   bed: IndexBed,
@@ -45,6 +50,7 @@ export async function measure<Figures extends object>(
     sample();
     return [...cpuByPid.values()].reduce((sum, seconds) => sum + seconds, 0);
   };
+  const firstTerm = await termOf(bed);
   const start = { members: membersCpu(), client: cpuSeconds(process.pid), ms: performance.now() };
   const timer = setInterval(sample, SAMPLE_MS);
   const figures = await run().finally(() => clearInterval(timer));
@@ -52,6 +58,7 @@ export async function measure<Figures extends object>(
     seconds: tenths((performance.now() - start.ms) / 1000),
     membersCpuSeconds: tenths(membersCpu() - start.members),
     clientCpuSeconds: tenths(cpuSeconds(process.pid) - start.client),
+    elections: (await termOf(bed)) - firstTerm,
     load: tenths(loadavg()[0] ?? 0),
   };
   console.log(JSON.stringify({ phase, ...figures, ...cost, ...peaks }));
