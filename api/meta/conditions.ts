@@ -24,6 +24,11 @@ export const PROTECTED = "Protected";
 export const RULES_WARNING = "RulesWarning";
 /** OPackage, ClassRuntime, OdgmCollection, only while true: an accepted setting has no effect. */
 export const SPEC_WARNING = "SpecWarning";
+/**
+ * OPackage, ClassRuntime, OdgmCollection: stored calls keep failing, or dead letters are kept. It
+ * is absent otherwise, and does not affect Ready.
+ */
+export const CALLS_FAILING = "CallsFailing";
 
 /** ClassRuntime: every function has its pods. */
 export const FUNCTIONS_READY = "FunctionsReady";

@@ -36,6 +36,10 @@ export const REASONS = {
   AmbiguousHistory: "AmbiguousHistory",
   NotEmpty: "NotEmpty",
   AlreadyStarted: "AlreadyStarted",
+  // Stored calls.
+  Retrying: "Retrying",
+  DeadLetters: "DeadLetters",
+  CallsFailing: "CallsFailing",
   // Workload trouble, as the kubelet and the controllers of Kubernetes report it.
   ImagePullFailed: "ImagePullFailed",
   CrashLooping: "CrashLooping",

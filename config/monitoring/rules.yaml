@@ -106,6 +106,27 @@ spec:
             summary: "some calls of {{ $labels.class }}/{{ $labels.function }} in {{ $labels.namespace }} fail"
             description: "{{ $value | humanizePercentage }} of its calls were not answered within six hours."
             runbook_url: docs/runbooks/slow-or-failing-calls.md
+        # The window bridges a change of the leader, which would otherwise restart the wait.
+        - alert: OaasCallsKeepFailing
+          expr: |
+            sum by (namespace, collection) (max_over_time(odgm_calls_failing[2m])) > 0
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "stored calls of {{ $labels.collection }} in {{ $labels.namespace }} keep failing"
+            description: "Durable calls, queued calls, sends, alarms or events have failed at least five times, and are still retried."
+            runbook_url: docs/runbooks/failing-calls.md
+        - alert: OaasDeadLetters
+          expr: |
+            sum by (namespace, collection) (max_over_time(odgm_calls_dead[2m])) > 0
+          for: 5m
+          labels:
+            severity: warning
+          annotations:
+            summary: "calls of {{ $labels.collection }} in {{ $labels.namespace }} were given up"
+            description: "The class keeps dead letters, which run again only if you retry them."
+            runbook_url: docs/runbooks/failing-calls.md
 
     - name: oaas-objects
       rules:

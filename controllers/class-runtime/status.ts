@@ -12,11 +12,12 @@ import type {
   OdgmCollection,
 } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import type { FieldRefusal, Halt } from "#controllers/objects/index.ts";
+import type { FailingCallsEvent, FieldRefusal, Halt } from "#controllers/objects/index.ts";
 import {
   atOrigins,
   counted,
   describeProblems,
+  mirrorFailingCalls,
   nonEmpty,
   present,
   refusedFields,
@@ -46,7 +47,7 @@ export type ClassRuntimeFields = Omit<ClassRuntimeStatus, "observedGeneration" |
 export interface ClassRuntimeStatusDraft {
   readonly fields: ClassRuntimeFields;
   readonly conditions: readonly ConditionDraft[];
-  readonly events: readonly GoalsEvent[];
+  readonly events: readonly (GoalsEvent | FailingCallsEvent)[];
 }
 
 /** How the pass went, as far as it matters here. */
@@ -71,6 +72,7 @@ export function computeStatus(
   const functionsReady = functionsCondition(plan, functions);
   const dataReady = dataCondition(plan, observed.collection);
   const goals = goalsStatus(observed, plan);
+  const calls = mirrorFailingCalls(observed.runtime, [observed.collection]);
   const isHalted = outcome.kind === "refused" || plan.halt !== undefined;
   const rules = protectionStatus(observed, plan, isHalted);
   const troubles = troublesOf(observed, functionsReady, dataReady);
@@ -108,8 +110,9 @@ export function computeStatus(
       ...goals.conditions,
       ...(rules === undefined ? [] : [rules.condition, ...rules.warnings]),
       ...runtimeWarning(observed.runtime.spec),
+      ...calls.conditions,
     ],
-    events: goalsEvents(observed, plan),
+    events: [...goalsEvents(observed, plan), ...calls.events],
   };
 }
 

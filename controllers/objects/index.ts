@@ -53,6 +53,8 @@ export {
 } from "./rules.ts";
 export { NONROOT_ID, restrictedContainerSecurity, restrictedPodSecurity } from "./security.ts";
 export { servedClassFields, servedFunctionFields } from "./served-fields.ts";
+export { failingCallsOf, mirrorFailingCalls } from "./failing-calls.ts";
+export type { FailingCallsEvent } from "./failing-calls.ts";
 export { spreadOverNodes } from "./spread.ts";
 export type { SpreadInput } from "./spread.ts";
 export { deployment, PROGRESS_DEADLINE_SECONDS, statefulSet } from "./workloads.ts";

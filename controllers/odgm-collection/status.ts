@@ -24,6 +24,7 @@ import type { CollectionPlan } from "./plan/plan.ts";
 import { NO_VOTER } from "./plan/site/history.ts";
 import { slotsLeft, slotsToMove } from "./plan/slots.ts";
 import { podSelector } from "./render.ts";
+import { callsConditions } from "./status/calls.ts";
 import type { ConversionEvent } from "./status/conversion.ts";
 import { conversionConditions, conversionEvents, conversionFields } from "./status/conversion.ts";
 import type { Summary } from "./status/partitions.ts";
@@ -244,6 +245,7 @@ function drafts(
     ...conversionConditions(observed, plan),
     ...protectionConditions(observed, plan),
     ...collectionWarning(observed),
+    ...callsConditions(observed, summary.serving === summary.total),
     ...(told === undefined
       ? []
       : [{ type, status: "True" as const, reason: told.reason, message: told.message }]),

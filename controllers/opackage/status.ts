@@ -13,7 +13,8 @@ import type {
   ResourceRef,
 } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, DEFAULT_ENVIRONMENT } from "#api/oaas/v1alpha1/index.ts";
-import { counted, nonEmpty, present } from "#controllers/objects/index.ts";
+import type { FailingCallsEvent } from "#controllers/objects/index.ts";
+import { counted, mirrorFailingCalls, nonEmpty, present } from "#controllers/objects/index.ts";
 
 import type { PackagePlan } from "./plan.ts";
 import { availabilityText } from "./plan/data.ts";
@@ -38,6 +39,7 @@ export type OPackageFields = Omit<OPackageStatus, "observedGeneration" | "condit
 export interface OPackageStatusDraft {
   readonly fields: OPackageFields;
   readonly conditions: readonly ConditionDraft[];
+  readonly events: readonly FailingCallsEvent[];
 }
 
 /** How the pass went, as far as it matters here. */
@@ -77,6 +79,7 @@ export function computeStatus(
     ? asRunning(wanted, observed.runtimes, runningCondition)
     : [...wanted, ...leaving];
   const { conditions: protection, awaited: rules } = protectionOf(observed, plan, isHalted);
+  const calls = mirrorFailingCalls(observed.package, observed.runtimes);
   return {
     fields: present({
       acceptedGeneration:
@@ -100,7 +103,9 @@ export function computeStatus(
       ...protection,
       ...telemetryConditions(observed),
       ...packageWarning(plan),
+      ...calls.conditions,
     ],
+    events: calls.events,
   };
 }
 

@@ -18,7 +18,7 @@ function withoutCounts(status: MemberStatus): MemberStatus {
     capacityBytes: 0n,
     ...(status.meta === undefined ? {} : { meta: withoutIndexes(status.meta) }),
     sites: status.sites.map((site) => ({ ...site, silentMs: 0n })),
-    shards: status.shards.map((shard) => ({
+    shards: status.shards.map(({ calls: _calls, ...shard }) => ({
       ...shard,
       objects: 0n,
       bytes: 0n,

@@ -43,6 +43,29 @@ tests:
       - expr: ALERTS
         eval_time: 101m
 
+  - name: a send keeps failing through a change of the leader, is given up, and is removed
+    interval: 1m
+    input_series:
+      - series: odgm_calls_failing{namespace="shop",collection="shop.Cart",pod="a"}
+        values: 1x2 0x40
+      - series: odgm_calls_failing{namespace="shop",collection="shop.Cart",pod="b"}
+        values: 0x3 1x6 0x30
+      - series: odgm_calls_dead{namespace="shop",collection="shop.Cart",pod="b"}
+        values: 0x10 1x10 0x20
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - labels: '{alertname="OaasCallsKeepFailing"}'
+            value: 1
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="OaasDeadLetters"}'
+            value: 1
+      - expr: ALERTS
+        eval_time: 30m
+
   - name: calls fail
     interval: 1m
     input_series:

@@ -1,0 +1,47 @@
+// How owners repeat the condition CallsFailing of their children, and the Event about it.
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions, REASONS } from "#api/meta/index.ts";
+
+/** A message describes at most this many children. */
+const NAMED_MAX = 3;
+/** The most urgent reason comes first. */
+const URGENCY: readonly string[] = [REASONS.Retrying, REASONS.DeadLetters, REASONS.Unreachable];
+
+interface WithConditions {
+  readonly status?: { readonly conditions?: readonly ConditionDraft[] };
+}
+
+/** The warning that calls have begun to fail, or were given up. */
+export interface FailingCallsEvent {
+  readonly type: "Warning";
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** The stored condition CallsFailing of a kube object. */
+export function failingCallsOf(object: WithConditions | undefined): ConditionDraft | undefined {
+  return object?.status?.conditions?.find(({ type }) => type === conditions.CALLS_FAILING);
+}
+
+/** The owner's condition if any child has one, and an Event if its reason is new to the owner. */
+export function mirrorFailingCalls(
+  owner: WithConditions,
+  children: readonly (WithConditions | undefined)[],
+): {
+  readonly conditions: readonly ConditionDraft[];
+  readonly events: readonly FailingCallsEvent[];
+} {
+  const found = children
+    .flatMap((child) => failingCallsOf(child) ?? [])
+    .sort((a, b) => URGENCY.indexOf(a.reason) - URGENCY.indexOf(b.reason));
+  const [worst] = found;
+  if (worst === undefined) return { conditions: [], events: [] };
+  const more = found.length > NAMED_MAX ? [`and ${found.length - NAMED_MAX} more`] : [];
+  const message = [...found.slice(0, NAMED_MAX).map((one) => one.message), ...more].join("; ");
+  const { type, status, reason } = worst;
+  const isNew = status === "True" && failingCallsOf(owner)?.reason !== reason;
+  return {
+    conditions: [{ type, status, reason, message }],
+    events: isNew ? [{ type: "Warning", reason: REASONS.CallsFailing, message }] : [],
+  };
+}

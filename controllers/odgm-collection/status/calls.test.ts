@@ -1,0 +1,75 @@
+import { create } from "@bufbuild/protobuf";
+import { expect, it } from "@jest/globals";
+
+import { MemberStatusSchema } from "#api/gen/oaas-admin_pb.ts";
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { mirrorFailingCalls } from "#controllers/objects/index.ts";
+
+import type { MemberSeen } from "../plan/observed.ts";
+import { callsConditions } from "./calls.ts";
+
+function member(failing: number, deadLetters: number, exampleFunction = "pay"): MemberSeen {
+  const calls = { failing, deadLetters, exampleFunction, exampleCode: "TIMEOUT" };
+  return { kind: "known", status: create(MemberStatusSchema, { shards: [{}, { calls }] }) };
+}
+
+const having = (drafts: readonly ConditionDraft[]) => ({
+  status: { conditions: drafts.map((one) => ({ ...one, lastTransitionTime: "" })) },
+});
+
+function judge(members: MemberSeen[], earlier: readonly ConditionDraft[] = []) {
+  const collection = {
+    apiVersion: "oaas.io/v1alpha1",
+    kind: "OdgmCollection",
+    metadata: { name: "orders", namespace: "team", uid: "u" },
+    spec: { collection: "shop.Order" },
+    ...having(earlier),
+  } as const;
+  const isComplete = members.every(({ kind }) => kind === "known");
+  return callsConditions({ collection, members: new Map(members.entries()) }, isComplete);
+}
+
+const DOWN: MemberSeen = { kind: "unreachable", message: "" };
+const retrying = judge([member(1, 0)]);
+const dead = judge([member(0, 1)]);
+const unknown = judge([DOWN], retrying);
+
+it("adds up the members, and prefers a failing call as the example", () => {
+  expect(judge([member(0, 1, "old"), member(2, 0), member(1, 0), DOWN])).toEqual([
+    {
+      type: "CallsFailing",
+      status: "True",
+      reason: "Retrying",
+      message:
+        "shop.Order has 3 failing calls and 1 dead letter, such as pay (TIMEOUT): " +
+        'see "oaas calls list shop.Order -n team --state failing,dead"',
+    },
+  ]);
+});
+
+it("stays true when the last failing call is given up", () => {
+  expect(dead).toMatchObject([{ status: "True", reason: "DeadLetters" }]);
+});
+
+it("ends only when every partition reports no failures", () => {
+  expect(unknown).toMatchObject([{ status: "Unknown" }]);
+  expect(judge([member(0, 0)], unknown)).toEqual([]);
+  expect(judge([DOWN])).toEqual([]);
+});
+
+it("an owner takes the most urgent reason, and bounds its message", () => {
+  const children = [unknown, dead, [], dead, dead, retrying].map(having);
+  const [condition] = mirrorFailingCalls({}, children).conditions;
+  expect(condition).toMatchObject({ status: "True", reason: "Retrying" });
+  expect(condition?.message).toMatch(/^shop.Order has 1 failing call.*; and 2 more$/);
+});
+
+it.each([
+  ["calls begin to fail", [], retrying, 1],
+  ["more calls fail", retrying, judge([member(2, 0)]), 0],
+  ["they are given up", retrying, dead, 1],
+  ["their member is down", retrying, unknown, 0],
+  ["they succeed", retrying, [], 0],
+])("an owner's Events when %s", (_name, earlier, now, count) => {
+  expect(mirrorFailingCalls(having(earlier), [having(now)]).events).toHaveLength(count);
+});

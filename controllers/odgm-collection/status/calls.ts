@@ -1,0 +1,47 @@
+// The condition CallsFailing, from the counts that the leader of each partition reports. It names a
+// function and an error code, but no error text, which the rules of the class protect.
+import type { CallHealth } from "#api/gen/oaas-admin_pb.ts";
+import type { ConditionDraft } from "#api/meta/index.ts";
+import { conditions, REASONS } from "#api/meta/index.ts";
+import { counted, failingCallsOf } from "#controllers/objects/index.ts";
+
+import type { Observed } from "../plan/observed.ts";
+
+/** The name of a send's target comes from the class's code, so its length is bounded here. */
+const EXAMPLE_LENGTH_MAX = 120;
+
+/**
+ * The condition, if calls keep failing or dead letters are kept. Unless every partition serves
+ * (`isComplete`), an earlier condition becomes Unknown instead of ending.
+ */
+export function callsConditions(
+  { collection, members }: Pick<Observed, "collection" | "members">,
+  isComplete: boolean,
+): readonly ConditionDraft[] {
+  const type = conditions.CALLS_FAILING;
+  const cls = collection.spec.collection;
+  const reports = [...members.values()]
+    .flatMap((member) => (member.kind === "known" ? member.status.shards : []))
+    .flatMap(({ calls }) => calls ?? []);
+  const example =
+    reports.find(({ failing }) => failing > 0) ?? reports.find((one) => one.deadLetters > 0);
+  if (example === undefined) {
+    if (isComplete || failingCallsOf(collection) === undefined) return [];
+    const message = `${cls} had failing calls, and not all of its partitions report now`;
+    return [{ type, status: "Unknown", reason: REASONS.Unreachable, message }];
+  }
+  const reason = example.failing > 0 ? REASONS.Retrying : REASONS.DeadLetters;
+  const call = `${example.exampleFunction} (${example.exampleCode})`.slice(0, EXAMPLE_LENGTH_MAX);
+  const command = `oaas calls list ${cls} -n ${collection.metadata.namespace} --state failing,dead`;
+  const message = `${cls} has ${countsOf(reports)}, such as ${call}: see "${command}"`;
+  return [{ type, status: "True", reason, message }];
+}
+
+function countsOf(reports: readonly CallHealth[]): string {
+  const failing = reports.reduce((sum, one) => sum + one.failing, 0);
+  const dead = reports.reduce((sum, one) => sum + one.deadLetters, 0);
+  return [
+    ...(failing > 0 ? [counted(failing, "failing call")] : []),
+    ...(dead > 0 ? [counted(dead, "dead letter")] : []),
+  ].join(" and ");
+}
