@@ -169,8 +169,8 @@ it("a program deletes the blobs that two scans have not found, and no others", a
   });
   if (parsed.kind === "invalid") throw new Error(parsed.problems.join());
   const time: { aheadMs: number; look?: (() => void) | undefined } = { aheadMs: 0 };
-  const schedule = (_ms: number, look: () => void): (() => void) => {
-    time.look = look;
+  const schedule = (ms: number, look: () => void): (() => void) => {
+    if (ms === DAY_MS / 24) time.look = look;
     return () => undefined;
   };
   const callers = classCredentials();

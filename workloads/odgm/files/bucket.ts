@@ -1,4 +1,4 @@
-// The three requests with which unused blobs are cleared away. They are sent to presigned URLs, so
+// The requests with which unused blobs are cleared away. They are sent to presigned URLs, so
 // a data pod needs no S3 client for them.
 import type { FileStore } from "#api/oaas/v1alpha1/index.ts";
 
@@ -14,6 +14,12 @@ export interface BlobFolder {
   touch(key: string): Promise<void>;
   /** Succeeds also if there is no such object. */
   remove(key: string): Promise<void>;
+}
+
+/** A folder that can be summarized without listing every key. */
+export interface GroupedFolder extends BlobFolder {
+  /** The distinct beginnings of the keys, up to and including the first "-" after `start`. */
+  groups(start: string): AsyncIterable<string>;
 }
 
 /** Where the folder is, and what ends its requests early. */
@@ -32,29 +38,39 @@ const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
 const PAGES_MAX = 10_000;
 
 /** The folder in the bucket of a class. */
-export function blobFolderOf(place: FolderPlace): BlobFolder {
+export function blobFolderOf(place: FolderPlace): GroupedFolder {
   const { prefix } = place;
   return {
-    async *list(start) {
-      let token = "";
-      for (let pages = 0; pages < PAGES_MAX; pages += 1) {
-        const query: Record<string, string> = { "list-type": "2", prefix: prefix + start };
-        if (token !== "") query["continuation-token"] = token;
-        const page = await send(place, { method: "GET", key: "", query });
-        if (!page.includes("<ListBucketResult")) throw new Error("the bucket has sent no listing");
-        for (const key of textsOf(page, "Key")) {
-          if (key.startsWith(prefix + start)) yield key.slice(prefix.length);
-        }
-        if (textsOf(page, "IsTruncated")[0] === "false") return;
-        const [next = ""] = textsOf(page, "NextContinuationToken");
-        if (next === "" || next === token) throw new Error("the bucket's listing has broken off");
-        token = next;
-      }
-      throw new Error(`the bucket's listing has more than ${PAGES_MAX} pages`);
-    },
+    list: (start) => listed(place, start, "Key"),
+    groups: (start) => listed(place, start, "Prefix"),
     touch: async (key) => void (await send(place, { method: "PUT", key: prefix + key })),
     remove: async (key) => void (await send(place, { method: "DELETE", key: prefix + key })),
   };
+}
+
+async function* listed(
+  place: FolderPlace,
+  start: string,
+  element: "Key" | "Prefix",
+): AsyncGenerator<string> {
+  const prefix = place.prefix + start;
+  const query: Record<string, string> = { "list-type": "2", prefix };
+  if (element === "Prefix") query["delimiter"] = "-";
+  let token = "";
+  for (let pages = 0; pages < PAGES_MAX; pages += 1) {
+    if (token !== "") query["continuation-token"] = token;
+    const page = await send(place, { method: "GET", key: "", query });
+    if (!page.includes("<ListBucketResult")) throw new Error("the bucket has sent no listing");
+    for (const text of textsOf(page, element)) {
+      const isEcho = element === "Prefix" && text === prefix;
+      if (text.startsWith(prefix) && !isEcho) yield text.slice(place.prefix.length);
+    }
+    if (textsOf(page, "IsTruncated")[0] === "false") return;
+    const [next = ""] = textsOf(page, "NextContinuationToken");
+    if (next === "" || next === token) throw new Error("the bucket's listing has broken off");
+    token = next;
+  }
+  throw new Error(`the bucket's listing has more than ${PAGES_MAX} pages`);
 }
 
 /** Entities stay as they are: neither the keys that matter here nor tokens contain any. */

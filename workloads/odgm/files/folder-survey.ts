@@ -1,11 +1,11 @@
 // Surveys a class's folder before any blob in it is deleted. Beside blobs and their marks, it
 // holds two kinds of empty objects; times are seconds since 1970:
 //
-//   f1-OWNER.shared1-OTHER       the collection OTHER names blobs of OWNER, as after a restore
+//   f1-OWNER.shared1-OTHER       the collection OTHER may name blobs of OWNER, as after a restore
 //   f1-OWNER.scans1-SINCE-LAST   OWNER has scanned regularly from SINCE to LAST
 import { parseBlobName } from "#api/workload/files.ts";
 
-import type { BlobFolder } from "./bucket.ts";
+import type { BlobFolder, GroupedFolder } from "./bucket.ts";
 
 /** An unbroken series of scans, by the times at which they ended. */
 export interface Series {
@@ -23,12 +23,21 @@ export interface Survey {
   readonly series: readonly Series[];
 }
 
+const BLOBS = /^f1-([0-9a-f]{12})-$/;
 const SHARED = /^f1-([0-9a-f]{12})\.shared1-([0-9a-f]{12})$/;
 const SCANS = /^f1-([0-9a-f]{12})\.scans1-(\d{1,12})-(\d{1,12})$/;
 
 /** The key with which `borrower` keeps `lender` from deleting. */
 export function sharedKeyOf(lender: string, borrower: string): string {
   return `f1-${lender}.shared1-${borrower}`;
+}
+
+/** Keeps every other owner of blobs in the folder from deleting. It costs one short listing. */
+export async function announceSharer(folder: GroupedFolder, owner: string): Promise<void> {
+  for await (const group of folder.groups("f1-")) {
+    const [, other = owner] = BLOBS.exec(group) ?? [];
+    if (other !== owner) await folder.touch(sharedKeyOf(other, owner));
+  }
 }
 
 /** The key that records a series. */

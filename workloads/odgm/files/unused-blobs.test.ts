@@ -127,6 +127,15 @@ it("deletes nothing while a later collection has blobs in the folder", async () 
   expect(folder.keys).toContain(UNUSED);
 });
 
+it.each([
+  [`f1-${OWNER}.shared1-${OTHER}`, "delete only that key"],
+  [nameOf("5", 2, OTHER), "keep its blobs"],
+])("does not advise deleting the blobs that it was restored with (%s)", async (key, advice) => {
+  const restored = nameOf("4", 0, OTHER);
+  const folder = new MemoryFolder([restored, nameOf("1", 1), key]);
+  await expect(folder.pass(100, [restored])).rejects.toThrow(advice);
+});
+
 it.each([0, 1, 2, 3])("finishes a pass that was interrupted after %d changes", async (changes) => {
   const folder = new MemoryFolder([UNUSED]);
   await folder.passes(100, 130, []);

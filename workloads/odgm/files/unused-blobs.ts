@@ -11,7 +11,7 @@
 import { parseBlobName } from "#api/workload/files.ts";
 
 import type { BlobFolder } from "./bucket.ts";
-import type { Series } from "./folder-survey.ts";
+import type { Series, Survey } from "./folder-survey.ts";
 import { seriesKeyOf, sharedKeyOf, surveyFolder } from "./folder-survey.ts";
 
 /** A complete scan of a collection. */
@@ -60,7 +60,7 @@ export async function clearUnused(
   if (sharer !== undefined) {
     throw new Error(
       `the key ${sharer.key} shows that another collection uses the same files.folder; ` +
-        `if it is gone for good, delete the keys that contain ${sharer.owner}`,
+        adviceOn(sharer, lenders.has(sharer.owner)),
     );
   }
   const [latest] = series;
@@ -73,6 +73,13 @@ export async function clearUnused(
     if (key !== record) await folder.remove(key);
   }
   return cleared;
+}
+
+function adviceOn({ owner, key }: NonNullable<Survey["sharer"]>, isLender: boolean): string {
+  if (!isLender) return `if it is gone for good, delete the keys that contain ${owner}`;
+  const keep = "keep its blobs, because this class names some of them";
+  const isBlob = parseBlobName(key) !== undefined;
+  return isBlob ? keep : `if it is gone for good, delete only that key and ${keep}`;
 }
 
 async function markAndDelete(

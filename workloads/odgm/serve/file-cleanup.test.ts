@@ -45,8 +45,8 @@ async function pass(sites: number): Promise<{ warning: string; signedYears: stri
   jest.spyOn(secrets, "keysOf").mockReturnValue({ accessKeyId: "key", secretAccessKey: "secret" });
   let year = 2090;
   const looks: (() => void)[] = [];
-  const schedule = (_ms: number, look: () => void): (() => void) => {
-    looks.push(look);
+  const schedule = (ms: number, look: () => void): (() => void) => {
+    if (ms === 3_600_000) looks.push(look);
     return () => undefined;
   };
   const warning = await new Promise<string>((resolve) => {

@@ -1,29 +1,23 @@
 // Clears away the unused blobs of each class that asks for it (`files.deleteUnusedAfterDays`), once
 // a day. The leader of partition 0 does it. Two members that do it at once only repeat each other.
-import type { CancelTimer, Clock, Logger } from "#api/base/index.ts";
+import type { CancelTimer, Clock } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
 import { blobPrefixOf } from "#api/workload/files.ts";
 import { CALLER_HEADER, NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
 import { blobOwnerOf } from "#workloads/core/grid/entries/index.ts";
 
-import type { Time } from "../base/timers.ts";
 import { blobFolderOf } from "../files/bucket.ts";
 import { scanReferences } from "../files/references.ts";
-import type { FileSecrets } from "../files/secrets.ts";
 import { clearUnused } from "../files/unused-blobs.ts";
 import type { CallingHost } from "../invoke/function-call.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { classState } from "./class-state.ts";
+import type { FolderHost } from "./file-sharing.ts";
+import { announceClasses, leadsFirstPartition } from "./file-sharing.ts";
 
 /** What the cleanup works with. */
-export interface CleanupHost extends Pick<CallingHost, "member" | "data" | "callers"> {
-  readonly secrets: FileSecrets;
-  /** See `blobOwnerOf`. */
-  readonly issuer: string;
-  readonly time: Time;
-  readonly log: Logger;
-}
+export type CleanupHost = FolderHost & Pick<CallingHost, "data" | "callers">;
 
 const DAY_MS = 86_400_000;
 /** How often it is checked whether a class is due. A failed pass is repeated after this time. */
@@ -32,10 +26,11 @@ const LOOKS_PER_PASS = DAY_MS / LOOK_MS;
 const READ_MS = 30_000;
 const STRONG = { ...NO_DEMAND, strong: true };
 
-/** Runs until the returned function is called. */
+/** Also runs {@link announceClasses}, both until the returned function is called. */
 export function cleanUpFiles(host: CleanupHost): () => void {
   const { member, time, log } = host;
   const closing = new AbortController();
+  announceClasses(host, closing.signal);
   let looks = 0;
   /** By class: the number of the look that made its last pass. */
   const lastPass = new Map<string, number>();
@@ -69,9 +64,7 @@ async function cleanUp(
 ): Promise<boolean> {
   const { name: cls, spec, isHashed, owners } = collection;
   const { files: store, types, access } = classState(spec) ?? {};
-  const [first] = owners;
-  const isLeader = first?.kind === "local" && first.shard.lead.kind === "here";
-  if (store?.deleteUnusedAfterDays === undefined || !isLeader) return false;
+  if (store?.deleteUnusedAfterDays === undefined || !leadsFirstPartition(collection)) return false;
   if (spec.disabled || spec.resting) return false;
   if (spec.sites.length > 1) {
     throw new Error("files.deleteUnusedAfterDays is not served for a class with several sites");

@@ -1,0 +1,91 @@
+// Announces each class with File keys to the other collections that have blobs in its folder, so
+// that they delete none. Any collection may be a restored copy, or be about to become one, so this
+// depends neither on its entries nor on `deleteUnusedAfterDays`. The leader of partition 0 does it
+// soon after its start, before the class can rest, and then daily.
+import type { CancelTimer, Logger } from "#api/base/index.ts";
+import { errorReasons } from "#api/base/index.ts";
+import { blobPrefixOf } from "#api/workload/files.ts";
+import { blobOwnerOf } from "#workloads/core/grid/entries/index.ts";
+
+import type { Time } from "../base/timers.ts";
+import { blobFolderOf } from "../files/bucket.ts";
+import { announceSharer } from "../files/folder-survey.ts";
+import type { FileSecrets } from "../files/secrets.ts";
+import type { CallingHost } from "../invoke/function-call.ts";
+import type { ServedCollection } from "../member/collection.ts";
+import { classState } from "./class-state.ts";
+
+/** What a member needs to reach the folders of its classes. */
+export interface FolderHost extends Pick<CallingHost, "member"> {
+  readonly secrets: FileSecrets;
+  /** See `blobOwnerOf`. */
+  readonly issuer: string;
+  readonly time: Time;
+  readonly log: Logger;
+}
+
+/** The last attempt for a class. */
+interface Attempt {
+  /** A changed class may have another folder, so it is announced at the next look. */
+  readonly classJson: string;
+  readonly hasFailed: boolean;
+  /** Each look counts it down, and the one that reaches 0 tries again. */
+  looksLeft: number;
+}
+
+const LOOK_MS = 20_000;
+const LOOKS_AFTER_SUCCESS = 86_400_000 / LOOK_MS;
+const LOOKS_AFTER_FAILURE = 300_000 / LOOK_MS;
+
+/** Whether this member looks after the folder of the class. */
+export function leadsFirstPartition({ owners: [first] }: ServedCollection): boolean {
+  return first?.kind === "local" && first.shard.lead.kind === "here";
+}
+
+/** Runs until `signal` is aborted. */
+export function announceClasses(host: FolderHost, signal: AbortSignal): void {
+  const { member, time } = host;
+  const attempts = new Map<string, Attempt>();
+  let stop: CancelTimer;
+  const look = async (): Promise<void> => {
+    for (const collection of member.collections) {
+      const attempt = await announceIfDue(host, collection, attempts.get(collection.name), signal);
+      if (attempt !== undefined) attempts.set(collection.name, attempt);
+    }
+    if (!signal.aborted) stop = time.timers.schedule(LOOK_MS, () => void look());
+  };
+  stop = time.timers.schedule(LOOK_MS, () => void look());
+  signal.addEventListener("abort", () => stop(), { once: true });
+}
+
+/** Undefined if no attempt was made. Of failures in a row, only the first is logged. */
+async function announceIfDue(
+  { member, secrets, issuer, time, log }: FolderHost,
+  collection: ServedCollection,
+  last: Attempt | undefined,
+  signal: AbortSignal,
+): Promise<Attempt | undefined> {
+  const { resolvedClassJson: classJson } = collection.spec;
+  if (!leadsFirstPartition(collection)) return undefined;
+  if (last?.classJson === classJson && (last.looksLeft -= 1) > 0) return undefined;
+  try {
+    const store = classState(collection.spec)?.files;
+    if (store === undefined) return undefined;
+    const folder = blobFolderOf({
+      store,
+      prefix: blobPrefixOf(store, collection.name),
+      keys: () => secrets.keysOf(store.secretRef.name),
+      nowMs: () => time.clock.nowMs(),
+      signal,
+    });
+    await announceSharer(folder, blobOwnerOf(member.founder, issuer));
+    return { classJson, hasFailed: false, looksLeft: LOOKS_AFTER_SUCCESS };
+  } catch (cause: unknown) {
+    const isLogged = last?.classJson === classJson && last.hasFailed;
+    if (!isLogged && !signal.aborted) {
+      const fields = { collection: collection.name, error: errorReasons(cause) };
+      log.warn("the class cannot announce itself to other users of files.folder", fields);
+    }
+    return { classJson, hasFailed: true, looksLeft: LOOKS_AFTER_FAILURE };
+  }
+}
