@@ -8,6 +8,7 @@ import type { Live, Reader, Tally } from "#controllers/runtime/index.ts";
 
 import { MAP, TARGET } from "./indexes.ts";
 import type { Place } from "./plan/placement.ts";
+import { NOT_READY } from "./plan/placement.ts";
 
 /** The sizes of the volumes that each target holds or will hold, without retired copies. */
 const ALL_BYTES: Tally<RawstorMap> = {
@@ -94,5 +95,5 @@ function closedBy(
 ): string | undefined {
   if (isGoing) return "is being deleted";
   if (maintenance !== "None") return maintenance === "Drain" ? "is drained" : "is cordoned";
-  return isDown ? "is not ready" : undefined;
+  return isDown ? NOT_READY : undefined;
 }

@@ -587,6 +587,20 @@ it("an immutable volume starts with minCopies, avoids overcommit, and gains its 
   expect(world.map().spec.copies.at(-1)).toMatchObject({ target: "dddd", state: "Out" });
 });
 
+it.each([
+  ["Unreachable", "two targets are down", [{}, false], 10 * GIB],
+  ["Unschedulable", "one is down and one is full", [{}, true], GIB / 2],
+  ["Unschedulable", "one is down and two are cordoned", [{ maintenance: "Cordon" }, true], GIB],
+] as const)("an immutable volume is %s if %s", async (reason, _when, [spec, isReady], bytes) => {
+  world.target("a", 10 * GIB, spec);
+  world.target("bb", bytes, spec, isReady);
+  world.target("ccc", 10 * GIB, {}, false);
+  world.volume(IMMUTABLE);
+  await world.clock.advance(5_000);
+  expect(world.seen().conditions).toContain(`Allocated=False ${reason}`);
+  expect(world.message("Allocated")).toContain("ccc is not ready");
+});
+
 it("an immutable volume gives up no copy for lack of room, but one on a lost target", async () => {
   world.target("a", 10 * GIB);
   world.target("bb", 10 * GIB);

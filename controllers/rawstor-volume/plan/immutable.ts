@@ -12,7 +12,7 @@ import { usesFeature } from "#api/workload/volume-features.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 
 import type { Place, Placing } from "./placement.ts";
-import { domainOf, obstacle } from "./placement.ts";
+import { domainOf, NOT_READY, obstacle } from "./placement.ts";
 
 /** For each feature: its field, and what a map with the feature and one without it are. */
 const FIELDS = {
@@ -67,12 +67,37 @@ export function withoutOvercommitted(places: readonly Place[]): readonly Place[]
  * the volume instead of storing it with less redundancy.
  */
 export function startingCopies(
-  { copies, minCopies, failureDomain }: MapPolicy,
+  policy: MapPolicy,
+  selector: Placing["selector"],
+  places: readonly Place[],
+): number {
+  return Math.max(policy.minCopies, Math.min(policy.copies, openDomains(policy, selector, places)));
+}
+
+/**
+ * Whether the domains for `minCopies` are missing only because targets are not ready. Neither a
+ * smaller size nor deleting data would then get the volume placed.
+ */
+export function waitsForTargets(
+  policy: MapPolicy,
+  selector: Placing["selector"],
+  places: readonly Place[],
+): boolean {
+  const allReady = places.flatMap(({ closed, ...one }) => {
+    const mayOpen = (closed ?? NOT_READY) === NOT_READY && one.isOvercommitted !== true;
+    return mayOpen ? [{ ...one, address: one.address ?? "" }] : [];
+  });
+  const suffice = (some: readonly Place[]): boolean =>
+    openDomains(policy, selector, some) >= policy.minCopies;
+  return !suffice(places) && suffice(allReady);
+}
+
+function openDomains(
+  { copies, failureDomain }: MapPolicy,
   selector: Placing["selector"],
   places: readonly Place[],
 ): number {
   const anySize = { volumeId: "", sizeBytes: 0, count: copies, failureDomain, selector, taken: [] };
   const open = places.filter((one) => obstacle(anySize, one) === undefined);
-  const domains = new Set(open.map((one) => domainOf(one, failureDomain)));
-  return Math.max(minCopies, Math.min(copies, domains.size));
+  return new Set(open.map((one) => domainOf(one, failureDomain))).size;
 }

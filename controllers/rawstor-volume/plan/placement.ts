@@ -41,6 +41,9 @@ export interface Place {
   readonly downSinceMs?: number;
 }
 
+/** `closed` of a target that takes copies again as soon as it is ready. */
+export const NOT_READY = "is not ready";
+
 /** What is to be placed. */
 export interface Placing {
   readonly volumeId: string;

@@ -29,7 +29,7 @@ import { accessChanges, accessOf, accessProblem } from "./access.ts";
 import type { Copies, Timing } from "./copies.ts";
 import { planCopies } from "./copies.ts";
 import type { CreateExportKey, ObservedExport } from "./export-model.ts";
-import { modeProblem, startingCopies, withoutOvercommitted } from "./immutable.ts";
+import { modeProblem, startingCopies, waitsForTargets, withoutOvercommitted } from "./immutable.ts";
 import { planLocality } from "./locality.ts";
 import type { NodeState } from "./handover.ts";
 import type { Place } from "./placement.ts";
@@ -288,7 +288,9 @@ function make(observed: Observed, effective: EffectiveRawstorVolume): VolumePlan
     places,
   );
   if (found.kind === "short") {
-    return { calls: [], trouble: { reason: REASONS.Unschedulable, message: found.message } };
+    const isWaiting = isImmutable && waitsForTargets(full, selector, places);
+    const reason = isWaiting ? REASONS.Unreachable : REASONS.Unschedulable;
+    return { calls: [], trouble: { reason, message: found.message } };
   }
   // The map of stripe 0 fixes the layout. The others follow once that map has been observed.
   return { calls: found.stripes.slice(0, 1).map((one) => createMap(volume, one, found.layout)) };

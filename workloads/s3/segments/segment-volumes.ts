@@ -87,7 +87,8 @@ export class SegmentVolumes {
       const silence = volume === undefined ? "it was deleted" : "the operator has not seen it";
       const message = `RawstorVolume ${name}: ${(stalled ?? allocated)?.message ?? silence}`;
       if (allocated?.reason === REASONS.Unschedulable) throw new SegmentError("NO_SPACE", message);
-      if (volume === undefined || stalled !== undefined || performance.now() >= untilMs) {
+      const isStuck = stalled !== undefined || allocated?.reason === REASONS.Unreachable;
+      if (volume === undefined || isStuck || performance.now() >= untilMs) {
         throw new SegmentError("UNAVAILABLE", message);
       }
     }
