@@ -1,16 +1,19 @@
 // The stored form of a chunk of an immutable volume: optionally a zstd frame, then optionally
-// encrypted as salt (16 bytes), ciphertext and tag (16 bytes) of AES-256-GCM. A plain chunk has no
-// header, so that it fills whole blocks; its place names the encoding and holds its XXH3.
+// encrypted as the root key's salt, the chunk's salt, ciphertext and tag of AES-256-GCM. Salts and
+// tag have 16 bytes each. A plain chunk has no header, so that it fills whole blocks; its place
+// names the encoding and holds its XXH3.
 //
 // Each chunk has its own key, HMAC-SHA256 of a random salt under the root key. The nonce can
 // therefore be constant, and GCM's limit on messages per key does not apply.
-import { createCipheriv, createDecipheriv, createHmac, randomBytes, scrypt } from "node:crypto";
+import { createCipheriv, createDecipheriv, randomBytes } from "node:crypto";
 // Node 20 runs the command line and lacks zstd, so a named import would fail there.
 import zlib from "node:zlib";
 
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { RawstorError } from "../errors.ts";
+import type { RootKey } from "./root-keys.ts";
+import { chunkKeyOf, RootKeys, SALT_BYTES } from "./root-keys.ts";
 
 /** Chunks begin at multiples of this, so that no two of them share a block of a target. */
 export const CHUNK_ALIGN_BYTES = 4096;
@@ -18,14 +21,11 @@ export const CHUNK_ALIGN_BYTES = 4096;
 /** Bits of `encoding`. A new format takes a new bit, which older releases refuse. */
 const ZSTD = 1;
 const AES_GCM = 2;
+/** Without it, the root key has the fixed salt, which the chunk omits. */
+const ROOT_SALT = 4;
 
-const SALT_BYTES = 16;
 const TAG_BYTES = 16;
 const NONCE = new Uint8Array(12);
-const ROOT_SALT = "rawstor-chunks/1";
-/** Its length differs from that of a salt, so the check value is no chunk's key. */
-const KEY_CHECK_INPUT = Buffer.from("key check");
-const SCRYPT = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 << 20 };
 
 /** Where a chunk lies and how it is read. The user of the volume stores it. */
 export interface StoredChunk {
@@ -60,36 +60,48 @@ export function isIntact(stored: Uint8Array, place: StoredChunk): boolean {
 /** Encodes and decodes chunks. Compression runs in the thread pool. */
 export class ChunkCodec {
   readonly compresses: boolean;
-  readonly #rootKey: Uint8Array | undefined;
+  readonly #keys: RootKeys | undefined;
+  /** Encrypts new chunks. It has a new salt until `adoptKey` replaces it. */
+  #rootKey: RootKey | undefined;
 
-  private constructor(compresses: boolean, rootKey: Uint8Array | undefined) {
+  private constructor(compresses: boolean, keys?: RootKeys, rootKey?: RootKey) {
     this.compresses = compresses;
+    this.#keys = keys;
     this.#rootKey = rootKey;
   }
 
-  /** Derives the root key with scrypt, once. Throws RAWSTOR_KEY for an empty passphrase. */
+  /** Derives a root key with scrypt. Throws RAWSTOR_KEY for an empty passphrase. */
   static async open({ compress = false, passphrase }: ChunkCodecOptions): Promise<ChunkCodec> {
-    if (passphrase === undefined) return new ChunkCodec(compress, undefined);
+    if (passphrase === undefined) return new ChunkCodec(compress);
     if (passphrase.byteLength === 0) {
       throw new RawstorError("RAWSTOR_KEY", "the passphrase is empty: put one into its Secret");
     }
-    const rootKey = await resultOf((done) => scrypt(passphrase, ROOT_SALT, 32, SCRYPT, done));
-    return new ChunkCodec(compress, rootKey);
+    const keys = new RootKeys(passphrase);
+    return new ChunkCodec(compress, keys, await keys.create());
   }
 
   get encrypts(): boolean {
     return this.#rootKey !== undefined;
   }
 
-  /** Tells passphrases apart, and reveals no more about them than a stored chunk does. */
+  /** The check value of the root key of new chunks. */
   get keyCheck(): string | undefined {
-    if (this.#rootKey === undefined) return undefined;
-    return Buffer.from(chunkKeyOf(this.#rootKey, KEY_CHECK_INPUT)).toString("hex");
+    return this.#rootKey?.check;
+  }
+
+  /**
+   * Encrypts new chunks with the root key of another codec's `keyCheck`, so that readers derive
+   * only one. Returns false, and changes nothing, if that codec has another passphrase.
+   */
+  async adoptKey(keyCheck: string): Promise<boolean> {
+    const found = await this.#keys?.withCheck(keyCheck);
+    this.#rootKey = found ?? this.#rootKey;
+    return found !== undefined;
   }
 
   /** The most space that a chunk of this length takes, with padding. */
   spaceFor(bytes: number): number {
-    return alignedBytes(bytes + (this.encrypts ? SALT_BYTES + TAG_BYTES : 0));
+    return alignedBytes(bytes + (this.encrypts ? 2 * SALT_BYTES + TAG_BYTES : 0));
   }
 
   /** The bytes to store, which may be `chunk` itself. */
@@ -97,7 +109,8 @@ export class ChunkCodec {
     const frame = this.compresses ? await this.#compress(chunk) : undefined;
     const [plain, encoding] = frame === undefined ? [chunk, 0] : [frame, ZSTD];
     if (this.#rootKey === undefined) return { stored: plain, encoding };
-    return { stored: encrypt(this.#rootKey, plain), encoding: encoding | AES_GCM };
+    const cipher = this.#rootKey.salt.byteLength === 0 ? AES_GCM : AES_GCM | ROOT_SALT;
+    return { stored: encrypt(this.#rootKey, plain), encoding: encoding | cipher };
   }
 
   /**
@@ -105,15 +118,21 @@ export class ChunkCodec {
    * RAWSTOR_KEY for a missing or wrong passphrase and for an unknown encoding.
    */
   async decode(stored: Uint8Array, { encoding, bytes }: StoredChunk): Promise<Uint8Array> {
-    if ((encoding & ~(ZSTD | AES_GCM)) !== 0) {
+    if ((encoding & ~(ZSTD | AES_GCM | ROOT_SALT)) !== 0) {
       const message = `the chunk has encoding ${String(encoding)} of a newer release: upgrade`;
       throw new RawstorError("RAWSTOR_KEY", message);
     }
-    const plain = (encoding & AES_GCM) === 0 ? stored : decrypt(this.#rootKey, stored);
+    const plain = (encoding & AES_GCM) === 0 ? stored : await this.#decrypt(stored, encoding);
     const chunk = (encoding & ZSTD) === 0 ? plain : await decompress(plain, bytes);
     if (chunk.byteLength === bytes) return chunk;
     const message = `the chunk has ${String(chunk.byteLength)} bytes, not ${String(bytes)}`;
     throw new RawstorError("RAWSTOR_DAMAGED", message);
+  }
+
+  async #decrypt(stored: Uint8Array, encoding: number): Promise<Uint8Array> {
+    const saltBytes = (encoding & ROOT_SALT) === 0 ? 0 : SALT_BYTES;
+    const root = await this.#keys?.withSalt(stored.subarray(0, saltBytes));
+    return decrypt(root?.key, stored.subarray(saltBytes));
   }
 
   async #compress(chunk: Uint8Array): Promise<Uint8Array | undefined> {
@@ -136,10 +155,16 @@ async function decompress(frame: Uint8Array, bytes: number): Promise<Uint8Array>
   }
 }
 
-function encrypt(rootKey: Uint8Array, plain: Uint8Array): Uint8Array {
+function encrypt(root: RootKey, plain: Uint8Array): Uint8Array {
   const salt = randomBytes(SALT_BYTES);
-  const cipher = createCipheriv("aes-256-gcm", chunkKeyOf(rootKey, salt), NONCE);
-  return Buffer.concat([salt, cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
+  const cipher = createCipheriv("aes-256-gcm", chunkKeyOf(root.key, salt), NONCE);
+  return Buffer.concat([
+    root.salt,
+    salt,
+    cipher.update(plain),
+    cipher.final(),
+    cipher.getAuthTag(),
+  ]);
 }
 
 function decrypt(rootKey: Uint8Array | undefined, stored: Uint8Array): Uint8Array {
@@ -157,10 +182,6 @@ function decrypt(rootKey: Uint8Array | undefined, stored: Uint8Array): Uint8Arra
     const message = "the chunk was encrypted with another passphrase: restore that one";
     throw new RawstorError("RAWSTOR_KEY", message, { cause });
   }
-}
-
-function chunkKeyOf(rootKey: Uint8Array, salt: Uint8Array): Uint8Array {
-  return createHmac("sha256", rootKey).update(salt).digest();
 }
 
 function resultOf(

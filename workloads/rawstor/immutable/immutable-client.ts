@@ -73,6 +73,11 @@ export class ImmutableClient {
     return this.#codec.keyCheck;
   }
 
+  /** See `ChunkCodec.adoptKey`. */
+  adoptKey(keyCheck: string): Promise<boolean> {
+    return this.#codec.adoptKey(keyCheck);
+  }
+
   /**
    * Takes the only lease to write that the volume ever grants. Closing the appender seals the
    * volume. Rejects with RAWSTOR_FENCED if it is sealed, RAWSTOR_BUSY if it has a writer, and

@@ -70,6 +70,10 @@ class FolderSegments implements Segments {
     return this.#codec.keyCheck;
   }
 
+  adoptKey(keyCheck: string): Promise<boolean> {
+    return this.#codec.adoptKey(keyCheck);
+  }
+
   create(name: string, sizeBytes: number): Promise<SegmentWriter> {
     const path = this.#pathOf(name);
     assertSize(sizeBytes);

@@ -64,8 +64,10 @@ export interface SegmentWriter {
 
 /** The segments of one store. Every call is bounded in time and throws {@link SegmentError}. */
 export interface Segments {
-  /** Equal exactly if the passphrases are; undefined without encryption. It may be stored. */
+  /** Identifies the key of new chunks; undefined without encryption. It may be stored. */
   readonly keyCheck?: string | undefined;
+  /** Takes over the key of another gateway's `keyCheck`. False if the passphrases differ. */
+  adoptKey(keyCheck: string): Promise<boolean>;
   /**
    * Creates a segment; `sizeBytes` is a multiple of 1 MiB. Throws EXISTS, NO_SPACE if the disks
    * lack room for it, or UNAVAILABLE. After NO_SPACE and UNAVAILABLE the segment may exist:

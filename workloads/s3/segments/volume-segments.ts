@@ -56,6 +56,10 @@ class VolumeSegments implements Segments {
     return this.#client.keyCheck;
   }
 
+  adoptKey(keyCheck: string): Promise<boolean> {
+    return this.#client.adoptKey(keyCheck);
+  }
+
   create(name: string, sizeBytes: number): Promise<SegmentWriter> {
     assertSize(sizeBytes);
     return translated("create", name, async () => {

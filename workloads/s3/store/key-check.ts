@@ -5,8 +5,9 @@ import { KEY_CHECK_KEY, STORE_KEY, TOKEN } from "#workloads/core/s3/layout/entri
 import { type Context, contended, readMarker } from "./context.ts";
 import { StoreError } from "./object-store.ts";
 
-/** Records the first passphrase's check value. Throws UNAVAILABLE if this gateway has another. */
-export async function checkPassphrase({ index, segments: { keyCheck } }: Context): Promise<void> {
+/** Records the first check value, or adopts its key. Throws UNAVAILABLE for another passphrase. */
+export async function checkPassphrase({ index, segments }: Context): Promise<void> {
+  const { keyCheck } = segments;
   let value = await index.get(KEY_CHECK_KEY);
   if (value === undefined) {
     if (keyCheck === undefined) return;
@@ -19,7 +20,7 @@ export async function checkPassphrase({ index, segments: { keyCheck } }: Context
     value = await index.get(KEY_CHECK_KEY);
   }
   if (value === undefined) throw contended("the index");
-  if (TOKEN.decode(value) === keyCheck) return;
+  if (await segments.adoptKey(TOKEN.decode(value))) return;
   const text =
     keyCheck === undefined
       ? "the store is encrypted; set spec.policy.encryption with its passphrase"

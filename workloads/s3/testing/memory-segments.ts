@@ -83,6 +83,10 @@ export class MemorySegments implements Segments {
     };
   }
 
+  adoptKey(keyCheck: string): Promise<boolean> {
+    return Promise.resolve(keyCheck === this.keyCheck);
+  }
+
   create(name: string, sizeBytes: number): Promise<SegmentWriter> {
     assert(SEGMENT_NAME.test(name), "the name of a segment is a DNS label");
     const { disks } = this;

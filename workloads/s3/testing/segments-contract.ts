@@ -70,8 +70,11 @@ function appendTests(open: OpenSegments): void {
 }
 
 function lifeTests(open: OpenSegments): void {
-  it("the key check follows the passphrase", async () => {
+  it("keys differ until they are adopted, which needs the same passphrase", async () => {
     const all = await Promise.all([open("secret"), open("secret"), open("other"), open()]);
+    expect(all[0].keyCheck).not.toBe(all[1].keyCheck);
+    const adopted = await Promise.all(all.map((one) => one.adoptKey(all[0].keyCheck ?? "")));
+    expect(adopted).toEqual([true, true, false, false]);
     const checks = all.map(({ keyCheck }) => keyCheck);
     expect(checks.map((check) => checks.indexOf(check))).toEqual([0, 0, 2, 3]);
     expect(checks[3]).toBeUndefined();
