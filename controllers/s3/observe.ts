@@ -190,14 +190,13 @@ export async function observeKey(
     }
     return { key: await admin.key(store, accessKeyIdOf(key.metadata.uid), reader.signal), buckets };
   });
-  const data = conditionOf(found, conditions.DATA_READY);
   return {
     key,
     bucketStores,
     recorded,
     secret: await kube.keySecret(objectKey, reader.signal),
     forbidden: namespaceTrouble(found, objectKey.namespace),
-    mayStoreServe: data?.status === "True" || data?.reason === REASONS.Unreachable,
+    hasStore: found !== undefined,
   };
 }
 

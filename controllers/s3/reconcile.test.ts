@@ -254,14 +254,14 @@ describe("a bucket", () => {
 });
 
 describe("a key", () => {
-  it("stays for as long as gateways may accept it", async () => {
+  it.each(["isCutOff", "isDown"] as const)("stays until it is revoked (%s)", async (fault) => {
     await applyAll();
-    world.index.isCutOff = true;
+    world.index[fault] = true;
     world.server.userDelete(KEYS, KEY);
     await world.settle();
     await world.settle();
     expect(world.condition(KEYS, KEY)?.message).toContain("may still be valid");
-    world.index.isCutOff = false;
+    world.index[fault] = false;
     await world.settle();
     expect([world.server.read(KEYS, KEY), world.index.keys.size]).toEqual([undefined, 0]);
   });
@@ -274,13 +274,18 @@ describe("a key", () => {
     expect(world.server.read<Secret>(KINDS.Secret, KEY)?.data).toEqual(data);
   });
 
-  it("goes while the index is down, and is revoked when it is back", async () => {
+  it.each(["store deleted", "abandoned"])("goes, and is revoked later (%s)", async (how) => {
     await applyAll();
     world.index.isDown = true;
     world.server.userDelete(KEYS, KEY);
     await world.settle();
+    const annotations = { [ANNOTATIONS.abandonRawstor]: "true" };
+    if (how === "store deleted") world.server.userDelete(STORES, STORE);
+    else world.server.userPatch(KEYS, KEY, { metadata: { annotations } });
+    await world.settle();
     expect([world.server.read(KEYS, KEY), world.index.keys.size]).toEqual([undefined, 1]);
     world.index.isDown = false;
+    world.put(STORES, STORE, { spec: {} });
     await world.settle();
     expect(world.index.keys.size).toBe(0);
   });

@@ -37,8 +37,8 @@ export interface ObservedKey {
   readonly secret: KeySecret;
   /** Why its namespace may not use the store. */
   readonly forbidden: Trouble | undefined;
-  /** False if the store is gone, or reports that no gateway answers from its index. */
-  readonly mayStoreServe: boolean;
+  /** Whether its S3Store exists. */
+  readonly hasStore: boolean;
 }
 
 /** The decisions of one pass. */
@@ -73,13 +73,13 @@ export function planKey(observed: ObservedKey): KeyPlan {
 }
 
 /**
- * A deleted S3Key stays for as long as a gateway may accept its key. The deletion does not wait
- * for a store that is down, because the operator revokes the key once that store answers again.
+ * A deleted S3Key stays until its key is revoked, because a store that is down can return without
+ * the operator. A deleted store cannot, so the operator revokes the key when it starts that again.
  */
-export function finalizeKey({ key, recorded, mayStoreServe }: ObservedKey): Ending {
+export function finalizeKey({ key, recorded, hasStore }: ObservedKey): Ending {
   if (recorded.kind === "unknown") {
     const message = `the key may still be valid: ${recorded.message}`;
-    return mayStoreServe ? { kind: "waiting", reason: recorded.reason, message } : { kind: "done" };
+    return hasStore ? { kind: "waiting", reason: recorded.reason, message } : { kind: "done" };
   }
   if (recorded.value.key === undefined) return { kind: "done" };
   return {

@@ -56,7 +56,7 @@ function dataTrouble(observed: ObservedStore, plan: StorePlan): Trouble | undefi
   if (plan.restore === "Stopping" || plan.restore === "Running") return restoreTrouble(observed);
   if (plan.halt !== undefined && observed.index === undefined) return plan.halt;
   if (report.kind === "unknown") {
-    // Unreachable stays the reason while a gateway runs, because deleted keys then wait.
+    // While one gateway is ready, the trouble of another pod is not the cause.
     const pods = report.reason === REASONS.Unreachable ? undefined : podsTrouble(observed);
     return indexTrouble(observed) ?? pods ?? report;
   }
