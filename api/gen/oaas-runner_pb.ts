@@ -14,7 +14,70 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file oaas-runner.proto.
  */
 export const file_oaas_runner: GenFile = /*@__PURE__*/
-  fileDesc("ChFvYWFzLXJ1bm5lci5wcm90bxIEb2FhcyJPCgpSdW5uZXJDYWxsEg8KB3JlcXVlc3QYASABKAwSDQoFc3RhdGUYAiABKAwSEAoIdW5zeW5jZWQYAyABKAgSDwoHcmVmdXNhbBgEIAEoCSJVCgxSdW5uZXJBbnN3ZXISEAoIcmVzcG9uc2UYASABKAwSDQoFd3JpdGUYAiABKAwSEgoKcmVwZWF0YWJsZRgDIAEoCBIQCghpc29sYXRlZBgEIAEoCDI2CgZSdW5uZXISLAoEQ2FsbBIQLm9hYXMuUnVubmVyQ2FsbBoSLm9hYXMuUnVubmVyQW5zd2VyYgZwcm90bzM");
+  fileDesc("ChFvYWFzLXJ1bm5lci5wcm90bxIEb2FhcyIRCg9EZXNjcmliZVJlcXVlc3QiNQoQQ2xhc3NEZXNjcmlwdGlvbhIhCgZpbnB1dHMYASADKAsyES5vYWFzLk1ldGhvZElucHV0IkMKC01ldGhvZElucHV0Eg4KBm1ldGhvZBgBIAEoCRITCgtzY2hlbWFfanNvbhgCIAEoCRIPCgdwcm9ibGVtGAMgASgJIk8KClJ1bm5lckNhbGwSDwoHcmVxdWVzdBgBIAEoDBINCgVzdGF0ZRgCIAEoDBIQCgh1bnN5bmNlZBgDIAEoCBIPCgdyZWZ1c2FsGAQgASgJIlUKDFJ1bm5lckFuc3dlchIQCghyZXNwb25zZRgBIAEoDBINCgV3cml0ZRgCIAEoDBISCgpyZXBlYXRhYmxlGAMgASgIEhAKCGlzb2xhdGVkGAQgASgIMnEKBlJ1bm5lchIsCgRDYWxsEhAub2Fhcy5SdW5uZXJDYWxsGhIub2Fhcy5SdW5uZXJBbnN3ZXISOQoIRGVzY3JpYmUSFS5vYWFzLkRlc2NyaWJlUmVxdWVzdBoWLm9hYXMuQ2xhc3NEZXNjcmlwdGlvbmIGcHJvdG8z");
+
+/**
+ * @generated from message oaas.DescribeRequest
+ */
+export type DescribeRequest = Message<"oaas.DescribeRequest"> & {
+};
+
+/**
+ * Describes the message oaas.DescribeRequest.
+ * Use `create(DescribeRequestSchema)` to create a new message.
+ */
+export const DescribeRequestSchema: GenMessage<DescribeRequest> = /*@__PURE__*/
+  messageDesc(file_oaas_runner, 0);
+
+/**
+ * @generated from message oaas.ClassDescription
+ */
+export type ClassDescription = Message<"oaas.ClassDescription"> & {
+  /**
+   * One for each method that has an `input`.
+   *
+   * @generated from field: repeated oaas.MethodInput inputs = 1;
+   */
+  inputs: MethodInput[];
+};
+
+/**
+ * Describes the message oaas.ClassDescription.
+ * Use `create(ClassDescriptionSchema)` to create a new message.
+ */
+export const ClassDescriptionSchema: GenMessage<ClassDescription> = /*@__PURE__*/
+  messageDesc(file_oaas_runner, 1);
+
+/**
+ * @generated from message oaas.MethodInput
+ */
+export type MethodInput = Message<"oaas.MethodInput"> & {
+  /**
+   * @generated from field: string method = 1;
+   */
+  method: string;
+
+  /**
+   * JSON Schema 2020-12; empty if there is a problem. Limits are in api/workload/code.ts.
+   *
+   * @generated from field: string schema_json = 2;
+   */
+  schemaJson: string;
+
+  /**
+   * Why the input has no JSON Schema. Readers of the document see this text.
+   *
+   * @generated from field: string problem = 3;
+   */
+  problem: string;
+};
+
+/**
+ * Describes the message oaas.MethodInput.
+ * Use `create(MethodInputSchema)` to create a new message.
+ */
+export const MethodInputSchema: GenMessage<MethodInput> = /*@__PURE__*/
+  messageDesc(file_oaas_runner, 2);
 
 /**
  * @generated from message oaas.RunnerCall
@@ -54,7 +117,7 @@ export type RunnerCall = Message<"oaas.RunnerCall"> & {
  * Use `create(RunnerCallSchema)` to create a new message.
  */
 export const RunnerCallSchema: GenMessage<RunnerCall> = /*@__PURE__*/
-  messageDesc(file_oaas_runner, 0);
+  messageDesc(file_oaas_runner, 3);
 
 /**
  * @generated from message oaas.RunnerAnswer
@@ -94,7 +157,7 @@ export type RunnerAnswer = Message<"oaas.RunnerAnswer"> & {
  * Use `create(RunnerAnswerSchema)` to create a new message.
  */
 export const RunnerAnswerSchema: GenMessage<RunnerAnswer> = /*@__PURE__*/
-  messageDesc(file_oaas_runner, 1);
+  messageDesc(file_oaas_runner, 4);
 
 /**
  * @generated from service oaas.Runner
@@ -109,6 +172,17 @@ export const Runner: GenService<{
     methodKind: "unary";
     input: typeof RunnerCallSchema;
     output: typeof RunnerAnswerSchema;
+  },
+  /**
+   * The input schemas of the class, which gateways put into the OpenAPI document of its package.
+   * A protected class admits it like a call.
+   *
+   * @generated from rpc oaas.Runner.Describe
+   */
+  describe: {
+    methodKind: "unary";
+    input: typeof DescribeRequestSchema;
+    output: typeof ClassDescriptionSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_oaas_runner, 0);

@@ -14,6 +14,13 @@ export const SYSTEM_ENTRY = "$oaas";
 /** Option of a call, and header of its result, with the type note of the JSON payload. */
 export const TYPE_NOTE = "oaas-types";
 
+/** Most bytes of the JSON Schemas of inputs: of one method, of a class, and of a package. */
+export const INPUT_SCHEMA_BYTES_MAX = {
+  method: 64 * 1024,
+  class: 512 * 1024,
+  package: 2048 * 1024,
+} as const;
+
 /** Longest timeout of a method: the credential of a call may expire after 30 minutes. */
 export const METHOD_TIMEOUT_MS_MAX = 900_000;
 /** Added to a method's timeout for reading and writing its object. */

@@ -23,6 +23,7 @@ import { callersOf } from "./callers.ts";
 import { openTokenVerifier } from "./identity/open.ts";
 import type { GaugeSources } from "./metrics.ts";
 import { GatewayMetrics } from "./metrics.ts";
+import { documentServer } from "./openapi/serve.ts";
 import { FileSource } from "./routing/file-source.ts";
 import { findClass } from "./routing/find-class.ts";
 import { identityFromFile, OperatorSource } from "./routing/operator-source.ts";
@@ -154,6 +155,7 @@ function edges(
   const rest: RestOptions = {
     caller: dispatcher,
     watches: parts.watches,
+    serveDocument: documentServer(dispatcher),
     maxPayloadBytes,
     ready,
     cors: { origins: config.corsOrigins, credentials: config.corsCredentials },

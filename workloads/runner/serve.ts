@@ -12,6 +12,7 @@ import { classWarnings } from "#workloads/sdk/classes/warnings.ts";
 import type { Admit } from "#workloads/sdk/index.ts";
 import { runFunctions } from "#workloads/sdk/index.ts";
 
+import { describerOf } from "./describe.ts";
 import { isIsolated } from "./isolation.ts";
 import { loadClass } from "./load.ts";
 import { classLogger, withOrigin } from "./unhandled.ts";
@@ -37,7 +38,10 @@ export async function serveClass(
   );
   const longestCallMs = Math.max(0, ...timeouts);
   const namespace = env[RUNNER_ENV.namespace];
-  const runner = { isIsolated: isIsolated(await readFile(path, "utf8")) };
+  const runner = {
+    isIsolated: isIsolated(await readFile(path, "utf8")),
+    describe: describerOf(target, log),
+  };
   await runFunctions("class", { env, args: [], longestCallMs, admit, runner }, ({ config }) => {
     const { odgmService, class: cls, trust } = config;
     if (odgmService === undefined || cls === undefined) {

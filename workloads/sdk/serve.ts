@@ -98,7 +98,14 @@ export interface ServeOptions {
   /** Admits calls where there is no `trust`, as on a developer's machine. */
   readonly admit?: Admit | undefined;
   /** Given if the handlers are those of a class: oaas.Runner is then served too. */
-  readonly runner?: { readonly isIsolated: boolean } | undefined;
+  readonly runner?: RunnerOptions | undefined;
+}
+
+/** What oaas.Runner says about its class. */
+export interface RunnerOptions {
+  readonly isIsolated: boolean;
+  /** Returns an encoded oaas.ClassDescription. */
+  readonly describe?: () => Uint8Array;
 }
 
 /** Functions that are served. */
@@ -284,6 +291,13 @@ export function serveFunctions(
       server.add(
         methodPath(Runner.method.call),
         bytesMethod((bytes, context) => serveRunnerCall(bytes, context, { ...runner, serve })),
+      );
+      server.add(
+        methodPath(Runner.method.describe),
+        bytesMethod((_request, context) => {
+          admission?.admit(context);
+          return Promise.resolve(runner.describe?.() ?? new Uint8Array(0));
+        }),
       );
     },
   );

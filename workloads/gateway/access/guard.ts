@@ -10,6 +10,7 @@ import { packageOf } from "#workloads/core/grid/demand/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 
 import type { TokenVerifier } from "../identity/tokens.ts";
+import type { ClassRoute } from "../routing/class-route.ts";
 import type { AuditedCall } from "./audit.ts";
 import { Audit } from "./audit.ts";
 import type { Authenticated, Identity, Presented } from "./authenticate.ts";
@@ -18,6 +19,8 @@ import { isInspection, isInvocation, METHOD_RULES } from "./operations.ts";
 import type { Pass } from "./pass.ts";
 import type { ClassPolicy, ClassRules } from "./policy.ts";
 import { RateLimits } from "./rate-limits.ts";
+import type { ClassView } from "./visibility.ts";
+import { viewOf } from "./visibility.ts";
 
 /** What a client wants of a class. */
 export interface Intent {
@@ -35,6 +38,8 @@ export interface Intent {
 /** The guard's decision. `open`: the class has no rules, or does not exist. */
 export type Admission =
   { readonly kind: "open" } | Pass | { readonly kind: "refused"; readonly fault: CallFault };
+
+type Refusal = Extract<Admission, { kind: "refused" }>;
 
 /** What the guard works with. */
 export interface GuardOptions {
@@ -92,6 +97,43 @@ export class Guard {
     return "then" in who ? who.then(decide) : decide(who);
   }
 
+  /**
+   * Decides what the reader of a package's OpenAPI document sees of its classes. Refuses a reader
+   * who may see none. The rate limit and the audit log count the document as one call.
+   */
+  async admitReader(
+    classes: readonly [ClassRoute, ...ClassRoute[]],
+    header: Presented["header"],
+  ): Promise<Refusal | { readonly kind: "shown"; readonly views: readonly ClassView[] }> {
+    const { authenticate: identify = authenticate, tokens } = this.#options;
+    const views: ClassView[] = [];
+    const [policy] = classes;
+    const call = {
+      policy,
+      method: Method.UNSPECIFIED,
+      object: "",
+      fn: "openapi.json",
+      callerId: "",
+    };
+    for (const route of classes) {
+      const who = route.rules && (await identify(route, { caller: undefined, header }, tokens));
+      if (who?.kind === "refused") return this.#refuse(call, who.reason, who.message);
+      call.callerId = who?.principal?.id ?? call.callerId;
+      const view = viewOf(route, who?.principal);
+      if (view !== undefined) views.push(view);
+    }
+    if (views.length === 0) {
+      const { callerId } = call;
+      const whom = callerId === "" ? "an anonymous caller" : `caller "${callerId}"`;
+      const message = `no rule of package "${packageOf(policy.cls)}" lets ${whom} read or call`;
+      return this.#refuse(call, callerId === "" ? "UNAUTHENTICATED" : "ACCESS_DENIED", message);
+    }
+    const limited = this.#overLimit(call);
+    if (limited !== undefined) return limited;
+    if (policy.rules?.auditAll === true) this.audit.allowed(call, undefined);
+    return { kind: "shown", views };
+  }
+
   #admitOutside(
     rules: ClassRules,
     named: AuditedCall,
@@ -139,7 +181,7 @@ export class Guard {
   }
 
   /** Takes a token from the caller's bucket; the refusal if it is empty. */
-  #overLimit(call: AuditedCall): Admission | undefined {
+  #overLimit(call: AuditedCall): Refusal | undefined {
     const { rateLimit, namespace, cls } = call.policy;
     if (rateLimit === undefined) return undefined;
     const name = packageOf(cls);
@@ -149,7 +191,7 @@ export class Guard {
     return this.#refuse(call, "RATE_LIMITED", `rateLimit of package "${name}" allows ${limit}`);
   }
 
-  #refuse(call: AuditedCall, reason: Reason, message: string): Admission {
+  #refuse(call: AuditedCall, reason: Reason, message: string): Refusal {
     const refused = refusal(reason, message);
     this.audit.refused(call, refused.fault);
     this.#options.onRefusal?.(call.policy, reason);
@@ -165,6 +207,6 @@ function mayReadAndWrite(rules: ClassRules, facts: Parameters<ClassRules["read"]
   };
 }
 
-function refusal(reason: Reason, message: string): Extract<Admission, { kind: "refused" }> {
+function refusal(reason: Reason, message: string): Refusal {
   return { kind: "refused", fault: { code: REASON_ROWS[reason].code, reason, message } };
 }

@@ -85,7 +85,7 @@ function serve(method: string, path: string, isRefusing: boolean): readonly stri
   const sink = { reply: () => undefined, fail: () => undefined };
   const watches = { open: ({ call }: WatchRequest) => caller.call(call, sink) };
   const options = { caller, watches, cors, onFault, maxPayloadBytes: 10, ready: () => undefined };
-  serveRest(exchange, options, serveApi);
+  serveRest(exchange, { ...options, serveDocument: () => undefined }, serveApi);
   return caller.seen;
 }
 

@@ -57,6 +57,9 @@ const REST_OPERATIONS: Readonly<
 > = {
   health: { get: "public" },
   ready: { get: "public" },
+  openapi: { get: "public" },
+  // It has no single class, so `Guard.admitReader` decides on it.
+  "package-openapi": { get: Method.UNSPECIFIED },
   "list-objects": { get: Method.LIST_OBJECTS },
   object: { get: Method.GET, put: Method.SET, delete: Method.DELETE },
   entries: { get: Method.LIST_VALUES },

@@ -22,6 +22,8 @@ export interface ClassRules {
   readonly write: RuleCheck;
   /** The rules that replace `call`, by function name. */
   readonly functions: ReadonlyMap<string, RuleCheck>;
+  /** Those of the rules above that read `object.id`. */
+  readonly perObject: ReadonlySet<RuleCheck>;
   /** Holders of the package's API keys, by the SHA-256 of the key in hexadecimal. */
   readonly apiKeys: ReadonlyMap<string, KeyHolder>;
   /** The audit log records every call. */
@@ -73,14 +75,21 @@ export function policyOf(entry: ClsRouting): ClassPolicy {
 /** Users and API keys have an empty namespace, which would equal that of a route without one. */
 const READS_NAMESPACE = /\bobject\b.*\bnamespace\b/s;
 const NO_NAMESPACE = "the rule needs object.namespace, but the route of the class has no namespace";
+const READS_ID = /\bobject\s*(?:\.\s*id\b|\[\s*["']id["'])/;
 
 function rulesOf(subject: Subject, { functions }: ClsRouting, protection: Protection): ClassRules {
   const withRule = functions.filter(({ allow }) => allow !== "");
   const { call, read, write, apiKeys } = protection;
   const ownRules = withRule.map(({ name, allow }) => [name, allow]);
-  const compile = (text: string): RuleCheck =>
-    subject.namespace === "" && READS_NAMESPACE.test(text) ? () => NO_NAMESPACE : compileRule(text);
+  const perObject = new Set<RuleCheck>();
+  const compile = (text: string): RuleCheck => {
+    if (subject.namespace === "" && READS_NAMESPACE.test(text)) return () => NO_NAMESPACE;
+    const check = compileRule(text);
+    if (READS_ID.test(text)) perObject.add(check);
+    return check;
+  };
   return {
+    perObject,
     call: compile(call),
     read: compile(read),
     write: compile(write),

@@ -37,19 +37,19 @@ export class Dispatcher implements Caller {
   readonly options: DispatcherOptions;
   readonly leaders = new Leaders();
   readonly sessions = new ClientSessions((at, session, done) => this.#open(at, session, done));
-  readonly #guard: Guard;
+  readonly guard: Guard;
   /** Long polls in flight on each link. The number of watches bounds them. */
   readonly #polls = new WeakMap<StreamClient, number>();
 
   constructor(options: DispatcherOptions) {
     this.options = options;
-    this.#guard = new Guard(options);
+    this.guard = new Guard(options);
   }
 
   admit(head: CallHead): Admission | Promise<Admission> {
     const { cls, namespace, header } = head;
     const caller = this.#callerOf(head.credential);
-    return this.#guard.admit(this.routeOf({ cls, namespace, caller }), head, { caller, header });
+    return this.guard.admit(this.routeOf({ cls, namespace, caller }), head, { caller, header });
   }
 
   /** The class that a call means now; undefined if there is none. */
@@ -74,7 +74,7 @@ export class Dispatcher implements Caller {
   shownTo({ method, pass }: GatewayCall, fault: CallFault): CallFault {
     if (pass?.outside === undefined) return fault;
     const call = { ...pass.outside, policy: pass.policy, method };
-    return { ...fault, message: shownMessage(fault, call, this.#guard.audit) };
+    return { ...fault, message: shownMessage(fault, call, this.guard.audit) };
   }
 
   /** Starts a call that no client has made, and that the metrics of calls leave out. */
@@ -87,7 +87,7 @@ export class Dispatcher implements Caller {
     const { callerOf, onCall } = this.options;
     const whole = this.#asDurable(this.#withFunction(named(call, callerOf)));
     if (call.pass?.outside === undefined) return this.#run(whole, sink, onCall);
-    return startOutside(whole, sink, this.#guard.audit, (confined, filtered) =>
+    return startOutside(whole, sink, this.guard.audit, (confined, filtered) =>
       this.#run(confined, filtered, onCall),
     );
   }

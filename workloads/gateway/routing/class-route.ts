@@ -82,6 +82,8 @@ export interface ClassRoute extends ClassPolicy {
   readonly siteMembers: ReadonlyMap<string, SiteMember>;
   readonly disabled: boolean;
   readonly functions: ReadonlyMap<string, FunctionTarget>;
+  /** Changes when other code serves the class; empty for a class without code. */
+  readonly codeRevision: string;
   /** Origins of web pages that may call the class, in addition to those of the gateway. */
   readonly origins: readonly string[];
   /** What the gateway reports to the operator; undefined for an open class. */
@@ -144,6 +146,7 @@ export function indexClass(entry: ClsRouting, environment?: string): IndexResult
       siteMembers: site.members,
       disabled: entry.protection?.disabled ?? entry.exactIds?.disabled ?? entry.disabled,
       functions: new Map(site.functions.map((fn) => [fn.name, indexFunction(fn, entry)])),
+      codeRevision: entry.codeRevision,
       origins: entry.origins,
       samplingRatio: entry.samplingRatio,
       rulesDigest: rulesDigest(entry.namespace, entry.name.replace(/^.*\//, ""), entry),

@@ -40,6 +40,7 @@ import type { Exchange, ResponseStream } from "./exchange.ts";
 export interface RestOptions {
   readonly caller: Caller;
   readonly watches: Pick<WatchHub, "open">;
+  readonly serveDocument: (call: RestCall, route: DocumentRoute) => void;
   readonly maxPayloadBytes: number;
   /** undefined = ready, else why not. */
   readonly ready: () => string | undefined;
@@ -56,8 +57,11 @@ export interface RestOptions {
   }) => void;
 }
 
-/** A route of the API, as opposed to health. */
-export type ApiRoute = Exclude<RestRoute, { readonly kind: "health" | "ready" }>;
+/** A route of a class or its objects. */
+export type ApiRoute = Extract<RestRoute, { readonly scope: unknown }>;
+
+/** The route of an OpenAPI document. */
+export type DocumentRoute = Extract<RestRoute, { readonly kind: "openapi" | "package-openapi" }>;
 
 type Headers = Readonly<Record<string, string>>;
 
@@ -392,6 +396,10 @@ export function serveRest(
   if (route.kind === "ready") {
     const problem = options.ready();
     call.text(problem === undefined ? 200 : 503, problem ?? "ready");
+    return;
+  }
+  if (route.kind === "openapi" || route.kind === "package-openapi") {
+    call.run(() => options.serveDocument(call, route));
     return;
   }
   if (wish.kind === "malformed") {

@@ -26,8 +26,8 @@ export interface FunctionCall {
   readonly url: string;
   /** What it speaks: "Http" is one POST for each call; all else is gRPC. */
   readonly protocol?: string;
-  /** "runner" is oaas.Runner/Call; see {@link FunctionPool.isRunner}. */
-  readonly method: "invokeFn" | "invokeObj" | "runner";
+  /** "runner" is oaas.Runner/Call (see {@link FunctionPool.isRunner}), "describe" its Describe. */
+  readonly method: "invokeFn" | "invokeObj" | "runner" | "describe";
   /** Encoded request of that method. */
   readonly request: Uint8Array;
   readonly timeoutMs: number;
@@ -91,6 +91,7 @@ const PATHS = {
   invokeFn: methodPath(OprcFunction.method.invokeFn),
   invokeObj: methodPath(OprcFunction.method.invokeObj),
   runner: methodPath(Runner.method.call),
+  describe: methodPath(Runner.method.describe),
 };
 
 const NOTHING = Buffer.alloc(0);

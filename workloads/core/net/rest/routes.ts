@@ -19,6 +19,8 @@
 //   /api/class/{cls}[/{pid}][/objects/{oid}]/calls[/{id}]      GET
 //   .../calls/{id}/cancel, .../calls/{id}/retry                POST
 //   /api/namespaces/{ns}/class/...                             the same, of that namespace
+//   /api/openapi.json                                          GET
+//   /api/namespaces/{ns}/packages/{package}/openapi.json       GET
 //   /health /healthz /readyz                                   GET
 import { isNamespace } from "#api/workload/class-address.ts";
 
@@ -41,6 +43,8 @@ export interface RestScope {
 export type RestRoute = { readonly template: string; readonly verb: RestVerb } & (
   | { readonly kind: "health" }
   | { readonly kind: "ready" }
+  | { readonly kind: "openapi" }
+  | { readonly kind: "package-openapi"; readonly namespace: string; readonly package: string }
   | { readonly kind: "list-objects"; readonly scope: RestScope }
   | {
       readonly kind: "invoke-class";
@@ -167,7 +171,11 @@ function decodeSegments(path: string): string[] | undefined {
   }
 }
 
-function healthRoute(method: string, template: string, kind: "health" | "ready"): RouteMatch {
+function fixedRoute(
+  method: string,
+  template: string,
+  kind: "health" | "ready" | "openapi",
+): RouteMatch {
   const checked = verbOf(method, "read");
   if ("fault" in checked) return { kind: "fault", template, fault: checked.fault };
   return { kind: "route", route: { kind, template, verb: checked.verb } };
@@ -287,8 +295,9 @@ const HEADS: ReadonlySet<string> = new Set(["objects", "invokes", "results", "ca
 
 /** Matches a method and a path (without its query). */
 export function matchRoute(method: string, path: string): RouteMatch {
-  if (path === "/health" || path === "/healthz") return healthRoute(method, path, "health");
-  if (path === "/readyz") return healthRoute(method, path, "ready");
+  if (path === "/health" || path === "/healthz") return fixedRoute(method, path, "health");
+  if (path === "/readyz") return fixedRoute(method, path, "ready");
+  if (path === "/api/openapi.json") return fixedRoute(method, path, "openapi");
   const isShort = path.startsWith("/api/class/");
   if (!isShort && !path.startsWith("/api/namespaces/")) return unknownPath();
   const segments = decodeSegments(path);
@@ -297,13 +306,27 @@ export function matchRoute(method: string, path: string): RouteMatch {
   }
   if (isShort) return matchClass(method, segments, { base: "/api/class", scope: {} });
   const [, , namespace = "", word] = segments;
+  if (word === "packages") return matchPackage(method, namespace, segments.slice(4));
   if (word !== "class") return unknownPath();
   const base = "/api/namespaces/{ns}/class";
-  if (!isNamespace(namespace)) {
-    const message = `"${namespace.slice(0, 100)}" is not the name of a namespace`;
-    return invalid(base, "INVALID_NAMESPACE", message);
-  }
+  if (!isNamespace(namespace)) return invalidNamespace(base, namespace);
   return matchClass(method, segments.slice(2), { base, scope: { namespace } });
+}
+
+function invalidNamespace(template: string, namespace: string): RouteMatch {
+  const message = `"${namespace.slice(0, 100)}" is not the name of a namespace`;
+  return invalid(template, "INVALID_NAMESPACE", message);
+}
+
+/** `rest` begins with the name of the package. */
+function matchPackage(method: string, namespace: string, rest: readonly string[]): RouteMatch {
+  const [name = "", file] = rest;
+  if (rest.length !== 2 || name === "" || file !== "openapi.json") return unknownPath();
+  const template = "/api/namespaces/{ns}/packages/{package}/openapi.json";
+  const checked = verbOf(method, "read");
+  if ("fault" in checked) return { kind: "fault", template, fault: checked.fault };
+  if (!isNamespace(namespace)) return invalidNamespace(template, namespace);
+  return route({ kind: "package-openapi", template, verb: checked.verb, namespace, package: name });
 }
 
 /** `segments` has the class as its third. */

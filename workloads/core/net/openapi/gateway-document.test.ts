@@ -1,0 +1,75 @@
+// The document, the router and the REST reference name the same routes.
+import { readFileSync } from "node:fs";
+
+import { expect, it } from "@jest/globals";
+
+import { REASON_ROWS } from "#api/workload/reasons.ts";
+
+import { matchRoute } from "../rest/index.ts";
+import { renderGatewayDocument } from "./gateway-document.ts";
+
+const document = renderGatewayDocument();
+const operations = Object.entries(document.paths).flatMap(([path, verbs]) =>
+  Object.entries(verbs).map(([verb, one]) => ({ ...one, name: `${verb.toUpperCase()} ${path}` })),
+);
+const documented = operations.map(({ name }) => name).sort();
+
+function read(path: string): string {
+  return readFileSync(new URL(path, import.meta.url), "utf8");
+}
+
+/**
+ * The router is code, so its routes are found by trying paths: every prefix of a documented path,
+ * followed by up to two words from the strings in the router's source and a variable.
+ */
+function* candidates(): Iterable<string> {
+  const strings = read("../rest/routes.ts").match(/(?<=")[a-z/][a-z0-9./-]*(?=")/g) ?? [];
+  const words = [...new Set(["0", ...strings.flatMap((text) => text.split("/"))])].filter(Boolean);
+  const prefixes = Object.keys(document.paths).flatMap((path) => {
+    const segments = path.replace(/\{\w+\}/g, "0").split("/");
+    return segments.map((_segment, at) => segments.slice(0, at + 1).join("/"));
+  });
+  for (const prefix of new Set(prefixes)) {
+    const paths = words.map((word) => `${prefix}/${word}`);
+    yield* paths;
+    // All base paths share the code that matches their rest, so one of them gets the long search.
+    if (/namespaces\/0\/class|class\/0\/0/.test(prefix)) continue;
+    for (const word of words) yield* paths.flatMap((at) => [`${at}/${word}`, `${at}/0/${word}`]);
+  }
+}
+
+it("has exactly the routes of the router", () => {
+  const routed = new Set<string>();
+  for (const path of candidates()) {
+    const probe = matchRoute("OPTIONS", path);
+    if (probe.kind === "fault" && probe.fault.status === 404) continue;
+    for (const method of ["GET", "PUT", "POST", "DELETE", "PATCH"]) {
+      const match = matchRoute(method, path);
+      if (match.kind === "route") routed.add(`${method} ${match.route.template}`);
+    }
+  }
+  expect(documented).toEqual([...routed].sort());
+}, 60_000);
+
+it("has exactly the routes of the REST reference", () => {
+  const [, section = ""] = /^## Routes$(.*?)^## /ms.exec(read("../../../../docs/rest.md")) ?? [];
+  const base = /\/api(\/namespaces\/\{ns\})?\/class\/\{cls\}(\/\{pid\})?/;
+  expect(new Set(documented.map((name) => name.replace(base, "")))).toEqual(
+    new Set(section.match(/(?<=`)[A-Z]+ \/[^`]*/g)),
+  );
+});
+
+it("has the status of every error that a client can receive", () => {
+  const statuses = new Set(operations.flatMap(({ responses }) => Object.keys(responses)));
+  const missing = Object.values(REASON_ROWS).filter(({ http }) => !statuses.has(String(http)));
+  // 499 is only counted: its client has gone.
+  expect(missing.filter(({ http }) => Number(http) !== 499)).toEqual([]);
+});
+
+it("has unique operation ids, and refers to exactly its components", () => {
+  expect(new Set(operations.map(({ operationId }) => operationId)).size).toBe(operations.length);
+  const defined = (["schemas", "parameters", "responses"] as const).flatMap((kind) =>
+    Object.keys(document.components[kind]).map((name) => `#/components/${kind}/${name}`),
+  );
+  expect(new Set(JSON.stringify(document).match(/(?<="\$ref":")[^"]+/g))).toEqual(new Set(defined));
+});

@@ -1,0 +1,142 @@
+// The JSON bodies of the REST routes, as JSON Schema 2020-12.
+import { CALL_KINDS, CALL_STATES } from "#api/workload/call-inspection.ts";
+
+import type { Part, Parts } from "./model.ts";
+import { schemaRef } from "./model.ts";
+
+/** Any string. */
+export const TEXT: Part = { type: "string" };
+/** A string that is not empty. */
+export const NAME: Part = { type: "string", minLength: 1 };
+/** True or false. */
+export const FLAG: Part = { type: "boolean" };
+/** An integer from 0 on. */
+export const COUNT: Part = { type: "integer", minimum: 0 };
+
+const TIME = { type: "string", format: "date-time" };
+const SAFE_COUNT = { ...COUNT, maximum: Number.MAX_SAFE_INTEGER };
+const BASE64 = "^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$";
+
+function record(required: Parts, optional: Parts = {}): Part {
+  return {
+    type: "object",
+    required: Object.keys(required),
+    properties: { ...required, ...optional },
+  };
+}
+
+function mapOf(values: Part): Part {
+  return { type: "object", additionalProperties: values };
+}
+
+function listOf(items: Part): Part {
+  return { type: "array", items };
+}
+
+function orNull(...schemas: readonly Part[]): Part {
+  return { anyOf: [...schemas, { type: "null" }] };
+}
+
+function pageOf(name: string, item: Part): Part {
+  return record({ [name]: listOf(item) }, { next_cursor: TEXT });
+}
+
+function triggersOn(...events: readonly string[]): Part {
+  const targets = orNull(listOf(schemaRef("TriggerTarget")));
+  return orNull(mapOf(record({}, Object.fromEntries(events.map((event) => [event, targets])))));
+}
+
+const ENTRIES = { ...mapOf(schemaRef("Value")), propertyNames: NAME };
+const PARTITION = { cls_id: TEXT, partition_id: { ...COUNT, maximum: 2 ** 32 - 1 } };
+const OBJECT_ID = { object_id: orNull(TEXT, SAFE_COUNT) };
+const SIGNED_URL = { name: TEXT, url: TEXT, expires_at: TIME };
+
+/** The gateway's own answers to a call, which the documents of packages have too. */
+export const ANSWER_SCHEMAS: Parts = {
+  Error: record({ error: record({ code: TEXT, message: TEXT }) }),
+  Invocation: record({
+    invocation_id: TEXT,
+    state: { type: "string", enum: ["queued", "running", "done", "failed"] },
+  }),
+};
+
+/** All schemas of the gateway's document. */
+export const SCHEMAS: Parts = {
+  ...ANSWER_SCHEMAS,
+  Value: record({
+    data: { type: "string", contentEncoding: "base64", pattern: BASE64 },
+    type: {
+      type: "integer",
+      minimum: -(2 ** 31),
+      maximum: 2 ** 31 - 1,
+      description: "0: bytes. 1: an Automerge document.",
+    },
+  }),
+  ObjectData: record(
+    { entries: ENTRIES },
+    {
+      metadata: orNull(record(PARTITION, OBJECT_ID)),
+      event: orNull(schemaRef("Triggers")),
+    },
+  ),
+  Triggers: record(
+    {},
+    {
+      func_trigger: triggersOn("on_complete", "on_error"),
+      data_trigger: triggersOn("on_create", "on_update", "on_delete"),
+    },
+  ),
+  TriggerTarget: record(
+    { ...PARTITION, fn_id: TEXT },
+    { ...OBJECT_ID, req_options: orNull(mapOf(TEXT)) },
+  ),
+  Batch: record(
+    {},
+    {
+      values: orNull(ENTRIES),
+      delete_keys: orNull(listOf(NAME)),
+      expected_object_version: orNull(SAFE_COUNT, { type: "string", pattern: "^[0-9]{1,20}$" }),
+    },
+  ),
+  ObjectPage: pageOf("objects", record({ object_id: TEXT, version: COUNT, entry_count: COUNT })),
+  EntryPage: pageOf(
+    "entries",
+    record({ key: TEXT, value: orNull(schemaRef("Value")), version: COUNT }),
+  ),
+  UploadRequest: {
+    ...record({ size: SAFE_COUNT }, { content_type: TEXT }),
+    additionalProperties: false,
+  },
+  Upload: record({ ...SIGNED_URL, headers: mapOf(TEXT) }),
+  Download: record(SIGNED_URL),
+  TypedJson: { ...record({}, { value: {}, types: {} }), additionalProperties: false },
+  CallSummary: record(
+    {
+      id: TEXT,
+      kind: { type: "string", enum: CALL_KINDS },
+      state: { type: "string", enum: CALL_STATES },
+      partition: COUNT,
+      function: TEXT,
+      attempts: COUNT,
+    },
+    {
+      object: TEXT,
+      target: record({ class: TEXT }, { object: TEXT }),
+      name: TEXT,
+      accepted_at: TIME,
+      due_at: TIME,
+      last_error: record({ code: TEXT }, { message: TEXT, at: TIME }),
+    },
+  ),
+  CallValue: record({ text: TEXT, bytes: COUNT, truncated: FLAG }),
+  CallDetail: {
+    allOf: [
+      schemaRef("CallSummary"),
+      record(
+        { steps: listOf(record({ name: TEXT }, { result: schemaRef("CallValue") })) },
+        { argument: schemaRef("CallValue") },
+      ),
+    ],
+  },
+  CallPage: pageOf("calls", schemaRef("CallSummary")),
+};
