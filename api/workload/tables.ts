@@ -8,3 +8,6 @@ export const ROWS_MAX = 100_000;
 export const WHOLE_READ_ROWS_MAX = 10_000;
 /** The same limit for the bytes of those rows, which must fit into one gRPC message. */
 export const WHOLE_READ_BYTES_MAX = 12 * 1024 * 1024;
+
+/** The JSON in the entry that has the name of a table. */
+export const TABLE_MARKER = '{"$table":true}';

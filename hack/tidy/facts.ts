@@ -14,7 +14,7 @@ import type {
 /** Facts about the file `path` with this text; of text that does not parse, what could be read. */
 export function readFacts(path: string, text: string): FileFacts {
   const lines = text.split("\n");
-  if (!path.endsWith(".ts")) return { path, lines };
+  if (!/\.tsx?$/.test(path)) return { path, lines };
   return { path, lines, syntax: readSyntax(path, text) };
 }
 
@@ -29,7 +29,7 @@ interface Collected {
 }
 
 function readSyntax(path: string, text: string): SyntaxFacts {
-  const file = ts.createSourceFile(path, text, ts.ScriptTarget.ES2023, true, ts.ScriptKind.TS);
+  const file = ts.createSourceFile(path, text, ts.ScriptTarget.ES2023, true);
   const collected: Collected = {
     imports: [],
     startedFiles: [],

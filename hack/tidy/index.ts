@@ -23,6 +23,7 @@ export type { Finding } from "./model.ts";
 const SKIPPED = new Set([".git", ".build", "node_modules", "coverage"]);
 const TEXT_EXTENSIONS = new Set([
   ...[".ts", ".mjs", ".json", ".yaml", ".yml", ".md", ".proto", ".sh", ".lua", ".go", ".mod", ""],
+  ...[".tsx", ".css", ".html"],
 ]);
 /** Generated: its generator answers for it. */
 const GENERATED = /^(api\/gen\/|package-lock\.json$)/;

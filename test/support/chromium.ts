@@ -9,13 +9,24 @@ import type { Readable, Writable } from "node:stream";
 
 import { waitUntil } from "./wait.ts";
 
-const PROGRAM = (process.env["PATH"] ?? "")
+/** The path of Chromium, if it is installed. */
+export const CHROMIUM_PROGRAM = (process.env["PATH"] ?? "")
   .split(delimiter)
   .map((place) => join(place, "chromium"))
   .find((program) => existsSync(program));
 
 /** For `describeOrSkip`: undefined if Chromium is installed. */
-export const CHROMIUM_SKIP_REASON = PROGRAM === undefined ? "needs Chromium" : undefined;
+export const CHROMIUM_SKIP_REASON = CHROMIUM_PROGRAM === undefined ? "needs Chromium" : undefined;
+
+/** With these flags, Chromium reaches only 127.0.0.1 and the given hosts. */
+export function isolationFlags(hosts: readonly string[] = []): string[] {
+  const quiet = ["gpu", "quic", "background-networking", "component-update", "sync"];
+  const reachable = ["127.0.0.1", ...hosts].map((host) => `, EXCLUDE ${host}`).join("");
+  return [
+    ...["--no-first-run", "--no-proxy-server", `--host-resolver-rules=MAP * ~NOTFOUND${reachable}`],
+    ...quiet.map((feature) => `--disable-${feature}`),
+  ];
+}
 
 const KEYS = {
   Enter: { windowsVirtualKeyCode: 13, text: "\r" },
@@ -41,17 +52,13 @@ export class Chromium {
   #lastId = 0;
 
   constructor(profileFolder: string, hosts: readonly string[] = []) {
-    const quiet = ["gpu", "quic", "background-networking", "component-update", "sync"];
-    const reachable = ["127.0.0.1", ...hosts].map((host) => `, EXCLUDE ${host}`).join("");
     const args = [
-      ...["--headless", "--no-first-run", "--remote-debugging-pipe", "--no-proxy-server"],
-      `--host-resolver-rules=MAP * ~NOTFOUND${reachable}`,
-      ...quiet.map((feature) => `--disable-${feature}`),
+      ...["--headless", "--remote-debugging-pipe", ...isolationFlags(hosts)],
       `--user-data-dir=${profileFolder}`,
       // Chromium does not start as root with its sandbox.
       ...(process.getuid?.() === 0 ? ["--no-sandbox"] : []),
     ];
-    this.#child = spawn(PROGRAM ?? "", args, {
+    this.#child = spawn(CHROMIUM_PROGRAM ?? "", args, {
       stdio: ["ignore", "ignore", "ignore", "pipe", "pipe"],
     });
     this.#ended = once(this.#child, "close");

@@ -52,3 +52,11 @@ export function effectiveMembers(deployment: OPackageDeployment): readonly Effec
 export function effectiveDeploymentDeletionPolicy(deployment: OPackageDeployment): DeletionPolicy {
   return deployment.deletionPolicy ?? DEFAULT_DELETION_POLICY;
 }
+
+/** The name of the deployment that a class with code gets if `deployments` does not list it. */
+export function defaultDeploymentName(className: string): string {
+  return className
+    .toLowerCase()
+    .replaceAll("_", "-")
+    .replace(/^-+|-+$/g, "");
+}

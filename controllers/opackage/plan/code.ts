@@ -9,7 +9,12 @@ import type {
   OPackageDeployment,
   OPackageSpec,
 } from "#api/oaas/v1alpha1/index.ts";
-import { effectiveClassRuntime, parseClassRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
+import {
+  defaultDeploymentName,
+  effectiveClassRuntime,
+  parseClassRef,
+  wireClassId,
+} from "#api/oaas/v1alpha1/index.ts";
 import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { invalid } from "#controllers/objects/index.ts";
@@ -81,11 +86,7 @@ function ownDeployment(
   deployments: readonly OPackageDeployment[],
 ): readonly OPackageDeployment[] {
   if (code === undefined || deployments.some((one) => one.class === name)) return [];
-  const label = name
-    .toLowerCase()
-    .replaceAll("_", "-")
-    .replace(/^-+|-+$/g, "");
-  return [{ name: label, class: name }];
+  return [{ name: defaultDeploymentName(name), class: name }];
 }
 
 /**

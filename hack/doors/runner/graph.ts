@@ -6,7 +6,7 @@ import { posix } from "node:path";
 import { parseSource, type Import, type Source } from "./source.ts";
 import type { Tree } from "./tree.ts";
 
-const CODE = /\.(ts|mjs)$/;
+const CODE = /\.(tsx?|mjs)$/;
 /** Files that a folder does not stand for: documentation and unit tests. Examples ship theirs. */
 const NOT_SHIPPED = /\.md$|^(?!examples\/).*\.test\.ts$|\/(testing|testdata)\//;
 
@@ -24,6 +24,7 @@ export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
   "test/integration/doors/workload.test.ts": ["hack/bootstrap.mjs", "hack/doors/workload.ts"],
   "test/guides/examples/project.ts": ["examples", "workloads/sdk/client"],
   "test/integration/images/push.test.ts": PROGRAMS,
+  "hack/console/build.ts": ["console"],
   "hack/package/main.ts": [
     ...["bin", "cli", "workloads/sdk/classes", "hack/gen/crd-main.ts", "hack/operator"],
     ...["controllers/runtime", "controllers/runtime/testing/index.ts", "controllers/compat"],

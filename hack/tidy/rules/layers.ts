@@ -27,6 +27,7 @@ export type Layer =
   | "4d image"
   | "5 operator"
   | "5 command"
+  | "5 browser"
   | "5 example"
   | "6 tools";
 
@@ -51,6 +52,7 @@ const ALLOWED: Readonly<Record<Layer, readonly Layer[]>> = {
   // What is served in `oaas dev` is what the images run, and methods are bound as in a cluster.
   // Login plugins are run by the operators' client.
   "5 command": [...BELOW_DATA, "2c pure kind", "3c runtime", "3d platform", "3d sdk", "4d image"],
+  "5 browser": ["0 base", "1 api"],
   // An example is copied out of the repository, so it reaches the product only as "oaas".
   "5 example": [],
   "6 tools": [],
@@ -119,6 +121,8 @@ export function placeOf(path: string): Place | undefined {
       return { layer: "5 operator", unit: `operators/${second}` };
     case "cli":
       return { layer: "5 command", unit: "cli" };
+    case "console":
+      return { layer: "5 browser", unit: "console" };
     case "examples":
       return { layer: "5 example", unit: `examples/${second}` };
     case "workloads":
@@ -185,6 +189,7 @@ export function refusalOf(from: string, to: string, isTypeOnly = false): string 
   if (target.layer === "6 tools") return `${to} is for tests and tools only`;
   if (isUpward(from, to, isTypeOnly)) return `${to} is above ${from}`;
   if (isSameUnit(source, target)) return undefined;
+  if (source.layer === "5 browser" && to === "cli/console/protocol.ts") return undefined;
   if (ALLOWED[source.layer].includes(target.layer)) return undefined;
   if (source.layer === target.layer) return `${source.unit} may not import ${target.unit}`;
   return `layer ${source.layer} may not import layer ${target.layer} (${to})`;

@@ -38,7 +38,9 @@ function refusalOf(path: string, fact: ImportFact, manifest: PackageManifest): s
   const { specifier } = fact;
   if (resolveImport(path, specifier) !== undefined) return undefined;
   const pure = isPure(path);
+  const isBrowser = placeOf(path)?.layer === "5 browser";
   if (isBuiltin(specifier)) {
+    if (isBrowser) return `${specifier} does not exist in a browser`;
     if (pure) return `${specifier} in a pure layer`;
     return specifier.startsWith("node:") ? undefined : `write node:${specifier}`;
   }
@@ -48,7 +50,8 @@ function refusalOf(path: string, fact: ImportFact, manifest: PackageManifest): s
   const isExample = path.startsWith("examples/");
   if (isExample && (name === "oaas" || name in manifest.devDependencies)) return undefined;
   if (!(name in manifest.devDependencies)) return `package ${name} is not in package.json`;
-  if (fact.isTypeOnly || placeOf(path)?.layer === "6 tools") return undefined;
+  // The browser gets a bundle, so its packages are needed only for the build.
+  if (fact.isTypeOnly || isBrowser || placeOf(path)?.layer === "6 tools") return undefined;
   return `package ${name} is a devDependency, but this file runs in production`;
 }
 

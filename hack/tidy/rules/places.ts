@@ -8,6 +8,7 @@ const SOURCE_FOLDERS = [
   "operators",
   "workloads",
   "cli",
+  "console",
   "examples",
   "hack",
   "test",
@@ -17,7 +18,7 @@ const KEBAB_CASE = /^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z0-9]+)*$/;
 /** The folders of `test/` that a project of jest.config.mjs runs. */
 const SUITES = ["bench", "conformance", "e2e", "guides", "integration", "simulation", "support"];
 const TESTED_FOLDERS = [
-  ...["api", "cli", "config", "controllers", "hack", "operators", "workloads"],
+  ...["api", "cli", "config", "console", "controllers", "hack", "operators", "workloads"],
   // Run by test/guides/examples/projects.test.ts.
   "examples",
   ...SUITES.map((name) => `test/${name}`),
@@ -44,7 +45,7 @@ export function checkPlaces(files: readonly FileFacts[]): readonly Finding[] {
 
 /** Jest would ignore such a file without a word. */
 function strayTests({ path }: FileFacts): readonly Finding[] {
-  const isTest = /\.(test|spec)\.m?ts$/.test(path) && !path.includes("/testdata/");
+  const isTest = /\.(test|spec)\.m?tsx?$/.test(path) && !path.includes("/testdata/");
   const isInPlace = TESTED_FOLDERS.some((folder) => path.startsWith(`${folder}/`));
   if (!isTest || (isInPlace && path.endsWith(".test.ts"))) return [];
   const places = `beside its source, or in test/{${SUITES.join(",")}}`;
@@ -65,7 +66,7 @@ function badNames(file: FileFacts): readonly Finding[] {
     .filter((segment) => EMPTY_NAMES.test(segment))
     .map((segment) => found(`"${segment}" says nothing about what is in it`));
   const name = segments.at(-1) ?? "";
-  if (name.endsWith(".ts") && !KEBAB_CASE.test(name.replace("_pb.ts", ".ts"))) {
+  if (/\.tsx?$/.test(name) && !KEBAB_CASE.test(name.replace("_pb.ts", ".ts"))) {
     findings.push(found("file names are kebab-case"));
   }
   return findings;

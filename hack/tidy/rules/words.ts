@@ -11,7 +11,7 @@ const MESSAGE = "name the subject of the sentence";
 
 /** Kinds whose doc comments become the descriptions of `kubectl explain`. */
 const KINDS = /^api\/(meta\/kube-types\.ts$|(oaas|rawstor)\/v1alpha1\/(?!.*\.(funcs|test)\.ts$))/;
-const PRODUCTION = /^(api|cli|controllers|operators|workloads)\//;
+const PRODUCTION = /^(api|cli|console|controllers|operators|workloads)\//;
 
 /** Sentences of user texts whose subject is "who", "what", "whoever", "somebody" or "nobody". */
 export function checkWords(files: readonly FileFacts[]): readonly Finding[] {

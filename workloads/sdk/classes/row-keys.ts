@@ -1,12 +1,12 @@
 // How a table appears among the entries of its object. Each row is the entry `field/key`. The entry
 // `field` holds a marker, by which a reader that cannot see `$oaas` knows that the object has rows.
-import { ROW_SEPARATOR } from "#api/workload/tables.ts";
+import { ROW_SEPARATOR, TABLE_MARKER } from "#api/workload/tables.ts";
 import { ENTRY_KEY_BYTES_MAX } from "#workloads/core/grid/store/index.ts";
 
 import { OaaSError } from "./errors.ts";
 
-/** The JSON in the entry that has the name of a table. */
-export const TABLE_MARKER = '{"$table":true}';
+export { TABLE_MARKER };
+
 const MARKER_BYTES = Buffer.from(TABLE_MARKER);
 
 /** Keys of `push` have this many digits, so that their byte order is their numeric order. */

@@ -1,0 +1,65 @@
+// Lists the calls of several classes as one sequence of pages.
+import type { CallPage, CallSummary } from "#api/workload/call-inspection.ts";
+
+import { classKeyOf, type ClassRef } from "../model/classes.ts";
+import type { Query } from "../model/routes.ts";
+import { gatewayUrl, getJson } from "./gateway.ts";
+
+const PAGE_CALLS = 50;
+/** The gateway's pages may be empty, so one page of the console takes up to this many requests. */
+const PAGE_REQUESTS = 20;
+
+/** Which calls to list. */
+export interface CallSelection {
+  readonly classes: readonly (ClassRef & { readonly isExplicit: boolean })[];
+  readonly object?: string | undefined;
+  readonly filter?: Query;
+}
+
+/** A call with the class, and if needed the partition, under which it is reached. */
+export interface PlacedCall {
+  readonly cls: ClassRef;
+  readonly call: CallSummary;
+}
+
+/** The index of a class in the selection, and the gateway's cursor in that class. */
+export interface CallCursor {
+  readonly index: number;
+  readonly cursor?: string | undefined;
+}
+
+/** One page. A class that cannot be read is named in `failures` and does not hide the others. */
+export interface CallListing {
+  readonly calls: readonly PlacedCall[];
+  readonly failures: readonly string[];
+  readonly next: CallCursor | undefined;
+}
+
+/** Reads one page, with one request at a time. */
+export async function listCalls(
+  { classes, object, filter }: CallSelection,
+  from: CallCursor,
+  signal: AbortSignal,
+): Promise<CallListing> {
+  const calls: PlacedCall[] = [];
+  const failures: string[] = [];
+  let { index, cursor } = from;
+  for (let sent = 0; sent < PAGE_REQUESTS && calls.length < PAGE_CALLS; sent += 1) {
+    const cls = classes[index];
+    if (cls === undefined) break;
+    const limit = String(PAGE_CALLS - calls.length);
+    const url = gatewayUrl(cls, object, ["calls"], { ...filter, limit, cursor });
+    const page = await getJson<CallPage>(url, signal).catch((cause: Error): CallPage => {
+      signal.throwIfAborted();
+      failures.push(`${classKeyOf(cls)}: ${cause.message}`);
+      return { calls: [] };
+    });
+    for (const call of page.calls) {
+      const partition = cls.isExplicit ? String(call.partition) : undefined;
+      calls.push({ cls: { namespace: cls.namespace, id: cls.id, partition }, call });
+    }
+    cursor = page.next_cursor;
+    if (cursor === undefined) index += 1;
+  }
+  return { calls, failures, next: index < classes.length ? { index, cursor } : undefined };
+}

@@ -1,0 +1,64 @@
+// Requests to the gateway, which the console's server forwards with the user's credential.
+import { useQuery, type UseQueryResult } from "@tanstack/react-query";
+
+import { CONSOLE_PATHS, TOKEN_HEADER, type ConsoleInfo } from "#cli/console/protocol.ts";
+
+import type { ClassRef } from "../model/classes.ts";
+import { encodePath, type Query } from "../model/routes.ts";
+import { HttpError } from "./http.ts";
+import { TOKEN } from "./token.ts";
+
+/** How often a visible tab reads what cannot be watched. */
+export const POLL_MS = 2_000;
+
+/** The URL of a route in a namespace. */
+export function namespaceUrl(namespace: string, path: readonly string[], query?: Query): string {
+  return CONSOLE_PATHS.gateway + encodePath(["api", "namespaces", namespace, ...path], query);
+}
+
+/** The URL of a route of an object or, without one, of its class. */
+export function gatewayUrl(
+  cls: ClassRef,
+  object: string | undefined,
+  path: readonly string[],
+  query?: Query,
+): string {
+  const partition = cls.partition === undefined ? [] : [cls.partition];
+  const owner = object === undefined ? [] : ["objects", object];
+  return namespaceUrl(cls.namespace, ["class", cls.id, ...partition, ...owner, ...path], query);
+}
+
+/** Throws {@link HttpError} unless the answer is 2xx. */
+export async function request(url: string, init: RequestInit): Promise<Response> {
+  const headers = new Headers({ [TOKEN_HEADER]: TOKEN, accept: "application/json" });
+  if (init.body) headers.set("content-type", "application/json");
+  const response = await fetch(url, { ...init, headers, cache: "no-store" }).catch(
+    (cause: unknown) => {
+      throw new Error("The console's server does not answer. Check that it is running.", { cause });
+    },
+  );
+  if (!response.ok) throw new HttpError(response.status, await response.text());
+  return response;
+}
+
+/** Reads a JSON document. */
+export async function getJson<T>(url: string, signal: AbortSignal): Promise<T> {
+  return (await (await request(url, { signal })).json()) as T;
+}
+
+/** Reads a document, and again after a failure, every `pollMs`, and when `group` is invalidated. */
+export function useJson<T>(
+  url: string,
+  { pollMs, group }: { readonly pollMs?: number; readonly group?: string } = {},
+): UseQueryResult<T> {
+  return useQuery({
+    queryKey: [group, url],
+    queryFn: ({ signal }) => getJson<T>(url, signal),
+    refetchInterval: ({ state }) => pollMs ?? (state.error === null ? false : POLL_MS),
+  });
+}
+
+/** What the console is connected to; undefined until the server has answered. */
+export function useInfo(): ConsoleInfo | undefined {
+  return useJson<ConsoleInfo>(CONSOLE_PATHS.info).data;
+}

@@ -1,0 +1,59 @@
+// Errors and event streams of the console's server. Both the page and the worker use this file.
+import { createParser, type EventSourceMessage } from "eventsource-parser";
+
+import { TOKEN_HEADER } from "#cli/console/protocol.ts";
+
+import { isRecord, parseJson } from "../model/values.ts";
+
+/** Three times the interval at which the server and the gateway send a comment. */
+const SILENCE_MS = 45_000;
+
+/** An answer other than 2xx. */
+export class HttpError extends Error {
+  readonly status: number;
+  readonly code: string;
+
+  constructor(status: number, body: string) {
+    const parsed = parseJson(body);
+    const error = isRecord(parsed) && isRecord(parsed["error"]) ? parsed["error"] : {};
+    const code = String(error["code"] ?? `HTTP ${status}`);
+    super(`${code}: ${String(error["message"] ?? body)}`);
+    this.status = status;
+    this.code = code;
+  }
+}
+
+/** Reads server-sent events until the stream ends. EventSource could not send the token. */
+export async function readEvents(
+  url: string,
+  token: string,
+  onEvent: (event: EventSourceMessage) => void,
+  signal?: AbortSignal,
+): Promise<void> {
+  const own = new AbortController();
+  let timer = setTimeout(() => own.abort(), SILENCE_MS);
+  try {
+    const response = await fetch(url, {
+      headers: { [TOKEN_HEADER]: token, accept: "text/event-stream" },
+      cache: "no-store",
+      signal: signal === undefined ? own.signal : AbortSignal.any([own.signal, signal]),
+    });
+    if (!response.ok || response.body === null)
+      throw new HttpError(response.status, await response.text());
+    const parser = createParser({ onEvent });
+    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+    for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+      clearTimeout(timer);
+      timer = setTimeout(() => own.abort(), SILENCE_MS);
+      parser.feed(chunk.value);
+    }
+  } finally {
+    clearTimeout(timer);
+    own.abort();
+  }
+}
+
+/** Waits before the next attempt. */
+export function pause(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}

@@ -1,0 +1,166 @@
+// The calls of all classes with filters, and one call with its argument and steps.
+import { Alert, Group, NativeSelect, TextInput } from "@mantine/core";
+import { useDebouncedValue } from "@mantine/hooks";
+import type { ReactNode } from "react";
+
+import {
+  CALL_KINDS,
+  CALL_STATES,
+  type CallDetail,
+  type CallValue,
+} from "#api/workload/call-inspection.ts";
+
+import { gatewayUrl, POLL_MS, useJson } from "../client/gateway.ts";
+import { HttpError } from "../client/http.ts";
+import { useCluster } from "../client/use-cluster.ts";
+import { setQuery, useRoute } from "../client/use-route.ts";
+import { classesOf, classKeyOf, hasData, selectClass, type ClassRef } from "../model/classes.ts";
+import { classHref, hrefOf, objectHref } from "../model/routes.ts";
+import { formatBytes } from "../model/values.ts";
+import { useCallActions } from "../parts/call-actions.tsx";
+import { CallList } from "../parts/call-list.tsx";
+import { emptyTextOf } from "../parts/items.tsx";
+import { Facts, Note, Page, Section } from "../parts/layout.tsx";
+import { Gaps, Loaded, State, useLastError } from "../parts/status.tsx";
+import { List } from "../parts/tables.tsx";
+import { Value, When } from "../parts/values.tsx";
+
+/** The list of calls. */
+export function CallsPage(): ReactNode {
+  const { query } = useRoute();
+  const cluster = useCluster();
+  const all = classesOf(cluster).filter(hasData);
+  const [object] = useDebouncedValue(query["object"], 250);
+  const [fn] = useDebouncedValue(query["function"], 250);
+  const classes = query["class"] ? [selectClass(all, query["class"])] : all;
+  const bind = (name: string): object => ({
+    value: query[name] ?? "",
+    onChange: ({ target }: { target: { value: string } }) => setQuery({ [name]: target.value }),
+  });
+  const select = (label: string, name: string, values: readonly string[]): ReactNode => {
+    const choices = new Set(values.concat(query[name] || []));
+    return (
+      <NativeSelect
+        label={label}
+        miw={130}
+        data={[{ value: "", label: "All" }, ...choices]}
+        {...bind(name)}
+      />
+    );
+  };
+  return (
+    <Page title="Calls">
+      <Gaps kinds={["OPackage"]} />
+      <Group>
+        {select("Class", "class", all.map(classKeyOf))}
+        {select("State", "state", CALL_STATES)}
+        {select("Kind", "kind", CALL_KINDS)}
+        <TextInput type="search" label="Object id" {...bind("object")} />
+        <TextInput type="search" label="Function" {...bind("function")} />
+      </Group>
+      {classes.length === 0 ? (
+        <Note>{emptyTextOf(cluster, "OPackage")}</Note>
+      ) : (
+        <CallList
+          title="Calls"
+          classes={classes}
+          object={object || undefined}
+          filter={{ state: query["state"], kind: query["kind"], function: fn }}
+        />
+      )}
+    </Page>
+  );
+}
+
+/** One call. */
+export function CallPage({ cls, id }: { readonly cls: ClassRef; readonly id: string }): ReactNode {
+  const { object } = useRoute().query;
+  const query = useJson<CallDetail>(gatewayUrl(cls, object, ["calls", id]), { pollMs: POLL_MS });
+  const error = useLastError(query);
+  const { buttonsOf, feedback } = useCallActions("sm");
+  const call = error === null ? query.data : undefined;
+  const isGone = error instanceof HttpError && ["NO_CALL", "NO_INVOCATION"].includes(error.code);
+  return (
+    <Page
+      title={query.data?.function ?? "Call"}
+      trail={[
+        ["Calls", hrefOf(["calls"])],
+        [cls.id, classHref(cls)],
+      ]}
+      badge={call && <State state={call.state} />}
+      actions={call && buttonsOf({ cls, call })}
+    >
+      {feedback}
+      {isGone ? (
+        <Alert color="gray">
+          This call is not pending. It has ended, was cancelled, or was queued again under a new id.
+        </Alert>
+      ) : (
+        <Loaded query={query}>{(detail) => <Detail cls={cls} call={detail} />}</Loaded>
+      )}
+    </Page>
+  );
+}
+
+function Detail({ cls, call }: { readonly cls: ClassRef; readonly call: CallDetail }): ReactNode {
+  const { object, target, last_error: error } = call;
+  return (
+    <>
+      {error && (
+        <Alert
+          color="red"
+          title={
+            <>
+              {error.code}
+              {error.at && (
+                <>
+                  , <When time={error.at} />
+                </>
+              )}
+            </>
+          }
+        >
+          <Value text={error.message ?? "Only callers that allow.write admits see the message."} />
+          <a className="runbook" href={hrefOf(["runbooks", "failing-calls"])}>
+            Runbook
+          </a>
+        </Alert>
+      )}
+      <Facts
+        facts={{
+          Object: object && <a href={objectHref(cls, object)}>{object}</a>,
+          Kind: `${call.kind} ${call.name ?? ""}`,
+          Target: target && `${target.class} ${target.object ?? ""}`,
+          Partition: call.partition,
+          Attempts: call.attempts,
+          Accepted: <When time={call.accepted_at} />,
+          Due: <When time={call.due_at} />,
+          Id: <Value text={call.id} />,
+        }}
+      />
+      <Section title="Argument">
+        <Recorded value={call.argument} />
+      </Section>
+      <List
+        title="Steps"
+        rows={call.steps}
+        empty="No step has been recorded."
+        columns={[
+          ["Step", ({ name }) => name],
+          ["Result", ({ result }) => <Recorded value={result} />],
+        ]}
+      />
+    </>
+  );
+}
+
+function Recorded({ value }: { readonly value: CallValue | undefined }): ReactNode {
+  if (value === undefined) return <Note>Not recorded, or hidden by the rule allow.write.</Note>;
+  if (value.bytes === 0) return <Note>Empty.</Note>;
+  return (
+    <>
+      <Value text={value.text} />
+      {value.truncated && <Note>This is the start of {formatBytes(value.bytes)}.</Note>}
+    </>
+  );
+}

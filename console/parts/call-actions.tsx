@@ -1,0 +1,77 @@
+// Retries and cancels calls. The dialog and the outcome outlive the row of a call that has ended.
+import { Alert, Button, Group, Modal, Text } from "@mantine/core";
+import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { useState, type ReactNode } from "react";
+
+import type { PlacedCall } from "../client/calls.ts";
+import { gatewayUrl, request } from "../client/gateway.ts";
+import { Failure } from "./status.tsx";
+
+interface CallActions {
+  readonly buttonsOf: (placed: PlacedCall) => ReactNode;
+  /** The confirmation dialog and the outcome of the last action. Render it once. */
+  readonly feedback: ReactNode;
+}
+
+function describe({ cls, call }: PlacedCall): string {
+  return `${call.function} of ${cls.id}${call.object === undefined ? "" : ` “${call.object}”`}`;
+}
+
+/** The buttons of calls, and what they report. */
+export function useCallActions(size: "compact-xs" | "sm"): CallActions {
+  const queries = useQueryClient();
+  const [asked, setAsked] = useState<PlacedCall>();
+  const action = useMutation({
+    mutationFn: async ({ verb, ...placed }: PlacedCall & { readonly verb: "retry" | "cancel" }) => {
+      const { cls, call } = placed;
+      await request(gatewayUrl(cls, call.object, ["calls", call.id, verb]), { method: "POST" });
+      return `${verb === "retry" ? "Requested a new attempt:" : "Cancelled:"} ${describe(placed)}.`;
+    },
+    onSettled: () => void queries.invalidateQueries(),
+  });
+  const close = (): void => setAsked(undefined);
+  const confirm = (): void => {
+    if (asked !== undefined) action.mutate({ ...asked, verb: "cancel" });
+    close();
+  };
+  const buttonsOf = (placed: PlacedCall): ReactNode => (
+    <Group gap={6} wrap="nowrap" w="max-content">
+      <Button
+        size={size}
+        variant="light"
+        disabled={placed.call.state === "running"}
+        onClick={() => action.mutate({ ...placed, verb: "retry" })}
+      >
+        {placed.call.state === "waiting" ? "Run now" : "Retry"}
+      </Button>
+      <Button size={size} variant="default" onClick={() => setAsked(placed)}>
+        Cancel
+      </Button>
+    </Group>
+  );
+  const feedback = (
+    <>
+      {action.error && <Failure>{action.error.message}</Failure>}
+      {action.data && (
+        <Alert role="status" className="stored">
+          {action.data}
+        </Alert>
+      )}
+      <Modal opened={asked !== undefined} onClose={close} title="Cancel this call?">
+        <Text size="sm" className="stored">
+          {asked && describe(asked)} will be removed and cannot be retried. Steps that have already
+          run are not undone.
+        </Text>
+        <Group justify="end" mt="md">
+          <Button variant="default" data-autofocus onClick={close}>
+            Keep the call
+          </Button>
+          <Button color="red" onClick={confirm}>
+            Cancel the call
+          </Button>
+        </Group>
+      </Modal>
+    </>
+  );
+  return { buttonsOf, feedback };
+}

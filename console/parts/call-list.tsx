@@ -1,0 +1,112 @@
+// The table of calls. It polls, because an attempt does not change the version of its object.
+import { useQuery } from "@tanstack/react-query";
+import type { ReactNode } from "react";
+
+import {
+  listCalls,
+  type CallCursor,
+  type CallListing,
+  type CallSelection,
+  type PlacedCall,
+} from "../client/calls.ts";
+import { POLL_MS } from "../client/gateway.ts";
+import { classKeyOf } from "../model/classes.ts";
+import { hrefOf, objectHref } from "../model/routes.ts";
+import { useCallActions } from "./call-actions.tsx";
+import { Section } from "./layout.tsx";
+import { Failure, Loaded, State } from "./status.tsx";
+import { Pager, Rows, usePaging, type Column } from "./tables.tsx";
+import { When } from "./values.tsx";
+
+function callHref({ cls, call }: PlacedCall): string {
+  return hrefOf(["calls", cls.namespace, cls.id, call.id], {
+    object: call.object,
+    partition: cls.partition,
+  });
+}
+
+const COLUMNS: readonly Column<PlacedCall>[] = [
+  [
+    "Function",
+    (placed) => (
+      <>
+        <a href={callHref(placed)}>{placed.call.function}</a>
+        <small className="below">
+          {placed.call.kind} {placed.call.name}
+        </small>
+      </>
+    ),
+  ],
+  ["State", ({ call }) => <State state={call.state} />],
+  [
+    "Object",
+    ({ cls, call: { object } }) => (
+      <>
+        {object !== undefined && (
+          <a className="stored" href={objectHref(cls, object)}>
+            {object}
+          </a>
+        )}
+        <small className="below">{classKeyOf(cls)}</small>
+      </>
+    ),
+  ],
+  ["Attempts", ({ call }) => call.attempts],
+  ["Due", ({ call }) => <When time={call.due_at} />],
+  [
+    "Last error",
+    ({ call: { last_error: error } }) =>
+      error && (
+        <div className="stored message clamped">
+          <b>{error.code}</b> {error.message}
+        </div>
+      ),
+  ],
+];
+
+function emptyTextOf({ failures, next }: CallListing): string {
+  if (next !== undefined) return "None on this page. More may follow.";
+  return failures.length > 0
+    ? "None that could be read."
+    : "None. Calls that have ended are not listed.";
+}
+
+/** A section with the selected calls, and buttons to retry and cancel them. */
+export function CallList({
+  title,
+  ...selection
+}: CallSelection & { readonly title: string }): ReactNode {
+  const { classes, object, filter } = selection;
+  const key = JSON.stringify([
+    classes.map((cls) => [classKeyOf(cls), cls.partition]),
+    object,
+    filter,
+  ]);
+  const paging = usePaging<CallCursor>(key);
+  const from = paging.trail.at(-1) ?? { index: 0 };
+  const query = useQuery({
+    queryKey: ["calls", key, from],
+    queryFn: ({ signal }) => listCalls(selection, from, signal),
+    refetchInterval: POLL_MS,
+  });
+  const { buttonsOf, feedback } = useCallActions("compact-xs");
+  return (
+    <Section title={title} actions={<Pager {...paging} next={query.data?.next} />}>
+      {feedback}
+      <Loaded query={query}>
+        {(listing) => (
+          <>
+            {listing.failures.length > 0 && <Failure>{listing.failures.join("\n")}</Failure>}
+            <Rows
+              title={title}
+              rows={listing.calls}
+              rowKey={callHref}
+              columns={[...COLUMNS, ["Actions", buttonsOf]]}
+              empty={emptyTextOf(listing)}
+            />
+          </>
+        )}
+      </Loaded>
+    </Section>
+  );
+}
