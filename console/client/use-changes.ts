@@ -1,4 +1,4 @@
-// Keeps the queries of one object up to date. All tabs together hold at most two streams of changes,
+// Follows the stream of changes of one object. All tabs together hold at most two such streams,
 // which leaves connections for requests. A tab without a stream polls, and a hidden tab rests.
 import { useDocumentVisibility } from "@mantine/hooks";
 import { useQueryClient } from "@tanstack/react-query";

@@ -1,4 +1,5 @@
 // Joins packages, ClassRuntimes and collections into the classes that the gateway serves.
+import { conditions } from "#api/meta/index.ts";
 import type {
   ClassRuntime,
   DeploymentStatus,
@@ -123,6 +124,6 @@ export function hasData({ runtimes }: ClassView): boolean {
 /** Whether the operator reports calls of the class that keep failing. */
 export function hasFailingCalls(cluster: Cluster, cls: ClassView): boolean {
   return [...cls.runtimes, ...collectionsOf(cluster, cls)].some(
-    (item) => conditionOf(item, "CallsFailing")?.status === "True",
+    (item) => conditionOf(item, conditions.CALLS_FAILING)?.status === "True",
   );
 }

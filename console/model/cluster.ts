@@ -62,7 +62,7 @@ export function keyOf({ metadata }: Item): string {
   return `${metadata.namespace ?? ""}/${metadata.name}`;
 }
 
-/** Copies each changed kind once. After a lost stream, a kind has a gap until it is listed again. */
+/** Copies each changed kind once. After a lost stream, a kind has a gap until its next list. */
 export function applyEvents(cluster: Cluster, events: readonly ClusterEvent[]): Cluster {
   let { link } = cluster;
   const kinds = new Map(cluster.kinds);

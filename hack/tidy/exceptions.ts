@@ -5,6 +5,16 @@ import type { TidyException } from "./model.ts";
 export const EXCEPTIONS: readonly TidyException[] = [
   {
     rule: "twice",
+    path: "workloads/core/rawstor/ost/volumes/bodies.ts",
+    reason: "the console cannot import workloads, so it has its own one-line isRecord",
+  },
+  {
+    rule: "twice",
+    path: "workloads/rawstor/retry.ts",
+    reason: "the console has its own pause: it shares only api, which has no timers",
+  },
+  {
+    rule: "twice",
     path: "controllers/environment/observe.ts",
     reason: "each kind declares what it watches, and may not import another kind",
   },

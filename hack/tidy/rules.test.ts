@@ -42,6 +42,8 @@ describe("layers", () => {
     ["workloads/odgm/raft/a.test.ts", "workloads/odgm/shards/b.ts"],
     ["test/e2e/a.test.ts", "hack/cluster/index.ts"],
     ["hack/images/a.ts", "api/base/index.ts"],
+    ["console/pages/a.tsx", "api/meta/b.ts"],
+    ["console/client/a.ts", "cli/console/protocol.ts"],
     ["examples/chat/page/main.ts", "examples/chat/room.ts"],
   ])("%s may import %s", (from, to) => {
     expect(refusalOf(from, to)).toBeUndefined();
@@ -49,6 +51,8 @@ describe("layers", () => {
 
   it.each([
     ["api/base/a.ts", "api/meta/b.ts"],
+    ["console/pages/a.tsx", "cli/console/server.ts"],
+    ["cli/console/a.ts", "console/model/b.ts"],
     ["api/meta/a.ts", "controllers/objects/b.ts"],
     ["controllers/objects/a.ts", "controllers/runtime/b.ts"],
     ["controllers/opackage/render.ts", "controllers/opackage/observe.ts"],
