@@ -3,11 +3,19 @@
 import { Command, InvalidArgumentError } from "commander";
 
 import { addCallCommands } from "./calls/commands.ts";
+import { withTarget } from "./calls/gateway-command.ts";
 import { CLOSED_PIPE_CODE, onClosedPipe } from "./closed-pipe.ts";
 import type { ProgramOf } from "./command.ts";
 import { addClusterCommands } from "./cluster/commands.ts";
+import type { ConsoleOptions } from "./console/run.ts";
 import { addJoinCommand } from "./join/commands.ts";
 import { Problem } from "./problem.ts";
+
+interface DevFlags {
+  readonly port: number;
+  readonly inspect?: number | true;
+  readonly consolePort?: number;
+}
 
 /** Runs a command line, without node and script; ends the process with code 1 if it fails. */
 export async function runOaas(args: readonly string[], programOf: ProgramOf): Promise<void> {
@@ -45,19 +53,19 @@ function commands(programOf: ProgramOf): Command {
       "listen for a debugger; each further class uses the next port",
       portOf,
     )
-    .action(
-      async ({ port, inspect }: { readonly port: number; readonly inspect?: number | true }) => {
-        const [{ openProject }, { runDev }] = await Promise.all([
-          import("./project.ts"),
-          import("./dev/dev.ts"),
-        ]);
-        await runDev(await openProject(process.cwd()), {
-          port,
-          inspectPort: inspect === true ? INSPECT_PORT : inspect,
-          classProgram: programOf("cli/dev/class/main"),
-        });
-      },
-    );
+    .option("--console-port <port>", "port of the web console; default: a free one", portOf)
+    .action(async ({ port, inspect, consolePort = 0 }: DevFlags) => {
+      const [{ openProject }, { runDev }] = await Promise.all([
+        import("./project.ts"),
+        import("./dev/dev.ts"),
+      ]);
+      await runDev(await openProject(process.cwd()), {
+        port,
+        inspectPort: inspect === true ? INSPECT_PORT : inspect,
+        consolePort,
+        programOf,
+      });
+    });
   program
     .command("test [files...]")
     .description("runs tests written with node:test; default: every *.test.ts below this folder")
@@ -69,8 +77,22 @@ function commands(programOf: ProgramOf): Command {
   addKeyCommands(program.command("key").description("manages API keys"));
   addClusterCommands(program, programOf);
   addCallCommands(program);
+  addConsoleCommand(program, programOf);
   addJoinCommand(program);
   return program;
+}
+
+function addConsoleCommand(program: Command, programOf: ProgramOf): void {
+  withTarget(program.command("console"), {
+    namespace: "show only this namespace; default: all if permitted, else that of the context",
+    gateway: "address of the cluster's gateway, http or https; default: port forwarding",
+  })
+    .description("serves a web console for packages, objects, calls and storage on this machine")
+    .option("-p, --port <port>", "port on this machine; default: a free one", portOf)
+    .action(async (options: ConsoleOptions) => {
+      const { runConsole } = await import("./console/run.ts");
+      say([await runConsole(options, programOf)]);
+    });
 }
 
 function addKeyCommands(keys: Command): void {

@@ -14,16 +14,21 @@ import { withGateway } from "./target.ts";
 export const OBJECT =
   "CLASS/ID, as in shop.Cart/anna; without the package in the folder of the project";
 
+const TARGET_HELP = {
+  namespace: "namespace of the class; default: that of the context",
+  gateway: "address of the gateway, http or https; replaces the options above",
+};
+
 /** Adds the options that choose the gateway and the caller. */
-export function withTarget(command: Command): Command {
+export function withTarget(command: Command, help = TARGET_HELP): Command {
   return command
     .option(
       "--cluster",
       "use the cluster of the kubeconfig, also while oaas dev serves this folder",
     )
     .option("--context <name>", "context of the kubeconfig")
-    .option("-n, --namespace <name>", "namespace of the class; default: that of the context")
-    .option("--gateway <url>", "address of the gateway, http or https; replaces the options above")
+    .option("-n, --namespace <name>", help.namespace)
+    .option("--gateway <url>", help.gateway)
     .option("--token-file <path>", `file with a token or an API key; default: $${TOKEN_ENV}`)
     .addOption(
       new Option(

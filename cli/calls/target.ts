@@ -30,18 +30,39 @@ export async function withGateway(
   options: TargetOptions,
   use: GatewayUse,
 ): Promise<void> {
-  const { gateway: named, cluster = false, context, namespace, serviceAccount } = options;
   const token = await chosenToken(options);
-  const isElsewhere = cluster || (context ?? namespace ?? serviceAccount) !== undefined;
-  const url = named ?? (isElsewhere ? undefined : await runningDev(folder));
+  const url = options.gateway ?? (await chosenDev(folder, options));
   if (url === undefined) {
     await inCluster(options, token, use);
     return;
   }
-  if (token !== undefined && REMOTE_PLAINTEXT.test(url)) {
-    process.stderr.write(`warning: the token is sent to ${url} without TLS\n`);
-  }
-  await use.run(new GatewayClient(url, namespace, { token }));
+  warnOfPlaintext(url, token);
+  await use.run(new GatewayClient(url, options.namespace, { token }));
+}
+
+/** The address of the folder's `oaas dev`, if it runs and no option chooses a cluster. */
+export async function chosenDev(
+  folder: string,
+  options: TargetOptions,
+): Promise<string | undefined> {
+  const { cluster = false, context, namespace, serviceAccount } = options;
+  const isElsewhere = cluster || (context ?? namespace ?? serviceAccount) !== undefined;
+  return isElsewhere ? undefined : await runningDev(folder);
+}
+
+/** Warns if the token would leave this machine unencrypted. */
+export function warnOfPlaintext(url: string, token: string | undefined): void {
+  if (token === undefined || !REMOTE_PLAINTEXT.test(url)) return;
+  process.stderr.write(`warning: the token is sent to ${url} without TLS\n`);
+}
+
+/** Throws Problem for `--as`, which no cluster accepts. */
+export function refuseDevCaller(options: TargetOptions): void {
+  if (options.as === undefined) return;
+  throw new Problem(
+    `--as works only with a running "${command("dev")}"`,
+    "in a cluster, use --service-account or --token-file",
+  );
 }
 
 async function inCluster(
@@ -49,12 +70,7 @@ async function inCluster(
   token: string | undefined,
   { isWrite, run }: GatewayUse,
 ): Promise<void> {
-  if (options.as !== undefined) {
-    throw new Problem(
-      `--as works only with a running "${command("dev")}"`,
-      "in a cluster, use --service-account or --token-file",
-    );
-  }
+  refuseDevCaller(options);
   const [{ openCluster }, { openTunnel }, { requestToken }] = await Promise.all([
     import("../cluster/kubeconfig.ts"),
     import("../cluster/connection.ts"),

@@ -2,6 +2,7 @@
 // rights of the kubeconfig. Nothing has to be exposed for it.
 import { createServer } from "node:net";
 import type { AddressInfo, Socket } from "node:net";
+import type { Duplex } from "node:stream";
 
 import type { KubeConfig } from "@kubernetes/client-node";
 import { ApiException, CoreV1Api, PortForward } from "@kubernetes/client-node";
@@ -31,23 +32,14 @@ export interface Tunnel {
 /** Opens a way to the gateway. Throws Problem if there is none that is ready. */
 export async function openTunnel(config: KubeConfig): Promise<Tunnel> {
   let pod = await gatewayPod(config);
-  const forward = new PortForward(config);
   const sockets = new Set<Socket>();
   let problem: Problem | undefined;
   const server = createServer((socket) => {
     sockets.add(socket);
     socket.on("close", () => sockets.delete(socket));
     socket.on("error", () => socket.destroy());
-    forward
-      .portForward(OAAS_SYSTEM_NAMESPACE, pod, [GATEWAY_PORTS.api], socket, null, socket)
-      .then((link) => {
-        problem = undefined;
-        // Never a function, which is for links that are opened again.
-        if (typeof link === "function") return;
-        link.onclose = () => socket.end();
-        socket.on("close", () => link.close());
-        if (socket.destroyed) link.close();
-      })
+    forwardToPod(config, pod, socket)
+      .then(() => (problem = undefined))
       // The caller sees the end of its connection, and may try again.
       .catch(async (cause: unknown) => {
         problem = forwardProblem(config, cause);
@@ -71,6 +63,25 @@ export async function openTunnel(config: KubeConfig): Promise<Tunnel> {
   };
 }
 
+/** Connects a stream to the API port of a gateway pod, until either closes. Throws Problem. */
+export async function forwardToPod(config: KubeConfig, pod: string, stream: Duplex): Promise<void> {
+  const link = await new PortForward(config)
+    .portForward(OAAS_SYSTEM_NAMESPACE, pod, [GATEWAY_PORTS.api], stream, null, stream)
+    .catch((cause: unknown) => {
+      throw forwardProblem(config, cause);
+    });
+  // Never a function, which is for links that are opened again.
+  if (typeof link === "function") return;
+  // The client library ignores backpressure.
+  link.on("message", () => {
+    if (stream.writableNeedDrain) link.pause();
+  });
+  stream.on("drain", () => link.resume());
+  link.onclose = () => stream.end();
+  stream.on("close", () => link.close());
+  if (stream.destroyed) link.close();
+}
+
 function forwardProblem(config: KubeConfig, cause: unknown): Problem {
   if (cause instanceof Problem) return cause;
   // The WebSocket library rejects with an event, whose message holds the status.
@@ -84,7 +95,8 @@ function forwardProblem(config: KubeConfig, cause: unknown): Problem {
   return new Problem(`port forwarding to the gateway of ${context} failed: ${reason}`, advice);
 }
 
-async function gatewayPod(config: KubeConfig): Promise<string> {
+/** The name of a gateway pod that is ready. Throws Problem. */
+export async function gatewayPod(config: KubeConfig): Promise<string> {
   const pods = await config
     .makeApiClient(CoreV1Api)
     .listNamespacedPod({ namespace: OAAS_SYSTEM_NAMESPACE, labelSelector: GATEWAY })

@@ -23,6 +23,8 @@ export interface Cluster {
   readonly context: string;
   /** Undefined if the context names none. */
   readonly namespace: string | undefined;
+  /** There is no kubeconfig, and the service account of the pod is used. */
+  readonly isInPod: boolean;
 }
 
 interface KubeconfigFile {
@@ -45,7 +47,8 @@ export function openCluster(
   else if (context === undefined && env["KUBERNETES_SERVICE_HOST"]) config.loadFromCluster();
   else throw new Problem(`there is no kubeconfig at ${paths.join(", ")}`, setUpAdvice());
   const name = config.getCurrentContext();
-  return { config, context: name, namespace: config.getContextObject(name)?.namespace };
+  const namespace = config.getContextObject(name)?.namespace;
+  return { config, context: name, namespace, isInPod: files.length === 0 };
 }
 
 function setUpAdvice(): string {

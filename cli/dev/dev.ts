@@ -10,6 +10,7 @@ import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 
 import { findClasses } from "../class-files.ts";
+import type { ProgramOf } from "../command.ts";
 import { command } from "../command.ts";
 import { EnvFile } from "../env-file.ts";
 import { renamingWarning } from "../generated-names.ts";
@@ -19,11 +20,12 @@ import type { ClassHostOptions } from "./class-process.ts";
 import { startHost } from "./class-process.ts";
 import { FolderWatch } from "./folder-watch.ts";
 import { shownLine } from "./output.ts";
+import type { FolderState } from "./package-view.ts";
 import { startPlatform } from "./platform.ts";
 import { loadRules, RulesWatch } from "./rules-watch.ts";
 import type { FileHost } from "./served-file.ts";
 import { ServedFile } from "./served-file.ts";
-import { STATE_FOLDER, stateFile } from "./state.ts";
+import { consoleFile, STATE_FOLDER, stateFile } from "./state.ts";
 
 /** An editor may write a file in several steps. */
 const SETTLE_MS = 25;
@@ -34,8 +36,9 @@ export interface DevOptions {
   readonly port: number;
   /** First port for debuggers; each further class has the next one. */
   readonly inspectPort: number | undefined;
-  /** The program cli/dev/class/main. */
-  readonly classProgram: string;
+  /** 0 picks a free port. */
+  readonly consolePort: number;
+  readonly programOf: ProgramOf;
 }
 
 /** Serves the project until a signal. */
@@ -60,7 +63,7 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
   const url = `http://localhost:${platform.port}`;
   const { packageName, folder } = project;
   const hosts = new SpareHost({
-    program: options.classProgram,
+    program: options.programOf("cli/dev/class/main"),
     compileCache: join(state, "compiled"),
     dataService: platform.dataService,
     gateway: `127.0.0.1:${platform.port}`,
@@ -93,6 +96,7 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
     { name: "classes", run: () => files.stop() },
     { name: "spare process", run: () => hosts.close() },
     { name: "address", run: () => rm(stateFile(folder), { force: true }) },
+    { name: "console", run: () => rm(consoleFile(folder), { force: true }) },
   ];
   exitOnSignal({
     steps: Promise.resolve([...ending, ...platform.shutdown, ...flush]),
@@ -102,6 +106,27 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
   await writeFile(stateFile(folder), JSON.stringify({ url, pid: process.pid }));
   tell(`oaas dev: package ${packageName} at ${url}, objects in ${STATE_FOLDER}/data`);
   await files.update();
+  tellFirstStep(files, url);
+  await serveConsole(project, options, files);
+}
+
+/** The console is loaded after the classes are served, and they keep running if it fails. */
+async function serveConsole(project: Project, options: DevOptions, files: Files): Promise<void> {
+  try {
+    const { startDevConsole } = await import("./console.ts");
+    const { url } = await startDevConsole(project, {
+      port: options.consolePort,
+      gatewayPort: options.port,
+      programOf: options.programOf,
+      observe: (listener) => files.observe(listener),
+    });
+    tell(`console: ${url}`);
+  } catch (cause: unknown) {
+    tell(`warning: the console has not started: ${errorMessage(cause)}`);
+  }
+}
+
+function tellFirstStep(files: Files, url: string): void {
   const [first] = files.names;
   if (first !== undefined)
     tell(`call a method: curl -d 'JSON' ${url}/api/class/${first}/objects/ID/invokes/METHOD`);
@@ -173,6 +198,7 @@ class Files {
   #timer: NodeJS.Timeout | undefined;
   #count = 0;
   #isStopped = false;
+  #listener: ((state: FolderState) => void) | undefined;
 
   constructor(
     inspectPort: number | undefined,
@@ -193,6 +219,12 @@ class Files {
 
   get isEmpty(): boolean {
     return this.#served.size === 0;
+  }
+
+  /** Calls the listener now and after each update. */
+  observe(listener: (state: FolderState) => void): void {
+    this.#listener = listener;
+    listener(this.#state());
   }
 
   /** Something in the folder has changed. */
@@ -242,6 +274,7 @@ class Files {
     ]);
     await this.#rules.update(isComplete());
     this.#ruleWarnings = tellNew(this.#rules.warnings(), this.#ruleWarnings);
+    this.#listener?.(this.#state());
     await this.#checkSettings(isComplete());
     // An imported file may have been saved during the build, or before its folder was watched.
     if (this.#follow(folders) || (await this.#staleFiles()).length > 0) this.look();
@@ -257,6 +290,13 @@ class Files {
     this.#watch.close();
     clearTimeout(this.#timer);
     await Promise.all([...this.#served.values()].map((served) => served.stop()));
+  }
+
+  #state(): FolderState {
+    const { rules = "open", message = "" } = this.#rules.current ?? {};
+    const problems = [...this.#served.values()].flatMap(({ problem }) => problem ?? []);
+    if (rules === "invalid") problems.push(message);
+    return { classes: this.names, rules, problems };
   }
 
   /** Watches these folders and those of all imports; true if one of them is new. */

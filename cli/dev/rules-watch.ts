@@ -68,6 +68,11 @@ export class RulesWatch {
     return this.#check();
   }
 
+  /** The rules in force; undefined until the first update. */
+  get current(): ReadRules | undefined {
+    return this.#last;
+  }
+
   /** Warnings about classes without an entry. */
   warnings(): readonly string[] {
     const rules = this.#last?.rules;

@@ -51,6 +51,7 @@ export class ServedFile {
   #inputs: Inputs | undefined;
   #restart: NodeJS.Timeout | undefined;
   #pauseMs = 0;
+  #problem: string | undefined;
 
   constructor(host: FileHost, file: string, inspectPort: number | undefined) {
     this.#host = host;
@@ -61,6 +62,11 @@ export class ServedFile {
   /** The class that is served now. */
   get name(): string | undefined {
     return this.#current?.name;
+  }
+
+  /** Why the newest version was refused; undefined once a version is served. */
+  get problem(): string | undefined {
+    return this.#problem;
   }
 
   /** Its methods; empty while no version serves. */
@@ -197,6 +203,7 @@ export class ServedFile {
   }
 
   #tellServed(seconds: string): void {
+    this.#problem = undefined;
     const { name = "", methods = [] } = this.#current ?? {};
     const list = methods.map((method) => method.name).join(", ");
     this.#host.tell(`${this.#file}: ${name} is live after ${seconds}: ${list}`);
@@ -205,6 +212,7 @@ export class ServedFile {
   #tellRefused(problem: string): void {
     const rest =
       this.name === undefined ? "" : `\n  ${this.name} keeps running the previous version`;
-    this.#host.tell(`${problem}${rest}`);
+    this.#problem = `${problem}${rest}`;
+    this.#host.tell(this.#problem);
   }
 }

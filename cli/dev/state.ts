@@ -10,6 +10,11 @@ export function stateFile(folder: string): string {
   return join(folder, STATE_FOLDER, "dev.json");
 }
 
+/** The file with the address and token of the console of `oaas dev`. Only its owner can read it. */
+export function consoleFile(folder: string): string {
+  return join(folder, STATE_FOLDER, "console-url");
+}
+
 /** Address of the `oaas dev` that serves this folder; undefined if none runs. */
 export async function runningDev(folder: string): Promise<string | undefined> {
   const text = await readFile(stateFile(folder), "utf8").catch(() => undefined);

@@ -1,10 +1,13 @@
 // Puts a built package into a folder, with what goes along as it is.
 
-import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
+import { cp, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+
+import { PACKAGED_APPLICATION } from "#cli/console/application.ts";
 
 import { buildPackage, PackageError } from "./build.ts";
 import type { BuildOptions, RootManifest } from "./build.ts";
+import { builtConsole } from "./console-cache.ts";
 
 /** The command `oaas` checks oaas.yaml against this CRD. */
 const PACKAGE_CRD = "crds/opackages.oaas.io.yaml";
@@ -38,4 +41,5 @@ export async function writePackage(
     const mode = path.startsWith(`${STARTERS}/`) ? 0o755 : 0o644;
     await writeFile(join(folder, path), text, { mode });
   }
+  await cp(await builtConsole(root), join(folder, PACKAGED_APPLICATION), { recursive: true });
 }
