@@ -63,3 +63,13 @@ export function parseDurableAttempt(text: string | undefined): DurableAttempt | 
   if (attempt === undefined) return undefined;
   return { acceptedAtMs: Number(acceptedAtMs), attempt: Number(attempt) };
 }
+
+/**
+ * The part of a step's result that is shown to people. The SDK records a value as three lines:
+ * "value", its type note and its JSON. Any other result is returned whole.
+ */
+export function readableStepResult(result: Uint8Array): Uint8Array {
+  const head = "value\n";
+  if (String.fromCharCode(...result.subarray(0, head.length)) !== head) return result;
+  return result.subarray(result.indexOf(0x0a, head.length) + 1);
+}

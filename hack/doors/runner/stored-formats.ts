@@ -17,10 +17,12 @@ export const STORED_FORMATS: readonly string[] = [
   ...inFolder("workloads/core/grid", "events/commands", "invocations/commands", "moves/commands"),
   ...inFolder(
     "workloads/core/grid/invocations",
+    "dead-calls",
     "invocation",
     "later",
     "steps",
     "stored-principal",
+    "time-keys",
   ),
   ...inFolder("workloads/platform/kv", "checkpoint-meta", "checkpoint-writer", "segment-log"),
   ...inFolder("workloads/odgm", "storage/data-dir", "archive/partition-file"),

@@ -90,6 +90,7 @@ const FOLDER_ORDERS: readonly FolderOrder[] = [
         "backup",
         "events",
         "invoke",
+        "inspect",
         "files",
         "serve",
         "serve/zenoh",

@@ -2,6 +2,7 @@
 import { Events } from "#api/gen/oaas-events_pb.ts";
 import { Invocations, InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import { DURABLE_RETRY_MS } from "#api/workload/durable.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
@@ -26,6 +27,14 @@ export interface CallOf {
 
 /** The headers of a caller that does not wait. */
 export const ASYNC = { prefer: "respond-async" };
+
+const JUMPING_CLOCK = `const now = Date.now; process.on("SIGUSR2", () => {
+  Date.now = () => now() + ${DURABLE_RETRY_MS}; console.log("a day later"); })`;
+/** A member whose wall clock jumps a day ahead on SIGUSR2. */
+export const JUMPING = {
+  isPlain: true,
+  nodeArgs: ["--import", `data:text/javascript,${encodeURIComponent(JUMPING_CLOCK)}`],
+};
 
 /** The class has the durable functions `pay` and `brief`, and the ordinary function `plain`. */
 export class DurableBed {

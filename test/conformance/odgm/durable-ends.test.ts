@@ -5,7 +5,6 @@ import { join } from "node:path";
 
 import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { DURABLE_RETRY_MS } from "#api/workload/durable.ts";
 import { encodePrincipal, PRINCIPAL_HEADER, principalOf } from "#api/workload/principal.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
@@ -13,19 +12,12 @@ import { systemClock } from "#workloads/platform/clock/index.ts";
 import { CallerCredentials } from "#workloads/platform/tls/index.ts";
 
 import { failureOf } from "./data-client.ts";
-import { ASYNC, DurableBed } from "./durable-bed.ts";
+import { ASYNC, DurableBed, JUMPING } from "./durable-bed.ts";
 import { eventually, textOf } from "./durable-function.ts";
 import { COLLECTION, MEMBER } from "./members.ts";
 import { clearAll, scratch } from "./odgm-process.ts";
 
 const ONE = { members: 1, partitions: 1 };
-/** A member whose wall clock jumps a day ahead on SIGUSR2. */
-const JUMPING_CLOCK = `const now = Date.now; process.on("SIGUSR2", () => {
-  Date.now = () => now() + ${DURABLE_RETRY_MS}; console.log("a day later"); })`;
-const JUMPING = {
-  isPlain: true,
-  nodeArgs: ["--import", `data:text/javascript,${encodeURIComponent(JUMPING_CLOCK)}`],
-};
 
 const beds: DurableBed[] = [];
 

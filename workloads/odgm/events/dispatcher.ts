@@ -3,6 +3,7 @@ import type { EffectiveEvents } from "#api/oaas/v1alpha1/index.ts";
 import type {
   DeadEvent,
   EventId,
+  EventProgress,
   OutboxCommand,
   StoredEvent,
   Verdict,
@@ -19,6 +20,8 @@ import {
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 
+import type { LastFailure } from "../base/last-failure.ts";
+import { lastFailureOf } from "../base/last-failure.ts";
 import type { Time } from "../base/timers.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
@@ -46,8 +49,15 @@ export type DeliveryCallback = (verdict: Verdict, why: string) => void;
 /** Receives delivery results for the metrics. */
 export interface EventObserver {
   eventTried(verdict: Verdict): void;
-  /** An event or a durable call became a dead letter, or a damaged event was lost. */
+  /** An event or a stored call became a dead letter, or a damaged event was lost. */
   eventDead(): void;
+}
+
+/** How the delivery of an event has gone since this replica became the deliverer. */
+export interface Delivering extends Omit<EventProgress, "notBeforeMs"> {
+  /** When the next attempt is due, in epoch milliseconds; 0 if it waits for no pause. */
+  readonly dueAtMs: number;
+  readonly failure: LastFailure | undefined;
 }
 
 /** The outbox that a {@link Dispatcher} reads, and the means to deliver its events. */
@@ -67,7 +77,7 @@ const QUEUED_EVENTS_MAX = 1_000;
 /** Most events in one read of the outbox, and in each list of one `settle` command. */
 const BATCH_EVENTS_MAX = 200;
 /** Dead letters kept per partition. The oldest are evicted beyond this number. */
-const DEAD_LETTERS_MAX = 1_000;
+export const DEAD_LETTERS_MAX = 1_000;
 /** Delay before a failed `settle` command is retried. */
 const SETTLE_RETRY_MS = 500;
 
@@ -133,6 +143,8 @@ export class Dispatcher {
   #undeliverable: { readonly stored: StoredEvent; readonly why: string }[] = [];
   /** True while a `settle` command is in flight. `#settle` runs at most one at a time. */
   #isSettling = false;
+  /** The last failure of each queued event. `#attempt` sets it. */
+  readonly #failures = new WeakMap<StoredEvent, LastFailure>();
 
   constructor(options: DispatcherOptions) {
     this.#options = options;
@@ -166,7 +178,46 @@ export class Dispatcher {
     );
   }
 
-  /** Notes that a durable call has added a dead letter, which counts towards the limit. */
+  /** The state of an event's delivery; undefined if it has not had its turn. */
+  deliveryOf(stored: StoredEvent): Delivering | undefined {
+    const progress = this.#session?.queue.progressOf(stored);
+    return progress && this.#delivering(progress);
+  }
+
+  /** The state of every event that has its turn. */
+  deliveries(): readonly Delivering[] {
+    return this.#session?.queue.progress().map((one) => this.#delivering(one)) ?? [];
+  }
+
+  #delivering({ notBeforeMs, ...progress }: EventProgress): Delivering {
+    const { clock } = this.#options.time;
+    const pauseMs = Math.ceil(notBeforeMs - clock.monotonicMs());
+    const dueAtMs = pauseMs > 0 ? clock.nowMs() + pauseMs : 0;
+    return { ...progress, dueAtMs, failure: this.#failures.get(progress.stored) };
+  }
+
+  /** See {@link EventQueue.hasten}. */
+  hasten(stored: StoredEvent): void {
+    this.#session?.queue.hasten(stored);
+    this.#schedulePoll();
+  }
+
+  /**
+   * Keeps an event from starting while the caller deletes it, and returns the function to call
+   * afterwards. Returns undefined if the event is being delivered.
+   */
+  hold(stored: StoredEvent): ((isDeleted: boolean) => void) | undefined {
+    const { queue, unsettled } = (this.#session ??= this.#startSession());
+    if (!queue.hold(stored)) return undefined;
+    return (isDeleted) => {
+      const attempted = queue.progressOf(stored)?.stored;
+      if (isDeleted && attempted !== undefined) unsettled.delete(attempted);
+      queue.release(stored, isDeleted);
+      this.#schedulePoll();
+    };
+  }
+
+  /** Notes that other code has added or removed a dead letter, which matters for the limit. */
   noteDeadCall(): void {
     if (this.#session !== undefined) this.#session.hasUnlistedLetters = true;
   }
@@ -296,6 +347,7 @@ export class Dispatcher {
         const fields = { event: id, kind, object, key, fn, called, ...result };
         log.info(`event ${verdict}`, { ...fields, ...traceFields(traceparent) });
       }
+      if (fate.kind === "again") this.#failures.set(stored, lastFailureOf(why, time.clock.nowMs()));
       if (fate.kind === "taken") this.#acknowledged.push(stored);
       else if (fate.kind === "dead") this.#undeliverable.push({ stored, why });
       this.#schedulePoll();

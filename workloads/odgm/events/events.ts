@@ -139,10 +139,15 @@ export class Events {
     };
   }
 
-  /** Counts the dead letter of a durable call, and has the oldest beyond the limit evicted. */
-  deadCallStored(collection: string, shard: Shard): void {
+  /** The dispatcher of a local shard; undefined if it has no outbox. */
+  dispatcherOf(collection: ServedCollection, shard: Shard): Dispatcher | undefined {
+    return this.#ensureDispatcher(collection, shard);
+  }
+
+  /** Counts the dead letter of a stored call, and has the oldest beyond the limit evicted. */
+  deadCallStored(collection: string, shard: Shard, isInOutbox: boolean): void {
     this.#host.observerOf(collection).eventDead();
-    this.#dispatchers.get(shard)?.noteDeadCall();
+    if (isInOutbox) this.#dispatchers.get(shard)?.noteDeadCall();
   }
 
   #pollTimers(collection: ServedCollection, shard: Shard, events: ShardEvents): void {

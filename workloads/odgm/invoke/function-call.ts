@@ -50,7 +50,7 @@ export interface CallingHost {
     ) => () => void;
   };
   /** Hears of every call that has ended, before its caller does. */
-  readonly events: Pick<Events, "recordEnd" | "endCommand" | "deadCallStored">;
+  readonly events: Pick<Events, "recordEnd" | "endCommand" | "deadCallStored" | "dispatcherOf">;
   /** Undefined without certificates: then callers cannot be told apart. */
   readonly callers: Callers | undefined;
 }

@@ -53,7 +53,7 @@ import type { NewDurableCall } from "./durable/durable-invocations.ts";
 import { DurableInvocations } from "./durable/durable-invocations.ts";
 import { DurableMethods } from "./durable/durable-methods.ts";
 import { METHOD_HEADERS, methodResponder } from "./durable/method-answers.ts";
-import type { QueuedAt } from "./durable/queue.ts";
+import type { QueuedAt, QueueHost } from "./durable/queue.ts";
 import { InvocationQueue } from "./durable/queue.ts";
 import { resultTtlMsOf } from "./durable/result-ttl.ts";
 import type { CallingHost, Job } from "./function-call.ts";
@@ -87,27 +87,31 @@ export class Invocations {
   readonly #locks = new ObjectLocks();
   readonly durable: DurableInvocations;
   readonly #methods: DurableMethods;
-  readonly #queue: InvocationQueue;
+  readonly queue: InvocationQueue;
 
-  constructor(host: CallingHost, settings: InvokeSettings, log: Logger) {
+  constructor(
+    host: CallingHost & Pick<QueueHost, "failures">,
+    settings: InvokeSettings,
+    log: Logger,
+  ) {
     this.#host = host;
     this.#settings = settings;
     this.durable = new DurableInvocations({
       ...host,
       locks: this.#locks,
       log,
-      wakeQueue: (afterMs) =>
-        afterMs === undefined ? this.wake() : this.#queue.wakeAfter(afterMs),
+      wakeQueue: (afterMs) => (afterMs === undefined ? this.wake() : this.queue.wakeAfter(afterMs)),
     });
     this.#methods = new DurableMethods({
       durable: this.durable,
       locks: this.#locks,
       time: nodeTime,
     });
-    this.#queue = new InvocationQueue({
+    this.queue = new InvocationQueue({
       member: host.member,
       durable: this.durable,
       methods: this.#methods,
+      failures: host.failures,
       time: nodeTime,
       log,
       prepare: (at, invocation) => this.#prepareQueued(at, invocation),
@@ -116,12 +120,12 @@ export class Invocations {
 
   /** Makes the queue look for due invocations at once. Called after a write has queued calls. */
   wake(): void {
-    this.#queue.wake();
+    this.queue.wake();
   }
 
   /** Stops the periodic polling for queued invocations. Running calls continue. */
   close(): void {
-    this.#queue.close();
+    this.queue.close();
     this.#methods.close();
   }
 
@@ -306,7 +310,7 @@ export class Invocations {
     const { method, request, headers } = call;
     const ttlMs = resultTtlMsOf(fn, headers);
     const durable = { ...at, invocations, fn, timeLimitMs, method, request, headers, ttlMs };
-    if (call.respondAsync === true) this.durable.accept(durable, respond, () => this.#queue.wake());
+    if (call.respondAsync === true) this.durable.accept(durable, respond, () => this.queue.wake());
     else if (fn.durable || isStoredAsDurable(durable)) {
       return this.#methods.answer(durable, call.timeoutMs, respond);
     } else if (fn.macro !== "") return this.#queueThenRun(durable, respond);
@@ -327,7 +331,7 @@ export class Invocations {
       },
       fail: (failure) => respond.fail(failure),
     };
-    this.durable.accept(call, accepted, () => this.#queue.wake());
+    this.durable.accept(call, accepted, () => this.queue.wake());
     return () => {
       isCancelled = true;
       cancel?.();

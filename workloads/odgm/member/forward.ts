@@ -103,6 +103,8 @@ const READS: ReadonlySet<Method> = new Set([
   Method.GET_VALUE,
   Method.LIST_VALUES,
   Method.LIST_OBJECTS,
+  Method.LIST_CALLS,
+  Method.GET_CALL,
 ]);
 
 /** One call on its way through the replicas of a partition, one after the other. */

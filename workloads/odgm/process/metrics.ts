@@ -11,6 +11,7 @@ import type { InvocationResult } from "../member/member-options.ts";
 import type { GroupObserver } from "../raft/ports.ts";
 import type { HostStats } from "../raft/stats.ts";
 import type { CommitObserver } from "../storage/committer.ts";
+import { CallMetrics } from "./call-metrics.ts";
 
 /** How far replicas of a partition are apart; neither for a partition without other replicas. */
 export interface ShardLag {
@@ -42,6 +43,7 @@ const SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5
 /** The registry of one process. */
 export class OdgmMetrics implements CommitObserver, GroupObserver {
   readonly registry = new Registry();
+  readonly storedCalls = new CallMetrics(this.registry);
   /** By method and code. */
   readonly #calls: LazyMap<Method, LazyMap<number, Count>>;
   readonly #commitSeconds: Histogram;
@@ -115,7 +117,7 @@ export class OdgmMetrics implements CommitObserver, GroupObserver {
     });
     this.#deadEvents = counter(
       "odgm_dead_letters_total",
-      "Events and durable calls given up",
+      "Events and stored calls given up",
       ofClass,
     );
     this.#connectionsCut = counter(
@@ -134,7 +136,10 @@ export class OdgmMetrics implements CommitObserver, GroupObserver {
   eventsOf(collection: string): EventObserver {
     const labels = this.#labelsOf(collection);
     return {
-      eventTried: (result) => this.#eventTries.inc({ ...labels, result }),
+      eventTried: (result) => {
+        this.#eventTries.inc({ ...labels, result });
+        if (result !== "taken") this.storedCalls.attemptFailed(collection);
+      },
       eventDead: () => this.#deadEvents.inc(labels),
     };
   }

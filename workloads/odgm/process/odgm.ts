@@ -17,6 +17,7 @@ import { gatewayInvoker } from "../events/deliver.ts";
 import { Events } from "../events/events.ts";
 import type { Callers } from "../invoke/function-call.ts";
 import { gatewayDataOf } from "../invoke/inner/output.ts";
+import { FailedAttempts } from "../invoke/durable/failed-attempts.ts";
 import { InnerFunctions } from "../invoke/inner/inner-functions.ts";
 import type { FixedMember } from "../member/fixed-member.ts";
 import { Member, STANDALONE_OWNER } from "../member/member.ts";
@@ -110,8 +111,10 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
     call: (...one) => context.calls.handle(...one),
   });
   const issuer = tls?.peers.identity ?? "";
-  const host = { functions, inner, events, callers, log, cleanupTime, issuer };
+  const failures = new FailedAttempts((cls) => metrics.storedCalls.attemptFailed(cls));
+  const host = { functions, inner, events, callers, log, cleanupTime, issuer, failures };
   const calls: Calls = new Calls(member, config, host);
+  metrics.storedCalls.observe(member, calls.census);
   const context = { calls, metrics, callers };
   const servers = await startServers(options, { member, context, tls, fixed });
   fixed?.member.start();

@@ -1,6 +1,7 @@
 // The ports of the program: which services listen on which, and whom they admit.
 import type { Logger } from "#api/base/index.ts";
 import { file_grpc_health } from "#api/gen/grpc-health_pb.ts";
+import { file_oaas_calls } from "#api/gen/oaas-calls_pb.ts";
 import { file_oaas_events } from "#api/gen/oaas-events_pb.ts";
 import { file_oaas_files } from "#api/gen/oaas-files_pb.ts";
 import { file_oaas_invocation, Invocations } from "#api/gen/oaas-invocation_pb.ts";
@@ -66,7 +67,7 @@ export async function startServers(
   const admin =
     role.kind === "member"
       ? await startGrpcServer({ listen: role.adminListen, ...admit(adminAdmission) }, (server) =>
-          addAdmin(server, member, version),
+          addAdmin(server, member, { version, census: context.calls.census }),
         )
       : undefined;
   const loopback = options.hasLoopbackLink === true ? { host: "127.0.0.1", port: 0 } : undefined;
@@ -116,6 +117,7 @@ export function addDataPort(
   addReflection(server, [
     file_oprc_data,
     file_oprc_invoke,
+    file_oaas_calls,
     file_oaas_events,
     file_oaas_files,
     file_oaas_invocation,

@@ -27,6 +27,7 @@ import { raftStatusOf } from "../raft/raft-status.ts";
 import { BasicShard } from "../shards/basic/basic-shard.ts";
 import { MstShard } from "../shards/mst/mst-shard.ts";
 import { RaftShard } from "../shards/raft/raft-shard.ts";
+import type { CallCensus } from "../inspect/census.ts";
 import type { Shard } from "../shards/shard.ts";
 import { FORMAT_VERSION } from "../storage/data-dir.ts";
 
@@ -35,11 +36,17 @@ const WATCH_MS = 1000;
 /** Counters alone are news at most this often. */
 const COUNTS_MS = 15_000;
 
+/** What the status reports beside the state of the member. */
+interface Program {
+  readonly version: string;
+  readonly census: Pick<CallCensus, "healthOf">;
+}
+
 /** Adds the service. */
-export function addAdmin(services: GrpcServices, member: Member, version: string): void {
+export function addAdmin(services: GrpcServices, member: Member, program: Program): void {
   addService(services, OdgmAdmin, {
-    getStatus: () => Promise.resolve(statusOf(member, version)),
-    watchStatus: (_request, context) => watchStatus(member, { version, signal: context.signal }),
+    getStatus: () => Promise.resolve(statusOf(member, program)),
+    watchStatus: (_request, context) => watchStatus(member, { ...program, signal: context.signal }),
     format: async ({ collection, ordinal, identity }) => {
       if (identity === "") throw refuse("INVALID_REQUEST", "identity is empty");
       const incarnation = await member.format({ collection, ordinal }, identity);
@@ -92,7 +99,7 @@ function committed(outcome: ProposeOutcome): bigint {
 }
 
 /** The member as the operator sees it. */
-export function statusOf(member: Member, version: string): MemberStatus {
+export function statusOf(member: Member, { version, census }: Program): MemberStatus {
   const view = member.storeView;
   const [collection] = member.isGrid ? [] : member.collections;
   const { capacityBytes, usedBytes } = member.storageLevel;
@@ -106,7 +113,7 @@ export function statusOf(member: Member, version: string): MemberStatus {
     formatVersion: view.kind === "ready" ? view.format.formatVersion : FORMAT_VERSION,
     generation: member.served?.generation ?? 0n,
     metaGeneration: member.metaGeneration,
-    shards: shardsOf(member),
+    shards: shardsOf(member, census),
     isGrid: member.isGrid,
     classes: member.gridClasses.map(({ position, collection: one }) => ({
       collection: one.name,
@@ -144,15 +151,20 @@ function sitesOf({ founder, peers }: Member) {
   };
 }
 
-function shardsOf(member: Member): ShardStatus[] {
+function shardsOf(member: Member, census: Program["census"]): ShardStatus[] {
+  const withCalls = (shard: Shard, bytesPerObject: number): ShardStatus => {
+    const status = shardStatus(member, shard, bytesPerObject);
+    const calls = census.healthOf(shard);
+    return calls === undefined ? status : { ...status, calls };
+  };
   if (!member.isGrid) {
     return member.collections.flatMap(({ bytesPerObject, shards }) =>
-      shards.map((shard) => shardStatus(member, shard, bytesPerObject)),
+      shards.map((shard) => withCalls(shard, bytesPerObject)),
     );
   }
   // The size of a shared store says nothing about one class, so only Raft shards report bytes.
   return member.gridClasses.flatMap(({ collection: { name, shards } }) =>
-    shards.map((shard) => ({ ...shardStatus(member, shard, 0), collection: name })),
+    shards.map((shard) => ({ ...withCalls(shard, 0), collection: name })),
   );
 }
 
@@ -203,13 +215,13 @@ function storeStateOf(view: StoreView): StoreState {
 /** The status now, then whenever generation, store or a shard's state differ from the last one. */
 async function* watchStatus(
   member: Member,
-  options: { readonly version: string; readonly signal: AbortSignal },
+  options: Program & { readonly signal: AbortSignal },
 ): AsyncGenerator<MemberStatus> {
   let told = "";
   let counted = "";
   let countedAtMs = performance.now();
   while (!options.signal.aborted) {
-    const status = statusOf(member, options.version);
+    const status = statusOf(member, options);
     const shown = fingerprint(status);
     const counts = countsOf(status);
     const due = counts !== counted && performance.now() - countedAtMs >= COUNTS_MS;
@@ -225,7 +237,11 @@ async function* watchStatus(
 
 /** The counters, which are told at most every {@link COUNTS_MS}. */
 function countsOf({ shards }: MemberStatus): string {
-  return shards.map(({ partition, objects, bytes }) => `${partition}:${objects}:${bytes}`).join();
+  return shards
+    .map(({ partition, objects, bytes, calls }) =>
+      [partition, objects, bytes, calls?.failing, calls?.deadLetters].join(":"),
+    )
+    .join();
 }
 
 /** What WatchStatus tells of at once: states, generations and groups, not the counters. */
@@ -243,6 +259,7 @@ function fingerprint(status: MemberStatus): string {
       groupPrint(raft),
     ]),
     shards.map(({ conversion }) => [conversion?.state, conversion?.message]),
+    shards.map(({ calls }) => [(calls?.failing ?? 0) > 0, (calls?.deadLetters ?? 0) > 0]),
   ]);
 }
 

@@ -19,6 +19,9 @@ import { answerDeadLetters } from "../events/dead-letters.ts";
 import { answerEvent } from "../events/function-ends.ts";
 import { Invoker } from "../events/invoker.ts";
 import { FileSecrets } from "../files/secrets.ts";
+import { CallCensus } from "../inspect/census.ts";
+import { CallInspection } from "../inspect/service.ts";
+import type { FailedAttempts } from "../invoke/durable/failed-attempts.ts";
 import type { Callers, CallingHost } from "../invoke/function-call.ts";
 import { callerIn } from "../invoke/function-call.ts";
 import type { InvokeSettings } from "../invoke/invocations.ts";
@@ -65,6 +68,7 @@ interface CallParts extends Omit<CallingHost, "member" | "data"> {
   readonly cleanupTime: Time;
   /** The identity in this member's certificate; empty without one. */
   readonly issuer: string;
+  readonly failures: FailedAttempts;
 }
 
 /** Answers calls for one member. */
@@ -77,9 +81,11 @@ export class Calls {
   readonly #polls: VersionPolls;
   readonly #files: FileHost;
   readonly #stopCleanup: () => void;
+  readonly #inspection: CallInspection;
   readonly #waits = new RetryWaits();
   /** For calls that this member makes by itself. */
   readonly invoker: Invoker;
+  readonly census: CallCensus;
 
   constructor(
     member: Member,
@@ -92,6 +98,10 @@ export class Calls {
     this.#callers = parts.callers;
     const data: CallingHost["data"] = (call, respond) => this.handle(call, respond);
     this.#invocations = new Invocations({ ...parts, member, data }, settings, log);
+    const { durable, queue } = this.#invocations;
+    const inspected = { ...parts, member, durable, queue, log, time: nodeTime };
+    this.#inspection = new CallInspection(inspected, settings);
+    this.census = new CallCensus(inspected);
     this.#polls = new VersionPolls(member, settings, nodeTime);
     const secrets = new FileSecrets(settings.fileSecretsDir);
     this.#files = { member, settings, secrets, issuer, callers: parts.callers, read: this.#read };
@@ -107,6 +117,7 @@ export class Calls {
     this.#waits.close();
     this.#polls.close();
     this.#stopCleanup();
+    this.census.close();
     this.#invocations.close();
   }
 
@@ -176,6 +187,11 @@ export class Calls {
       case Method.SIGN_UPLOAD:
       case Method.SIGN_DOWNLOAD:
         return this.#withRetries(call, respond, (...one) => answerFile(this.#files, ...one));
+      case Method.LIST_CALLS:
+      case Method.GET_CALL:
+      case Method.CANCEL_CALL:
+      case Method.RETRY_CALL:
+        return this.#withRetries(call, respond, (...one) => this.#inspection.answer(...one));
       case Method.OPEN_SESSION:
       case Method.CLOSE_SESSION:
         return this.#session(this.#admit(call), respond);

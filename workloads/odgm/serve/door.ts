@@ -5,6 +5,7 @@
 // loses that header, so a member with an outdated generation cannot forward a forged one.
 import { fromBinary } from "@bufbuild/protobuf";
 
+import { CallRequestSchema, ListCallsRequestSchema } from "#api/gen/oaas-calls_pb.ts";
 import { ListDeadLettersRequestSchema } from "#api/gen/oaas-events_pb.ts";
 import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -176,15 +177,23 @@ function protectedTarget(
   return isProtected(named.spec) ? named : undefined;
 }
 
+const REQUEST_SCHEMAS = [
+  [Method.GET_INVOCATION, GetInvocationRequestSchema],
+  [Method.LIST_DEAD_LETTERS, ListDeadLettersRequestSchema],
+  [Method.LIST_CALLS, ListCallsRequestSchema],
+  [Method.GET_CALL, CallRequestSchema],
+  [Method.CANCEL_CALL, CallRequestSchema],
+  [Method.RETRY_CALL, CallRequestSchema],
+] as const;
+
 /** The class that a request names, decoded in the same way as by the method's handler. */
 function classOf({ method, request }: DataCall): string | undefined {
   if (method === Method.STATS || method === Method.CAPABILITIES) return undefined;
   if (method === Method.INVOKE_FN || method === Method.INVOKE_OBJ) {
     return decodeInvokeRequest(request)?.cls;
   }
-  if (method === Method.GET_INVOCATION || method === Method.LIST_DEAD_LETTERS) {
-    const schema =
-      method === Method.GET_INVOCATION ? GetInvocationRequestSchema : ListDeadLettersRequestSchema;
+  const schema = REQUEST_SCHEMAS.find(([of]) => of === method)?.[1];
+  if (schema !== undefined) {
     try {
       return fromBinary(schema, request).clsId;
     } catch {

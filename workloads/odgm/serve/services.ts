@@ -3,6 +3,7 @@
 // calls for members and gateways.
 import type { DescMethod } from "@bufbuild/protobuf";
 
+import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { Events } from "#api/gen/oaas-events_pb.ts";
 import { Files } from "#api/gen/oaas-files_pb.ts";
 import { Invocations } from "#api/gen/oaas-invocation_pb.ts";
@@ -80,6 +81,10 @@ const METHODS: readonly (readonly [DescMethod, Method])[] = [
   [Steps.method.listSteps, Method.LIST_STEPS],
   [Files.method.signUpload, Method.SIGN_UPLOAD],
   [Files.method.signDownload, Method.SIGN_DOWNLOAD],
+  [StoredCalls.method.listCalls, Method.LIST_CALLS],
+  [StoredCalls.method.getCall, Method.GET_CALL],
+  [StoredCalls.method.cancelCall, Method.CANCEL_CALL],
+  [StoredCalls.method.retryCall, Method.RETRY_CALL],
 ];
 
 /** Any other answers exactly one message. */

@@ -27,7 +27,7 @@ export interface InvocationProposal {
   /** The object, or the id of an invocation without one: it has to be served here. */
   readonly place: string;
   readonly effects?: CallEffects | undefined;
-  /** Applied atomically with the `end` of a durable call: its triggers and its dead letter. */
+  /** Applied atomically with the command, such as the triggers on the end of a durable call. */
   readonly outbox?: readonly OutboxCommand[] | undefined;
 }
 
@@ -37,6 +37,8 @@ export interface ShardInvocations {
   readonly reader: RecordReader;
   /** Whether every replica can store durable calls. Asking raises a group's feature level. */
   mayStoreDurable(): boolean;
+  /** The same for the commands that cancel and retry calls and events. */
+  maySteer(): boolean;
   /**
    * Runs the command where writes are decided; `done` is called once, when it is durable. Refused
    * as a write of the object would be; VERSION_MISMATCH if the effects of an end do not fit any

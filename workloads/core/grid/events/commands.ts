@@ -9,7 +9,9 @@ import type { FunctionEnd } from "./changes.ts";
 import type { EventId, EventTarget, GridEvent } from "./event.ts";
 import {
   decodeEvent,
+  decodeEventId,
   encodeEvent,
+  encodeEventId,
   readTarget,
   readTexts,
   writeTarget,
@@ -59,9 +61,11 @@ export type OutboxCommand =
   /** There is no such timer any more. */
   | { readonly kind: "no-timer"; readonly name: string }
   /** A durable call was given up. Occurs only with the command that ends that call. */
-  | { readonly kind: "dead-call"; readonly event: GridEvent; readonly why: string };
+  | { readonly kind: "dead-call"; readonly event: GridEvent; readonly why: string }
+  /** Replaces a dead letter with a new event. Repeated: nothing. */
+  | { readonly kind: "revive"; readonly id: EventId };
 
-const KINDS = ["rules", "ended", "settle", "timer", "no-timer", "dead-call"] as const;
+const KINDS = ["rules", "ended", "settle", "timer", "no-timer", "dead-call", "revive"] as const;
 const HAS_OBJECT = 1;
 const HAS_PAYLOAD = 2;
 const HAS_FAILED = 4;
@@ -121,6 +125,9 @@ export function encodeOutboxCommand(command: OutboxCommand): Uint8Array {
       writer.text(command.why);
       writer.bytes(encodeEvent(command.event));
       break;
+    case "revive":
+      writer.bytes(encodeEventId(command.id));
+      break;
     default:
       assertNever(command);
   }
@@ -160,6 +167,10 @@ function readCommand(reader: ByteReader, kind: OutboxCommand["kind"]): OutboxCom
       const why = readText(reader);
       const event = reader.bytes(reader.remaining);
       return reader.failed ? undefined : { kind, why, event: decodeEvent(event) };
+    }
+    case "revive": {
+      const id = decodeEventId(reader.bytes(reader.remaining));
+      return id && { kind, id };
     }
     default:
       return assertNever(kind);

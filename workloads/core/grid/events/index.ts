@@ -18,12 +18,21 @@ export {
   EVENT_RECORD,
   eventIdOf,
   eventIdText,
+  eventRecord,
+  eventRecordKey,
   isOutboxItem,
   isWaitingEvent,
   slotOfEvent,
 } from "./event.ts";
 export type { EventId, EventKind, EventTarget, GridEvent, StoredEvent } from "./event.ts";
-export { isStillWaiting, Outbox, readDeadLetters, readEvents, readTimers } from "./outbox.ts";
+export {
+  decodeDeadLetter,
+  isStillWaiting,
+  Outbox,
+  readDeadLetters,
+  readEvents,
+  readTimers,
+} from "./outbox.ts";
 export type {
   DeadLetter,
   OutboxMoment,
@@ -34,7 +43,7 @@ export type {
 export { eventCallKey, eventInfo, eventPayload } from "./payload.ts";
 export type { EventSource, PayloadForm } from "./payload.ts";
 export { EventQueue, fateOf } from "./queue.ts";
-export type { Fate, Verdict } from "./queue.ts";
+export type { EventProgress, Fate, Verdict } from "./queue.ts";
 export { eventTarget, isDeclaredTarget, parseRules, rulesText } from "./rules.ts";
 export type { EventRules } from "./rules.ts";
 export { eventDepth, eventTrace } from "./trace.ts";

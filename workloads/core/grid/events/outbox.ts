@@ -214,6 +214,14 @@ export class Outbox {
         writer.set(key, encodeDeadLetter(command.why, encodeEvent(command.event)));
         return false;
       }
+      case "revive": {
+        const key = eventRecord(writer.number, EVENT_RECORD.dead, command.id);
+        const stored = writer.get(key);
+        if (stored === undefined) return false;
+        writer.set(key, undefined);
+        // Under its old id, the target would replay the stored errors.
+        return this.append([decodeDeadLetter(key, stored.value).event], at, writer);
+      }
       default:
         return assertNever(command);
     }
@@ -319,12 +327,17 @@ export function readDeadLetters(
   after: EventId | undefined,
   limit: number,
 ): readonly DeadLetter[] {
-  return readRecords(reader, EVENT_RECORD.dead, after, limit).map(({ key, value }) => {
-    const letter = new ByteReader(value);
-    const why = letter.text(letter.remaining);
-    const event = decodeEvent(letter.bytes(letter.remaining));
-    return { id: eventIdOf(key), event, why };
-  });
+  return readRecords(reader, EVENT_RECORD.dead, after, limit).map(({ key, value }) =>
+    decodeDeadLetter(key, value),
+  );
+}
+
+/** Decodes the record of a dead letter. */
+export function decodeDeadLetter(key: Uint8Array, value: Uint8Array): DeadLetter {
+  const letter = new ByteReader(value);
+  const why = letter.text(letter.remaining);
+  const event = decodeEvent(letter.bytes(letter.remaining));
+  return { id: eventIdOf(key), event, why };
 }
 
 /** Returns the last due time of each timer (milliseconds since the epoch) by timer name. */

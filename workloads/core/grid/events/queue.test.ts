@@ -18,6 +18,27 @@ function names(events: readonly StoredEvent[]): string {
 }
 
 describe("a queue of events", () => {
+  it("holds an event while it is cancelled, unless it is in flight or has a result", () => {
+    const queue = new EventQueue();
+    const [first, second] = [event(1, "a"), event(2, "a")];
+    for (const each of [first, second]) queue.add(each);
+    queue.startDue(0, 10);
+    expect(queue.hold(event(1, "a"))).toBe(false);
+    queue.finishAttempt(first, "failed", 0);
+    expect(queue.hold(event(1, "a"))).toBe(true);
+    queue.hasten(first);
+    expect(queue.startDue(0, 10)).toEqual([]);
+    queue.release(first, false);
+    expect(names(queue.startDue(0, 10))).toBe("a1");
+    queue.finishAttempt(first, "failed", 0);
+    queue.hold(first);
+    queue.release(first, true);
+    expect([names(queue.startDue(0, 10)), queue.size]).toEqual(["a2", 1]);
+    expect([queue.progressOf(second)?.tries, queue.failureCount(second)]).toEqual([1, 0]);
+    queue.finishAttempt(second, "taken", 0);
+    expect(queue.hold(second)).toBe(false);
+  });
+
   it("hands out one of each object and target at a time, in their order", () => {
     const queue = new EventQueue();
     const [a1, b2, a3, other] = [event(1, "a"), event(2, "b"), event(3, "a"), event(4, "a", "g")];

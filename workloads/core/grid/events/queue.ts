@@ -48,6 +48,13 @@ interface Lane {
   isInFlight: boolean;
 }
 
+/** The attempts of the first event of a lane. */
+export interface EventProgress extends Readonly<
+  Pick<Lane, "tries" | "notBeforeMs" | "isInFlight">
+> {
+  readonly stored: StoredEvent;
+}
+
 /** Decides the next step for an event. `tries` counts its attempts, including this one. */
 export function fateOf(verdict: Verdict, tries: number): Fate {
   if (verdict === "taken") return { kind: "taken" };
@@ -72,6 +79,8 @@ export class EventQueue {
   private readonly unsettledIds = new Set<string>();
   /** Number of lanes whose `isInFlight` is true. */
   private inFlight = 0;
+  /** Ids of the events that must not start, from `hold` until `release`. */
+  private readonly heldIds = new Set<string>();
 
   /** Number of events that were added and are not settled yet. */
   get size(): number {
@@ -117,6 +126,7 @@ export class EventQueue {
       if (this.inFlight >= concurrentMax) break;
       const [first] = lane.events;
       if (first === undefined || lane.isInFlight || lane.notBeforeMs > nowMs) continue;
+      if (this.heldIds.size > 0 && this.heldIds.has(eventIdText(first.id))) continue;
       lane.isInFlight = true;
       lane.tries += 1;
       this.inFlight += 1;
@@ -155,6 +165,56 @@ export class EventQueue {
     return this.lanes.get(laneKey(stored))?.failures ?? 0;
   }
 
+  /** The attempts of an event; undefined unless it is the first of its lane. */
+  progressOf(stored: StoredEvent): EventProgress | undefined {
+    const lane = this.laneLedBy(stored);
+    return lane && progressIn(lane);
+  }
+
+  /** The attempts of the first event of every lane. */
+  progress(): readonly EventProgress[] {
+    return [...this.lanes.values()].flatMap((lane) => progressIn(lane) ?? []);
+  }
+
+  /** Ends the pause of the event's lane. The events before it still go first. */
+  hasten(stored: StoredEvent): void {
+    const lane = this.lanes.get(laneKey(stored));
+    if (lane !== undefined) lane.notBeforeMs = 0;
+  }
+
+  /**
+   * Keeps an event from starting while it is being cancelled, also if it is added later. Returns
+   * false if it is in flight, or has a result that is not settled yet.
+   */
+  hold(stored: StoredEvent): boolean {
+    const id = eventIdText(stored.id);
+    const { events = [] } = this.lanes.get(laneKey(stored)) ?? {};
+    const hasResult =
+      this.unsettledIds.has(id) && !events.some((one) => eventIdText(one.id) === id);
+    if (hasResult || this.laneLedBy(stored)?.isInFlight === true) return false;
+    this.heldIds.add(id);
+    return true;
+  }
+
+  /** Ends a {@link hold}, and drops the event if it was cancelled. */
+  release(stored: StoredEvent, isCancelled: boolean): void {
+    const id = eventIdText(stored.id);
+    this.heldIds.delete(id);
+    const lane = this.lanes.get(laneKey(stored));
+    const at = lane?.events.findIndex((one) => eventIdText(one.id) === id) ?? -1;
+    if (!isCancelled || lane === undefined || at < 0) return;
+    this.markSettled(stored);
+    lane.events.splice(at, 1);
+    if (at === 0) lane.notBeforeMs = lane.failures = lane.tries = 0;
+    if (lane.events.length === 0) this.lanes.delete(lane.name);
+  }
+
+  private laneLedBy(stored: StoredEvent): Lane | undefined {
+    const lane = this.lanes.get(laneKey(stored));
+    const first = lane?.events[0];
+    return first && eventIdText(first.id) === eventIdText(stored.id) ? lane : undefined;
+  }
+
   /** Forgets the event's id. Call it once the event's result is stored in the outbox. */
   markSettled(stored: StoredEvent): void {
     this.unsettledIds.delete(eventIdText(stored.id));
@@ -171,6 +231,15 @@ export class EventQueue {
     }
     return next;
   }
+}
+
+function progressIn({
+  events: [stored],
+  tries,
+  notBeforeMs,
+  isInFlight,
+}: Lane): EventProgress | undefined {
+  return stored && { stored, tries, notBeforeMs, isInFlight };
 }
 
 /** Identifies an event's lane. Events without a source object share one lane per target. */

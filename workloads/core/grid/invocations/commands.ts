@@ -58,7 +58,22 @@ export type InvocationCommand =
   /** Records a step of a durable call, if `attempt` is running and is its latest attempt. */
   | ({ readonly kind: "step"; readonly id: string; readonly attempt: number } & RecordedStep)
   /** Deletes a durable call whose slot another partition serves; otherwise does nothing. */
-  | { readonly kind: "forget"; readonly id: string };
+  | { readonly kind: "forget"; readonly id: string }
+  /**
+   * Ends a pending call with CALL_CANCELLED, or makes it due now. Applies only if the call still
+   * has this due time and this number of attempts.
+   */
+  | {
+      readonly kind: "cancel" | "hasten";
+      readonly id: string;
+      readonly attempt: number;
+      readonly atMs: number;
+    }
+  /**
+   * Replaces the dead letter `id` with its call, due now. The outcome is `reused` if a later call
+   * has taken the id of that call. `isDurable` tells a Basic store which format the call needs.
+   */
+  | { readonly kind: "revive"; readonly id: string; readonly isDurable: boolean };
 
 /** The outcome of applying an {@link InvocationCommand}. */
 export type InvocationOutcome =
@@ -75,13 +90,22 @@ export type InvocationOutcome =
    * later attempt. The invocation was not changed.
    */
   | { readonly kind: "superseded" }
-  /** The `end`, `drop`, `sweep`, `retry` or `step` command was applied. */
+  /** A command without an outcome of its own was applied. */
   | { readonly kind: "done" }
   /** The step was not recorded, because the call has reached the limits of its steps. */
   | { readonly kind: "steps-full" };
 
 const DURABLE_COMMANDS = ["accept", "retry", "step", "forget"] as const;
-const COMMANDS = ["open", "start", "end", "drop", "sweep", ...DURABLE_COMMANDS] as const;
+const STEERING_COMMANDS = ["cancel", "hasten", "revive"] as const;
+const COMMANDS = [
+  "open",
+  "start",
+  "end",
+  "drop",
+  "sweep",
+  ...DURABLE_COMMANDS,
+  ...STEERING_COMMANDS,
+] as const;
 const OUTCOMES = [
   "begun",
   "queued",
@@ -95,6 +119,11 @@ const OUTCOMES = [
 /** Whether only releases that know durable functions can apply this command. */
 export function isDurableCommand({ kind }: InvocationCommand): boolean {
   return DURABLE_COMMANDS.some((durable) => durable === kind);
+}
+
+/** Whether only releases that can cancel and retry stored calls can apply this command. */
+export function isSteeringCommand({ kind }: InvocationCommand): boolean {
+  return STEERING_COMMANDS.some((steering) => steering === kind);
 }
 
 /** Encodes an invocation command for the log: one byte for its kind, then its fields. */
@@ -140,6 +169,16 @@ export function encodeInvocationCommand(command: InvocationCommand): Uint8Array 
     case "forget":
       writer.text(command.id);
       break;
+    case "cancel":
+    case "hasten":
+      writer.text(command.id);
+      writer.varint(command.attempt);
+      writer.varint(command.atMs);
+      break;
+    case "revive":
+      writer.text(command.id);
+      writer.byte(command.isDurable ? 1 : 0);
+      break;
     case "sweep":
       break;
     default:
@@ -158,6 +197,7 @@ function readCommand(reader: ByteReader, kind: InvocationCommand["kind"]): Invoc
   const id = reader.text(reader.remaining);
   if (kind === "start") return { kind, id, atMs: reader.varint() };
   if (kind === "forget") return { kind, id };
+  if (kind === "revive") return { kind, id, isDurable: reader.bool() };
   if (kind === "open" || kind === "accept") {
     const head = { id, slot: reader.varint(), ...readHead(reader) };
     const work = readWork(reader);
@@ -167,6 +207,7 @@ function readCommand(reader: ByteReader, kind: InvocationCommand["kind"]): Invoc
   }
   const attempt = reader.varint();
   if (kind === "drop") return { kind, id, attempt };
+  if (kind === "cancel" || kind === "hasten") return { kind, id, attempt, atMs: reader.varint() };
   if (kind === "retry") {
     return { kind, id, attempt, dueMs: reader.varint(), isInterrupted: reader.bool() };
   }

@@ -1,5 +1,6 @@
 // Calls of durable functions in a partition's state machine, command by command.
 import { describe, expect, it } from "@jest/globals";
+import fc from "fast-check";
 
 import { assert } from "#api/base/index.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
@@ -17,7 +18,10 @@ import {
   decodeInvocationOutcome,
   encodeInvocationCommand,
   encodeInvocationOutcome,
+  isDurableCommand,
+  isSteeringCommand,
 } from "./commands.ts";
+import { DEAD_CALL_BYTES_MAX, deadCallOf, letterCommand } from "./dead-calls.ts";
 import type { InvocationResult } from "./invocation.ts";
 import { RecordLayer } from "./layer.ts";
 import { isFinalStatus, planRetry } from "./retry-plan.ts";
@@ -297,5 +301,120 @@ describe("after an attempt", () => {
   ])("failure %d at %d ms is planned with backoff for a day", (attempt, nowMs, mayGiveUp, want) => {
     const failed = { acceptedAtMs: 0, interruptedMs: 0, attempt, mayGiveUp };
     expect(planRetry(failed, nowMs, { next: () => 1 })).toEqual(want);
+  });
+});
+
+describe("cancelling and retrying", () => {
+  /** Ends the running attempt with a letter. */
+  function giveUp(partition: Partition) {
+    const { call, records, nowMs } = partition;
+    assert(call !== undefined, "a running call");
+    const dead = { id: "a", call, steps: readSteps(records, "a"), why: "SYSTEM_ERROR: down" };
+    const letter = letterCommand(dead, new Uint8Array(0), nowMs);
+    partition.run(letter);
+    partition.run({ kind: "end", id: "a", attempt: call.attempt, result: paid });
+    return { letter, revive: { kind: "revive" as const, id: letter.id, isDurable: true } };
+  }
+
+  it("stores a letter in a form that older releases know, which moves after the cut-over", () => {
+    const partition = running();
+    const { letter } = giveUp(partition);
+    expect(isDurableCommand(letter) || isSteeringCommand(letter)).toBe(false);
+    expect(partition.kept.some(({ key, value }) => isDurableRecord(key, value))).toBe(false);
+    const slots = partition.kept.map(({ key, value }) => slotOfInvocationRecord(key, value));
+    expect(slots).toEqual([9, { last: 9 }, 9, 9]);
+  });
+
+  it("gives a revived call its steps, its acceptance time and another day", () => {
+    const partition = running();
+    partition.step(1, "charge", "reçu");
+    const { revive } = giveUp(partition);
+    partition.nowMs += 9 * DURABLE_RETRY_MS;
+    expect([partition.run(revive).kind, partition.run(revive).kind]).toEqual([
+      "done",
+      "superseded",
+    ]);
+    expect(partition.run(start)).toEqual({ kind: "begun", attempt: 2 });
+    expect(partition.steps()).toEqual(["charge=reçu"]);
+    expect(partition.call).toMatchObject({
+      work,
+      durable: { acceptedAtMs: 10_000, depth: 2, interruptedMs: 9 * DURABLE_RETRY_MS },
+    });
+  });
+
+  it("does not revive a call over a later one with its key", () => {
+    const partition = running();
+    const { revive } = giveUp(partition);
+    partition.nowMs += head.ttlMs;
+    partition.run(accept);
+    expect(partition.run(revive).kind).toBe("reused");
+    partition.run({ kind: "end", id: "a", attempt: 1, result: paid });
+    expect(partition.run(revive).kind).toBe("reused");
+  });
+
+  it.each([
+    [DEAD_CALL_BYTES_MAX - 200, "done"],
+    [DEAD_CALL_BYTES_MAX, "superseded"],
+  ])("a letter with %d bytes of steps fits a command, and its retry is %s", (bytes, want) => {
+    const partition = running();
+    for (const name of ["x", "y"]) partition.step(1, name, new Uint8Array(bytes / 2).fill(255));
+    const { letter, revive } = giveUp(partition);
+    expect(encodeInvocationCommand(letter).byteLength).toBeLessThan(1_000_000);
+    expect(deadCallOf(findInvocation(partition.records, letter.id, 0))?.steps).toHaveLength(2);
+    expect(partition.run(revive).kind).toBe(want);
+  });
+
+  it("follows a model under any order of current and outdated commands", () => {
+    const kind = fc.constantFrom(
+      "start",
+      "step",
+      "retry",
+      "end",
+      "die",
+      "cancel",
+      "hasten",
+      "revive",
+    );
+    const actions = fc.array(fc.tuple(kind, fc.nat(1)), { minLength: 12, maxLength: 30 });
+    const property = fc.property(actions, (list) => {
+      const partition = running();
+      let [state, attempts, letter] = ["running", 1, "dead cart 0"];
+      const steps = new Set<string>();
+      for (const [action, behind] of list) {
+        partition.nowMs += 1;
+        const seen = { id: "a", attempt: attempts - behind, atMs: partition.call?.atMs ?? 0 };
+        const isPending = state === "running" || state === "queued";
+        const isCurrent = behind === 0 && state === "running";
+        const apply = (command: InvocationCommand, applies: boolean, next: string): void => {
+          expect(partition.run(command).kind !== "superseded").toBe(applies);
+          if (applies) state = next;
+        };
+        if (action === "start") {
+          apply(start, isPending, "running");
+          if (isPending) attempts += 1;
+        } else if (action === "step") {
+          partition.step(seen.attempt, `s${attempts}`, "r");
+          if (isCurrent) steps.add(`s${attempts}=r`);
+        } else if (action === "retry")
+          apply({ ...seen, kind: action, dueMs: 90_000 }, isCurrent, "queued");
+        else if (action === "end")
+          apply({ ...seen, kind: action, result: paid }, isCurrent, "ended");
+        else if (action === "revive")
+          apply({ kind: action, id: letter, isDurable: true }, state === "dead", "queued");
+        else if (action !== "die")
+          apply(
+            { ...seen, kind: action },
+            isPending && behind === 0,
+            action === "cancel" ? "ended" : state,
+          );
+        else if (state === "running") [state, letter] = ["dead", giveUp(partition).letter.id];
+        const hasEnded = state === "dead" || state === "ended";
+        expect(partition.call?.state).toBe(hasEnded ? "ended" : state);
+        expect([...dueDurableCalls(partition.records, 90_000)]).toHaveLength(hasEnded ? 0 : 1);
+        expect(new Set(partition.steps())).toEqual(hasEnded ? new Set() : steps);
+        expect(findInvocation(partition.records, letter, 0) !== undefined).toBe(state === "dead");
+      }
+    });
+    fc.assert(property, { numRuns: 100, seed: 1 });
   });
 });

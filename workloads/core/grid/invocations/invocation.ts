@@ -145,6 +145,15 @@ export function slotOfInvocation(bytes: Uint8Array): number {
   return reader.varint();
 }
 
+/** Reads the function of an encoded invocation without decoding the rest. */
+export function functionOfInvocation(bytes: Uint8Array): string {
+  const reader = new ByteReader(bytes);
+  reader.byte();
+  reader.varint();
+  reader.bytes(reader.remaining);
+  return reader.text(reader.remaining);
+}
+
 /** Writes the fixed fields of an invocation except the slot, which the caller writes earlier. */
 export function writeHead(writer: ByteWriter, head: Omit<InvocationHead, "slot">): void {
   writer.text(head.fingerprint);

@@ -12,6 +12,8 @@ import { PRINCIPAL_MARK_MS } from "./stored-principal.ts";
 
 /** Name of the function that hands such a call to its target; no binding can have it. */
 export const SEND_FUNCTION = "~send";
+/** The ids of all such calls begin with this. */
+export const LATER_PREFIX = "later ";
 /** Its result is never read. The time is also the mark of a record that may hold a principal. */
 const RESULT_MS = PRINCIPAL_MARK_MS;
 
@@ -39,7 +41,7 @@ export function isAlarm(
   return fn === SEND_FUNCTION && id.startsWith(laterId(object, ALARM_NAME_PREFIX));
 }
 
-/** Neither an idempotency key nor an escaped id contains a space. */
-function laterId(object: string, name: string): string {
-  return `later ${escapeId(object)} ${name}`;
+/** The id of such a call. Neither an idempotency key nor an escaped id contains a space. */
+export function laterId(object: string, name: string): string {
+  return `${LATER_PREFIX}${escapeId(object)} ${name}`;
 }

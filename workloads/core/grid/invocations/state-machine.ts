@@ -3,7 +3,7 @@
 // records sort before all objects:
 //
 //   kind  key                 value
-//   16    id                  the invocation (invocation.ts)
+//   16    id                  the invocation (invocation.ts), or a dead letter (dead-calls.ts)
 //   17    expiry time | id    slot varint    expiry index: records to delete at that time
 //   18    due time | id       slot varint    waiting index: queued invocations that have not ended
 //   19    due time | id       slot, object   the same for calls of durable functions
@@ -12,12 +12,14 @@
 // Times are milliseconds as twelve hexadecimal digits, so the indexes sort by time. Durable calls
 // have an index of their own, so that no number of them hides an alarm from the queue.
 import { assertNever } from "#api/base/index.ts";
+import { REASON_ROWS } from "#api/workload/reasons.ts";
 import type { MoveCommand, RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import { parseKey } from "#workloads/core/grid/store/index.ts";
 
 import type { InvocationCommand, InvocationOutcome } from "./commands.ts";
+import { DEAD_PREFIX, deadCallOf } from "./dead-calls.ts";
 import type { Invocation, InvocationResult } from "./invocation.ts";
 import {
   decodeInvocation,
@@ -27,6 +29,7 @@ import {
   slotOfInvocation,
 } from "./invocation.ts";
 import { deleteSteps, putStep, STEP_KIND } from "./steps.ts";
+import { TIME_DIGITS, timeText } from "./time-keys.ts";
 
 const INVOCATION = 16;
 const EXPIRY = 17;
@@ -39,11 +42,16 @@ export const INVOCATION_KINDS = {
   durableWaiting: DURABLE_WAITING,
   last: STEP_KIND,
 } as const;
-const TIME_DIGITS = 12;
 /** Most expired invocations that one command deletes. */
 const SWEPT_MAX = 32;
 /** A durable call that is overdue by this much was interrupted, for example by a restore. */
 const INTERRUPTED_MS = 3_600_000;
+const CANCELLED: InvocationResult = {
+  kind: "failed",
+  code: REASON_ROWS.CALL_CANCELLED.code,
+  reason: "CALL_CANCELLED",
+  message: "the call was cancelled",
+};
 
 /**
  * Applies an invocation command at time `nowMs`, after deleting some expired records. The caller
@@ -72,6 +80,11 @@ export function runInvocation(
       return retry(command, writer, nowMs);
     case "step":
       return recordStep(command, writer, nowMs);
+    case "cancel":
+    case "hasten":
+      return steer(command, writer, nowMs);
+    case "revive":
+      return revive(command.id, writer, nowMs);
     case "forget":
       // The slot is served here. See `deleteMovedInvocation` for the other case.
       return { kind: "superseded" };
@@ -90,6 +103,16 @@ export function findInvocation(
   if (stored === undefined) return undefined;
   const invocation = decodeInvocation(stored.value);
   return (invocation.expiresAtMs ?? nowMs + 1) > nowMs ? invocation : undefined;
+}
+
+/**
+ * Returns a stored call that has not ended. A move can leave the record of a deleted call at its
+ * target, so the call must also be in its index.
+ */
+export function findPendingCall(reader: RecordReader, id: string): Invocation | undefined {
+  const call = findInvocation(reader, id, 0);
+  if (call?.work === undefined) return undefined;
+  return reader.get(queueKey(reader.number, id, call)) === undefined ? undefined : call;
 }
 
 /** Whether this is the latest attempt of a running invocation, the only one that may end it. */
@@ -209,13 +232,15 @@ export function bringsDurableCalls(command: MoveCommand): boolean {
  * Returns the slot with which a record moves; see `RecordSlots`. A move does not copy deletions, so
  * the waiting index and the records of pending durable calls move after the cut-over, when they
  * cannot change any more. Otherwise the target would start an alarm that was cancelled or postponed
- * during the copy.
+ * during the copy. Dead letters move then too, so that a retried one does not come back.
  */
 export function slotOfInvocationRecord(
   key: Uint8Array,
   value: Uint8Array,
 ): number | { readonly last: number } {
   const slot = key[5] === INVOCATION ? slotOfInvocation(value) : new ByteReader(value).varint();
+  if (key[5] === INVOCATION && parseKey(key).entryKey.startsWith(DEAD_PREFIX))
+    return { last: slot };
   return key[5] === WAITING || isDurableRecord(key, value) ? { last: slot } : slot;
 }
 
@@ -316,6 +341,57 @@ function retry(
   return { kind: "done" };
 }
 
+function steer(
+  { kind, id, attempt, atMs }: Extract<InvocationCommand, { kind: "cancel" | "hasten" }>,
+  writer: RecordWriter,
+  nowMs: number,
+): InvocationOutcome {
+  const call = findPendingCall(writer, id);
+  if (call?.attempt !== attempt || call.atMs !== atMs) return { kind: "superseded" };
+  if (kind === "cancel") return storeResult({ id, result: CANCELLED }, call, writer, nowMs);
+  if (atMs > nowMs) {
+    writer.set(queueKey(writer.number, id, call), undefined);
+    enqueue(writer, id, { ...call, atMs: nowMs });
+  }
+  return { kind: "done" };
+}
+
+function revive(letterId: string, writer: RecordWriter, nowMs: number): InvocationOutcome {
+  const dead = deadCallOf(findInvocation(writer, letterId, nowMs));
+  if (dead?.isWhole !== true) return { kind: "superseded" };
+  const { id, call, steps } = dead;
+  const acceptedAtMs = call.durable?.acceptedAtMs ?? call.atMs;
+  const existing = findInvocation(writer, id, nowMs);
+  if (existing !== undefined) {
+    const isOwnResult =
+      existing.state === "ended" &&
+      existing.atMs === acceptedAtMs &&
+      existing.attempt === call.attempt;
+    const isLeftByMove = existing.work !== undefined && findPendingCall(writer, id) === undefined;
+    if (!isOwnResult && !isLeftByMove) return { kind: "reused" };
+  }
+  deleteQueued(letterId, writer);
+  deleteQueued(id, writer);
+  // The keys of steps depend on the acceptance time, and a first attempt loads no steps. So a
+  // durable call keeps both numbers, and its whole age counts as an interruption.
+  const interruptedMs = Math.max(0, nowMs - acceptedAtMs);
+  const durable = call.durable && { ...call.durable, interruptedMs };
+  const attempt = durable === undefined ? 0 : call.attempt;
+  enqueue(writer, id, { ...call, state: "queued", atMs: nowMs, attempt, durable });
+  for (const step of steps) putStep({ id, slot: call.slot }, step, writer);
+  return { kind: "done" };
+}
+
+function enqueue(writer: RecordWriter, id: string, call: Invocation): void {
+  if (call.durable !== undefined) putDurableIndexEntry(writer, id, call);
+  else putIndexEntry(writer, WAITING, call.atMs, { id, slot: call.slot });
+  putInvocation(writer, id, call);
+}
+
+function queueKey(shard: number, id: string, { durable, atMs }: Invocation): Uint8Array {
+  return indexKey(shard, durable === undefined ? WAITING : DURABLE_WAITING, atMs, id);
+}
+
 function recordStep(
   command: Extract<InvocationCommand, { kind: "step" }>,
   writer: RecordWriter,
@@ -339,10 +415,10 @@ function runningDurableCall(
 }
 
 /** Deletes what an invocation has only while it is queued: its index entry and its steps. */
-function leaveQueue(writer: RecordWriter, id: string, { work, durable, atMs }: Invocation): void {
+function leaveQueue(writer: RecordWriter, id: string, call: Invocation): void {
+  const { work, durable } = call;
   if (work === undefined) return;
-  const kind = durable === undefined ? WAITING : DURABLE_WAITING;
-  writer.set(indexKey(writer.number, kind, atMs, id), undefined);
+  writer.set(queueKey(writer.number, id, call), undefined);
   if (durable !== undefined) deleteSteps(id, writer);
 }
 
@@ -400,6 +476,16 @@ function end(
   if (existing === undefined || !isCurrentAttempt(writer, command, nowMs)) {
     return { kind: "superseded" };
   }
+  return storeResult(command, existing, writer, nowMs);
+}
+
+function storeResult(
+  ending: { readonly id: string; readonly result: InvocationResult },
+  existing: Invocation,
+  writer: RecordWriter,
+  nowMs: number,
+): InvocationOutcome {
+  const { id } = ending;
   const { number } = writer;
   const { durable, ...kept } = existing;
   const { slot, ttlMs } = kept;
@@ -409,7 +495,7 @@ function end(
   }
   const expiresAtMs = nowMs + ttlMs;
   putIndexEntry(writer, EXPIRY, expiresAtMs, { id, slot });
-  const result = limitResultSize(command.result);
+  const result = limitResultSize(ending.result);
   const atMs = durable?.acceptedAtMs ?? kept.atMs;
   putInvocation(writer, id, {
     ...kept,
@@ -493,13 +579,10 @@ function indexKey(shard: number, kind: number, atMs: number, id: string): Uint8A
   return recordKeyOf(shard, kind, `${timeText(atMs)}${id}`);
 }
 
-function parseIndexKey(key: Uint8Array): ListedInvocation {
+/** Reads the key of an index entry. */
+export function parseIndexKey(key: Uint8Array): ListedInvocation {
   const name = parseKey(key).entryKey;
   return { atMs: Number.parseInt(name.slice(0, TIME_DIGITS), 16), id: name.slice(TIME_DIGITS) };
-}
-
-function timeText(atMs: number): string {
-  return atMs.toString(16).padStart(TIME_DIGITS, "0");
 }
 
 function kindRange(shard: number, kind: number) {

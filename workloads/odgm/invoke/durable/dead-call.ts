@@ -1,4 +1,5 @@
-// The dead letter of a durable call: what a person needs to finish or undo it by hand.
+// The summary of a dead durable call in the outbox, which oaas.Events/ListDeadLetters shows. The
+// letter from which the call can be retried is stored beside it; see give-up.ts.
 import { fromBinary } from "@bufbuild/protobuf";
 
 import {
@@ -19,7 +20,7 @@ const QUOTED_MAX = 4_096;
 export const LOGGED_MAX = 200;
 
 /** A durable call whose last attempt has failed. */
-export interface DeadCall extends DurableOrigin {
+interface CallSummary extends DurableOrigin {
   readonly cls: string;
   readonly partition: number;
   readonly object: string;
@@ -30,6 +31,8 @@ export interface DeadCall extends DurableOrigin {
   /** The names of its recorded steps. */
   readonly steps: readonly string[];
   readonly why: string;
+  /** The id of its letter. */
+  readonly letter: string;
 }
 
 /** Describes a failed attempt: its reason or response status, and its message. */
@@ -47,12 +50,13 @@ export function failureText(failure: Uint8Array | GrpcFailure): string {
   return `${statusName(status)}: ${text}`;
 }
 
-/** Returns the outbox command that stores the dead letter. */
-export function deadCallCommand(call: DeadCall, nowMs: number): OutboxCommand {
+/** Returns the outbox command that stores the summary. */
+export function deadCallCommand(call: CallSummary, nowMs: number): OutboxCommand {
   const { cls, partition, object, fn, depth, why } = call;
   const { payload } = fromBinary(ObjectInvocationRequestSchema, call.request);
   const context = {
     invocation_id: call.id,
+    letter: call.letter,
     accepted_at: new Date(call.acceptedAtMs).toISOString(),
     attempts: String(call.attempt),
     steps: call.steps.join("\n").slice(0, QUOTED_MAX),

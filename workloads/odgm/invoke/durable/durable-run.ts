@@ -19,7 +19,6 @@ import {
   limitResultSize,
   planRetry,
   queuedRequestOf,
-  readSteps,
 } from "#workloads/core/grid/invocations/index.ts";
 import { INVOCATION_HEADER, responseStatus } from "#workloads/core/net/rest/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
@@ -28,7 +27,11 @@ import { traceFields } from "#workloads/platform/tracing/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import type { ServedCollection } from "../../member/collection.ts";
-import type { CallEffects, ShardInvocations } from "../../shards/invocations.ts";
+import type {
+  CallEffects,
+  InvocationProposal,
+  ShardInvocations,
+} from "../../shards/invocations.ts";
 import type { Shard } from "../../shards/shard.ts";
 import type { CallFate, CallingHost } from "../function-call.ts";
 import { callFunction, needsObjectLock } from "../function-call.ts";
@@ -36,7 +39,9 @@ import { isLockConflict, lockConflict } from "../lock-conflicts.ts";
 import type { ObjectLock, ObjectLocks, ReleaseLock } from "../object-locks.ts";
 import { lockNameOf } from "../object-locks.ts";
 import { withPrincipal } from "../../meta/principals.ts";
-import { deadCallCommand, failureText, LOGGED_MAX } from "./dead-call.ts";
+import { failureText, LOGGED_MAX } from "./dead-call.ts";
+import type { FailedAttempts } from "./failed-attempts.ts";
+import { giveUp, isGivenUp } from "./give-up.ts";
 import { replayResult, withInvocationId } from "./results.ts";
 import { StagedCall } from "./staged.ts";
 
@@ -66,6 +71,7 @@ export interface DurableCall {
 export interface DurableHost extends CallingHost {
   readonly locks: ObjectLocks;
   readonly log: Logger;
+  readonly failures: FailedAttempts;
   /** Wakes the invocation queue, at once or when a retry is due in `afterMs`. */
   readonly wakeQueue: (afterMs?: number) => void;
   /**
@@ -117,6 +123,8 @@ export class DurableRun {
   #unstage: () => void = () => undefined;
   /** The uncommitted writes of an exclusive call. Set by `#stage` before the function is called. */
   #staged: StagedCall | undefined;
+  /** Set by `start` if the attempt begins from the stored call, and not for a waiting caller. */
+  #isFromQueue = false;
 
   /** `onEnd` is called exactly once, with the result or the failure of the attempt. */
   constructor(host: DurableHost, call: DurableCall, onEnd: DurableEnd) {
@@ -128,6 +136,7 @@ export class DurableRun {
   /** Takes the object's lock if the function needs it, then proposes `first`. */
   start(first: InvocationCommand): void {
     const { fn, object, shard } = this.#call;
+    this.#isFromQueue = first.kind === "start";
     if (!needsObjectLock(fn) || object === undefined) {
       this.#propose(first, (outcome) => this.#onOpened(outcome));
       return;
@@ -275,6 +284,7 @@ export class DurableRun {
       return;
     }
     const why = failureText(failure);
+    this.#host.failures.note(this.#call, why);
     const fields = { collection: collection.name, fn: fn.name, object, id, attempt };
     this.#host.log.warn("a durable call has failed and will be retried", {
       ...fields,
@@ -290,27 +300,23 @@ export class DurableRun {
     );
   }
 
-  /** Ends the call with its last failure as the result, and stores its dead letter atomically. */
-  #giveUp(running: RunningAttempt, failure: Uint8Array | GrpcFailure): void {
-    const { id, attempt, invocations } = running;
-    const { collection, shard, fn, object = "", request } = this.#call;
-    const why = failureText(failure);
-    const steps = readSteps(invocations.reader, id).map(({ name }) => name);
-    const at = { cls: collection.name, partition: shard.partition, object, fn: fn.name };
-    const letter = deadCallCommand({ ...running, ...at, request, steps, why }, systemClock.nowMs());
+  /** Ends a durable call with its last failure as the result. */
+  #giveUp({ id, attempt }: RunningAttempt, failure: Uint8Array | GrpcFailure): void {
     const result = failure instanceof GrpcFailure ? failure : withInvocationId(failure, id);
-    const command = { kind: "end" as const, id, attempt, result: toStoredResult(result) };
-    const outbox = [...this.#endCommands(result), letter];
-    invocations.run({ command, place: object, outbox }, (outcome) => {
-      if (outcome instanceof GrpcFailure || outcome.kind !== "done") {
-        this.#finish(outcome instanceof GrpcFailure ? outcome : supersededFailure(id));
-        return;
-      }
-      const trace = traceFields(this.#call.headers["traceparent"]);
-      const fields = { ...at, ...trace, id, attempt, why: why.slice(0, LOGGED_MAX) };
-      this.#host.log.error("a durable call was given up and stored as a dead letter", fields);
-      this.#host.events.deadCallStored(this.#call.collection.name, shard);
-      this.#finish(result);
+    this.#endAsDeadLetter(attempt, result, { outbox: this.#endCommands(result) });
+  }
+
+  #endAsDeadLetter(
+    attempt: number,
+    failure: Uint8Array | GrpcFailure,
+    beside: Pick<InvocationProposal, "effects" | "outbox">,
+  ): void {
+    const { id } = this.#call;
+    const command = { kind: "end" as const, id, attempt, result: toStoredResult(failure) };
+    giveUp(this.#host, this.#call, { ...beside, command, failure }, (outcome) => {
+      if (this.#queuesCalls()) this.#host.wakeQueue();
+      if (outcome instanceof GrpcFailure) this.#finish(outcome);
+      else this.#finish(outcome.kind === "done" ? failure : supersededFailure(id));
     });
   }
 
@@ -391,6 +397,10 @@ export class DurableRun {
   /** Commits the result together with the staged writes, unless a later attempt has begun. */
   #commitResult(attempt: number, result: Uint8Array | GrpcFailure): void {
     const { id } = this.#call;
+    if (this.#isFromQueue && isGivenUp(this.#call.fn.name, result)) {
+      this.#endAsDeadLetter(attempt, result, { effects: this.#effects() });
+      return;
+    }
     this.#propose({ kind: "end", id, attempt, result: toStoredResult(result) }, ({ kind }) => {
       if (this.#queuesCalls()) this.#host.wakeQueue();
       this.#finish(kind === "done" ? result : supersededFailure(id));

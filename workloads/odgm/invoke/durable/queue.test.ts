@@ -6,6 +6,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import type { DurableCall, DurableEnd } from "./durable-run.ts";
+import { FailedAttempts } from "./failed-attempts.ts";
 import type { QueueHost } from "./queue.ts";
 import { InvocationQueue } from "./queue.ts";
 
@@ -41,6 +42,7 @@ it("starts a due call behind many that wait for their retry, and none that is no
       timers: { every: (_ms: number, poll: () => void) => polls.push(poll), endOfTurn: () => {} },
     },
     log: silentLogger,
+    failures: new FailedAttempts(() => undefined),
     prepare: (_at: unknown, { object }: Invocation) => ({ collection, object, fn: {} }),
   };
   new InvocationQueue(host as unknown as QueueHost);

@@ -10,6 +10,7 @@ import type {
 import {
   dueDurableCalls,
   findInvocation,
+  findPendingCall,
   hasExpired,
   queuedInvocationsAfter,
   SEND_FUNCTION,
@@ -26,11 +27,13 @@ import type { Member } from "../../member/member.ts";
 import type { ShardInvocations } from "../../shards/invocations.ts";
 import type { Shard } from "../../shards/shard.ts";
 import { DamageGuard } from "../../storage/damage-guard.ts";
+import { failureText } from "./dead-call.ts";
 import type { DurableInvocations } from "./durable-invocations.ts";
 import { runKey } from "./durable-invocations.ts";
 import type { DurableMethods } from "./durable-methods.ts";
 import type { DurableCall, DurableEnd } from "./durable-run.ts";
 import { chooseDueCalls } from "./due-calls.ts";
+import type { FailedAttempts } from "./failed-attempts.ts";
 import { Places } from "./places.ts";
 import { lockNameOf } from "../object-locks.ts";
 
@@ -61,6 +64,7 @@ export interface QueueHost {
   readonly member: Member;
   readonly durable: DurableInvocations;
   readonly methods: DurableMethods;
+  readonly failures: FailedAttempts;
   readonly time: Time;
   readonly log: Logger;
   /** Builds the call from the current class definition. Throws if the invocation must wait. */
@@ -130,6 +134,18 @@ export class InvocationQueue {
   wakeAfter(delayMs: number): void {
     // A timer can fire a millisecond before the wall clock has reached its time.
     if (delayMs <= TIMER_MS_MAX) this.#host.time.timers.schedule(delayMs + 2, () => this.wake());
+  }
+
+  /** Ends the pause that follows a failed attempt of this invocation. */
+  endPause(at: QueuedAt): void {
+    this.#retryAtMs.delete(runKey(at));
+    this.wake();
+  }
+
+  /** Milliseconds until the pause after a failed attempt ends; 0 if there is none. */
+  pauseMsOf(at: QueuedAt): number {
+    const leftMs = (this.#retryAtMs.get(runKey(at)) ?? 0) - this.#host.time.clock.monotonicMs();
+    return Number.isFinite(leftMs) ? Math.max(0, Math.ceil(leftMs)) : 0;
   }
 
   close(): void {
@@ -261,7 +277,11 @@ export class InvocationQueue {
     const onEnd: DurableEnd = (result) => {
       this.#running.release(cls);
       this.#retryAtMs.delete(name);
-      if (result instanceof GrpcFailure) this.#scheduleRetry(name, invocation, result);
+      const isPending = (): boolean => findPendingCall(invocations.reader, id) !== undefined;
+      if (result instanceof GrpcFailure && this.#guard.run(isPending) !== false) {
+        this.#host.failures.note(at, failureText(result));
+        this.#scheduleRetry(name, invocation, result);
+      }
       this.wake();
     };
     const isAdopted = call.fn.durable && durable.runningFingerprint(at) === undefined;
@@ -290,7 +310,9 @@ export class InvocationQueue {
       const attemptsMax = invocation.fn === SEND_FUNCTION ? SEND_ATTEMPTS_MAX : ATTEMPTS_MAX;
       if (invocation.attempt < attemptsMax) return call;
       const text = `invocation "${id}" was not answered in ${attemptsMax} calls`;
-      return { ...call, refusal: refuse("FUNCTION_UNAVAILABLE", text) };
+      const last = this.#host.failures.lastOf(at);
+      const why = last === undefined ? text : `${text}; the last error was ${last.why}`;
+      return { ...call, refusal: refuse("FUNCTION_UNAVAILABLE", why) };
     } catch (cause: unknown) {
       const failure = toFailure(cause);
       // The invocation of a disabled function stays queued until the function is enabled again.

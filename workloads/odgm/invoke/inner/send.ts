@@ -8,13 +8,14 @@ import { reasonRow } from "#api/workload/reasons.ts";
 import { ALARM_OPTION } from "#api/workload/write-limits.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 
+import { refuse } from "../../base/errors.ts";
 import { mayBeInOtherSite, statusName } from "../../events/deliver.ts";
 import type { CallEnded } from "../function-call.ts";
 import type { InnerHost, InnerJob } from "./inner-job.ts";
 import { callerHeaders } from "./inner-job.ts";
 
 /** Option of the request that has its idempotency key. */
-const KEY_OPTION = "oaas-key";
+export const KEY_OPTION = "oaas-key";
 
 /** Calls the target, of whatever class. A durable target only has to store the call. */
 export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => void {
@@ -25,8 +26,8 @@ export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => voi
   const trace = traceFields(job.call.headers["traceparent"]);
   const target = { cls, function: fn, object: objectId, ...trace };
   if (invoker === undefined) {
-    log.error("a sent call was dropped: no gateway is known", target);
-    done(new Uint8Array(0), "decided");
+    log.error("a sent call was refused: no gateway is known", target);
+    done(refuse("NO_CLASS", `class ${cls} is not served here, and no gateway is known`), "decided");
     return () => undefined;
   }
   // An alarm needs no long-lived result: its object skips one that has already run.
@@ -61,7 +62,7 @@ export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => voi
 
 /**
  * Whether the refusal ends when a person or the operator acts, as with a disabled function or a
- * full disk. An event that fails this way becomes a dead letter, but a sent call would be lost.
+ * full disk.
  */
 function mayBeTakenLater(reason: string): boolean {
   return reasonRow(reason)?.later === true || reason === "STORAGE_FULL";

@@ -7,6 +7,7 @@ import {
   queueLater,
   RecordLayer,
   runInvocation,
+  storesLetter,
 } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
@@ -27,7 +28,16 @@ import type { FormatGate } from "./format-gate.ts";
 import type { WriteGate } from "./write-gate.ts";
 
 /** Commands that no running function waits for. They are refused while the gate is closed. */
-const REFUSED_WHEN_CLOSED = new Set(["open", "accept", "start", "sweep", "forget"]);
+const REFUSED_WHEN_CLOSED = new Set([
+  "open",
+  "accept",
+  "start",
+  "sweep",
+  "forget",
+  "cancel",
+  "hasten",
+  "revive",
+]);
 
 /** A record that an invocation has changed; `value` undefined removes it. */
 interface WrittenRecord {
@@ -71,7 +81,13 @@ export class BasicInvocations implements ShardInvocations {
   }
 
   run(ask: InvocationProposal, done: (outcome: InvocationOutcome | GrpcFailure) => void): void {
-    this.#host.format.pass(ask.command.kind === "accept", () => this.#commit(ask, done), done);
+    const { command } = ask;
+    const isDurable = command.kind === "accept" || (command.kind === "revive" && command.isDurable);
+    this.#host.format.pass(isDurable, () => this.#commit(ask, done), done);
+  }
+
+  maySteer(): boolean {
+    return true;
   }
 
   mayStoreDurable(): boolean {
@@ -83,7 +99,7 @@ export class BasicInvocations implements ShardInvocations {
     const { refusal } = host.gate;
     if (refusal !== undefined) {
       // The result of a function that has run must be stored, or a retry would run it again.
-      if (REFUSED_WHEN_CLOSED.has(ask.command.kind)) done(refusal);
+      if (REFUSED_WHEN_CLOSED.has(ask.command.kind) && !storesLetter(ask.command)) done(refusal);
       else host.gate.defer((successor) => successor.invocations?.run(ask, done), done);
       return;
     }

@@ -15,6 +15,7 @@ import {
   encodeInvocationCommand,
   encodeInvocationOutcome,
   isDurableCommand,
+  isSteeringCommand,
 } from "#workloads/core/grid/invocations/index.ts";
 import type { ByteReader, RequestIdentity } from "#workloads/core/grid/raft/index.ts";
 import type { MoveCommand, MoveOutcome } from "#workloads/core/grid/moves/index.ts";
@@ -108,8 +109,12 @@ export const IN_PLACE_LEVEL = 8;
 /** As {@link COMMAND_LEVELS}, for a write with conditions on entries. */
 export const CONDITIONS_LEVEL = 9;
 
+/** As {@link COMMAND_LEVELS}, for the commands that cancel and retry calls and events. */
+export const STEERING_LEVEL = 10;
+
 /** As {@link COMMAND_LEVELS}, for this proposal with its effects. */
 export function levelOfProposal({ command, effects, outbox = [] }: InvocationProposal): number {
+  if (isSteeringCommand(command)) return STEERING_LEVEL;
   if (isDurableCommand(command) || outbox.length > 0) return DURABLE_LEVEL;
   return Math.max(COMMAND_LEVELS.invocation, ...(effects?.writes ?? []).map(levelOf));
 }

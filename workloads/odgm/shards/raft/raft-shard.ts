@@ -4,7 +4,7 @@ import { assertNever, utf8Encode } from "#api/base/index.ts";
 import type { Scheduler } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
 import { changesPlaces, replacesObject } from "#workloads/core/grid/moves/index.ts";
-import { bringsDurableCalls } from "#workloads/core/grid/invocations/index.ts";
+import { bringsDurableCalls, storesLetter } from "#workloads/core/grid/invocations/index.ts";
 import type { LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectItem, ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
@@ -48,6 +48,7 @@ import {
   levelOf,
   levelOfProposal,
   REPLACE_LEVEL,
+  STEERING_LEVEL,
 } from "./raft-commands.ts";
 import { RaftEvents } from "./raft-events.ts";
 import { RaftMachine } from "./raft-machine.ts";
@@ -133,12 +134,14 @@ export class RaftShard implements Shard {
     return {
       reader: damageReportingReader(group),
       mayStoreDurable: () => group.reaches(DURABLE_LEVEL),
+      maySteer: () => group.reaches(STEERING_LEVEL),
       run: (ask, done) => {
         if (!group.reaches(levelOfProposal(ask))) {
           done(this.releaseBefore("such calls are rejected"));
           return;
         }
-        if (!this.hasRoom && (ask.command.kind === "open" || ask.command.kind === "accept")) {
+        const isNew = ask.command.kind === "open" || ask.command.kind === "accept";
+        if (!this.hasRoom && isNew && !storesLetter(ask.command)) {
           done(
             refuse("STORAGE_FULL", "the disk of this partition is full: only deletes are accepted"),
           );

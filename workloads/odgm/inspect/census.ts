@@ -1,0 +1,155 @@
+import { create } from "@bufbuild/protobuf";
+
+import type { CancelTimer } from "#api/base/index.ts";
+import type { CallHealth } from "#api/gen/oaas-admin_pb.ts";
+import { CallHealthSchema } from "#api/gen/oaas-admin_pb.ts";
+import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
+import type { CallKind } from "#api/workload/call-inspection.ts";
+import { readDeadLetters } from "#workloads/core/grid/events/index.ts";
+
+import type { Dispatcher } from "../events/dispatcher.ts";
+import { DEAD_LETTERS_MAX } from "../events/dispatcher.ts";
+import type { ServedCollection } from "../member/collection.ts";
+import type { Shard } from "../shards/shard.ts";
+import { DamageGuard } from "../storage/damage-guard.ts";
+import { errorOf, summaryOf } from "./describe.ts";
+import type { Found } from "./found.ts";
+import { foundLetter } from "./found.ts";
+import { trimLetters } from "./letter-limits.ts";
+import { FIRST_POSITION, PAGE_WORK_MAX, readPage, workOfBytes } from "./page.ts";
+import type { InspectionHost, LedPartition } from "./partition.ts";
+import { ledPartitionOf } from "./partition.ts";
+
+/** A call keeps failing from this many failed attempts on. */
+const FAILED_ATTEMPTS_MIN = 5;
+const TICK_MS = 250;
+/** A partition is counted again after a pause that grows with the work of its last count. */
+const PAUSE = { minMs: 2_000, perWorkMs: 4, maxMs: 15_000 };
+/** The kinds of each index. Each gets a page of its own, so that one backlog hides no other. */
+const INDEXES: readonly (readonly CallKind[])[] = [["durable"], ["queued", "send", "alarm"]];
+
+type Example = Pick<CallHealth, "exampleFunction" | "exampleCode">;
+
+interface Count {
+  readonly health: CallHealth;
+  readonly work: number;
+  /** Letters were deleted, and more may be beyond the limits. */
+  readonly isUrgent: boolean;
+}
+
+/**
+ * Counts the failing calls and dead letters of the partitions that this member leads, and trims the
+ * letters. It works in the background with bounded work, so in a long backlog the number of failing
+ * calls is a lower bound.
+ */
+export class CallCensus {
+  readonly #host: InspectionHost;
+  readonly #guard: DamageGuard;
+  /** Set by `#tick`. The times are on the monotonic clock. */
+  readonly #counts = new WeakMap<Shard, { health: CallHealth | undefined; nextAtMs: number }>();
+  /** Stops counting. */
+  readonly close: CancelTimer;
+
+  constructor(host: InspectionHost) {
+    this.#host = host;
+    this.#guard = new DamageGuard(host.log);
+    this.close = host.time.timers.every(TICK_MS, () => this.#tick());
+  }
+
+  /** The last count of a shard; undefined unless it runs the calls of its partition. */
+  healthOf(shard: Shard): CallHealth | undefined {
+    return runsCalls(shard) ? this.#counts.get(shard)?.health : undefined;
+  }
+
+  #tick(): void {
+    const nowMs = this.#host.time.clock.monotonicMs();
+    const due = this.#host.member.collections
+      .flatMap((collection) =>
+        collection.ownShards.map((shard) => ({
+          collection,
+          shard,
+          atMs: this.#counts.get(shard)?.nextAtMs ?? 0,
+        })),
+      )
+      .filter(({ shard, atMs }) => atMs <= nowMs && runsCalls(shard))
+      .sort((a, b) => a.atMs - b.atMs);
+    let spent = 0;
+    for (const { collection, shard } of due) {
+      const {
+        health,
+        work = 0,
+        isUrgent = false,
+      } = this.#guard.run(() => this.#count(collection, shard)) ?? {};
+      const pauseMs = Math.min(PAUSE.minMs + work * PAUSE.perWorkMs, PAUSE.maxMs);
+      this.#counts.set(shard, { health, nextAtMs: nowMs + (isUrgent ? 0 : pauseMs) });
+      spent += work;
+      if (spent >= PAGE_WORK_MAX) return;
+    }
+  }
+
+  #count(collection: ServedCollection, shard: Shard): Count {
+    const at = ledPartitionOf(this.#host, collection, shard);
+    if (at !== undefined) return countPartition(at);
+    // The dead letters of an Mst replica cannot be removed, so they are not reported.
+    const failing = failingEvents(this.#host.events.dispatcherOf(collection, shard));
+    const health = create(CallHealthSchema, { ...failing[0], failing: failing.length });
+    return { health, work: 0, isUrgent: false };
+  }
+}
+
+/** Counts one partition, and trims its letters. */
+export function countPartition(at: LedPartition): Count {
+  const { reader } = at.invocations;
+  const pages = INDEXES.map((kinds) => {
+    const filter = { object: "", fn: "", kinds, states: ["running", "failing"] as const };
+    return readPage(at, { filter, from: FIRST_POSITION, limit: PAGE_WORK_MAX });
+  });
+  const calls = pages.flatMap((page) => page.calls);
+  const failing = [
+    ...calls
+      .filter(({ attempts, state }) => keepsFailing(attempts, state === "running"))
+      .map(exampleOf),
+    ...failingEvents(at.dispatcher),
+  ];
+  const letters = trimLetters(at);
+  const inOutbox = readDeadLetters(reader, undefined, DEAD_LETTERS_MAX);
+  const events = inOutbox.filter(({ event }) => !("letter" in event.context));
+  const [newest] = letters.kept;
+  const stored = events.at(-1);
+  const dead: Found | undefined =
+    newest === undefined
+      ? stored && { kind: "dead-event", stored }
+      : foundLetter(reader, newest, 0);
+  const example = failing[0] ?? (dead && exampleOf(summaryOf(at, dead)));
+  const deadLetters = letters.kept.length + events.length;
+  const works = [
+    ...[letters, ...pages].map(({ work }) => work),
+    ...inOutbox.map(({ event }) => workOfBytes(event.payload?.byteLength ?? 0)),
+  ];
+  return {
+    health: create(CallHealthSchema, { ...example, failing: failing.length, deadLetters }),
+    work: works.reduce((sum, work) => sum + work),
+    isUrgent: letters.hasDeleted,
+  };
+}
+
+function runsCalls({ standing, events }: Shard): boolean {
+  return standing.kind === "ready" && events?.isDeliverer === true;
+}
+
+function keepsFailing(attempts: number, isRunning: boolean): boolean {
+  return attempts - (isRunning ? 1 : 0) >= FAILED_ATTEMPTS_MIN;
+}
+
+function failingEvents(dispatcher: Dispatcher | undefined): readonly Example[] {
+  return (dispatcher?.deliveries() ?? [])
+    .filter(({ tries, isInFlight }) => keepsFailing(tries, isInFlight))
+    .map(({ stored, failure }) => ({
+      exampleFunction: stored.event.target.fn,
+      exampleCode: failure === undefined ? "" : errorOf(failure).code,
+    }));
+}
+
+function exampleOf({ fnId, lastError }: StoredCall): Example {
+  return { exampleFunction: fnId, exampleCode: lastError?.code ?? "" };
+}

@@ -1,0 +1,167 @@
+// The four kinds of records that are shown as calls, and their public ids:
+//
+//   source letter | partition | "-" | stamp | "-" | key as base64url
+//
+// The key of a send, an alarm or a letter leaves out the object, which the request names. The stamp
+// tells a call from a later one under the same key, such as an alarm that was set again.
+import type { DeadLetter, StoredEvent } from "#workloads/core/grid/events/index.ts";
+import {
+  decodeDeadLetter,
+  decodeEvent,
+  decodeEventId,
+  encodeEventId,
+  EVENT_RECORD,
+  eventRecord,
+} from "#workloads/core/grid/events/index.ts";
+import type { DeadCall, Invocation } from "#workloads/core/grid/invocations/index.ts";
+import {
+  deadCallOf,
+  deadPrefixOf,
+  findInvocation,
+  findPendingCall,
+  laterId,
+  parseLetterId,
+  SEND_FUNCTION,
+} from "#workloads/core/grid/invocations/index.ts";
+import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
+import { xxh128Text } from "#workloads/platform/hash/index.ts";
+
+/** A pending call, the letter of a dead call, a pending event, or a dead letter of the outbox. */
+export type Found =
+  | { readonly kind: "pending"; readonly id: string; readonly call: Invocation }
+  | {
+      readonly kind: "letter";
+      readonly id: string;
+      readonly call: Invocation;
+      readonly dead: DeadCall;
+    }
+  | { readonly kind: "event"; readonly stored: StoredEvent }
+  | { readonly kind: "dead-event"; readonly stored: DeadLetter };
+
+const SOURCES = { keyed: "c", later: "s", letter: "d", event: "e", "dead-event": "x" } as const;
+const CALL_ID = /^([csdex])(\d{1,5})-([0-9a-f]{8})-([\w-]{1,1000})$/;
+
+/** A parsed id, together with the object under which it was asked for. */
+export interface CallAddress {
+  readonly source: string;
+  readonly partition: number;
+  readonly stamp: string;
+  readonly key: Buffer;
+  /** Empty for the class. */
+  readonly object: string;
+}
+
+/** The public id of a call. */
+export function callIdOf(found: Found, partition: number): string {
+  const [source, key] = keyOf(found);
+  return `${source}${partition}-${stampOf(found)}-${key.toString("base64url")}`;
+}
+
+/** Undefined if the text is not an id. */
+export function parseCallId(id: string, object: string): CallAddress | undefined {
+  const [, source = "", partition, stamp = "", key] = CALL_ID.exec(id) ?? [];
+  if (key === undefined) return undefined;
+  return {
+    source,
+    partition: Number(partition),
+    stamp,
+    key: Buffer.from(key, "base64url"),
+    object,
+  };
+}
+
+/** The name with whose slot the call moves; undefined if it stays in its partition. */
+export function placeOfAddress({ source, key, object }: CallAddress): string | undefined {
+  if (source === SOURCES["dead-event"]) return undefined;
+  if (object !== "") return object;
+  if (source === SOURCES.letter) return parseLetterId(deadPrefixOf("") + key.toString()).name;
+  return source === SOURCES.keyed ? key.toString() : undefined;
+}
+
+/** The same for a record. */
+export function placeOf(found: Found): string | undefined {
+  if ("stored" in found) return found.kind === "event" ? found.stored.event.object : undefined;
+  if (found.call.object !== "") return found.call.object;
+  return found.kind === "letter" ? found.dead.id : found.id;
+}
+
+/** The object that stores the call; empty for the class. */
+export function objectOf(found: Found): string {
+  return "stored" in found ? (found.stored.event.object ?? "") : found.call.object;
+}
+
+/** Reads a call. Undefined if it has ended, was replaced, or belongs to another object. */
+export function findCall(
+  reader: RecordReader,
+  address: CallAddress,
+  nowMs: number,
+): Found | undefined {
+  const found = readRecord(reader, address, nowMs);
+  const isSame = found && objectOf(found) === address.object && stampOf(found) === address.stamp;
+  return isSame === true ? found : undefined;
+}
+
+/** The pending call with this invocation id. */
+export function foundPending(reader: RecordReader, id: string): Found | undefined {
+  const call = findPendingCall(reader, id);
+  return call && { kind: "pending", id, call };
+}
+
+/** The letter with this id, unless it has expired. `call` is the record of the letter itself. */
+export function foundLetter(reader: RecordReader, id: string, nowMs: number): Found | undefined {
+  const call = findInvocation(reader, id, nowMs);
+  const dead = deadCallOf(call);
+  return call && dead && { kind: "letter", id, call, dead };
+}
+
+/** A dead letter of the outbox, unless it is the summary of a letter, which is shown instead. */
+export function foundDeadEvent(key: Uint8Array, value: Uint8Array): Found | undefined {
+  const stored = decodeDeadLetter(key, value);
+  return "letter" in stored.event.context ? undefined : { kind: "dead-event", stored };
+}
+
+/** Whether a dead letter of the outbox describes a durable call, and not an event. */
+export function isCallSummary({ event }: StoredEvent): boolean {
+  return "invocation_id" in event.context;
+}
+
+function readRecord(
+  reader: RecordReader,
+  { source, key, object }: CallAddress,
+  nowMs: number,
+): Found | undefined {
+  const name = key.toString();
+  if (source === SOURCES.keyed) return foundPending(reader, name);
+  if (source === SOURCES.later) return foundPending(reader, laterId(object, name));
+  if (source === SOURCES.letter) return foundLetter(reader, deadPrefixOf(object) + name, nowMs);
+  const id = decodeEventId(key);
+  if (id === undefined) return undefined;
+  const isDead = source === SOURCES["dead-event"];
+  const record = eventRecord(reader.number, isDead ? EVENT_RECORD.dead : EVENT_RECORD.waiting, id);
+  const value = reader.get(record)?.value;
+  if (value === undefined) return undefined;
+  if (isDead) return foundDeadEvent(record, value);
+  return { kind: "event", stored: { id, event: decodeEvent(value) } };
+}
+
+function keyOf(found: Found): readonly [source: string, key: Buffer] {
+  if ("stored" in found) return [SOURCES[found.kind], Buffer.from(encodeEventId(found.stored.id))];
+  const { fn, object } = found.call;
+  const after = (prefix: string): Buffer => Buffer.from(found.id.slice(prefix.length));
+  if (found.kind === "letter") return [SOURCES.letter, after(deadPrefixOf(object))];
+  return fn === SEND_FUNCTION
+    ? [SOURCES.later, after(laterId(object, ""))]
+    : [SOURCES.keyed, after("")];
+}
+
+/** The due time of a send or an alarm can change, but its request has a random key. */
+function stampOf(found: Found): string {
+  if ("stored" in found) return digestOf(Buffer.from(String(found.stored.event.atMs)));
+  const { fn, work, durable, atMs } = found.call;
+  if (fn === SEND_FUNCTION && work !== undefined) return digestOf(work.request);
+  return digestOf(Buffer.from(String(durable?.acceptedAtMs ?? atMs)));
+}
+
+function digestOf(bytes: Uint8Array): string {
+  return Buffer.from(xxh128Text(bytes), "latin1").toString("hex", 0, 4);
+}

@@ -1,0 +1,47 @@
+// What the code of this folder sees of a member and of a partition that the member leads.
+import type { Logger } from "#api/base/index.ts";
+
+import type { Time } from "../base/timers.ts";
+import type { Dispatcher } from "../events/dispatcher.ts";
+import type { Events } from "../events/events.ts";
+import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
+import type { FailedAttempts } from "../invoke/durable/failed-attempts.ts";
+import type { InvocationQueue } from "../invoke/durable/queue.ts";
+import type { ServedCollection } from "../member/collection.ts";
+import type { Member } from "../member/member.ts";
+import type { ShardInvocations } from "../shards/invocations.ts";
+import type { ShardEvents } from "../shards/shard-events.ts";
+import type { Shard } from "../shards/shard.ts";
+
+/** The parts of a member that know about stored calls. */
+export interface InspectionHost {
+  readonly member: Member;
+  readonly durable: Pick<DurableInvocations, "runningFingerprint">;
+  readonly queue: Pick<InvocationQueue, "endPause" | "pauseMsOf">;
+  readonly failures: FailedAttempts;
+  readonly events: Pick<Events, "dispatcherOf">;
+  readonly time: Time;
+  readonly log: Logger;
+}
+
+/** A Basic or Raft partition on its leader. */
+export interface LedPartition {
+  readonly host: InspectionHost;
+  readonly collection: ServedCollection;
+  readonly shard: Shard;
+  readonly invocations: ShardInvocations;
+  readonly outbox: ShardEvents;
+  readonly dispatcher: Dispatcher;
+}
+
+/** Undefined unless the shard leads and records calls. */
+export function ledPartitionOf(
+  host: InspectionHost,
+  collection: ServedCollection,
+  shard: Shard,
+): LedPartition | undefined {
+  const { invocations, events: outbox } = shard;
+  if (shard.lead.kind !== "here" || !invocations || !outbox) return undefined;
+  const dispatcher = host.events.dispatcherOf(collection, shard);
+  return dispatcher && { host, collection, shard, invocations, outbox, dispatcher };
+}

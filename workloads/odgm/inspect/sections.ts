@@ -1,0 +1,115 @@
+// The ranges of a partition's records that a listing reads, in its order. A filter narrows them, so
+// that alarms which are not due are read only by a listing that may show them.
+import type { CallKind, CallState } from "#api/workload/call-inspection.ts";
+import { decodeEvent, EVENT_RECORD, eventIdOf } from "#workloads/core/grid/events/index.ts";
+import {
+  DEAD_PREFIX,
+  deadPrefixOf,
+  INVOCATION_KINDS,
+  LATER_PREFIX,
+  laterId,
+  parseIndexKey,
+  TIME_DIGITS,
+  timeText,
+} from "#workloads/core/grid/invocations/index.ts";
+import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
+import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
+import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
+import { parseKey } from "#workloads/core/grid/store/index.ts";
+
+import type { Found } from "./found.ts";
+import { foundDeadEvent, foundLetter, foundPending } from "./found.ts";
+
+/** Which calls are listed. An empty object or function admits all. */
+export interface CallFilter {
+  readonly object: string;
+  readonly fn: string;
+  readonly states: readonly CallState[];
+  readonly kinds: readonly CallKind[];
+}
+
+/** A range of records of one kind. */
+export interface Section {
+  readonly range: StoreRange;
+  /** False if the filter admits none of its calls. */
+  readonly isWanted: boolean;
+  /** If its keys name calls of other objects: the length of the time with which each begins. */
+  readonly timeBytes?: number | undefined;
+  read(item: StoreItem): Found | undefined;
+}
+
+/** A call that an earlier leader took for due may lie this far in the future of this clock. */
+const SKEW_MS = 5_000;
+
+/** Always the same sections in the same order, because a cursor names one by its position. */
+export function sectionsOf(
+  reader: RecordReader,
+  filter: CallFilter,
+  nowMs: number,
+): readonly Section[] {
+  const { object, states, kinds } = filter;
+  const { number } = reader;
+  const { waiting, durableWaiting } = INVOCATION_KINDS;
+  const has = (...some: CallKind[]): boolean => some.some((kind) => kinds.includes(kind));
+  const wantsDead = states.includes("dead");
+  const wantsPending = states.some((state) => state !== "dead");
+  const isOfObject = object !== "";
+  const timeBytes = isOfObject ? TIME_DIGITS : undefined;
+  const readsLaterByTime = !isOfObject && has("send", "alarm");
+  const queue = kindRange(number, waiting);
+  const due = { ...queue, end: recordKeyOf(number, waiting, timeText(nowMs + SKEW_MS)) };
+  return [
+    {
+      range: kindRange(number, durableWaiting),
+      isWanted: wantsPending && has("durable"),
+      timeBytes,
+      read: ({ key }) => readIndexed(reader, key, false),
+    },
+    {
+      range: prefixRange(number, isOfObject ? deadPrefixOf(object) : DEAD_PREFIX),
+      isWanted: wantsDead && has("durable", "queued", "send", "alarm"),
+      read: ({ key }) => foundLetter(reader, parseKey(key).entryKey, nowMs),
+    },
+    {
+      range: prefixRange(number, laterId(object, "")),
+      isWanted: wantsPending && isOfObject && has("send", "alarm"),
+      read: ({ key }) => foundPending(reader, parseKey(key).entryKey),
+    },
+    {
+      range: kindRange(number, EVENT_RECORD.dead),
+      isWanted: wantsDead && has("durable", "trigger", "timer"),
+      read: ({ key, value }) => foundDeadEvent(key, value),
+    },
+    {
+      range: kindRange(number, EVENT_RECORD.waiting),
+      isWanted: wantsPending && has("trigger", "timer"),
+      read: ({ key, value }) => ({
+        kind: "event",
+        stored: { id: eventIdOf(key), event: decodeEvent(value) },
+      }),
+    },
+    {
+      range: readsLaterByTime && states.includes("waiting") ? queue : due,
+      isWanted: wantsPending && (readsLaterByTime || has("queued")),
+      timeBytes,
+      read: ({ key }) => readIndexed(reader, key, readsLaterByTime),
+    },
+  ];
+}
+
+/** The invocation records whose ids begin with this prefix, which ends with a space. */
+export function prefixRange(shard: number, prefix: string): StoreRange {
+  const keyOf = (id: string): Uint8Array => recordKeyOf(shard, INVOCATION_KINDS.first, id);
+  return { start: keyOf(prefix), end: keyOf(`${prefix.slice(0, -1)}!`) };
+}
+
+function kindRange(shard: number, kind: number): StoreRange {
+  return { start: recordKeyOf(shard, kind, ""), end: recordKeyOf(shard, kind + 1, "") };
+}
+
+function readIndexed(reader: RecordReader, key: Uint8Array, withLater: boolean): Found | undefined {
+  const { id, atMs } = parseIndexKey(key);
+  const found = withLater || !id.startsWith(LATER_PREFIX) ? foundPending(reader, id) : undefined;
+  // A slot that went away and came back can leave a second entry for a call.
+  return found?.kind === "pending" && found.call.atMs === atMs ? found : undefined;
+}

@@ -1,0 +1,182 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+
+import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+
+import { errorMessage } from "#api/base/index.ts";
+import type { ListCallsRequest } from "#api/gen/oaas-calls_pb.ts";
+import {
+  CallRequestSchema,
+  ListCallsRequestSchema,
+  ListCallsResponseSchema,
+  StoredCallSchema,
+} from "#api/gen/oaas-calls_pb.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
+import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
+
+import type { Cancel, DataCall } from "../base/call.ts";
+import { refuse, toFailure } from "../base/errors.ts";
+import type { NameSettings } from "../base/request-checks.ts";
+import { checkedId } from "../base/request-checks.ts";
+import { calledCollection } from "../member/called-collection.ts";
+import type { Inquiry } from "./at-leader.ts";
+import { atLeader } from "./at-leader.ts";
+import { detailOf, summaryOf } from "./describe.ts";
+import type { Found } from "./found.ts";
+import { findCall, parseCallId, placeOfAddress } from "./found.ts";
+import { encodeCursor, parseListRequest } from "./list-request.ts";
+import { FIRST_POSITION, readPage } from "./page.ts";
+import type { InspectionHost, LedPartition } from "./partition.ts";
+import { steer } from "./steer.ts";
+
+/** Partitions that one page asks, one after the other. */
+const PARTITIONS_PER_PAGE_MAX = 32;
+
+/** A request with its checked object, which is empty for the class. */
+interface Scope extends Inquiry {
+  readonly object: string;
+}
+
+/** Serves oaas.StoredCalls. The member that a caller reaches asks the leaders of the partitions. */
+export class CallInspection {
+  readonly #host: InspectionHost;
+  readonly #settings: NameSettings;
+  /** The calls for which `#steer` awaits a command. A Basic outbox reads only durable records. */
+  readonly #changing = new Set<string>();
+
+  constructor(host: InspectionHost, settings: NameSettings) {
+    this.#host = host;
+    this.#settings = settings;
+  }
+
+  /** Answers any of the four methods. */
+  answer(call: DataCall, respond: Responder): Cancel {
+    const answered = call.method === Method.LIST_CALLS ? this.#list(call) : this.#answerOne(call);
+    answered
+      .then((response) => respond.ok([response]))
+      .catch((cause: unknown) => respond.fail(toFailure(cause)));
+    return undefined;
+  }
+
+  #scopeOf(
+    call: DataCall,
+    { clsId, objectId }: Pick<ListCallsRequest, "clsId" | "objectId">,
+  ): Scope {
+    const host = this.#host;
+    const isOfClass = objectId === "";
+    const collection = isOfClass
+      ? host.member.collection(clsId)
+      : calledCollection(host.member, call, clsId);
+    if (collection.spec.shardType === "Mst") {
+      const text = "it stores no calls, and each replica delivers its own events";
+      throw refuse("UNSUPPORTED", `class ${clsId} is Mst: ${text}`);
+    }
+    const object = isOfClass ? "" : checkedId(objectId, collection.objectIds, this.#settings);
+    const endsAtMs = host.time.clock.monotonicMs() + call.timeoutMs;
+    return { host, call, collection, object, endsAtMs };
+  }
+
+  async #list(call: DataCall): Promise<Uint8Array> {
+    const request = decode(ListCallsRequestSchema, call.request);
+    const scope = this.#scopeOf(call, request);
+    const { collection, object } = scope;
+    if (call.forwarded) return await listPartition(scope, request, request.partitionId);
+    if (object === "" || !collection.isHashed) return await listPartitions(scope, request);
+    return await listPartition(scope, request, collection.partitionOf(object, 0));
+  }
+
+  async #answerOne(call: DataCall): Promise<Uint8Array> {
+    const request = decode(CallRequestSchema, call.request);
+    const scope = this.#scopeOf(call, request);
+    const { collection } = scope;
+    const address = parseCallId(request.callId, scope.object);
+    if (address === undefined) throw noCall(scope);
+    const place = collection.isHashed ? placeOfAddress(address) : undefined;
+    const home = place === undefined ? address.partition : collection.partitionOf(place, 0);
+    if (home >= collection.owners.length) throw noCall(scope);
+    const partition = call.forwarded ? request.partitionId : home;
+    return await atLeader(scope, { partition, place }, async (at) => {
+      const found = findCall(at.invocations.reader, address, at.host.time.clock.nowMs());
+      if (found === undefined) throw noCall(scope);
+      if (call.method === Method.GET_CALL) return toBinary(StoredCallSchema, detailOf(at, found));
+      await this.#steer(at, found, call.method === Method.CANCEL_CALL ? "cancel" : "retry");
+      return EMPTY_RESPONSE;
+    });
+  }
+
+  async #steer(at: LedPartition, found: Found, action: "cancel" | "retry"): Promise<void> {
+    const { id, objectId: object, fnId: fn, kind, state } = summaryOf(at, found);
+    const collection = at.collection.name;
+    const name = `${collection} ${id} ${object}`;
+    if (this.#changing.has(name)) {
+      throw refuse("SHARD_NOT_READY", "another request is changing the call: ask again");
+    }
+    this.#changing.add(name);
+    try {
+      await steer(at, found, action);
+    } finally {
+      this.#changing.delete(name);
+    }
+    at.host.log.info("a call was changed on request", {
+      action,
+      collection,
+      object,
+      fn,
+      kind,
+      state,
+    });
+  }
+}
+
+/** Goes through the partitions until the page is full or one of them has more. */
+async function listPartitions(scope: Scope, request: ListCallsRequest): Promise<Uint8Array> {
+  const { partition: first, limit } = parseListRequest(request, scope.object);
+  const count = scope.collection.owners.length;
+  const end = Math.min(count, first + PARTITIONS_PER_PAGE_MAX);
+  const page = create(ListCallsResponseSchema);
+  for (let partition = first; partition < end && page.calls.length < limit; partition += 1) {
+    const cursor = partition === first ? request.cursor : "";
+    const rest = { ...request, cursor, limit: limit - page.calls.length };
+    const part = fromBinary(ListCallsResponseSchema, await listPartition(scope, rest, partition));
+    page.calls.push(...part.calls);
+    page.nextCursor = part.nextCursor;
+    if (part.nextCursor !== "") break;
+    if (partition + 1 < count) page.nextCursor = encodeCursor(partition + 1, FIRST_POSITION);
+    await nextTurn();
+  }
+  return toBinary(ListCallsResponseSchema, page);
+}
+
+function listPartition(
+  scope: Scope,
+  request: ListCallsRequest,
+  partition: number,
+): Promise<Uint8Array> {
+  const { collection, object } = scope;
+  const query = parseListRequest(request, object);
+  const call = { ...scope.call, request: toBinary(ListCallsRequestSchema, request) };
+  const place = object !== "" && collection.isHashed ? object : undefined;
+  return atLeader({ ...scope, call }, { partition, place }, (at) => {
+    const { calls, next } = readPage(at, query);
+    const nextCursor = next === undefined ? "" : encodeCursor(at.shard.partition, next);
+    return toBinary(
+      ListCallsResponseSchema,
+      create(ListCallsResponseSchema, { calls, nextCursor }),
+    );
+  });
+}
+
+function noCall({ collection, object }: Scope): GrpcFailure {
+  const owner = object === "" ? `class ${collection.name}` : `object "${object}"`;
+  const why = "it has ended, has become a dead letter with a new id, or belongs to another object";
+  return refuse("NO_CALL", `${owner} has no such call: ${why}`);
+}
+
+function decode<D extends DescMessage>(schema: D, bytes: Uint8Array): MessageShape<D> {
+  try {
+    return fromBinary(schema, bytes);
+  } catch (cause: unknown) {
+    throw refuse("INVALID_REQUEST", `malformed request: ${errorMessage(cause)}`, { cause });
+  }
+}

@@ -1,0 +1,46 @@
+import { systemClock } from "#workloads/platform/clock/index.ts";
+
+import type { LastFailure } from "../../base/last-failure.ts";
+import { lastFailureOf } from "../../base/last-failure.ts";
+
+/** Calls whose last failure one member remembers. */
+const REMEMBERED_MAX = 10_000;
+
+interface FailedCall {
+  readonly collection: { readonly name: string };
+  readonly shard: { readonly partition: number };
+  readonly id: string;
+}
+
+/**
+ * Counts the failed attempts of stored calls, and remembers the last error of each call. The errors
+ * are not stored, so a new leader knows one only after its own first attempt.
+ */
+export class FailedAttempts {
+  readonly #count: (collection: string) => void;
+  /** Ordered by the time of the failure. `note` drops the oldest beyond the limit. */
+  readonly #last = new Map<string, LastFailure>();
+
+  constructor(count: (collection: string) => void) {
+    this.#count = count;
+  }
+
+  note(call: FailedCall, why: string): void {
+    this.#count(call.collection.name);
+    const key = keyOf(call);
+    this.#last.delete(key);
+    this.#last.set(key, lastFailureOf(why, systemClock.nowMs()));
+    if (this.#last.size <= REMEMBERED_MAX) return;
+    const [oldest = key] = this.#last.keys();
+    this.#last.delete(oldest);
+  }
+
+  /** Can be that of an earlier call with the same id, unless this call has a failed attempt. */
+  lastOf(call: FailedCall): LastFailure | undefined {
+    return this.#last.get(keyOf(call));
+  }
+}
+
+function keyOf({ collection, shard, id }: FailedCall): string {
+  return `${collection.name}/${shard.partition}/${id}`;
+}

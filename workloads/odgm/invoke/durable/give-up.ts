@@ -1,0 +1,149 @@
+// Ends a stored call that has failed for good, and keeps it as a dead letter.
+import { randomUUID } from "node:crypto";
+
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { create, toBinary } from "@bufbuild/protobuf";
+
+import type { Logger } from "#api/base/index.ts";
+import { joined } from "#api/base/index.ts";
+import { ObjectInvocationRequestSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import type {
+  Invocation,
+  InvocationCommand,
+  InvocationOutcome,
+} from "#workloads/core/grid/invocations/index.ts";
+import {
+  findPendingCall,
+  isFinalStatus,
+  letterCommand,
+  readSteps,
+  SEND_FUNCTION,
+} from "#workloads/core/grid/invocations/index.ts";
+import { responseStatus } from "#workloads/core/net/rest/index.ts";
+import { systemClock } from "#workloads/platform/clock/index.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
+import { traceFields } from "#workloads/platform/tracing/index.ts";
+
+import { toFailure } from "../../base/errors.ts";
+import type { ServedCollection } from "../../member/collection.ts";
+import type { InvocationProposal, ShardInvocations } from "../../shards/invocations.ts";
+import type { Shard } from "../../shards/shard.ts";
+import type { CallingHost } from "../function-call.ts";
+import { KEY_OPTION } from "../inner/send.ts";
+import { deadCallCommand, failureText, LOGGED_MAX } from "./dead-call.ts";
+import type { FailedAttempts } from "./failed-attempts.ts";
+import { storedRequestOf } from "./stored-request.ts";
+
+interface GivingUpHost extends Pick<CallingHost, "events"> {
+  readonly log: Logger;
+  readonly failures: FailedAttempts;
+}
+
+interface DyingCall {
+  readonly collection: ServedCollection;
+  readonly shard: Shard;
+  readonly invocations: ShardInvocations;
+  readonly id: string;
+  readonly request: Uint8Array;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+interface LastAttempt extends Omit<InvocationProposal, "place"> {
+  readonly command: Extract<InvocationCommand, { kind: "end" }>;
+  readonly failure: Uint8Array | GrpcFailure;
+}
+
+/**
+ * Whether this result of a queued call makes it a dead letter. A client can read an application
+ * error, but the result of a send or an alarm has no reader.
+ */
+export function isGivenUp(fn: string, result: Uint8Array | GrpcFailure): boolean {
+  if (result instanceof GrpcFailure) return result.code !== "RESULT_NOT_KEPT";
+  const status = responseStatus(result);
+  return fn === SEND_FUNCTION ? status !== ResponseStatus.OKAY : !isFinalStatus(status);
+}
+
+/**
+ * Proposes the letter and then the end of the call, in one turn, so that they normally share a
+ * commit. If the end does not apply, the letter is deleted. `done` gets the outcome of the end.
+ */
+export function giveUp(
+  { log, events, failures }: GivingUpHost,
+  call: DyingCall,
+  last: LastAttempt,
+  done: (outcome: InvocationOutcome | GrpcFailure) => void,
+): void {
+  const { collection, shard, invocations, id } = call;
+  const plan = planLetter(call, last);
+  if (plan === undefined || plan instanceof GrpcFailure) {
+    done(plan ?? { kind: "superseded" });
+    return;
+  }
+  const { letter, summary, why, at } = plan;
+  const { command, effects, outbox = [] } = last;
+  const place = at.object === "" ? id : at.object;
+  const fields = {
+    ...at,
+    ...traceFields(call.headers["traceparent"]),
+    why: why.slice(0, LOGGED_MAX),
+  };
+  const logRefusal =
+    (text: string) =>
+    (outcome: InvocationOutcome | GrpcFailure): void => {
+      if (outcome instanceof GrpcFailure) log.warn(text, { ...fields, reason: outcome.code });
+    };
+  invocations.run({ command: letter, place }, logRefusal("a dead letter may not be stored"));
+  invocations.run({ command, place, effects, outbox: [...outbox, ...summary] }, (outcome) => {
+    const end = outcome instanceof GrpcFailure ? outcome.code : outcome.kind;
+    if (end === "done") {
+      log.error("a call was given up and stored as a dead letter", fields);
+      failures.note(call, why);
+      events.deadCallStored(collection.name, shard, summary.length > 0);
+    } else if (end !== "OUTCOME_UNKNOWN") {
+      const drop = { kind: "drop" as const, id: letter.id, attempt: 1 };
+      invocations.run({ command: drop, place }, logRefusal("a needless dead letter may remain"));
+    }
+    done(outcome);
+  });
+}
+
+/** Undefined if the call was cancelled or replaced; a failure if its records are damaged. */
+function planLetter(
+  { collection, shard, invocations, id, request }: DyingCall,
+  { command, failure }: LastAttempt,
+) {
+  try {
+    const stored = findPendingCall(invocations.reader, id);
+    if (stored?.attempt !== command.attempt) return undefined;
+    const { object, attempt, durable } = stored;
+    const { clsId, objectId = "", fnId } = storedRequestOf(stored);
+    const nowMs = systemClock.nowMs();
+    const why = failureText(failure);
+    const steps = readSteps(invocations.reader, id);
+    const dead = { id, call: forRetry(stored, failure), steps, why };
+    const letter = letterCommand(dead, encodeRequest({ clsId, objectId, fnId }), nowMs);
+    const at = { cls: collection.name, partition: shard.partition, object, fn: fnId, id, attempt };
+    const about = { ...at, request, why, steps: steps.map(({ name }) => name), letter: letter.id };
+    const summary = durable ? [deadCallCommand({ ...durable, ...about }, nowMs)] : [];
+    return { letter, summary, why, at };
+  } catch (cause: unknown) {
+    return toFailure(cause);
+  }
+}
+
+/**
+ * Gives a send a new idempotency key if its target has answered, because the target would replay
+ * that error. Otherwise the key stays: an earlier attempt may have succeeded unnoticed.
+ */
+function forRetry(call: Invocation, failure: Uint8Array | GrpcFailure): Invocation {
+  const { fn, work } = call;
+  const hasAnswered = !(failure instanceof GrpcFailure) || failure.code === "FUNCTION_STATUS";
+  if (fn !== SEND_FUNCTION || work === undefined || !hasAnswered) return call;
+  // The last entry of a protobuf map wins, and the stored principal stays in front.
+  const key = encodeRequest({ options: { [KEY_OPTION]: randomUUID() } });
+  return { ...call, work: { ...work, request: joined([work.request, key]) } };
+}
+
+function encodeRequest(fields: MessageInitShape<typeof ObjectInvocationRequestSchema>): Uint8Array {
+  return toBinary(ObjectInvocationRequestSchema, create(ObjectInvocationRequestSchema, fields));
+}

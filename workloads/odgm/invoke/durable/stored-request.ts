@@ -1,0 +1,17 @@
+import { create, fromBinary } from "@bufbuild/protobuf";
+
+import type { ObjectInvocationRequest } from "#api/gen/oprc-invoke_pb.ts";
+import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
+import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
+import { queuedRequestOf } from "#workloads/core/grid/invocations/index.ts";
+
+/** The request of a stored call, for display. That of a send names the target. */
+export function storedRequestOf(call: Invocation): ObjectInvocationRequest {
+  const bytes = queuedRequestOf(call)?.request ?? new Uint8Array(0);
+  try {
+    return fromBinary(ObjectInvocationRequestSchema, bytes);
+  } catch {
+    // A function can queue any bytes. The attempt reports them, and the call must still be listed.
+    return create(ObjectInvocationRequestSchema);
+  }
+}
