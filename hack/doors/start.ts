@@ -31,6 +31,7 @@ const CLASS_PATH = "/api/class/quickstart.Counter";
 
 interface StartOptions extends ClusterOptions {
   readonly storage?: boolean;
+  readonly s3?: boolean;
   readonly monitoring?: boolean;
   readonly nodes?: number;
 }
@@ -86,13 +87,13 @@ async function start(options: StartOptions): Promise<void> {
 async function run(
   cluster: Cluster,
   building: Promise<readonly BuiltImage[]>,
-  { storage = false, monitoring = false }: StartOptions,
+  { storage = false, s3 = false, monitoring = false }: StartOptions,
 ): Promise<void> {
   const images = await building;
   say("images onto the nodes");
   await cluster.loadImages(archivesOf(images));
   say("kinds, operators, gateway");
-  await deploySystem(cluster, images, say);
+  await deploySystem(cluster, images, say, s3 ? "local-s3" : "local");
   say("sample quickstart");
   await applyManifest(cluster, readFileSync(SAMPLE, "utf8"), images);
   await packageReady(cluster);
@@ -252,6 +253,7 @@ const command = withClusterOptions(new Command("npm start --"))
   .description("a cluster with the system and a sample that answers")
   .option("--nodes <n>", "worker nodes (default 2)", Number)
   .option("--storage", "also Rawstor volumes and a pod with a claim; builds for minutes at first")
+  .option("--s3", "also serve S3 stores; config/samples/s3.yaml needs --nodes 3")
   .option("--monitoring", "also Prometheus and metrics-server, as processes of this machine")
   .action(start);
 
