@@ -211,6 +211,11 @@ spec:
                   description: Tells this bucket from earlier ones of the same name.
                   type: string
                   maxLength: 64
+                lastScanAt:
+                  description: When that scan began. `usage` may lack all later changes.
+                  type: string
+                  format: date-time
+                  maxLength: 64
                 observedGeneration:
                   description: The generation of spec that this status is about; -1 until a controller has seen the
                     object.
@@ -262,6 +267,9 @@ spec:
         - name: Bytes
           type: integer
           jsonPath: .status.usage.bytes
+        - name: Scanned
+          type: date
+          jsonPath: .status.lastScanAt
         - name: Endpoint
           type: string
           priority: 1

@@ -337,7 +337,8 @@ spec:
                             - rule: has(self.claim) != has(self.s3)
                               message: set exactly one of claim, s3
                     size:
-                      description: "Size of each claim: three times the index. It can only grow. Default 10Gi."
+                      description: "Size of each claim: three times the index, at least 16Mi. It can only grow. Default
+                        10Gi."
                       anyOf:
                         - type: integer
                         - type: string
@@ -666,6 +667,13 @@ spec:
                       format: int32
                       minimum: 0
                       maximum: 2147483647
+                    openBytes:
+                      description: "The part of `bytes` that is not sealed: being filled, spare, or reserved for
+                        compaction."
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
                     total:
                       description: All segments, including the gateways' spares.
                       type: integer

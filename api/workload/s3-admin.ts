@@ -95,6 +95,8 @@ export interface S3BucketReport {
   readonly settings: S3BucketSettings;
   /** As of the last scan; absent before the first. */
   readonly usage?: S3Usage;
+  /** When the scan that counted `usage` began. */
+  readonly scannedMs?: number;
 }
 
 /** What a key may do with one bucket. It does not hold for a later bucket of the same name. */

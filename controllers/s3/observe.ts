@@ -230,6 +230,9 @@ function observeSegments(
   const segments = {
     total: sizes.length,
     bytes: sizes.reduce((sum, size) => sum + size, 0),
+    openBytes: volumes
+      .filter(({ metadata }) => metadata.labels?.[LABELS.sealed] !== "true")
+      .reduce((sum, { spec }) => sum + bytesOf(spec.size), 0),
     degraded: states.filter((state) => state === "Degraded").length,
     lost: states.filter((state) => state === "Lost").length,
   };

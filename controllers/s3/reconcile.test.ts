@@ -188,6 +188,26 @@ describe("a store", () => {
     expect([world.index.buckets.size, world.index.keys.size]).toEqual([1, 0]);
   });
 
+  it("refuses a tiny index", async () => {
+    await applyAll({}, { index: { size: "1Mi" } });
+    expect(world.condition(STORES, STORE, "Stalled")?.message).toContain("spec.index.size");
+  });
+
+  it("reports the size of its open segments", async () => {
+    await applyAll();
+    for (const [size, sealed] of [
+      ["1Mi", undefined],
+      ["2Mi", "true"],
+    ] as const) {
+      const labels = { [LABELS.s3Store]: "main", [LABELS.sealed]: sealed };
+      const key = { namespace: S3_NAMESPACE, name: size.toLowerCase() };
+      world.put(VOLUMES, key, { labels, spec: { size } });
+    }
+    await world.settle();
+    const { segments } = world.server.read(STORES, STORE)?.status ?? {};
+    expect(segments).toMatchObject({ bytes: 3 * 2 ** 20, openBytes: 2 ** 20 });
+  });
+
   it("refuses to back up into itself", async () => {
     const s3 = { bucket: "b", endpoint: "http://main.rawstor-s3.svc:8080" };
     await applyAll({}, { index: { backup: { target: { s3 } } } });
@@ -196,6 +216,33 @@ describe("a store", () => {
 });
 
 describe("a bucket", () => {
+  const corsFor = (origin: string): object => {
+    const allowedOrigins = ["*", "*.a.test", "https://*.a.test", "http://[::1]:80", "null", origin];
+    return { cors: [{ allowedOrigins, allowedMethods: ["GET"] }] };
+  };
+
+  it.each([
+    ["spec.quota", { quota: "100m" }],
+    ["spec.quota", { quota: -1 }],
+    ["spec.cors[0].allowedOrigins[5]", corsFor("https://a.test/")],
+    ["spec.cors[0].allowedOrigins[5]", corsFor("a.test")],
+  ])("refuses a useless %s, and stays as it is", async (path, spec) => {
+    await applyAll();
+    const recorded = world.index.buckets.get("photos");
+    await applyAll(spec);
+    expect(world.condition(BUCKETS, BUCKET, "Stalled")?.message).toContain(path);
+    expect(world.index.buckets.get("photos")).toEqual(recorded);
+    expect(world.server.read(BUCKETS, BUCKET)?.status?.id).toBe(recorded?.id);
+  });
+
+  it("says when its usage was counted", async () => {
+    const counted = { usage: { objects: 0, bytes: 0 }, scannedMs: 1_500 };
+    const settings = { owner: "shop", cors: [] };
+    world.index.buckets.set("photos", { id: "id", settings, ...counted });
+    await applyAll();
+    expect(world.server.read(BUCKETS, BUCKET)?.status?.lastScanAt).toBe("1970-01-01T00:00:01Z");
+  });
+
   it("under Retain stays with its namespace, out of the reach of any key", async () => {
     await applyAll();
     const recorded = world.index.buckets.get("photos");

@@ -1,6 +1,13 @@
 // S3Bucket: a bucket of an S3Store, owned by one namespace.
 
-import type { DnsLabel, Int32, KubeResource, Quantity, StatusBase } from "../../meta/index.ts";
+import type {
+  DnsLabel,
+  Int32,
+  KubeResource,
+  Quantity,
+  StatusBase,
+  Time,
+} from "../../meta/index.ts";
 
 import type { S3UsageStatus } from "./s3-store.ts";
 
@@ -22,6 +29,7 @@ import type { S3UsageStatus } from "./s3-store.ts";
  *   {name: "Reason", condition: "Ready", field: "reason"},
  *   {name: "Objects", type: "integer", jsonPath: ".status.usage.objects"},
  *   {name: "Bytes", type: "integer", jsonPath: ".status.usage.bytes"},
+ *   {name: "Scanned", type: "date", jsonPath: ".status.lastScanAt"},
  *   {name: "Endpoint", type: "string", jsonPath: ".status.endpoint", priority: 1},
  *   {name: "Message", condition: "Ready", field: "message", priority: 1},
  *   {name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp"}
@@ -149,4 +157,6 @@ export interface S3BucketStatus extends StatusBase {
   readonly id?: string;
   /** Its objects at the store's last scan. */
   readonly usage?: S3UsageStatus;
+  /** When that scan began. `usage` may lack all later changes. */
+  readonly lastScanAt?: Time;
 }

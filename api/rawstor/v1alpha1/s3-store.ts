@@ -186,7 +186,7 @@ export interface SegmentEncryption {
 export interface S3Index {
   /** StorageClass of its claims. Immutable. Default: that of other OdgmCollections. */
   readonly storageClassName?: DnsName;
-  /** Size of each claim: three times the index. It can only grow. Default 10Gi. */
+  /** Size of each claim: three times the index, at least 16Mi. It can only grow. Default 10Gi. */
   readonly size?: Quantity;
   /** CPU and memory of each replica. Default: requests of 100m and 512Mi, and a limit of 2Gi. */
   readonly resources?: ResourceRequirements;
@@ -258,6 +258,8 @@ export interface SegmentCounts {
   readonly total: Int32;
   /** Sum of their sizes, one copy each. */
   readonly bytes: Int64;
+  /** The part of `bytes` that is not sealed: being filled, spare, or reserved for compaction. */
+  readonly openBytes?: Int64;
   /** Segments that lack a copy. */
   readonly degraded?: Int32;
   /** Segments without a current copy. */

@@ -4,11 +4,14 @@ import { REASONS } from "#api/meta/index.ts";
 import type { S3Bucket } from "#api/rawstor/v1alpha1/index.ts";
 import type { S3BucketReport, S3BucketSettings } from "#api/workload/s3-admin.ts";
 import type { Halt } from "#controllers/objects/index.ts";
-import { present } from "#controllers/objects/index.ts";
+import { haltAt, present } from "#controllers/objects/index.ts";
 
 import { renderDeletion } from "../render/deletion.ts";
 import type { Asked, BucketDeletion, Ending, S3Call, Stored, Trouble } from "./model.ts";
 import { bytesOf, isSameJson, READ_BACK_MS } from "./model.ts";
+
+/** No path, and a scheme unless a wildcard stands for it. Sandboxed pages send "null". */
+const ORIGIN = /^([^/]+:\/\/[^/]+|(https?)?\*[^/]*|null)$/;
 
 /** Everything that one pass knows about a bucket. */
 export interface ObservedBucket {
@@ -47,6 +50,8 @@ export function planBucket({ bucket, forbidden, deletions, recorded }: ObservedB
     return held(forbidden ?? { reason: REASONS.NameConflict, message });
   }
   if (forbidden !== undefined) return held(forbidden, own);
+  const refusal = refusalOf(bucket);
+  if (refusal !== undefined) return { halt: refusal, own, calls: [] };
   const put: S3Call = { kind: "put-bucket", store, name, settings };
   return { halt: undefined, own, calls: isSameJson(settings, own?.settings) ? [] : [put] };
 }
@@ -73,6 +78,23 @@ export function finalizeBucket({ bucket, recorded }: ObservedBucket, namespace: 
     calls: [{ kind: "delete-bucket", store, name, owner }],
     requeueAfterMs: READ_BACK_MS,
   };
+}
+
+/** Settings that the schema admits, but that cannot do what was meant. */
+function refusalOf({ spec: { quota, cors = [] } }: S3Bucket): Halt | undefined {
+  const refused = (path: string, message: string): Halt =>
+    haltAt("refused", { reason: REASONS.Invalid, path, message });
+  if (typeof quota === "string" && /[num]$/.test(quota)) {
+    return refused("spec.quota", `${quota} counts fractions of a byte; use a unit such as Mi`);
+  }
+  if (typeof quota === "number" && quota < 0) return refused("spec.quota", "use 0 or more");
+  for (const [rule, { allowedOrigins }] of cors.entries()) {
+    const at = allowedOrigins.findIndex((origin) => !ORIGIN.test(origin));
+    if (at < 0) continue;
+    const message = "an origin has a scheme and no path or final slash, as in https://example.com";
+    return refused(`spec.cors[${rule}].allowedOrigins[${at}]`, message);
+  }
+  return undefined;
 }
 
 function settingsOf({ metadata, spec }: Stored<S3Bucket>): S3BucketSettings {

@@ -140,6 +140,11 @@ export function bytesOf(quantity: string | number): number {
   return Math.min(Number(bytes), Number.MAX_SAFE_INTEGER);
 }
 
+/** A gateway's time as a status shows it. */
+export function timeOf(ms: number | undefined): string | undefined {
+  return ms === undefined ? undefined : `${new Date(ms).toISOString().slice(0, 19)}Z`;
+}
+
 /** Whether two JSON values are equal, whatever the order of their keys. */
 export function isSameJson(a: unknown, b: unknown): boolean {
   const sorted = (_key: string, value: unknown): unknown =>

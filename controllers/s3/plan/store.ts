@@ -14,9 +14,11 @@ import type { Halt } from "#controllers/objects/index.ts";
 import { haltAt, present } from "#controllers/objects/index.ts";
 
 import type { Asked, BucketDeletion, S3Call, Stored } from "./model.ts";
-import { conditionOf, isSameJson, storeHost, storeNames } from "./model.ts";
+import { bytesOf, conditionOf, isSameJson, storeHost, storeNames } from "./model.ts";
 import type { RetainedSegment } from "./segments.ts";
 import { adoptionCalls } from "./segments.ts";
+
+const INDEX_SIZE_MIN = "16Mi";
 
 /** Settings of the operator. */
 export interface StoreDefaults {
@@ -84,6 +86,7 @@ export function planStore(observed: ObservedStore): StorePlan {
   const { master } = storeNames(name);
   const halt =
     circularBackup(store) ??
+    tinyIndex(store) ??
     missingKinds(observed) ??
     lostMaster(observed) ??
     missingSecret(observed) ??
@@ -158,6 +161,13 @@ function circularBackup({ metadata, spec }: Stored<S3Store>): Halt | undefined {
     path: "spec.index.backup.target.s3.endpoint",
     message: "a backup in this store cannot be read once its index is lost; name another server",
   });
+}
+
+function tinyIndex({ spec }: Stored<S3Store>): Halt | undefined {
+  const size = spec.index?.size;
+  if (size === undefined || bytesOf(size) >= bytesOf(INDEX_SIZE_MIN)) return undefined;
+  const message = `use at least ${INDEX_SIZE_MIN}, and 2Gi for each million objects`;
+  return haltAt("refused", { reason: REASONS.Invalid, path: "spec.index.size", message });
 }
 
 function missingSecret({ store: { spec }, secrets }: ObservedStore): Halt | undefined {

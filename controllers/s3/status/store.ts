@@ -8,7 +8,7 @@ import { S3_NAMESPACE } from "#api/workload/s3.ts";
 import { counted, oneLine, podTrouble, present, refusedPods } from "#controllers/objects/index.ts";
 
 import type { Trouble } from "../plan/model.ts";
-import { conditionOf, storeEndpoint, storeNames } from "../plan/model.ts";
+import { conditionOf, storeEndpoint, storeNames, timeOf } from "../plan/model.ts";
 import type { ObservedStore, StorePlan } from "../plan/store.ts";
 import type { PassOutcome } from "./ready.ts";
 import { conditionFor, readyConditions, troubleOf } from "./ready.ts";
@@ -39,7 +39,7 @@ export function storeStatus(
         missing: scan?.missingSegments,
       }),
       usage: scan && { objects: scan.objects, bytes: scan.bytes },
-      lastScanAt: scan && `${new Date(scan.finishedMs).toISOString().slice(0, 19)}Z`,
+      lastScanAt: timeOf(scan?.finishedMs),
       lastBackupAt: backup?.status?.lastBackup?.startedAt,
     }),
     conditions: [

@@ -7,7 +7,7 @@ import { present } from "#controllers/objects/index.ts";
 import type { BucketPlan, ObservedBucket } from "../plan/bucket.ts";
 import type { KeyPlan, ObservedKey } from "../plan/key.ts";
 import type { S3Call, Trouble } from "../plan/model.ts";
-import { accessKeyIdOf, storeEndpoint } from "../plan/model.ts";
+import { accessKeyIdOf, storeEndpoint, timeOf } from "../plan/model.ts";
 import type { PassOutcome } from "./ready.ts";
 import { readyConditions, troubleOf } from "./ready.ts";
 
@@ -38,6 +38,7 @@ export function bucketStatus(
       // A deletion needs the id while the store is away.
       id: recorded.kind === "known" ? own?.id : lastId,
       usage: own?.usage && { objects: own.usage.objects, bytes: own.usage.bytes },
+      lastScanAt: timeOf(own?.scannedMs),
     }),
     conditions: readyConditions(trouble, `S3Store ${bucket.spec.store} serves the bucket`),
     events: isReported ? [{ type: "Warning", reason: REASONS.Lost, message }] : [],

@@ -42,6 +42,7 @@ export const STORED_FORMATS: readonly string[] = [
   "workloads/rawstor/volume/stored-snapshots.ts",
   "api/workload/immutable-volume.ts",
   "workloads/core/s3/layout",
+  "workloads/rawstor/immutable/root-keys.ts",
   ...inFolder("workloads", "rawstor/immutable/chunk-codec", "s3/segments/folder-segments"),
   "workloads/mds/reconstruct/stored-fields.ts",
   ...inFolder("workloads/rawstor", "encryption/encrypted-device", "encryption/wrapped-key"),

@@ -122,6 +122,9 @@ describe("a quota", () => {
     expect(codeOf(await put(gateway, bucket, "b", "x"))).toBe("QuotaExceeded");
     await scan(80);
     expect(codeOf(await put(gateway, bucket, "b", textOf(10)))).toBe("ok");
-    expect((await gateway.admin.getBucket("pictures"))?.usage).toEqual({ objects: 6, bytes: 80 });
+    expect(await gateway.admin.getBucket("pictures")).toMatchObject({
+      usage: { objects: 6, bytes: 80 },
+      scannedMs: site.nowMs() - lookupTtlMs,
+    });
   });
 });

@@ -107,8 +107,8 @@ export class StoreAdmin {
       const { id, settings } = bucket;
       const value = await this.#context.index.get(usageKey(id));
       if (value === undefined) return { id, settings };
-      const { objects, bytes } = USAGE.decode(value);
-      return { id, settings, usage: { objects, bytes } };
+      const { objects, bytes, scannedMs } = USAGE.decode(value);
+      return { id, settings, usage: { objects, bytes }, scannedMs };
     } catch (cause: unknown) {
       throw failureOf(cause);
     }
