@@ -35,7 +35,7 @@ export interface S3StoreReport {
   readonly index: "Ready" | "Empty" | "Unavailable";
   /** Why the index is unavailable. */
   readonly message?: string;
-  /** Why this gateway cannot store data now, such as no room for a segment; absent if it can. */
+  /** Why some gateway cannot store data now, such as no room for a segment; absent if all can. */
   readonly writeProblem?: string;
   /** What was last recorded; absent if nothing was. */
   readonly backups?: S3BackupRecord;

@@ -3,7 +3,9 @@ import { afterEach, expect, it, jest } from "@jest/globals";
 import { s3AdminPaths } from "#api/workload/s3-admin.ts";
 import { silentLogger as log } from "#workloads/platform/index.ts";
 
+import { STORE_TUNING } from "../store/context.ts";
 import { openStore } from "../store/index.ts";
+import { startSite } from "../store/testing/site.ts";
 import { MemoryIndex } from "../testing/memory-index.ts";
 import { MemorySegments } from "../testing/memory-segments.ts";
 import { adminPage } from "./routes.ts";
@@ -19,4 +21,20 @@ it("reports a silent index before the operator gives up", async () => {
   const page = adminPage({ index, store, secretOf: (id) => id }, request);
   await jest.advanceTimersByTimeAsync(14_000);
   expect((await page).body).toMatch(/^\{"index":"Unavailable","message":"it has been silent/);
+});
+
+it("reports that another gateway cannot store, until it can", async () => {
+  const { site, gateway: store } = await startSite();
+  const report = async (): Promise<unknown> => {
+    await site.pass(STORE_TUNING.refillRetryMs + 2 * STORE_TUNING.heartbeatMs);
+    const request = { method: "GET", url: s3AdminPaths.status, body: "" };
+    const page = await adminPage({ index: site.index, store, secretOf: () => "" }, request);
+    return JSON.parse(page.body);
+  };
+  site.disks.capacityBytes = site.disks.usedBytes;
+  site.start();
+  expect(await report()).toMatchObject({ writeProblem: expect.stringContaining("no room") });
+  expect(await store.admin.status()).toEqual({ index: "Ready" });
+  site.disks.capacityBytes = Infinity;
+  expect(await report()).toEqual({ index: "Ready" });
 });

@@ -107,6 +107,15 @@ async function timelyReportOf(target: Administered): Promise<S3StoreReport> {
 async function reportOf({ index, store }: Administered): Promise<S3StoreReport> {
   const status = await store.admin.status();
   if (status.index !== "Ready") return status;
-  const [backups, scan] = await Promise.all([readBackups(index), readSweepReport(index)]);
-  return { ...status, ...(backups && { backups }), ...(scan && { scan }) };
+  const [backups, scan, writeProblem] = await Promise.all([
+    readBackups(index),
+    readSweepReport(index),
+    store.admin.anyWriteProblem(),
+  ]);
+  return {
+    index: "Ready",
+    ...(writeProblem !== undefined && { writeProblem }),
+    ...(backups && { backups }),
+    ...(scan && { scan }),
+  };
 }

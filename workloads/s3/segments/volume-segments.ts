@@ -102,7 +102,7 @@ class VolumeSegments implements Segments {
       const volume = await this.#volumes.get(name);
       if (volume === undefined) return;
       await this.#volumes.remove(volume);
-      this.#log.info("segment is being removed", { segment: name, volume: idOf(volume) });
+      this.#log.info("an unused segment is being removed", { segment: name, volume: idOf(volume) });
     });
   }
 

@@ -9,6 +9,8 @@ import {
   type BucketEntry,
   bucketKey,
   type BucketSettings,
+  GATEWAY,
+  gatewayKey,
   LIVE,
   liveBucketKey,
   PREFIX,
@@ -70,6 +72,23 @@ export class StoreAdmin {
     }
     const { writeProblem } = this.#pool;
     return writeProblem === undefined ? { index: "Ready" } : { index: "Ready", writeProblem };
+  }
+
+  /**
+   * Why some gateway can take no upload, going by the others' heartbeats. All gateways pick the
+   * same one. That of a killed gateway counts until the sweeper removes its heartbeat.
+   */
+  async anyWriteProblem(): Promise<string | undefined> {
+    const { gatewayId = "", writeProblem: own } = this.#pool;
+    try {
+      for await (const { key, value } of scanAll(this.#context.index, PREFIX.gateway)) {
+        const problem = key === gatewayKey(gatewayId) ? own : GATEWAY.decode(value).writeProblem;
+        if (problem !== undefined) return problem;
+      }
+      return own;
+    } catch (cause: unknown) {
+      throw failureOf(cause);
+    }
   }
 
   /** Sets the store's marker, unless segments exist: then the index must be restored. */

@@ -53,6 +53,7 @@ export class Pool implements Placements {
     this.presence = new Presence(context, {
       held: (id) => this.#life.held(id),
       isShort: () => this.#problem?.error.code === "FULL",
+      writeProblem: () => this.writeProblem,
       dropAll: () => {
         this.#retireAll();
       },

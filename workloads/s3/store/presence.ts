@@ -9,6 +9,7 @@ export interface Holder {
   /** The segments that were recorded under this id and are still held. */
   held(gatewayId: string): readonly string[];
   isShort(): boolean;
+  writeProblem(): string | undefined;
   /** The id has been lost. */
   dropAll(): void;
 }
@@ -93,7 +94,12 @@ export class Presence {
       const key = gatewayKey(id);
       const added = addition?.(id) ?? { conditions: [], set: [] };
       const beat = (this.#sent += 1);
-      const entry = { beat, segments: this.#holder.held(id), short: this.#holder.isShort() };
+      const entry = {
+        beat,
+        segments: this.#holder.held(id),
+        short: this.#holder.isShort(),
+        writeProblem: this.#holder.writeProblem(),
+      };
       const own = [
         { key: STORE_KEY, equals: marker },
         { key, equals: previous },

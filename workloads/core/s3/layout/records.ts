@@ -79,6 +79,8 @@ export interface GatewayEntry {
   readonly segments: readonly string[];
   /** Its last attempt to create a segment found no room, which asks the sweeper for a scan. */
   readonly short: boolean;
+  /** Why it can take no upload; absent if it can. */
+  readonly writeProblem?: string | undefined;
 }
 
 /** What a bucket held during the sweeper's last scan. */
