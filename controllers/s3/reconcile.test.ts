@@ -99,6 +99,21 @@ describe("a store", () => {
     expect(world.condition(STORES, STORE, "BackedUp")).toMatchObject({ status: "True" });
   });
 
+  it("does not deny its backups after it has lost their OdgmBackup and its index", async () => {
+    await applyAll({}, { index: { backup: BACKUP } });
+    const startedAt = "2030-01-01T00:00:00Z";
+    world.report(INDEX_KINDS.backups, INDEX, { lastBackup: { name: "first", startedAt } });
+    await world.settle();
+    world.index.isInitialized = false;
+    world.server.userDelete(INDEX_KINDS.backups, INDEX);
+    await world.settle();
+    expect(world.server.read(STORES, STORE)?.status?.lastBackupAt).toBe(startedAt);
+    expect(world.condition(STORES, STORE, "BackedUp")).toMatchObject({
+      status: "Unknown",
+      message: expect.stringContaining(startedAt),
+    });
+  });
+
   it("restores a lost index while its gateways are stopped, and puts its keys back", async () => {
     await applyAll({}, { index: { backup: BACKUP } });
     world.index.isInitialized = false;

@@ -22,7 +22,7 @@ export function storeStatus(
   plan: StorePlan,
   outcome: PassOutcome,
 ): Draft<S3StoreStatus> {
-  const { store, deployment, segments, report, backup } = observed;
+  const { store, deployment, segments, report } = observed;
   const scan = report.kind === "known" ? report.value.scan : undefined;
   const data = dataTrouble(observed, plan);
   const trouble = troubleOf(outcome) ?? data ?? serviceTrouble(observed);
@@ -40,7 +40,7 @@ export function storeStatus(
       }),
       usage: scan && { objects: scan.objects, bytes: scan.bytes },
       lastScanAt: timeOf(scan?.finishedMs),
-      lastBackupAt: backup?.status?.lastBackup?.startedAt,
+      lastBackupAt: lastBackupAtOf(observed),
     }),
     conditions: [
       ...readyConditions(trouble, well),
@@ -118,7 +118,10 @@ function serviceTrouble(observed: ObservedStore): Trouble | undefined {
   }
   const problem = report.kind === "known" ? report.value.writeProblem : undefined;
   if (problem !== undefined) {
-    return { reason: REASONS.NotWritable, message: `uploads fail: ${oneLine(problem)}` };
+    return {
+      reason: REASONS.NotWritable,
+      message: `uploads fail on at least one gateway: ${oneLine(problem)}`,
+    };
   }
   const wanted = store.spec.replicas ?? S3_STORE_DEFAULTS.replicas;
   const { readyReplicas = 0, updatedReplicas = 0, replicas = 0 } = deployment?.status ?? {};
@@ -157,7 +160,14 @@ function redundantCondition(observed: ObservedStore): ConditionDraft {
   return conditionFor(type, lost ?? some, "no segment lacks a copy");
 }
 
-function backupCondition({ store, backup }: ObservedStore): ConditionDraft {
+/** Backups outlast their OdgmBackup, which goes with its namespace. */
+function lastBackupAtOf({ store, backup }: ObservedStore): string | undefined {
+  if (store.spec.index?.backup === undefined) return undefined;
+  return backup?.status?.lastBackup?.startedAt ?? store.status?.lastBackupAt;
+}
+
+function backupCondition(observed: ObservedStore): ConditionDraft {
+  const { store, backup, hasRecord } = observed;
   const type = conditions.BACKED_UP;
   const not = (reason: string, message: string) => conditionFor(type, { reason, message }, "");
   if (store.spec.index?.backup === undefined) {
@@ -165,11 +175,18 @@ function backupCondition({ store, backup }: ObservedStore): ConditionDraft {
       "the index has no backup, so losing it loses every object: set spec.index.backup";
     return not(REASONS.NoBackup, message);
   }
+  const at = lastBackupAtOf(observed);
+  if (hasRecord && (backup === undefined || backup.spec.suspend === true)) {
+    const earlier =
+      at === undefined ? "the target may hold earlier ones" : `the last began at ${at}`;
+    const message = `backups wait until the index serves; ${earlier}`;
+    return { type, status: "Unknown", reason: REASONS.WaitingForData, message };
+  }
   const ready = conditionOf(backup, conditions.READY);
   const told = oneLine(ready?.message ?? "it begins once the index serves", CHILD_MESSAGE_MAX);
   if (ready?.status === "False") return not(ready.reason, `spec.index.backup: ${told}`);
   const last = backup?.status?.lastBackup;
-  if (last === undefined) return not(REASONS.Pending, `the index has no backup yet: ${told}`);
+  if (last === undefined) return not(REASONS.Pending, `waiting for the next backup: ${told}`);
   const message = `the last good backup of the index is ${last.name}`;
   return { type, status: "True", reason: REASONS.Succeeded, message };
 }
