@@ -3,6 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { status } from "@grpc/grpc-js";
 
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
+import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
+import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { Invocations } from "#api/gen/oaas-invocation_pb.ts";
 import { Steps } from "#api/gen/oaas-steps_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
@@ -31,7 +33,10 @@ describe.each([
 
   beforeAll(async () => {
     await fn.start();
-    const routes = [{ name: "pay", url: fn.url, durable: true }];
+    const routes = [
+      { name: "pay", url: fn.url, durable: true },
+      { name: "plain", url: fn.url },
+    ];
     const shape = {
       shardType,
       replicas: members,
@@ -105,7 +110,33 @@ describe.each([
     expect([ofClass, ofClient]).toEqual([true, false]);
   });
 
+  /** Makes a dead letter on an object that will move. */
+  async function failBeforeMove(): Promise<StoredCall> {
+    const headers = { prefer: "respond-async" };
+    await fetch(bed.url(`/${movingId("dead")}/invokes/plain`), { method: "POST", headers });
+    (await fn.attempt(movingId("dead"), 1)).crash();
+    return await waitUntil(async () => (await deadLetters())[0], soon("a dead letter"));
+  }
+
+  async function deadLetters(): Promise<readonly StoredCall[]> {
+    const client = createGrpcClient(StoredCalls, { address: member() });
+    const listed = client.listCalls({ clsId: COLLECTION, states: ["dead"] }, options);
+    return (await listed.finally(() => client.close())).calls;
+  }
+
+  /** The letter is listed once, in its new partition, and its old id still names it. */
+  async function retryAfterMove({ id, objectId, partition }: StoredCall): Promise<void> {
+    expect((await deadLetters()).map((one) => one.partition === partition)).toEqual([false]);
+    fn.onAttempt = (attempt) => attempt.answer();
+    const client = createGrpcClient(StoredCalls, { address: member() });
+    const request = { clsId: COLLECTION, objectId, callId: id };
+    await client.retryCall(request, options).finally(() => client.close());
+    await fn.attempt(objectId, 2);
+    expect(await deadLetters()).toEqual([]);
+  }
+
   it("charges under one key and writes once while slots move and members are killed", async () => {
+    const letter = await failBeforeMove();
     const objects = Array.from({ length: 12 }, (_, at) => (at % 3 ? movingId(`m${at}`) : `o${at}`));
     const keys = new Map(objects.map((object) => [object, new Set<string>()]));
     const recorded = new Set<string>();
@@ -153,6 +184,7 @@ describe.each([
         1,
       ]);
     }
+    await retryAfterMove(letter);
   }, 240_000);
 });
 
