@@ -1,4 +1,4 @@
-// Serves the OpenAPI documents: that of the gateway, and that of a package as its reader may see it.
+// Serves the OpenAPI documents of the gateway and of packages.
 import { packageOf } from "#workloads/core/grid/demand/index.ts";
 import type { DescribedFunction } from "#workloads/core/net/openapi/index.ts";
 import { renderGatewayDocument, renderPackageDocument } from "#workloads/core/net/openapi/index.ts";

@@ -15,6 +15,7 @@ export const COUNT: Part = { type: "integer", minimum: 0 };
 
 const TIME = { type: "string", format: "date-time" };
 const SAFE_COUNT = { ...COUNT, maximum: Number.MAX_SAFE_INTEGER };
+const MEDIA_TYPE = "^([A-Za-z0-9_!#$&^.+-]+/[A-Za-z0-9_!#$&^.+-]+(;[ -~]*[!-~])?)?$";
 const BASE64 = "^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$";
 
 function record(required: Parts, optional: Parts = {}): Part {
@@ -104,7 +105,10 @@ export const SCHEMAS: Parts = {
     record({ key: TEXT, value: orNull(schemaRef("Value")), version: COUNT }),
   ),
   UploadRequest: {
-    ...record({ size: SAFE_COUNT }, { content_type: TEXT }),
+    ...record(
+      { size: SAFE_COUNT },
+      { content_type: { ...TEXT, maxLength: 255, pattern: MEDIA_TYPE } },
+    ),
     additionalProperties: false,
   },
   Upload: record({ ...SIGNED_URL, headers: mapOf(TEXT) }),
