@@ -41,5 +41,11 @@ async function follow(): Promise<void> {
   }
 }
 
-self.addEventListener("connect", () => channel.postMessage({ cluster } satisfies WorkerMessage));
+function postState(): void {
+  channel.postMessage({ cluster } satisfies WorkerMessage);
+}
+
+// A tab that joins the channel after the worker asks for the state. An earlier tab gets it now.
+channel.onmessage = postState;
+postState();
 void follow();

@@ -11,6 +11,13 @@ import { TOKEN } from "./token.ts";
 /** How often a visible tab reads what cannot be watched. */
 export const POLL_MS = 2_000;
 
+const REFUSED_POLL_MS = 30_000;
+
+/** The time until the next read. It is long after a refusal, which the gateway logs. */
+export function delayAfter(failure: unknown): number {
+  return failure instanceof HttpError && failure.status === 403 ? REFUSED_POLL_MS : POLL_MS;
+}
+
 /** The URL of a route in a namespace. */
 export function namespaceUrl(namespace: string, path: readonly string[], query?: Query): string {
   return CONSOLE_PATHS.gateway + encodePath(["api", "namespaces", namespace, ...path], query);
@@ -54,7 +61,8 @@ export function useJson<T>(
   return useQuery({
     queryKey: [group, url],
     queryFn: ({ signal }) => getJson<T>(url, signal),
-    refetchInterval: ({ state }) => pollMs ?? (state.error === null ? false : POLL_MS),
+    refetchInterval: ({ state }) =>
+      state.error === null ? (pollMs ?? false) : delayAfter(state.error),
   });
 }
 

@@ -8,6 +8,9 @@ import { isRecord, parseJson } from "../model/values.ts";
 /** Three times the interval at which the server and the gateway send a comment. */
 const SILENCE_MS = 45_000;
 
+const ACCESS_ADVICE =
+  "Admit this caller in the rules of the class, or choose another one: see oaas console --help.";
+
 /** An answer other than 2xx. */
 export class HttpError extends Error {
   readonly status: number;
@@ -17,7 +20,8 @@ export class HttpError extends Error {
     const parsed = parseJson(body);
     const error = isRecord(parsed) && isRecord(parsed["error"]) ? parsed["error"] : {};
     const code = String(error["code"] ?? `HTTP ${status}`);
-    super(`${code}: ${String(error["message"] ?? body)}`);
+    const advice = code === "ACCESS_DENIED" ? `\n${ACCESS_ADVICE}` : "";
+    super(`${code}: ${String(error["message"] ?? body)}${advice}`);
     this.status = status;
     this.code = code;
   }

@@ -4,7 +4,7 @@ import { useDocumentVisibility } from "@mantine/hooks";
 import { useQueryClient } from "@tanstack/react-query";
 import { useEffect, useState } from "react";
 
-import { POLL_MS } from "./gateway.ts";
+import { delayAfter } from "./gateway.ts";
 import { HttpError, pause, readEvents } from "./http.ts";
 import { TOKEN } from "./token.ts";
 
@@ -45,14 +45,12 @@ async function follow(
 ): Promise<void> {
   const stream = (): Promise<void> =>
     readEvents(url, TOKEN, ({ event }) => onChange(event === "change"), signal);
-  let isServed = true;
+  let failure: unknown;
   while (!signal.aborted) {
-    if (isServed) {
-      const failure = await withFreeLock(stream).catch((cause: unknown) => cause);
-      isServed = !(failure instanceof HttpError && failure.status === 501);
-    }
+    const isServed = !(failure instanceof HttpError && failure.status === 501);
+    if (isServed) failure = await withFreeLock(stream).catch((cause: unknown) => cause);
     if (!signal.aborted) onChange(false);
-    await pause(POLL_MS);
+    await pause(delayAfter(failure));
   }
 }
 

@@ -22,7 +22,11 @@ function subscribe(listener: () => void): () => void {
 
 /** Starts the worker, or joins that of another tab. */
 export function connectCluster(): void {
-  new BroadcastChannel(TOKEN).onmessage = ({ data }: MessageEvent<WorkerMessage>) => receive(data);
+  const channel = new BroadcastChannel(TOKEN);
+  channel.onmessage = ({ data }: MessageEvent<WorkerMessage | "hello">) => {
+    if (data !== "hello") receive(data);
+  };
+  channel.postMessage("hello");
   const worker = new SharedWorker(new URL("./cluster-worker.ts", import.meta.url), {
     type: "module",
     name: TOKEN,

@@ -109,8 +109,10 @@ function faultOf(item: Item): Health | undefined {
     const message = `Objects with damaged blocks: ${damaged}.`;
     return { state: "Degraded", reason: "Damage", message, runbook: "damaged-blocks" };
   }
-  const copies = conditionOf(item, types.REDUNDANT) ?? conditionOf(item, types.FULLY_REPLICATED);
-  return copies?.status === "Unknown" ? troubleOf("Unknown", item, copies) : undefined;
+  const unknown = [types.REDUNDANT, types.FULLY_REPLICATED, types.CALLS_FAILING]
+    .map((type) => conditionOf(item, type))
+    .find((condition) => condition?.status === "Unknown");
+  return unknown && troubleOf("Unknown", item, unknown);
 }
 
 function troubleOf(state: Health["state"], item: Item, condition: Condition): Health {

@@ -18,6 +18,9 @@ export interface Schema {
 interface Operation {
   readonly "x-oaas-class"?: string;
   readonly "x-oaas-function"?: string;
+  readonly "x-oaas-readonly"?: boolean;
+  readonly "x-oaas-durable"?: boolean;
+  readonly "x-oaas-input-problem"?: string;
   readonly requestBody?: {
     readonly content?: Readonly<Record<string, { readonly schema?: Schema }>>;
   };
@@ -41,6 +44,7 @@ export interface Field {
 /** A method has fields if its input schema describes an object. */
 export interface Method {
   readonly name: string;
+  readonly hint: string;
   readonly needsObject: boolean;
   readonly fields: readonly Field[];
 }
@@ -59,7 +63,13 @@ export function methodsOf(document: ApiDocument, cls: string): readonly Method[]
     const fields = Object.entries(input.properties ?? {}).map(([key, schema]) =>
       fieldOf(key, resolve(schema), input.required?.includes(key) ?? false),
     );
-    return [{ name, needsObject: path.includes("/objects/{"), fields }];
+    const hints = [
+      post["x-oaas-readonly"] && "Changes nothing.",
+      post["x-oaas-durable"] && "Durable: the call is retried until it ends.",
+      post["x-oaas-input-problem"],
+    ];
+    const hint = hints.filter(Boolean).join(" ");
+    return [{ name, hint, needsObject: path.includes("/objects/{"), fields }];
   });
 }
 

@@ -131,7 +131,10 @@ function volumeSettingsOf(volume: RawstorVolume): readonly Setting[] {
     },
     {
       label: "Copies",
-      hint: "Each copy needs its own failure domain.",
+      hint:
+        claim === undefined
+          ? "Each copy needs its own failure domain."
+          : "The volume of a claim is not in Git. Use this YAML with kubectl patch --type merge.",
       current: String(wantedCopiesOf(volume) ?? ""),
       errorOf: countUpTo(8),
       patchOf: (text) => patch(volume, { policy: { redundancy: { copies: Number(text) } } }),

@@ -93,7 +93,11 @@ export function CallPage({ cls, id }: { readonly cls: ClassRef; readonly id: str
       {feedback}
       {isGone ? (
         <Alert color="gray">
-          This call is not pending. It has ended, was cancelled, or was queued again under a new id.
+          This call is not pending. It has ended or was cancelled, or it has a new id because it
+          became a dead letter or was queued again.{" "}
+          <a className="hint-link" href={hrefOf(["calls"], { class: classKeyOf(cls), object })}>
+            Show the pending calls
+          </a>
         </Alert>
       ) : (
         <Loaded query={query}>{(detail) => <Detail cls={cls} call={detail} />}</Loaded>
@@ -121,7 +125,7 @@ function Detail({ cls, call }: { readonly cls: ClassRef; readonly call: CallDeta
           }
         >
           <Value text={error.message ?? "Only callers that allow.write admits see the message."} />
-          <a className="runbook" href={hrefOf(["runbooks", "failing-calls"])}>
+          <a className="hint-link" href={hrefOf(["runbooks", "failing-calls"])}>
             Runbook
           </a>
         </Alert>

@@ -9,6 +9,7 @@ import type {
   OdgmCollection,
 } from "#api/oaas/v1alpha1/index.ts";
 
+import { useInfo } from "../client/gateway.ts";
 import { useCluster } from "../client/use-cluster.ts";
 import {
   classesOf,
@@ -45,6 +46,8 @@ const SITE_COLUMNS: readonly Column<DeploymentSiteStatus>[] = [
 /** The page of a class. */
 export function ClassPage({ cls: ref }: { readonly cls: ClassRef }): ReactNode {
   const cluster = useCluster();
+  // The package of `oaas dev` lacks the deployments of oaas.yaml, so a patch would drop them.
+  const isCluster = useInfo()?.mode === "cluster";
   const key = classKeyOf(ref);
   const cls = classesOf(cluster).find((one) => classKeyOf(one) === key);
   if (cls === undefined) return <Missing kind="OPackage" name={key} />;
@@ -59,7 +62,7 @@ export function ClassPage({ cls: ref }: { readonly cls: ClassRef }): ReactNode {
       <Button component="a" variant="default" href={hrefOf(["calls"], { class: key })}>
         Calls
       </Button>
-      <Change settings={classSettingsOf(cls)} />
+      {isCluster && <Change settings={classSettingsOf(cls)} />}
     </>
   );
   return (
@@ -93,7 +96,7 @@ export function ClassPage({ cls: ref }: { readonly cls: ClassRef }): ReactNode {
           ))}
         </Section>
       )}
-      <MethodForm cls={cls} />
+      <MethodForm cls={{ ...cls, partition: cls.isExplicit ? "0" : undefined }} />
       <ItemList
         title="Resources"
         items={[...(pkg ? [pkg] : []), ...runtimes, ...collections]}
@@ -161,7 +164,10 @@ export function Runtime({ runtime }: { readonly runtime: ClassRuntime }): ReactN
           ["Reason", (fn) => fn.rollback?.message ?? fn.message ?? fn.reason],
         ]}
       />
-      <Section title={`Goals${where}`} actions={<State state={verdict} />}>
+      <Section
+        title={`Goals${where}`}
+        actions={(goals !== undefined || verdict !== "Unknown") && <State state={verdict} />}
+      >
         <Note>{met?.message ?? "No measurements have been reported."}</Note>
         {goals && (
           <Facts

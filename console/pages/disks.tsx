@@ -37,7 +37,7 @@ export function NodesPage(): ReactNode {
           [
             "Space",
             ({ metadata }) => (
-              <Meter label="used" bytes={spaceOf(byNode.get(metadata.name ?? "") ?? [])} />
+              <Meter label="allocated" bytes={spaceOf(byNode.get(metadata.name ?? "") ?? [])} />
             ),
           ],
           [
@@ -78,8 +78,9 @@ export function DiskList({ node }: { readonly node?: string | undefined }): Reac
         search={({ spec }) => [spec.nodeName, spec.maintenance]}
         columns={[
           ["Node", ({ spec }) => linkTo("Node", spec.nodeName)],
-          ["Space", (disk) => <Meter label="used" bytes={spaceOf([disk])} />],
+          ["Space", (disk) => <Meter label="allocated" bytes={spaceOf([disk])} />],
           ["For new volumes", ({ status }) => formatBytes(status?.capacity?.availableBytes)],
+          ["Free on disk", ({ status }) => formatBytes(status?.capacity?.diskFreeBytes)],
           ["Copies", ({ status }) => status?.objects],
           ["Maintenance", ({ spec }) => spec.maintenance ?? "None"],
         ]}
@@ -102,14 +103,14 @@ export function Disk({ disk }: { readonly disk: OstTarget }): ReactNode {
         facts={{
           Node: linkTo("Node", spec.nodeName),
           Source: spec.device ?? spec.path ?? "Claim",
-          Space: <Meter label="used" bytes={spaceOf([disk])} />,
+          Space: <Meter label="allocated" bytes={spaceOf([disk])} />,
           "For new volumes": formatBytes(status.capacity?.availableBytes),
-          "Free in the file system": formatBytes(status.capacity?.diskFreeBytes),
+          "Free on disk": formatBytes(status.capacity?.diskFreeBytes),
           Maintenance: spec.maintenance ?? "None",
           "Last scrub": <When time={status.lastScrubTime} />,
         }}
       />
-      {status.lastErrors && (
+      {status.lastErrors?.[0] && (
         <List
           title="Errors"
           rows={status.lastErrors}

@@ -8,12 +8,13 @@ import { classesOf, hasData, hasFailingCalls } from "../model/classes.ts";
 import { installed, isComplete, isCurrent, itemsOf, reportingItems } from "../model/cluster.ts";
 import { HEALTH_STATES, healthOf } from "../model/health.ts";
 import { hrefOf, KIND_PAGES } from "../model/routes.ts";
+import { spaceOf } from "../model/storage.ts";
 import { ABSENT } from "../model/values.ts";
 import { CallList } from "../parts/call-list.tsx";
 import { ItemList } from "../parts/items.tsx";
-import { Note, Page } from "../parts/layout.tsx";
+import { Note, Page, Section } from "../parts/layout.tsx";
 import { colorOf, Gaps, State } from "../parts/status.tsx";
-import { When } from "../parts/values.tsx";
+import { Meter, When } from "../parts/values.tsx";
 import { ClassList } from "./packages.tsx";
 
 /** The overview. */
@@ -23,6 +24,7 @@ export function OverviewPage(): ReactNode {
   const troubled = reportingItems(cluster).filter(
     (item) => healthOf(cluster, item).state !== "Ready",
   );
+  const space = spaceOf(itemsOf(cluster, "OstTarget"));
   const classes = classesOf(cluster);
   // In a cluster, a condition says which classes have such calls, so the others are not polled.
   const failing = classes.filter((cls) => hasData(cls) && (isDev || hasFailingCalls(cluster, cls)));
@@ -54,10 +56,16 @@ export function OverviewPage(): ReactNode {
         <CallList
           title="Failing calls and dead letters"
           classes={failing}
-          filter={{ state: "failing,dead" }}
+          filter={{ state: "running,failing,dead" }}
+          hasFailed
         />
       )}
       {isDev && <ClassList classes={classes} />}
+      {space && (
+        <Section title="Space on all disks">
+          <Meter label="allocated" bytes={space} />
+        </Section>
+      )}
     </Page>
   );
 }
@@ -77,7 +85,7 @@ function Tile({ kind }: { readonly kind: string }): ReactNode {
         {HEALTH_STATES.filter((state) => byState.has(state)).map((state) => (
           <State
             key={state}
-            state={`${byState.get(state)?.length} ${state.toLowerCase()}`}
+            state={`${byState.get(state)?.length.toLocaleString("en")} ${state.toLowerCase()}`}
             color={colorOf(state)}
           />
         ))}

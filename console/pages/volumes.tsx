@@ -140,7 +140,7 @@ function SnapshotList({ snapshots }: { readonly snapshots: readonly Snapshot[] }
   const orphaned = (
     <>
       Its volume was deleted.{" "}
-      <a className="runbook" href={hrefOf(["runbooks", "orphaned-snapshots"])}>
+      <a className="hint-link" href={hrefOf(["runbooks", "orphaned-snapshots"])}>
         Runbook
       </a>
     </>

@@ -5,7 +5,6 @@ import { useState, type ReactNode } from "react";
 
 import type { PlacedCall } from "../client/calls.ts";
 import { gatewayUrl, request } from "../client/gateway.ts";
-import { Failure } from "./status.tsx";
 
 interface CallActions {
   readonly buttonsOf: (placed: PlacedCall) => ReactNode;
@@ -14,7 +13,7 @@ interface CallActions {
 }
 
 function describe({ cls, call }: PlacedCall): string {
-  return `${call.function} of ${cls.id}${call.object === undefined ? "" : ` “${call.object}”`}`;
+  return `${call.function} at ${cls.id}${call.object === undefined ? "" : ` “${call.object}”`}`;
 }
 
 /** The buttons of calls, and what they report. */
@@ -51,16 +50,22 @@ export function useCallActions(size: "compact-xs" | "sm"): CallActions {
   );
   const feedback = (
     <>
-      {action.error && <Failure>{action.error.message}</Failure>}
-      {action.data && (
-        <Alert role="status" className="stored">
-          {action.data}
+      {(action.isError || action.isSuccess) && (
+        <Alert
+          role={action.isError ? "alert" : "status"}
+          color={action.isError ? "red" : "indigo"}
+          className="stored toast"
+          withCloseButton
+          closeButtonLabel="Dismiss"
+          onClose={action.reset}
+        >
+          {action.error?.message ?? action.data}
         </Alert>
       )}
       <Modal opened={asked !== undefined} onClose={close} title="Cancel this call?">
         <Text size="sm" className="stored">
-          {asked && describe(asked)} will be removed and cannot be retried. Steps that have already
-          run are not undone.
+          The call of {asked && describe(asked)} will be removed and cannot be retried. Steps that
+          have already run are not undone.
         </Text>
         <Group justify="end" mt="md">
           <Button variant="default" data-autofocus onClick={close}>

@@ -13,7 +13,7 @@ import { POLL_MS } from "../client/gateway.ts";
 import { classKeyOf } from "../model/classes.ts";
 import { hrefOf, objectHref } from "../model/routes.ts";
 import { useCallActions } from "./call-actions.tsx";
-import { Section } from "./layout.tsx";
+import { Note, Section } from "./layout.tsx";
 import { Failure, Loaded, State } from "./status.tsx";
 import { Pager, Rows, usePaging, type Column } from "./tables.tsx";
 import { When } from "./values.tsx";
@@ -34,6 +34,11 @@ const COLUMNS: readonly Column<PlacedCall>[] = [
         <small className="below">
           {placed.call.kind} {placed.call.name}
         </small>
+        {placed.call.target && (
+          <small className="below stored">
+            to {placed.call.target.class} {placed.call.target.object}
+          </small>
+        )}
       </>
     ),
   ],
@@ -64,9 +69,9 @@ const COLUMNS: readonly Column<PlacedCall>[] = [
   ],
 ];
 
-function emptyTextOf({ failures, next }: CallListing): string {
+function emptyTextOf({ failures, unsupported, next }: CallListing): string {
   if (next !== undefined) return "None on this page. More may follow.";
-  return failures.length > 0
+  return failures.length + unsupported.length > 0
     ? "None that could be read."
     : "None. Calls that have ended are not listed.";
 }
@@ -87,7 +92,7 @@ export function CallList({
   const query = useQuery({
     queryKey: ["calls", key, from],
     queryFn: ({ signal }) => listCalls(selection, from, signal),
-    refetchInterval: POLL_MS,
+    refetchInterval: ({ state }) => state.data?.pollMs ?? POLL_MS,
   });
   const { buttonsOf, feedback } = useCallActions("compact-xs");
   return (
@@ -97,6 +102,9 @@ export function CallList({
         {(listing) => (
           <>
             {listing.failures.length > 0 && <Failure>{listing.failures.join("\n")}</Failure>}
+            {listing.unsupported.map((text) => (
+              <Note key={text}>{text}</Note>
+            ))}
             <Rows
               title={title}
               rows={listing.calls}

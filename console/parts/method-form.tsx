@@ -58,6 +58,8 @@ export function MethodForm({
       ) : (
         <NativeSelect
           label="Method"
+          description={method.hint}
+          inputWrapperOrder={["label", "input", "description"]}
           data={methods.map((one) => one.name)}
           value={name}
           onChange={({ target }) => setChosen(target.value)}

@@ -39,7 +39,7 @@ export function When({ time }: { readonly time: string | undefined }): ReactNode
 }
 
 interface MeterProps {
-  readonly label: "used" | "copied";
+  readonly label: "allocated" | "copied";
   readonly bytes: { readonly used: number; readonly total: number } | undefined;
 }
 
@@ -56,7 +56,7 @@ export function Meter({ label, bytes }: MeterProps): ReactNode {
         size="sm"
         aria-label={`Bytes ${label}`}
         value={percent}
-        color={label === "used" && percent >= 90 ? "red" : "indigo"}
+        color={label === "allocated" && percent >= 90 ? "red" : "indigo"}
       />
     </div>
   );
