@@ -1,0 +1,140 @@
+// `oaas calls` against `oaas dev`: failing calls are found, fixed, retried and cancelled.
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
+
+import type { CallPage, CallSummary } from "#api/workload/call-inspection.ts";
+import { GatewayClient } from "#cli/calls/gateway.ts";
+import { getObject } from "#cli/calls/objects.ts";
+import { changeCall, listCalls } from "#cli/calls/stored-calls.ts";
+import { freePort } from "#test/support/free-ports.ts";
+import { OaasDev } from "#test/support/oaas-dev.ts";
+import { waitUntil } from "#test/support/wait.ts";
+
+import { link, makeFolder, ROOT, runProgram, writeFiles } from "./project-folder.ts";
+
+jest.setTimeout(120_000);
+
+const source = (version: "broken" | "fixed"): string => `import { method, OaaSObject } from "oaas";
+const check = () => { if (${version === "broken"}) throw new Error("\\x1b[2Jprovider down"); };
+export default class Account extends OaaSObject {
+  note = "";
+  @method({ readonly: true }) version() { return "${version}"; }
+  @method({ durable: true }) async pay() {
+    const receipt = await this.step("charge", () => "charged by ${version}");
+    check();
+    this.note = receipt;
+  }
+  @method() async tell() { await this.object("bank.Account/0/mail").send("thank", "thanks"); }
+  @method() thank(text: string) { check(); this.note = text; }
+  @method() arm() { for (const name of ["ring", "tell"]) this.setAlarm(name, { after: 864e5 }); }
+  @method() ring() { this.note = "rung"; }
+}
+`;
+const cls = "bank.Account";
+const eventually = (what: string) => ({ what, deadlineMs: 50_000, intervalMs: 20 });
+
+let folder: string;
+let dev: OaasDev;
+let gateway: GatewayClient;
+
+beforeAll(async () => {
+  folder = await makeFolder();
+  await link(folder, ".bin/oaas", join(ROOT, "bin/oaas.mjs"));
+  await writeFiles(folder, { "package.json": '{"name":"bank"}', "account.ts": source("broken") });
+  const port = await freePort();
+  dev = new OaasDev(folder, port);
+  gateway = new GatewayClient(`http://127.0.0.1:${port}`, undefined);
+  await dev.prints("call a method");
+});
+
+afterAll(async () => {
+  await dev.stop();
+  await rm(folder, { recursive: true });
+});
+
+function run(line: string) {
+  const env = { KUBECONFIG: join(folder, "no-cluster") };
+  return runProgram("bin/oaas.mjs", ["calls", ...line.split(" ")], { cwd: folder, env });
+}
+
+async function calls(line: string): Promise<string> {
+  const { code, stdout, stderr } = await run(line);
+  if (code !== 0) throw new Error(`oaas calls ${line}: ${stderr}`);
+  return stdout;
+}
+
+async function callsOf(id: string): Promise<readonly CallSummary[]> {
+  return (await listCalls(gateway, { cls, id }, { limit: 10 })).calls;
+}
+
+/** Retries an object's call until it is dead, or its backoff outlasts the test. */
+function stalledCall(id: string): Promise<CallSummary> {
+  return waitUntil(
+    async () => {
+      const [call] = await callsOf(id);
+      if (call?.state !== "failing") return call?.state === "dead" ? call : undefined;
+      if (Date.parse(call.due_at ?? "") > Date.now() + 120_000) return call;
+      await changeCall(gateway, { cls, id }, call.id, "retry");
+      return undefined;
+    },
+    eventually(`a long backoff of ${id}`),
+  );
+}
+
+async function callsEnd(id: string): Promise<void> {
+  await waitUntil(async () => (await callsOf(id)).length === 0, eventually(`the end at ${id}`));
+}
+
+it("finds a failing durable call and send, and retries them with the fixed code", async () => {
+  const path = `/api/class/${cls}/objects/anna/invokes/pay/async/first`;
+  await gateway.ask({ method: "PUT", path, body: '{"cents":5}', isRepeatable: true });
+  await gateway.invoke({ cls, id: "ben" }, "tell", "");
+  const [pay, send] = await Promise.all([stalledCall("anna"), stalledCall("ben")]);
+
+  const table = await calls("list Account --state failing,dead");
+  expect(table).toMatch(new RegExp(`^anna +${pay.id} +durable +pay +failing .*provider down`, "m"));
+  expect(table).toMatch(new RegExp(`^ben +${send.id} +send +thank +dead .*provider down`, "m"));
+  const shown = await calls(`show Account/anna ${pay.id}`);
+  console.log(table + shown + (await calls(`show Account/ben ${send.id}`)));
+  expect(shown).toMatch(/^Argument: +\{"cents":5\}$/m);
+  expect(shown).toMatch(/^Steps: +charge .*charged by broken/m);
+  expect(table + shown).not.toContain("\u001b");
+
+  await writeFiles(folder, { "account.ts": source("fixed") });
+  const isFixed = async () => (await gateway.invoke({ cls, id: "x" }, "version", "")) === '"fixed"';
+  await waitUntil(isFixed, eventually("the fixed code"));
+  expect(await calls(`retry Account/anna ${pay.id}`)).toBe(`retrying ${pay.id}\n`);
+  await calls(`retry Account/ben ${send.id}`);
+  await Promise.all(["anna", "ben"].map(callsEnd));
+  expect(await getObject(gateway, { cls, id: "anna" })).toEqual({ note: "charged by broken" });
+  expect(await getObject(gateway, { cls, id: "mail" })).toEqual({ note: "thanks" });
+});
+
+it("pages through alarms, cancels one and runs the other early", async () => {
+  await gateway.invoke({ cls, id: "<b>" }, "arm", "");
+  const first = await run("list Account/<b> --kind alarm --limit 1 --json");
+  const rest = await calls(
+    `list Account/<b> --kind alarm --json ${/--cursor=\S+/.exec(first.stderr)?.[0]}`,
+  );
+  const alarms = [first.stdout, rest].flatMap((text) => (JSON.parse(text) as CallPage).calls);
+  expect(alarms.map(({ state }) => state)).toEqual(["waiting", "waiting"]);
+  const [ring, tell] = ["ring", "tell"].map((fn) => alarms.find((one) => one.function === fn)?.id);
+
+  expect(await run(`cancel Account/<b> ${tell} ${tell}`)).toEqual({
+    code: 1,
+    stdout: `cancelled ${tell}\n`,
+    stderr: expect.stringContaining("oaas calls list bank.Account"),
+  });
+  await calls(`retry Account/<b> ${ring}`);
+  await callsEnd("<b>");
+  expect(await getObject(gateway, { cls, id: "<b>" })).toEqual({ note: "rung" });
+});
+
+it.each([
+  ["list Account --state failed", "Choose from running, waiting, failing, dead"],
+  ["show Account/anna ..", '".." is not the id of a call'],
+])("refuses %s", async (line, text) => {
+  expect(await run(line)).toEqual({ code: 1, stdout: "", stderr: expect.stringContaining(text) });
+});
