@@ -22,9 +22,9 @@ const CALL: CallDetail = {
 it("lists a call per line, with the code of an error whose message is hidden", () => {
   const hidden = { ...CALL, id: "second", due_at: at(-90), last_error: { code: "TIMEOUT" } };
   expect(renderCalls([CALL, hidden], 0).split("\n")).toEqual([
-    "OBJECT  ID      KIND     FUNCTION  STATE    ATTEMPTS  NEXT     LAST ERROR",
-    "anna    one     durable  pay       failing  3         in 5m    down",
-    "anna    second  durable  pay       failing  3         90s ago  TIMEOUT",
+    "OBJECT  KIND     FUNCTION  STATE    ATTEMPTS  NEXT     LAST ERROR  ID",
+    "anna    durable  pay       failing  3         in 5m    down        one",
+    "anna    durable  pay       failing  3         90s ago  TIMEOUT     second",
   ]);
 });
 

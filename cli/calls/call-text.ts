@@ -8,7 +8,8 @@ import type {
 
 import { printable, printableLines } from "../printable.ts";
 
-const HEADINGS = ["OBJECT", "ID", "KIND", "FUNCTION", "STATE", "ATTEMPTS", "NEXT", "LAST ERROR"];
+/** The id is last, because it can be as wide as a terminal. */
+const HEADINGS = ["OBJECT", "KIND", "FUNCTION", "STATE", "ATTEMPTS", "NEXT", "LAST ERROR", "ID"];
 /** Characters of an error in a table. */
 const ERROR_LENGTH_MAX = 60;
 const LABEL_WIDTH = 12;
@@ -23,13 +24,13 @@ const UNITS = [
 export function renderCalls(calls: readonly CallSummary[], nowMs: number): string {
   const rows = calls.map((call) => [
     call.object ?? ABSENT,
-    call.id,
     call.kind,
     call.function,
     call.state,
     String(call.attempts),
     call.due_at === undefined ? ABSENT : relativeTime(call.due_at, nowMs),
     call.last_error === undefined ? ABSENT : shortError(call.last_error),
+    call.id,
   ]);
   return renderTable([HEADINGS, ...rows]);
 }

@@ -1,4 +1,4 @@
-// The REST routes of stored calls, on a real gateway and real data pods. The test plays the function.
+// The REST routes of stored calls, on a real gateway and data pods. The test plays the function.
 import { hash } from "node:crypto";
 import { join } from "node:path";
 
@@ -94,7 +94,10 @@ describe("a protected class on two Raft partitions", () => {
   beforeAll(async () => {
     const shape = { shardType: "Raft", members: 2, partitions: 2 } as const;
     shop = await DurableBed.start({ ...shape, resolvedClassJson: PROTECTED });
-    const functions = [{ name: "pay", url: shop.fn.url, durable: true, timeoutMs: 600_000 }];
+    const functions = [
+      { name: "pay", url: shop.fn.url, durable: true, timeoutMs: 600_000 },
+      { name: "plain", url: shop.fn.url },
+    ];
     await startGateway(shop.bed.grid, { shardType: "Raft", functions, protection: RULES });
     // Each call has failed once, and stays in its second attempt.
     const begin = async (object: string): Promise<void> => {
@@ -187,6 +190,20 @@ describe("a protected class on two Raft partitions", () => {
     });
   });
 
+  it("retries a dead letter as its original caller", async () => {
+    expect(await outcome("ben", "PUT /objects/hal/invokes/plain/async/hal", "work")).toBe("202");
+    (await shop.fn.attempt("hal", 1)).crash();
+    const dead = async () => (await list("admin", "/objects/hal", "state=dead"))[0];
+    const { id } = await waitUntil(dead, eventually("the dead letter"));
+    expect(await outcome("admin", `POST /objects/hal/calls/${id}/retry`)).toBe("204");
+    const second = await shop.fn.attempt("hal", 2);
+    expect(second.payload).toBe("work");
+    expect(second.header("x-oprc-principal")).toContain("ben");
+    const cancel = `POST /objects/hal/calls/${await idOf("hal")}/cancel`;
+    expect(await outcome("admin", cancel)).toMatch(/^409 CALL_RUNNING/);
+    second.answer();
+  });
+
   it("streams an object's versions from its creation to its deletion", async () => {
     expect(await outcome("auditor", "HEAD /objects/gus/changes")).toBe("200");
     const { body } = await send("auditor", "GET /objects/gus/changes");
@@ -228,7 +245,9 @@ describe("one data pod", () => {
     await start({ partitioning: "Explicit", slots: [], functions });
     await startGateway(grid, { partitioning: Partitioning.EXPLICIT, slots: [], functions });
     for (const owner of ["/0/objects/anna", "/1/objects/anna", "/1"]) {
-      expect(await outcome("", `PUT ${owner}/invokes/work/async/${encodeURIComponent(owner)}`, owner)).toBe("202");
+      expect(
+        await outcome("", `PUT ${owner}/invokes/work/async/${encodeURIComponent(owner)}`, owner),
+      ).toBe("202");
     }
     const calls = await list("");
     expect([calls.length, (await list("", "/objects/anna")).length]).toEqual([3, 2]);

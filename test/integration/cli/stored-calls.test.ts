@@ -94,10 +94,11 @@ it("finds a failing durable call and send, and retries them with the fixed code"
   const [pay, send] = await Promise.all([stalledCall("anna"), stalledCall("ben")]);
 
   const table = await calls("list Account --state failing,dead");
-  expect(table).toMatch(new RegExp(`^anna +${pay.id} +durable +pay +failing .*provider down`, "m"));
-  expect(table).toMatch(new RegExp(`^ben +${send.id} +send +thank +dead .*provider down`, "m"));
+  expect(table).toMatch(
+    new RegExp(`^anna +durable +pay +failing .*provider down +${pay.id}$`, "m"),
+  );
+  expect(table).toMatch(new RegExp(`^ben +send +thank +dead .*provider down +${send.id}$`, "m"));
   const shown = await calls(`show Account/anna ${pay.id}`);
-  console.log(table + shown + (await calls(`show Account/ben ${send.id}`)));
   expect(shown).toMatch(/^Argument: +\{"cents":5\}$/m);
   expect(shown).toMatch(/^Steps: +charge .*charged by broken/m);
   expect(table + shown).not.toContain("\u001b");
