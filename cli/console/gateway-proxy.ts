@@ -1,7 +1,13 @@
 // Passes the page's requests to the gateway's REST API, with the user's credential. Headers cross
 // only by allowlist: the gateway never sees the console's token or the browser's cookies, and a
 // function cannot make its answer a page or a script of the console's origin.
-import type { Agent, IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
+import type {
+  Agent,
+  ClientRequest,
+  IncomingHttpHeaders,
+  IncomingMessage,
+  ServerResponse,
+} from "node:http";
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { pipeline } from "node:stream/promises";
@@ -13,6 +19,8 @@ import { explanationOf, Refusal } from "./refusal.ts";
 
 /** A request body is held in memory, so that it can be sent again with a new token. */
 const BODY_BYTES_MAX = 16 * 2 ** 20;
+/** A connection to a dead node only falls silent. Writes have no limit, as methods may run long. */
+const READ_TIMEOUT_MS = 45_000;
 const REQUEST_HEADER = /^(accept|content-type|idempotency-key|if-(none-)?match|x-oprc-.+)$/;
 const RESPONSE_HEADER = /^(etag|retry-after|idempotent-replayed|x-oprc-.+)$/;
 /** Without commas, because a browser takes the last type of a list. */
@@ -121,8 +129,14 @@ function send(
       const message = `no answer from the gateway: ${explanationOf(cause)}${doubt}`;
       reject(new Refusal(502, "GATEWAY_UNREACHABLE", message));
     });
+    if (isRead) limitWait(outgoing);
     outgoing.end(body);
   });
+}
+
+function limitWait(request: ClientRequest): void {
+  const timer = setTimeout(() => request.destroy(new Error("timed out")), READ_TIMEOUT_MS);
+  request.on("response", () => clearTimeout(timer)).on("close", () => clearTimeout(timer));
 }
 
 function namespaceOf({ path, headers }: Forwarded): string | undefined {

@@ -99,6 +99,17 @@ describe("oaas dev", () => {
     await writeFile(path, text.replace(from, to));
   };
 
+  it("serves the console's web application from the package", async () => {
+    const url = await waitUntil(() => /^console: (\S+)\n/m.exec(dev?.output ?? "")?.[1], {
+      what: "the address of the console",
+      deadlineMs: 30_000,
+    });
+    const [, script = ""] =
+      /<script[^>]* src="([^"]+)"/.exec(await (await fetch(url)).text()) ?? [];
+    const { headers } = await fetch(new URL(script, url), { method: "HEAD" });
+    expect(headers.get("content-type")).toContain("text/javascript");
+  });
+
   it("prints place and fault of a broken save, and the last version serves on", async () => {
     await edit("items: Record", "items Record");
     await dev?.prints('cart.ts:4:8: Expected ";" but found "Record"');
