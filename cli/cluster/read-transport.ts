@@ -64,7 +64,8 @@ export class ReadTransport implements Transport {
     const { config } = this.#session;
     const options: RequestOptions = { headers: { accept: request.accept ?? "application/json" } };
     await this.#logIn(config, options);
-    const url = `${serverOf(config)}${request.path}?${new URLSearchParams(request.query).toString()}`;
+    const query = new URLSearchParams(request.query).toString();
+    const url = `${serverOf(config)}${request.path}?${query}`;
     const late = new AbortController();
     const timer = setTimeout(() => late.abort(), request.timeoutMs ?? TIMEOUT_MS);
     const signals = [late.signal, this.#closed.signal, request.signal ?? []].flat();

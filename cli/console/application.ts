@@ -24,7 +24,7 @@ export type Application = ReadonlyMap<string, { readonly type: string; readonly 
 export async function loadApplication(programOf: ProgramOf): Promise<Application> {
   const main = programOf("cli/main");
   if (main.endsWith(".js")) return await readFolder(join(main, "../../..", PACKAGED_APPLICATION));
-  const builder = programOf("hack/package/console-main");
+  const builder = programOf("hack/package/console/main");
   const { stdout } = await promisify(execFile)(process.execPath, [builder]);
   return await readFolder(stdout.trim());
 }

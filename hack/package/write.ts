@@ -7,7 +7,7 @@ import { PACKAGED_APPLICATION } from "#cli/console/application.ts";
 
 import { buildPackage, PackageError } from "./build.ts";
 import type { BuildOptions, RootManifest } from "./build.ts";
-import { builtConsole } from "./console-cache.ts";
+import { builtConsole } from "./console/cache.ts";
 
 /** The command `oaas` checks oaas.yaml against this CRD. */
 const PACKAGE_CRD = "crds/opackages.oaas.io.yaml";

@@ -22,7 +22,7 @@ export async function builtConsole(root: string): Promise<string> {
     const isOutdated = name !== digest && !name.startsWith(UNFINISHED);
     if (isOutdated) await rm(join(cache, name), { recursive: true, force: true });
   }
-  const { buildConsole } = await import("../console/build.ts");
+  const { buildConsole } = await import("../../console/build.ts");
   const scratch = await mkdtemp(join(cache, UNFINISHED));
   try {
     await buildConsole(scratch);

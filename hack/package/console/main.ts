@@ -2,6 +2,6 @@
 // `oaas` runs this program in a clone.
 import { join } from "node:path";
 
-import { builtConsole } from "./console-cache.ts";
+import { builtConsole } from "./cache.ts";
 
-process.stdout.write(`${await builtConsole(join(import.meta.dirname, "../.."))}\n`);
+process.stdout.write(`${await builtConsole(join(import.meta.dirname, "../../.."))}\n`);
