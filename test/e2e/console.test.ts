@@ -71,7 +71,8 @@ async function deploy(source: string): Promise<void> {
 async function addVolume(): Promise<void> {
   await addTargets(world.kube, DISKS);
   const head = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume" };
-  const spec = { size: "32Mi", policy: { redundancy: { copies: DISKS.length } } };
+  const policy = { redundancy: { copies: DISKS.length } };
+  const spec = { size: "32Mi", policy, deletionPolicy: "Delete" };
   await world.kube.apply(JSON.stringify({ ...head, metadata: { name: "ledger" }, spec }));
 }
 

@@ -86,7 +86,7 @@ const OTHERS: readonly E2eSuite[] = [
     about: ["hack/convert", "controllers/opackage", "workloads/odgm/invoke"],
   },
   { name: "oaas", minutes: 1, about: ["cli/cluster", "cli/calls", "bin"] },
-  { name: "console", minutes: 5, about: ["cli/console", "console", "hack/console"] },
+  { name: "console", minutes: 2.5, about: ["cli/console", "console", "hack/console"] },
   { name: "calls", minutes: 3, about: [GATEWAY, "workloads/odgm/invoke"] },
   { name: "code", minutes: 5, about: [...CLASSES, "controllers/class-runtime/render"] },
   { name: "tenants", minutes: 3, about: [...OPERATOR, "workloads/gateway/routing"] },
