@@ -11,7 +11,10 @@ export const PHASES: readonly (readonly (readonly string[])[])[] = [
   [["lint"], ["format", "types", "tidy", "gen"]],
   [["unit"]],
   [["sim-volume", "sim-odgm", "sim-operators", "simulation"]],
-  [["data-plane"], ["conformance", "mutation", "integration"]],
+  [
+    ["data-plane", "mutation"],
+    ["conformance", "integration"],
+  ],
   [["e2e"], ["mutants-volume", "mutants-odgm", "mutants"]],
 ];
 
