@@ -73,3 +73,16 @@ it.each([
 ])("an owner's Events when %s", (_name, earlier, now, count) => {
   expect(mirrorFailingCalls(having(earlier), [having(now)]).events).toHaveLength(count);
 });
+
+it("stays as it is until a new leader has counted", () => {
+  const status = create(MemberStatusSchema, { shards: [{ leader: true }] });
+  const members: MemberSeen[] = [member(0, 0), { kind: "known", status }];
+  expect(judge(members, dead)).toEqual(dead);
+  expect(judge(members)).toEqual([]);
+});
+
+it("names an example without a code if its leader knows none", () => {
+  const calls = { failing: 1, exampleFunction: "pay" };
+  const status = create(MemberStatusSchema, { shards: [{ calls }] });
+  expect(judge([{ kind: "known", status }])[0]?.message).toContain("such as pay: see");
+});

@@ -12,7 +12,8 @@ const EXAMPLE_LENGTH_MAX = 120;
 
 /**
  * The condition, if calls keep failing or dead letters are kept. Unless every partition serves
- * (`isComplete`), an earlier condition becomes Unknown instead of ending.
+ * (`isComplete`), an earlier condition becomes Unknown instead of ending. It stays as it is while a
+ * new leader has not counted yet.
  */
 export function callsConditions(
   { collection, members }: Pick<Observed, "collection" | "members">,
@@ -20,18 +21,26 @@ export function callsConditions(
 ): readonly ConditionDraft[] {
   const type = conditions.CALLS_FAILING;
   const cls = collection.spec.collection;
-  const reports = [...members.values()]
-    .flatMap((member) => (member.kind === "known" ? member.status.shards : []))
-    .flatMap(({ calls }) => calls ?? []);
+  const shards = [...members.values()].flatMap((member) =>
+    member.kind === "known" ? member.status.shards : [],
+  );
+  const reports = shards.flatMap(({ calls }) => calls ?? []);
   const example =
     reports.find(({ failing }) => failing > 0) ?? reports.find((one) => one.deadLetters > 0);
   if (example === undefined) {
-    if (isComplete || failingCallsOf(collection) === undefined) return [];
+    const earlier = failingCallsOf(collection);
+    if (earlier === undefined) return [];
+    if (isComplete) {
+      const isCounted = shards.every(({ leader, calls }) => !leader || calls !== undefined);
+      const { status, reason, message } = earlier;
+      return isCounted ? [] : [{ type, status, reason, message }];
+    }
     const message = `${cls} had failing calls, and not all of its partitions report now`;
     return [{ type, status: "Unknown", reason: REASONS.Unreachable, message }];
   }
   const reason = example.failing > 0 ? REASONS.Retrying : REASONS.DeadLetters;
-  const call = `${example.exampleFunction} (${example.exampleCode})`.slice(0, EXAMPLE_LENGTH_MAX);
+  const code = example.exampleCode === "" ? "" : ` (${example.exampleCode})`;
+  const call = `${example.exampleFunction}${code}`.slice(0, EXAMPLE_LENGTH_MAX);
   const command = `oaas calls list ${cls} -n ${collection.metadata.namespace} --state failing,dead`;
   const message = `${cls} has ${countsOf(reports)}, such as ${call}: see "${command}"`;
   return [{ type, status: "True", reason, message }];
