@@ -1,27 +1,30 @@
 import { create } from "@bufbuild/protobuf";
 
 import type { CancelTimer } from "#api/base/index.ts";
+import { cutText } from "#api/base/index.ts";
 import type { CallHealth } from "#api/gen/oaas-admin_pb.ts";
 import { CallHealthSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import type { CallKind } from "#api/workload/call-inspection.ts";
-import { readDeadLetters } from "#workloads/core/grid/events/index.ts";
+import { EVENT_RECORD } from "#workloads/core/grid/events/index.ts";
 
 import type { Dispatcher } from "../events/dispatcher.ts";
-import { DEAD_LETTERS_MAX } from "../events/dispatcher.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import type { Shard } from "../shards/shard.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
 import { errorOf, summaryOf } from "./describe.ts";
 import type { Found } from "./found.ts";
-import { foundLetter } from "./found.ts";
-import { trimLetters } from "./letter-limits.ts";
+import { foundDeadEvent, foundLetter } from "./found.ts";
+import { LETTERS_BYTES_MAX, trimLetters } from "./letter-limits.ts";
 import { FIRST_POSITION, PAGE_WORK_MAX, readPage, workOfBytes } from "./page.ts";
 import type { InspectionHost, LedPartition } from "./partition.ts";
 import { ledPartitionOf } from "./partition.ts";
+import { kindRange } from "./sections.ts";
 
 /** A call keeps failing from this many failed attempts on. */
 const FAILED_ATTEMPTS_MIN = 5;
+/** Code chooses the function of a send, and the status of all shards must fit one message. */
+const EXAMPLE_LENGTH_MAX = 100;
 const TICK_MS = 250;
 /** A partition is counted again after a pause that grows with the work of its last count. */
 const PAUSE = { minMs: 2_000, perWorkMs: 4, maxMs: 15_000 };
@@ -39,8 +42,8 @@ interface Count {
 
 /**
  * Counts the failing calls and dead letters of the partitions that this member leads, and trims the
- * letters. It works in the background with bounded work, so in a long backlog the number of failing
- * calls is a lower bound.
+ * letters. It works in the background with bounded work, so in a long backlog the numbers are
+ * lower bounds.
  */
 export class CallCensus {
   readonly #host: InspectionHost;
@@ -112,25 +115,29 @@ export function countPartition(at: LedPartition): Count {
     ...failingEvents(at.dispatcher),
   ];
   const letters = trimLetters(at);
-  const inOutbox = readDeadLetters(reader, undefined, DEAD_LETTERS_MAX);
-  const events = inOutbox.filter(({ event }) => !("letter" in event.context));
+  const events = countDeadEvents(at);
   const [newest] = letters.kept;
-  const stored = events.at(-1);
-  const dead: Found | undefined =
-    newest === undefined
-      ? stored && { kind: "dead-event", stored }
-      : foundLetter(reader, newest, 0);
+  const dead = newest === undefined ? events.last : foundLetter(reader, newest, 0);
   const example = failing[0] ?? (dead && exampleOf(summaryOf(at, dead)));
-  const deadLetters = letters.kept.length + events.length;
-  const works = [
-    ...[letters, ...pages].map(({ work }) => work),
-    ...inOutbox.map(({ event }) => workOfBytes(event.payload?.byteLength ?? 0)),
-  ];
+  const deadLetters = letters.kept.length + events.count;
   return {
     health: create(CallHealthSchema, { ...example, failing: failing.length, deadLetters }),
-    work: works.reduce((sum, work) => sum + work),
+    work: [letters, events, ...pages].reduce((sum, { work }) => sum + work, 0),
     isUrgent: letters.hasDeleted,
   };
+}
+
+/** The outbox limits only the number of its dead letters, so this stops at the limit of bytes. */
+function countDeadEvents({ invocations: { reader } }: LedPartition) {
+  let [count, work] = [0, 0];
+  let last: Found | undefined;
+  for (const { key, value } of reader.scan(kindRange(reader.number, EVENT_RECORD.dead))) {
+    const found = foundDeadEvent(key, value);
+    if (found !== undefined) [count, last] = [count + 1, found];
+    work += workOfBytes(value.byteLength);
+    if (work >= workOfBytes(LETTERS_BYTES_MAX)) break;
+  }
+  return { count, work, last };
 }
 
 function runsCalls({ standing, events }: Shard): boolean {
@@ -145,11 +152,11 @@ function failingEvents(dispatcher: Dispatcher | undefined): readonly Example[] {
   return (dispatcher?.deliveries() ?? [])
     .filter(({ tries, isInFlight }) => keepsFailing(tries, isInFlight))
     .map(({ stored, failure }) => ({
-      exampleFunction: stored.event.target.fn,
+      exampleFunction: cutText(stored.event.target.fn, EXAMPLE_LENGTH_MAX),
       exampleCode: failure === undefined ? "" : errorOf(failure).code,
     }));
 }
 
 function exampleOf({ fnId, lastError }: StoredCall): Example {
-  return { exampleFunction: fnId, exampleCode: lastError?.code ?? "" };
+  return { exampleFunction: cutText(fnId, EXAMPLE_LENGTH_MAX), exampleCode: lastError?.code ?? "" };
 }

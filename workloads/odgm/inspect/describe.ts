@@ -117,11 +117,14 @@ function eventSubject(stored: StoredEvent): Subject {
 function progressOf({ host, collection, shard, dispatcher }: LedPartition, found: Found): Progress {
   switch (found.kind) {
     case "pending": {
-      const { attempt: attempts, atMs } = found.call;
+      const { attempt, atMs, fn } = found.call;
       const run = { collection, shard, id: found.id };
       // A run that waits for the object's lock has not begun its attempt.
       const isRunning =
         found.call.state === "running" && host.durable.runningFingerprint(run) !== undefined;
+      // An alarm that is not due can have the `start` of the one that it has replaced.
+      const isEarly = fn === SEND_FUNCTION && !isRunning && atMs > host.time.clock.nowMs();
+      const attempts = isEarly ? 0 : attempt;
       const pauseMs = host.queue.pauseMsOf(run);
       const dueAtMs = Math.max(atMs, pauseMs > 0 ? host.time.clock.nowMs() + pauseMs : 0);
       const failure = attempts > (isRunning ? 1 : 0) ? host.failures.lastOf(run) : undefined;

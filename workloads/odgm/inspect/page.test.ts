@@ -175,3 +175,25 @@ it("shows a dead durable call that has only its summary, and refuses to retry it
     code: "NOT_RETRYABLE",
   });
 });
+
+it("shows an alarm as waiting that has got the start of the one it replaced", () => {
+  const partition = new Partition();
+  partition.run({ kind: "start", id: partition.later("a", "alarm remind", HOUR_MS), atMs: 0 });
+  expect(partition.pages({})).toMatchObject([{ calls: [{ state: "waiting", attempts: 0 }] }]);
+});
+
+it("counts large dead events with bounded work, and cuts the name of its example", () => {
+  const { records, at } = new Partition();
+  const target = { cls: "shop.Cart", partition: 0, object: "a", fn: "f".repeat(999), options: {} };
+  const payload = new Uint8Array(64 * 1024);
+  const about = { object: "a", fn: "pay", key: undefined, payload, context: {}, target };
+  const event = { ...about, kind: "Failed" as const, depth: 0, atMs: 0 };
+  const command = { kind: "dead-call" as const, why: "", event };
+  for (let index = 1; index <= 400; index += 1) {
+    new Outbox().run(command, { index, timeMs: 0 }, records, () => undefined);
+  }
+  const { work, health } = countPartition(at);
+  expect(work).toBeLessThan((1.1 * LETTERS_BYTES_MAX) / 1024);
+  expect(health.deadLetters).toBeGreaterThan(200);
+  expect(health.exampleFunction.length).toBeLessThan(200);
+});

@@ -103,7 +103,8 @@ export function prefixRange(shard: number, prefix: string): StoreRange {
   return { start: keyOf(prefix), end: keyOf(`${prefix.slice(0, -1)}!`) };
 }
 
-function kindRange(shard: number, kind: number): StoreRange {
+/** All records of a kind. */
+export function kindRange(shard: number, kind: number): StoreRange {
   return { start: recordKeyOf(shard, kind, ""), end: recordKeyOf(shard, kind + 1, "") };
 }
 

@@ -19,7 +19,9 @@ import {
   limitResultSize,
   planRetry,
   queuedRequestOf,
+  SEND_FUNCTION,
 } from "#workloads/core/grid/invocations/index.ts";
+import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
 import { INVOCATION_HEADER, responseStatus } from "#workloads/core/net/rest/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
@@ -179,7 +181,8 @@ export class DurableRun {
     const { id } = this.#call;
     switch (outcome.kind) {
       case "begun":
-        this.#callFunction(outcome.attempt);
+        if (this.#isReplaced()) this.#finish(EMPTY_RESPONSE);
+        else this.#callFunction(outcome.attempt);
         return;
       case "known":
         this.#resumeExisting();
@@ -194,6 +197,19 @@ export class DurableRun {
         this.#finish(supersededFailure(id));
         return;
     }
+  }
+
+  /**
+   * Whether a write has replaced this send or alarm since the queue read it. `start` has then begun
+   * an attempt of the new one, which this run must not end. The queue starts it when it is due.
+   * The state machine cannot refuse that `start`, because replicas of older releases apply it.
+   */
+  #isReplaced(): boolean {
+    const { fn, invocations, id, request } = this.#call;
+    if (fn.name !== SEND_FUNCTION) return false;
+    const stored = findInvocation(invocations.reader, id, systemClock.nowMs());
+    const queued = stored && queuedRequestOf(stored);
+    return queued === undefined || Buffer.compare(queued.request, request) !== 0;
   }
 
   /**

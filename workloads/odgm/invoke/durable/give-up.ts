@@ -1,5 +1,5 @@
 // Ends a stored call that has failed for good, and keeps it as a dead letter.
-import { randomUUID } from "node:crypto";
+import { hash, randomUUID } from "node:crypto";
 
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { create, toBinary } from "@bufbuild/protobuf";
@@ -33,6 +33,9 @@ import { KEY_OPTION } from "../inner/send.ts";
 import { deadCallCommand, failureText, LOGGED_MAX } from "./dead-call.ts";
 import type { FailedAttempts } from "./failed-attempts.ts";
 import { storedRequestOf } from "./stored-request.ts";
+
+/** A letter that a full log has refused is proposed again for this long. */
+const LETTER_RETRY = { pauseMs: 500, triesMax: 60 };
 
 interface GivingUpHost extends Pick<CallingHost, "events"> {
   readonly log: Logger;
@@ -92,10 +95,17 @@ export function giveUp(
     (outcome: InvocationOutcome | GrpcFailure): void => {
       if (outcome instanceof GrpcFailure) log.warn(text, { ...fields, reason: outcome.code });
     };
-  invocations.run({ command: letter, place }, logRefusal("a dead letter may not be stored"));
+  const logLoss = logRefusal("a dead letter may not be stored");
+  // A nearly full Raft log can refuse the letter and accept the smaller end.
+  let isLetterRefused = false;
+  invocations.run({ command: letter, place }, (outcome) => {
+    isLetterRefused = isOverloaded(outcome);
+    if (!isLetterRefused) logLoss(outcome);
+  });
   invocations.run({ command, place, effects, outbox: [...outbox, ...summary] }, (outcome) => {
     const end = outcome instanceof GrpcFailure ? outcome.code : outcome.kind;
     if (end === "done") {
+      if (isLetterRefused) proposeWithRetries(invocations, { command: letter, place }, logLoss);
       log.error("a call was given up and stored as a dead letter", fields);
       failures.note(call, why);
       events.deadCallStored(collection.name, shard, summary.length > 0);
@@ -105,6 +115,24 @@ export function giveUp(
     }
     done(outcome);
   });
+}
+
+function proposeWithRetries(
+  invocations: ShardInvocations,
+  proposal: InvocationProposal,
+  done: (outcome: InvocationOutcome | GrpcFailure) => void,
+): void {
+  const propose = (tries: number): void => {
+    invocations.run(proposal, (outcome) => {
+      if (!isOverloaded(outcome) || tries === LETTER_RETRY.triesMax) done(outcome);
+      else setTimeout(() => propose(tries + 1), LETTER_RETRY.pauseMs).unref();
+    });
+  };
+  propose(1);
+}
+
+function isOverloaded(outcome: InvocationOutcome | GrpcFailure): boolean {
+  return outcome instanceof GrpcFailure && outcome.code === "OVERLOADED";
 }
 
 /** Undefined if the call was cancelled or replaced; a failure if its records are damaged. */
@@ -133,14 +161,16 @@ function planLetter(
 
 /**
  * Gives a send a new idempotency key if its target has answered, because the target would replay
- * that error. Otherwise the key stays: an earlier attempt may have succeeded unnoticed.
+ * that error. Otherwise the key stays: an earlier attempt may have succeeded unnoticed. The new key
+ * is derived from the old one, because a change of the leader can leave two letters of one send.
  */
 function forRetry(call: Invocation, failure: Uint8Array | GrpcFailure): Invocation {
   const { fn, work } = call;
   const hasAnswered = !(failure instanceof GrpcFailure) || failure.code === "FUNCTION_STATUS";
   if (fn !== SEND_FUNCTION || work === undefined || !hasAnswered) return call;
+  const used = storedRequestOf(call).options[KEY_OPTION] ?? randomUUID();
   // The last entry of a protobuf map wins, and the stored principal stays in front.
-  const key = encodeRequest({ options: { [KEY_OPTION]: randomUUID() } });
+  const key = encodeRequest({ options: { [KEY_OPTION]: hash("sha256", used, "base64url") } });
   return { ...call, work: { ...work, request: joined([work.request, key]) } };
 }
 
