@@ -4,13 +4,15 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it } from "@jest/globals";
 
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
+import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
 import { RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
+import { createGrpcClient } from "#workloads/platform/index.ts";
 
 import { ASYNC, DurableBed } from "./durable-bed.ts";
 import { eventually } from "./durable-function.ts";
-import { options } from "./members.ts";
+import { COLLECTION, options } from "./members.ts";
 import { clearAll, ODGM_MAIN } from "./odgm-process.ts";
 
 /** What the releases report for a Raft group whose feature level they do not support. */
@@ -50,3 +52,31 @@ describe.each(["Basic", "Raft"] as const)("a %s partition with a durable call", 
     120_000,
   );
 });
+
+it.each(RELEASES)(
+  "a dead letter does not keep %s from serving a Raft partition",
+  async (commit) => {
+    const program = { main: ODGM_MAIN };
+    const shop = await DurableBed.start({ shardType: "Raft", members: 1, partitions: 1 }, program);
+    try {
+      await shop.call("cart", { fn: "plain", key: "q-1", headers: ASYNC });
+      (await shop.fn.attempt("cart", 1)).crash();
+      await shop.ended("cart", "q-1");
+      for (const main of [
+        join(await sourcesAt(commit), "workloads", "odgm", "main.ts"),
+        ODGM_MAIN,
+      ]) {
+        program.main = main;
+        await shop.strike(0);
+        await shop.leader();
+        await shop.ended("cart", "q-1");
+      }
+      const client = createGrpcClient(StoredCalls, { address: shop.address() });
+      const listed = client.listCalls({ clsId: COLLECTION }, options).finally(() => client.close());
+      expect((await listed).calls).toMatchObject([{ kind: "queued", state: "dead" }]);
+    } finally {
+      shop.close();
+    }
+  },
+  120_000,
+);
