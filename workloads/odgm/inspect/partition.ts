@@ -7,6 +7,7 @@ import type { Events } from "../events/events.ts";
 import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
 import type { FailedAttempts } from "../invoke/durable/failed-attempts.ts";
 import type { InvocationQueue } from "../invoke/durable/queue.ts";
+import type { Callers } from "../invoke/function-call.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
 import type { ShardInvocations } from "../shards/invocations.ts";
@@ -16,6 +17,7 @@ import type { Shard } from "../shards/shard.ts";
 /** The parts of a member that know about stored calls. */
 export interface InspectionHost {
   readonly member: Member;
+  readonly callers: Callers | undefined;
   readonly durable: Pick<DurableInvocations, "runningFingerprint">;
   readonly queue: Pick<InvocationQueue, "endPause" | "pauseMsOf">;
   readonly failures: FailedAttempts;

@@ -22,6 +22,7 @@ import { checkedId } from "../base/request-checks.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import type { Inquiry } from "./at-leader.ts";
 import { atLeader } from "./at-leader.ts";
+import { ClosedCalls } from "./closed-calls.ts";
 import { detailOf, summaryOf } from "./describe.ts";
 import type { Found } from "./found.ts";
 import { findCall, parseCallId, placeOfAddress } from "./found.ts";
@@ -99,7 +100,13 @@ export class CallInspection {
     return await atLeader(scope, { partition, place }, async (at) => {
       const found = findCall(at.invocations.reader, address, at.host.time.clock.nowMs());
       if (found === undefined) throw noCall(scope);
-      if (call.method === Method.GET_CALL) return toBinary(StoredCallSchema, detailOf(at, found));
+      const closed = new ClosedCalls(scope);
+      if (call.method === Method.GET_CALL) {
+        const detail = detailOf(at, found);
+        closed.hideValues(detail, found);
+        return toBinary(StoredCallSchema, detail);
+      }
+      if (call.method === Method.RETRY_CALL) closed.checkRetry(summaryOf(at, found));
       await this.#steer(at, found, call.method === Method.CANCEL_CALL ? "cancel" : "retry");
       return EMPTY_RESPONSE;
     });
@@ -159,6 +166,8 @@ function listPartition(
   const place = object !== "" && collection.isHashed ? object : undefined;
   return atLeader({ ...scope, call }, { partition, place }, (at) => {
     const { calls, next } = readPage(at, query);
+    const closed = new ClosedCalls(scope);
+    for (const one of calls) closed.hideValues(one);
     const nextCursor = next === undefined ? "" : encodeCursor(at.shard.partition, next);
     return toBinary(
       ListCallsResponseSchema,
