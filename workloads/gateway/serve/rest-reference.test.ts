@@ -21,6 +21,8 @@ const METHODS = ["GET", "PUT", "POST", "DELETE"];
 const BASES: Readonly<Record<RestRoute["kind"], string>> = {
   health: "",
   ready: "",
+  openapi: "",
+  "package-openapi": "",
   "list-objects": BASE,
   object: BASE,
   entries: BASE,
@@ -40,7 +42,7 @@ const BASES: Readonly<Record<RestRoute["kind"], string>> = {
 
 function routesAt(method: string, path: string): readonly RestRoute[] {
   return ["", BASE].flatMap((base) => {
-    const match = matchRoute(method, base + path);
+    const match = matchRoute(method, base + path.replace("{ns}", "default"));
     return match.kind === "route" ? [match.route] : [];
   });
 }

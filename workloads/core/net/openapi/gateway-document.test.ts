@@ -1,4 +1,4 @@
-// The document, the router and the REST reference name the same routes.
+// The document and the router name the same routes.
 import { readFileSync } from "node:fs";
 
 import { expect, it } from "@jest/globals";
@@ -50,14 +50,6 @@ it("has exactly the routes of the router", () => {
   }
   expect(documented).toEqual([...routed].sort());
 }, 60_000);
-
-it("has exactly the routes of the REST reference", () => {
-  const [, section = ""] = /^## Routes$(.*?)^## /ms.exec(read("../../../../docs/rest.md")) ?? [];
-  const base = /\/api(\/namespaces\/\{ns\})?\/class\/\{cls\}(\/\{pid\})?/;
-  expect(new Set(documented.map((name) => name.replace(base, "")))).toEqual(
-    new Set(section.match(/(?<=`)[A-Z]+ \/[^`]*/g)),
-  );
-});
 
 it("has the status of every error that a client can receive", () => {
   const statuses = new Set(operations.flatMap(({ responses }) => Object.keys(responses)));
