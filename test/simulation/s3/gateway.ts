@@ -121,7 +121,13 @@ export class Gateway {
     const fate = this.#dice.pick(["applied", "lost", "late"]);
     world.count(`unknown-${fate}`);
     if (fate === "applied") outcomeOf(apply);
-    if (fate === "late") world.time.after(this.#dice.int(1, 8000), () => outcomeOf(apply));
+    if (fate === "late") {
+      // A late batch waits in a socket or the log of the index's pods, so it is lost with them.
+      const { era } = world.history;
+      world.time.after(this.#dice.int(1, 8000), () => {
+        if (world.history.era === era) outcomeOf(apply);
+      });
+    }
     throw new IndexError("OUTCOME_UNKNOWN", "the answer was lost");
   }
 
