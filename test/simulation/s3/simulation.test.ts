@@ -1,6 +1,7 @@
 // Seeds replay exactly, and a few are well. Thousands: `npm run sim -- s3`.
 import { expect, it } from "@jest/globals";
 
+import { REGRESSION_SEEDS } from "../run/regressions.ts";
 import { simulate } from "./suite.ts";
 
 it("a seed replays exactly, and another one goes another way", async () => {
@@ -9,7 +10,9 @@ it("a seed replays exactly, and another one goes another way", async () => {
   expect((await simulate({ seed: 2 })).digest).not.toBe(first.digest);
 });
 
-it.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])("seed %d keeps all invariants", async (seed) => {
+const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, ...(REGRESSION_SEEDS["s3"] ?? [])];
+
+it.each(SEEDS)("seed %d keeps all invariants", async (seed) => {
   const { violations, writes } = await simulate({ seed });
   expect(violations).toEqual([]);
   expect(writes).toBeGreaterThan(0);
