@@ -7,6 +7,7 @@ import type { ListCallsRequestSchema, StoredCall } from "#api/gen/oaas-calls_pb.
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { encodePrincipal, PRINCIPAL_HEADER, principalOf } from "#api/workload/principal.ts";
+import { ALARM_OPTION } from "#api/workload/write-limits.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
@@ -333,5 +334,34 @@ it("retries a dead send after a restore into other partitions", async () => {
     expect([attempt.payload, attempt.header(PRINCIPAL_HEADER)]).toEqual(["hi", ALICE]);
   } finally {
     for (const { shop } of [old, restored]) shop.close();
+  }
+}, 90_000);
+
+it("keeps a refused durable call as a letter if it has steps or no caller", async () => {
+  const calls = await Inspector.start({ shardType: "Basic", members: 1, partitions: 1 });
+  const { shop } = calls;
+  try {
+    for (const object of ["send", "alarm"]) {
+      const marks = object === "alarm" ? { [ALARM_OPTION]: "1" } : {};
+      const call = { ref: refOf(object), fn: "pay", payload: Buffer.from(""), key: object };
+      const later = [{ name: `${object} pay`, afterMs: 0, call: { ...call, options: marks } }];
+      await calls.write(object, { set: { a: "1" }, later });
+      (await shop.fn.attempt(object, 1)).answer("no", ResponseStatus.APP_ERROR);
+    }
+    for (const object of ["charged", "declined", "invalid"]) {
+      const answered = shop.call(object, { headers: calls.alice });
+      const attempt = await shop.fn.attempt(object, 1);
+      if (object !== "invalid") await attempt.record(shop.address(), "charge", "receipt");
+      const code = ResponseStatus[object === "declined" ? "APP_ERROR" : "INVALID_REQUEST"];
+      attempt.answer("no", code);
+      expect((await answered).status).toBe(code);
+    }
+    const { calls: letters } = await calls.list({ states: ["dead"] });
+    expect(letters.map(({ objectId }) => objectId)).toEqual(["alarm", "charged", "send"]);
+    await calls.ask("retryCall", await calls.one("charged", "dead"));
+    const again = await shop.fn.attempt("charged", 2);
+    expect(await again.steps(shop.address())).toEqual({ charge: "receipt" });
+  } finally {
+    shop.close();
   }
 }, 90_000);

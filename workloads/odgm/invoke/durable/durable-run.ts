@@ -43,7 +43,7 @@ import { lockNameOf } from "../object-locks.ts";
 import { withPrincipal } from "../../meta/principals.ts";
 import { failureText, LOGGED_MAX } from "./dead-call.ts";
 import type { FailedAttempts } from "./failed-attempts.ts";
-import { giveUp, isGivenUp } from "./give-up.ts";
+import { giveUp, isGivenUp, needsLetter } from "./give-up.ts";
 import { replayResult, withInvocationId } from "./results.ts";
 import { StagedCall } from "./staged.ts";
 
@@ -274,7 +274,7 @@ export class DurableRun {
     const command = { kind: "end" as const, id, attempt, result: toStoredResult(response) };
     const outbox = this.#endCommands(response);
     const proposal = { command, place: this.#call.object ?? id, effects: this.#effects(), outbox };
-    invocations.run(proposal, (outcome) => {
+    const onEnded = (outcome: InvocationOutcome | GrpcFailure): void => {
       if (outcome instanceof GrpcFailure) {
         const isOfPartition = isNotDone(outcome.code) || outcome.code === "OUTCOME_UNKNOWN";
         this.#retryOrGiveUp(running, outcome, !isOfPartition);
@@ -282,7 +282,10 @@ export class DurableRun {
       }
       if (this.#queuesCalls()) this.#host.wakeQueue();
       this.#finish(outcome.kind === "done" ? response : supersededFailure(id));
-    });
+    };
+    if (needsLetter(this.#call, response)) {
+      giveUp(this.#host, this.#call, { ...proposal, failure: response }, onEnded);
+    } else invocations.run(proposal, onEnded);
   }
 
   /** Discards the staged writes, and stores the next due time or the dead letter. */

@@ -7,6 +7,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import type { Logger } from "#api/base/index.ts";
 import { joined } from "#api/base/index.ts";
 import { ObjectInvocationRequestSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { ALARM_OPTION } from "#api/workload/write-limits.ts";
 import type {
   Invocation,
   InvocationCommand,
@@ -19,6 +20,7 @@ import {
   readSteps,
   SEND_FUNCTION,
 } from "#workloads/core/grid/invocations/index.ts";
+import { isDamage } from "#workloads/core/grid/store/index.ts";
 import { responseStatus } from "#workloads/core/net/rest/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
@@ -32,6 +34,7 @@ import type { CallingHost } from "../function-call.ts";
 import { KEY_OPTION } from "../inner/send.ts";
 import { deadCallCommand, failureText, LOGGED_MAX } from "./dead-call.ts";
 import type { FailedAttempts } from "./failed-attempts.ts";
+import { SENT_MS } from "./result-ttl.ts";
 import { storedRequestOf } from "./stored-request.ts";
 
 /** A letter that a full log has refused is proposed again for this long. */
@@ -64,6 +67,28 @@ export function isGivenUp(fn: string, result: Uint8Array | GrpcFailure): boolean
   if (result instanceof GrpcFailure) return result.code !== "RESULT_NOT_KEPT";
   const status = responseStatus(result);
   return fn === SEND_FUNCTION ? status !== ResponseStatus.OKAY : !isFinalStatus(status);
+}
+
+/**
+ * Whether the final response of a durable call also makes it a dead letter: an error that has no
+ * reader, or the refusal of an argument with which earlier code has already run steps.
+ */
+export function needsLetter({ invocations, id }: DyingCall, response: Uint8Array): boolean {
+  const status = responseStatus(response);
+  if (status === ResponseStatus.OKAY) return false;
+  try {
+    const call = findPendingCall(invocations.reader, id);
+    if (call === undefined) return false;
+    // The time to live is the only mark that a send leaves in the record of its target.
+    if (call.ttlMs >= SENT_MS || ALARM_OPTION in storedRequestOf(call).options) return true;
+    return (
+      status === ResponseStatus.INVALID_REQUEST && readSteps(invocations.reader, id).length > 0
+    );
+  } catch (cause: unknown) {
+    // `giveUp` reads the same records, and reports the damage.
+    if (isDamage(cause)) return true;
+    throw cause;
+  }
 }
 
 /**

@@ -11,7 +11,7 @@ const DEFAULT_MS = 3_600_000;
 /** The retries of a durable caller, and two days in which it is down or disabled. */
 const NESTED_MS = DURABLE_RETRY_MS + 2 * DAY_MS;
 /** The week for which a send is retried, and a day. */
-const SENT_MS = 8 * DAY_MS;
+export const SENT_MS = 8 * DAY_MS;
 
 /**
  * Returns the time to live of a call's result, a multiple of one second. Sends to ordinary
