@@ -88,8 +88,8 @@ export function Shell(): ReactNode {
         )}
         {link === "lost" && (
           <Alert color="red" mb="md" title="The connection to the console's server is lost">
-            This page shows the last known state, and reconnects by itself. Check that the command
-            is still running.
+            Resources show their last known state, and the page reconnects by itself. Check that the
+            command is still running.
           </Alert>
         )}
         {(link === "live" || link === "lost") && (
