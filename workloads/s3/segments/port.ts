@@ -16,7 +16,7 @@ export const SEGMENT_NAME = /^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/u;
 export interface ChunkPlace {
   /** A multiple of CHUNK_ALIGNMENT_BYTES. */
   readonly offset: number;
-  /** Length in the segment, without padding: at most `bytes` + 32. */
+  /** Length in the segment, without padding: at most `bytes` + 48. */
   readonly storedBytes: number;
   /** Length of the chunk as it was appended. */
   readonly bytes: number;
