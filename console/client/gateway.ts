@@ -12,6 +12,8 @@ import { TOKEN } from "./token.ts";
 export const POLL_MS = 2_000;
 
 const REFUSED_POLL_MS = 30_000;
+/** The browser would resolve such a segment, and so send the request to another route. */
+const DOT_SEGMENT = /\/\.\.?([/?]|$)/;
 
 /** The time until the next read. It is long after a refusal, which the gateway logs. */
 export function delayAfter(failure: unknown): number {
@@ -37,6 +39,7 @@ export function gatewayUrl(
 
 /** Throws {@link HttpError} unless the answer is 2xx. */
 export async function request(url: string, init: RequestInit): Promise<Response> {
+  if (DOT_SEGMENT.test(url)) throw new Error('The names "." and ".." cannot be part of a URL.');
   const headers = new Headers({ [TOKEN_HEADER]: TOKEN, accept: "application/json" });
   if (init.body) headers.set("content-type", "application/json");
   const response = await fetch(url, { ...init, headers, cache: "no-store" }).catch(

@@ -12,21 +12,19 @@ import {
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useEffect, useRef, useState, type ReactNode, type SyntheticEvent } from "react";
 
-import { gatewayUrl, namespaceUrl, request, useJson } from "../client/gateway.ts";
+import { gatewayUrl, request } from "../client/gateway.ts";
+import { useDocument } from "../client/use-document.ts";
 import type { ClassRef } from "../model/classes.ts";
 import {
   encodeArgument,
   fieldErrorOf,
   jsonErrorOf,
   methodsOf,
-  type ApiDocument,
   type Field,
 } from "../model/methods.ts";
 import { Note, Section } from "./layout.tsx";
 import { Failure, useLastError } from "./status.tsx";
 import { Value } from "./values.tsx";
-
-const METHODS_POLL_MS = 10_000;
 
 /** The methods of an object or, without one, the stateless methods of its class. */
 export function MethodForm({
@@ -36,38 +34,35 @@ export function MethodForm({
   readonly cls: ClassRef;
   readonly object?: string;
 }): ReactNode {
-  const [pkg = ""] = cls.id.split(".");
-  const query = useJson<ApiDocument>(
-    namespaceUrl(cls.namespace, ["packages", pkg, "openapi.json"]),
-    { pollMs: METHODS_POLL_MS },
-  );
+  const query = useDocument(cls);
   const error = useLastError(query);
-  const [chosen, setChosen] = useState("");
+  const [name, setName] = useState("");
   const methods = methodsOf(query.data ?? {}, cls.id).filter(
     ({ needsObject }) => needsObject === (object !== undefined),
   );
-  const method = methods.find(({ name }) => name === chosen) ?? methods[0];
-  if (object === undefined && method === undefined) return null;
+  // The first choice is stored, so that a new document cannot switch the form to another method.
+  if (name === "" && methods[0] !== undefined) setName(methods[0].name);
+  const method = methods.find((one) => one.name === name);
+  if (object === undefined && methods.length === 0) return null;
   if (query.isPending && error === null) return <Note>Loading…</Note>;
-  const name = method?.name ?? chosen;
   return (
     <Section title={object === undefined ? "Call a stateless method" : "Call a method"}>
       {error && <Failure>The methods could not be listed. {error.message}</Failure>}
-      {method === undefined ? (
-        <TextInput label="Method" value={name} onChange={({ target }) => setChosen(target.value)} />
+      {methods.length === 0 ? (
+        <TextInput label="Method" value={name} onChange={({ target }) => setName(target.value)} />
       ) : (
         <NativeSelect
           label="Method"
-          description={method.hint}
+          description={method?.hint ?? "The class does not list this method."}
           inputWrapperOrder={["label", "input", "description"]}
-          data={methods.map((one) => one.name)}
+          data={[...new Set([...methods.map((one) => one.name), name])]}
           value={name}
-          onChange={({ target }) => setChosen(target.value)}
+          onChange={({ target }) => setName(target.value)}
         />
       )}
       {name !== "" && (
         <Invocation
-          key={method?.name}
+          key={methods.length === 0 ? undefined : name}
           url={gatewayUrl(cls, object, ["invokes", name])}
           fields={method?.fields ?? []}
         />
@@ -76,22 +71,27 @@ export function MethodForm({
   );
 }
 
-function Invocation({
-  url,
-  fields,
-}: {
+interface InvocationProps {
   readonly url: string;
   readonly fields: readonly Field[];
-}): ReactNode {
+}
+
+function Invocation({ url, fields }: InvocationProps): ReactNode {
   const [texts, setTexts] = useState<ReadonlyMap<string, string>>(new Map());
   const [typed, setTyped] = useState<string>();
+  // The fields as last edited. They become the raw argument if the schema is lost.
+  const [encoded, setEncoded] = useState("");
   const [showsErrors, setShowsErrors] = useState(false);
   const call = useCall(url);
-  const raw = fields.length === 0 ? (typed ?? "") : typed;
+  const raw = fields.length === 0 ? (typed ?? encoded) : typed;
   const errors =
     raw === undefined
       ? fields.map((field) => fieldErrorOf(field, texts.get(field.name) ?? ""))
       : [jsonErrorOf(raw)];
+  const edit = (next: ReadonlyMap<string, string>): void => {
+    setTexts(next);
+    setEncoded(encodeArgument(fields, next));
+  };
   const submit = (event: SyntheticEvent): void => {
     event.preventDefault();
     setShowsErrors(true);
@@ -106,7 +106,7 @@ function Invocation({
             field={field}
             value={texts.get(field.name) ?? ""}
             error={showsErrors && errors[i]}
-            setValue={(text) => setTexts(new Map(texts).set(field.name, text))}
+            setValue={(text) => edit(new Map(texts).set(field.name, text))}
           />
         ))
       ) : (

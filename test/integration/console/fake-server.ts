@@ -35,7 +35,8 @@ const READY = {
   message: "",
   lastTransitionTime: "2026-01-01T00:00:00Z",
 } as const;
-const PACKAGE = {
+/** The only package. */
+export const PACKAGE = {
   apiVersion: "oaas.io/v1alpha1",
   kind: "OPackage",
   metadata: { namespace: "default", name: "shop" },
@@ -46,7 +47,8 @@ const INPUT = {
   properties: { sku: { type: "string" }, count: { type: "integer" } },
   required: ["sku"],
 };
-const ADD = {
+/** The OpenAPI operation of the method `add`. */
+export const ADD = {
   "x-oaas-class": "shop.Cart",
   "x-oaas-function": "add",
   requestBody: { content: { "application/json": { schema: INPUT } } },

@@ -11,8 +11,9 @@ import type { Browser, BrowserContext, Locator, Page } from "playwright-core";
 import { CHROMIUM_SKIP_REASON } from "#test/support/chromium.ts";
 import { launchBrowser } from "#test/support/playwright.ts";
 import { describeOrSkip } from "#test/support/skip.ts";
+import { waitUntil } from "#test/support/wait.ts";
 
-import { FakeServer, ODD_TEXT, volume } from "./fake-server.ts";
+import { ADD, FakeServer, ODD_TEXT, PACKAGE, volume } from "./fake-server.ts";
 
 const ELEMENTS_MAX = 1_500;
 
@@ -30,6 +31,11 @@ describeOrSkip("the console's pages", CHROMIUM_SKIP_REASON, () => {
   const button = (name: string): Locator => page.getByRole("button", { name, exact: true });
   const firstRow = (hasText: RegExp): Locator => page.locator("tbody tr:first-child", { hasText });
   const posts = (): object[] => server.requests.filter(({ method }) => method !== "GET");
+  const open = (path: string): Promise<unknown> => page.evaluate(`location.hash = "#/${path}"`);
+  const serveMethod = (post: object): Promise<unknown> =>
+    page.route("**/openapi.json", (route) =>
+      route.fulfill({ json: { paths: { "/objects/{oid}/invokes/any": { post } } } }),
+    );
 
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), "console-"));
@@ -126,6 +132,63 @@ describeOrSkip("the console's pages", CHROMIUM_SKIP_REASON, () => {
       { path: ["objects", ODD_TEXT, "calls", "c1", "retry"] },
       { path: ["objects", ODD_TEXT, "calls", "c1", "cancel"] },
     ]);
+  });
+
+  it("asks for the methods of a package whose name has a dot", async () => {
+    const asked = page.waitForRequest("**/openapi.json");
+    await open("objects/default/shop.eu.Cart/a");
+    expect((await asked).url()).toContain("/packages/shop.eu/");
+  });
+
+  it.each([
+    ["its schema", { ...ADD, requestBody: {} }],
+    ["the method", { ...ADD, "x-oaas-function": "clear", requestBody: {} }],
+  ])("sends what was typed although %s has left the document", async (_what, post) => {
+    await page.clock.install();
+    await open("objects/default/shop.Cart/a");
+    await page.getByLabel("sku").fill("tea");
+    await serveMethod(post);
+    await page.clock.fastForward(10_000);
+    await page.getByLabel("Argument").waitFor();
+    await button("Call").click();
+    await page.getByText('"done"').waitFor();
+    expect(posts()).toMatchObject([
+      { path: ["objects", "a", "invokes", "add"], body: '{"sku": "tea"}' },
+    ]);
+  });
+
+  it("lets a class fall asleep, and asks for its methods again after a deploy", async () => {
+    const documents = (): Promise<number> => page.evaluate("documents");
+    await page.clock.install();
+    await page.evaluate(`{
+      const send = fetch;
+      self.documents = 0;
+      self.fetch = (url, init) => (documents += url.endsWith("/openapi.json"), send(url, init));
+    }`);
+    await open("objects/default/shop.Cart/a");
+    await page.getByLabel("sku").waitFor();
+    const answered = page.waitForResponse("**/openapi.json");
+    await page.clock.fastForward(120_000);
+    await (await answered).finished();
+    await page.getByLabel("sku").fill("tea");
+    const count = await documents();
+    await page.clock.runFor(30_000);
+    expect(await documents()).toBe(count);
+
+    await serveMethod({ ...ADD, "x-oaas-function": "clear" });
+    const item = { ...PACKAGE, metadata: { ...PACKAGE.metadata, generation: 2 } };
+    server.send({ type: "put", kind: item.kind, item });
+    const isListed = async (): Promise<boolean> => {
+      await page.clock.fastForward(1_000);
+      return (await page.locator("option", { hasText: "clear" }).count()) > 0;
+    };
+    await waitUntil(isListed, { what: "the new method", deadlineMs: 30_000 });
+  });
+
+  it("does not take the calls of a class for those of the object ..", async () => {
+    await open("calls?object=..");
+    await page.getByText("cannot be part of a URL").or(link("settle")).waitFor();
+    expect(server.requests).toEqual([]);
   });
 
   it("reports a forbidden kind, a lost stream and a wrong token", async () => {
