@@ -21,18 +21,20 @@ const {
   volumes,
   mds: mdsCount,
   compare,
+  segments,
 } = new Command("heal")
   .option("--volumes <n>", "volumes of the large run", parseCount, 2_000)
   .option("--mds <n>", "instances of mds", parseCount, 2)
+  .option("--segments", "sealed immutable volumes with three copies, as an S3 store has", false)
   .option("--no-compare", "skip the small run and the comparison with it")
   .parse()
-  .opts<{ volumes: number; mds: number; compare: boolean }>();
+  .opts<{ volumes: number; mds: number; compare: boolean; segments: boolean }>();
 
 async function run(count: number): Promise<Healing> {
-  const result = await heal({ volumes: count, mdsCount }, (text) => console.error(text));
+  const result = await heal({ volumes: count, mdsCount, segments }, (text) => console.error(text));
   const limit = REPAIR_CAPACITY * mdsCount;
   const ok = result.badCopies === 0 && result.repairsMax <= limit && result.overtaken <= limit;
-  console.log(JSON.stringify({ bench: "heal", volumes: count, mdsCount, ...result, ok }));
+  console.log(JSON.stringify({ bench: "heal", volumes: count, mdsCount, segments, ...result, ok }));
   if (!ok) process.exitCode = 1;
   return result;
 }

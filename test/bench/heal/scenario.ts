@@ -1,5 +1,6 @@
 // Creates volumes with two and three copies in turn, writes to each, kills a target that holds a
 // copy of nearly all, and watches the maps until every volume is whole and the target is forgotten.
+// Segments all have three copies, and must also be sealed and readable afterwards.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -9,12 +10,19 @@ import { waitUntil } from "#test/support/wait.ts";
 import type { KubeMaps } from "#workloads/mds/maps.ts";
 import { openVolume } from "#workloads/rawstor/volume/open-volume.ts";
 
+import { SegmentMarks } from "./segment-marks.ts";
 import type { Usage } from "./world.ts";
 import { LOST, World } from "./world.ts";
 
 const VOLUMES = { ...RAWSTOR_VOLUME, namespace: "default" };
 const CLIENTS = 8;
 const REPORT_INTERVAL_MS = 5_000;
+
+interface Scenario {
+  readonly volumes: number;
+  readonly mdsCount: number;
+  readonly segments?: boolean;
+}
 
 /** What happened between the loss of the target and the last healed volume. */
 export interface Healing {
@@ -33,12 +41,14 @@ export interface Healing {
 
 /** Runs the scenario on a control plane of its own. Throws if the volumes do not heal. */
 export async function heal(
-  { volumes, mdsCount }: { readonly volumes: number; readonly mdsCount: number },
+  { volumes, mdsCount, segments = false }: Scenario,
   progress: (text: string) => void,
 ): Promise<Healing> {
   const world = new World();
+  let marks: SegmentMarks | undefined;
   try {
     const maps = await world.start(mdsCount);
+    if (segments) marks = await SegmentMarks.open(world.mdsAddress);
     const until = (what: string, isDone: (map: RawstorMap) => boolean): Promise<true> =>
       waitUntil(
         async () => {
@@ -50,9 +60,9 @@ export async function heal(
         { what, deadlineMs: 240_000 + volumes * 1_000, intervalMs: REPORT_INTERVAL_MS },
       );
     await world.reportTargets();
-    await inParallel([...Array(volumes).keys()], (at) => createVolume(world, at));
+    await inParallel([...Array(volumes).keys()], (at) => createVolume(world, at, segments));
     await until("allocated", ({ spec }) => spec.copies.every(({ disk }) => disk !== undefined));
-    await inParallel(maps.list(), (map) => writeMark(world, map));
+    await inParallel(maps.list(), (map) => marks?.write(map, markOf(map)) ?? writeMark(world, map));
     await until("written", ({ spec }) => spec.epoch > 1 && spec.lease === undefined);
 
     const degraded = maps.list().filter(isOnLost).length;
@@ -74,6 +84,7 @@ export async function heal(
       return { cpuMs: cpuMs - before[program].cpuMs, peakMiB };
     };
     const usage = { operator: since("operator"), mds: since("mds") };
+    await inParallel(maps.list(), async (map) => await marks?.check(map, markOf(map)));
     return { degraded, seconds, ...repairs, badCopies: await countBad(world, maps), ...usage };
   } catch (cause: unknown) {
     for (const name of world.mdsAddress === "" ? [] : ["operator", "mds-0"]) {
@@ -81,12 +92,14 @@ export async function heal(
     }
     throw cause;
   } finally {
+    marks?.close();
     await world.stop();
   }
 }
 
-async function createVolume({ api }: World, at: number): Promise<void> {
-  const spec = { size: "64Ki", policy: { redundancy: { copies: 2 + (at % 2) } } };
+async function createVolume({ api }: World, at: number, isSegment: boolean): Promise<void> {
+  const policy = { redundancy: { copies: isSegment ? 3 : 2 + (at % 2) } };
+  const spec = { size: "64Ki", mode: isSegment ? "Immutable" : "Mutable", policy };
   const head = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume" };
   const body = { ...head, metadata: { name: `v${at}` }, spec };
   await api.createNamespacedCustomObject({ ...VOLUMES, body });
