@@ -41,6 +41,7 @@ function serve(
     watches: { open: () => () => undefined },
     maxPayloadBytes: 10,
     ready: () => undefined,
+    serveDocument: () => undefined,
     cors: { origins: [], credentials: false },
     onFault: (cause: unknown) => void faults.push(cause),
   };

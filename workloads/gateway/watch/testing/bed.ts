@@ -129,7 +129,16 @@ export class WatchBed {
     };
     const cors = { origins: ["https://page.example"], credentials: false };
     const parts = { caller: this.#calls, watches: this.hub, cors, onFault };
-    serveRest(client, { ...parts, maxPayloadBytes: 1 << 22, ready: () => undefined }, serveApi);
+    serveRest(
+      client,
+      {
+        ...parts,
+        maxPayloadBytes: 1 << 22,
+        ready: () => undefined,
+        serveDocument: () => undefined,
+      },
+      serveApi,
+    );
     return client;
   }
 
