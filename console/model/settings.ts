@@ -124,7 +124,10 @@ function volumeSettingsOf(volume: RawstorVolume): readonly Setting[] {
   return [
     {
       label: "Size",
-      hint: "A volume can only grow.",
+      hint:
+        claim === undefined
+          ? "A volume can only grow."
+          : "A volume can only grow. If it was retained, check that the claim still uses it.",
       current: String(spec.size),
       errorOf: sizeFrom(spec.size),
       patchOf,
