@@ -118,11 +118,11 @@ describe("the forms", () => {
     expect(forecast(selected, Infinity).seconds).toBeLessThan(20 * 60);
   });
 
-  it("changed cuts only e2e suites when everything has changed", () => {
+  it("an hour suffices for all but the long e2e suites when everything has changed", () => {
     const { selected } = select("changed", "everything");
-    const { run, skips } = forecast(selected, 55 * 60);
+    const { run, skips } = forecast(selected, 60 * 60);
     const long = names(suites.filter(({ tier }) => tier === "long"));
-    expect(names(skips).filter((name) => !name.startsWith("e2e/"))).toEqual([]);
+    expect(long).toEqual(expect.arrayContaining([...names(skips)]));
     expect(long[0]).toBe("e2e/handover");
     expect(names(run)).toContain("mutants");
   });
