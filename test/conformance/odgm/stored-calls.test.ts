@@ -31,6 +31,11 @@ const TRIGGER = {
   source: { key: "order", events: ["Created"] },
   target: { function: "plain", object: "$source" },
 };
+const DURABLE_TRIGGER = {
+  name: "billed",
+  source: { key: "bill", events: ["Created"] },
+  target: { function: "pay", object: "$source" },
+};
 const HOUR_MS = 3_600_000;
 
 /** A client of member 0. Alice makes the calls, and the class inspects them. */
@@ -46,7 +51,7 @@ class Inspector {
   }
 
   static async start(shape: BedShape): Promise<Inspector> {
-    const resolvedClassJson = JSON.stringify({ allow: {}, triggers: [TRIGGER] });
+    const resolvedClassJson = JSON.stringify({ allow: {}, triggers: [TRIGGER, DURABLE_TRIGGER] });
     const shop = await DurableBed.start({ ...shape, resolvedClassJson });
     const credentials = new CallerCredentials(await shop.bed.grid.tls(MEMBER), systemClock);
     return new Inspector(shop, { [CALLER_HEADER]: credentials.issue(COLLECTION) });
@@ -348,6 +353,8 @@ it("keeps a refused durable call as a letter if it has steps or no caller", asyn
       await calls.write(object, { set: { a: "1" }, later });
       (await shop.fn.attempt(object, 1)).answer("no", ResponseStatus.APP_ERROR);
     }
+    await calls.write("trigger", { set: { bill: "1" } });
+    (await shop.fn.attempt("trigger", 1)).answer("no", ResponseStatus.APP_ERROR);
     for (const object of ["charged", "declined", "invalid"]) {
       const answered = shop.call(object, { headers: calls.alice });
       const attempt = await shop.fn.attempt(object, 1);
@@ -357,7 +364,12 @@ it("keeps a refused durable call as a letter if it has steps or no caller", asyn
       expect((await answered).status).toBe(code);
     }
     const { calls: letters } = await calls.list({ states: ["dead"] });
-    expect(letters.map(({ objectId }) => objectId)).toEqual(["alarm", "charged", "send"]);
+    expect(letters.map(({ objectId }) => objectId)).toEqual([
+      "alarm",
+      "charged",
+      "send",
+      "trigger",
+    ]);
     await calls.ask("retryCall", await calls.one("charged", "dead"));
     const again = await shop.fn.attempt("charged", 2);
     expect(await again.steps(shop.address())).toEqual({ charge: "receipt" });

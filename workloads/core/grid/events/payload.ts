@@ -17,9 +17,12 @@ export interface EventSource {
   readonly replica?: string | undefined;
 }
 
+/** Begins the idempotency key of every call that delivers an event. */
+export const EVENT_KEY_PREFIX = "event-";
+
 /**
- * By what a call for the event is recognised. A function that has said that it could not is asked
- * anew: under the same key it would only be said again.
+ * The idempotency key of a call that delivers the event. It changes after each error of the
+ * function, because the same key would replay that error.
  */
 export function eventCallKey(source: EventSource, stored: StoredEvent, failures: number): string {
   const key = eventKeyText(source, stored);
@@ -48,7 +51,7 @@ const TYPES: Readonly<Record<EventKind, EventType>> = {
  */
 function eventKeyText({ cls, replica }: EventSource, { id, event }: StoredEvent): string {
   const origin = replica === undefined || id.replica !== undefined ? "" : `${replica}-`;
-  return `event-${cls}-${origin}${eventIdText(id)}-${event.atMs.toString(36)}`;
+  return `${EVENT_KEY_PREFIX}${cls}-${origin}${eventIdText(id)}-${event.atMs.toString(36)}`;
 }
 
 /** The payload for the target of an event, and the options that go with it. */
