@@ -69,8 +69,10 @@ function chooseVictims(
   const names = new Set(occupied.map(({ name }) => name));
   for (const name of unreadable) if (!names.has(name)) unreadable.delete(name);
   const readable = occupied.filter(({ name }) => !unreadable.has(name));
-  const again = planVictims(occupied, isShort).filter(({ name }) => unreadable.has(name));
-  return [...planVictims(readable, isShort), ...again].map(({ name }) => name);
+  // The bound covers all segments, so it can need readable victims beyond those of the first plan.
+  const planned = [...planVictims(readable, isShort), ...planVictims(occupied, isShort)];
+  const victims = [...new Set(planned.map(({ name }) => name))];
+  return victims.sort((a, b) => Number(unreadable.has(a)) - Number(unreadable.has(b)));
 }
 
 interface Volumes {
