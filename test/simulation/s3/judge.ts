@@ -65,7 +65,7 @@ export class Judge {
       if (key.startsWith(PREFIX.segment) && value !== undefined) this.#segmentSet(key, old, value);
       if (key.startsWith(PREFIX.upload) && sender === "sweeper") this.#uploadRemoved(key, old);
       if (!key.startsWith(PREFIX.object) && !key.startsWith(PREFIX.part)) continue;
-      this.#referencesChanged(sender, key, old, value);
+      this.#referencesChanged(sender, key, before, value);
       if (key.startsWith(PREFIX.part)) {
         this.#partChanged(sender, key, old, value);
         continue;
@@ -138,8 +138,14 @@ export class Judge {
     if (user !== undefined) this.#world.violate("reclaim", `${name} is marked under ${user.key}`);
   }
 
-  #referencesChanged(sender: Sender, key: string, old: Value, value: Value): void {
+  #referencesChanged(
+    sender: Sender,
+    key: string,
+    before: ReadonlyMap<string, Value>,
+    value: Value,
+  ): void {
     const world = this.#world;
+    const old = before.get(key);
     const had = chunksOf(key, old);
     for (const { segment } of had) this.#usedMs.set(segment.name, world.wallMs);
     if (value === undefined) return;
@@ -151,7 +157,9 @@ export class Judge {
     }
     if (sender === "store") {
       const { bucketId } = key.startsWith(PREFIX.part) ? PART.decode(value) : parseObjectKey(key);
-      if (!this.#isLive(bucketId)) world.violate("open", `${key} is written to a deleted bucket`);
+      // One batch can hold a write and the deletion of its bucket that follows it.
+      const wasLive = before.get(liveBucketKey(bucketId)) !== undefined || this.#isLive(bucketId);
+      if (!wasLive) world.violate("open", `${key} is written to a deleted bucket`);
       return;
     }
     world.count("compacted");

@@ -28,6 +28,8 @@ export class Term {
   /** Set by a batch that the index has refused for lack of room, reset by a successful renewal. */
   isIndexFull = false;
   readonly #context: SweeperContext;
+  /** Requires the store marker. A term that began on a full index may have no election entry. */
+  readonly #marked: IndexCondition;
   /** The election entry as this gateway last wrote or adopted it. */
   #value: Uint8Array | undefined;
   #hasEnded = false;
@@ -36,8 +38,9 @@ export class Term {
   /** Batches run one at a time, because a renewal changes the condition of all others. */
   #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(context: SweeperContext, value: Uint8Array | undefined) {
+  constructor(context: SweeperContext, marker: Uint8Array, value: Uint8Array | undefined) {
     this.#context = context;
+    this.#marked = { key: STORE_KEY, equals: marker };
     this.#value = value;
     this.#renewedMs = context.clock.monotonicMs();
   }
@@ -67,20 +70,17 @@ export class Term {
    * Writes a new token; any error ends the term. A full index accepts no token, and the term goes
    * on under the old one, because only removals can make room.
    */
-  renew(conditions: readonly IndexCondition[] = []): Promise<void> {
+  renew(): Promise<void> {
     return this.#inTurn(async () => {
       const value = ELECTION.encode({ holder: this.#context.id, token: randomHex(this.#context) });
       const askedMs = this.#context.clock.monotonicMs();
       const set = [{ key: ELECTION_KEY, value }];
-      const outcome = await this.#commit({ conditions, set }).catch((cause: unknown) => {
+      const outcome = await this.#commit({ set }).catch((cause: unknown) => {
         this.end();
         throw cause;
       });
       this.#renewedMs = askedMs;
-      if (!outcome.committed) {
-        if (outcome.failed !== "") this.end();
-        return;
-      }
+      if (!outcome.committed) return;
       this.#value = value;
       this.isIndexFull = false;
     });
@@ -118,7 +118,7 @@ export class Term {
   async #commit(batch: Partial<IndexBatch>): Promise<IndexOutcome> {
     this.check();
     const { conditions = [], set = [], remove = [] } = batch;
-    const fenced = [{ key: ELECTION_KEY, equals: this.#value }, ...conditions];
+    const fenced = [{ key: ELECTION_KEY, equals: this.#value }, this.#marked, ...conditions];
     let outcome: IndexOutcome;
     try {
       outcome = await this.#context.index.commit({ conditions: fenced, set, remove });
@@ -127,7 +127,7 @@ export class Term {
       this.isIndexFull = true;
       return { committed: false, failed: "" };
     }
-    if (!outcome.committed && outcome.failed === ELECTION_KEY) {
+    if (!outcome.committed && (outcome.failed === ELECTION_KEY || outcome.failed === STORE_KEY)) {
       this.end();
       this.check();
     }
@@ -168,8 +168,8 @@ export class Candidate {
     if (marker === undefined) return undefined;
     // Decoding refuses the index of a newer release, which may hold references of other kinds.
     STORE.decode(marker);
-    const term = new Term(this.#context, value);
-    await term.renew([{ key: STORE_KEY, equals: marker }]);
+    const term = new Term(this.#context, marker, value);
+    await term.renew();
     return term.hasEnded ? undefined : term;
   }
 }
