@@ -2,7 +2,13 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import type { CasInput, CasOutput, Operation } from "./linearizability.ts";
-import { casModel, checkLinearizable, registerModel, tellViolation } from "./linearizability.ts";
+import {
+  casModel,
+  checkLinearizable,
+  checkRegisters,
+  registerModel,
+  tellViolation,
+} from "./linearizability.ts";
 
 type Op = Operation<CasInput, CasOutput>;
 
@@ -258,4 +264,24 @@ describe("the search", () => {
     );
     for (const isGood of [true, false]) expect(outcomes.get(isGood) ?? 0).toBeGreaterThan(100);
   });
+});
+
+it.each([
+  [["v0", "v1"], "linearizable"],
+  [["v0", "v1", "v0"], "violation"],
+  [["other"], "violation"],
+])("after 20 writes of unknown outcome, reads of %j are judged as %s", (outputs, kind) => {
+  const at = (callAt: number) => ({ client: "c", key: "k", callAt });
+  const history = [
+    ...Array.from({ length: 20 }, (_, n) => ({
+      ...at(n),
+      input: { kind: "write", value: `v${n}` } as const,
+    })),
+    ...outputs.map((output, n) => ({
+      ...at(100 + 2 * n),
+      input: { kind: "read" } as const,
+      told: { output, at: 101 + 2 * n },
+    })),
+  ];
+  expect(checkRegisters(history).kind).toBe(kind);
 });

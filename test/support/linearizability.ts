@@ -231,6 +231,22 @@ export function registerModel(initial = ""): Model<string, RegisterInput, CasOut
   return casModel(initial);
 }
 
+/**
+ * Checks registers that are only read and written. Each write of unknown outcome doubles the search.
+ * If no read returned its value, it cannot change the verdict, so it is left out.
+ */
+export function checkRegisters(
+  history: readonly Operation<RegisterInput, CasOutput>[],
+): Verdict<RegisterInput, CasOutput> {
+  const reads = history.filter(({ input }) => input.kind === "read");
+  const returned = new Set(reads.map(({ told }) => told?.output));
+  const relevant = history.filter(
+    ({ input, told }) =>
+      told !== undefined || (input.kind === "write" && returned.has(input.value)),
+  );
+  return checkLinearizable(relevant, registerModel());
+}
+
 /** A violation as lines for people: the order that got furthest, then what has no place in it. */
 export function tellViolation<In, Out>(
   verdict: Verdict<In, Out> & { readonly kind: "violation" },

@@ -8,8 +8,8 @@ import { RaftRole, ShardState } from "#api/gen/oaas-admin_pb.ts";
 import { Method, SessionRequestSchema } from "#api/gen/oaas-stream_pb.ts";
 import { BatchSetValuesRequestSchema, SetObjectRequestSchema } from "#api/gen/oprc-data_pb.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
-import type { CasInput, CasOutput, Operation } from "#test/support/linearizability.ts";
-import { checkLinearizable, registerModel, tellViolation } from "#test/support/linearizability.ts";
+import type { CasOutput, Operation, RegisterInput } from "#test/support/linearizability.ts";
+import { checkRegisters, tellViolation } from "#test/support/linearizability.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { StreamCall, WireReply } from "#workloads/platform/index.ts";
 import { GrpcFailure, silentLogger, StreamClient } from "#workloads/platform/index.ts";
@@ -212,7 +212,7 @@ describe("three replicas", () => {
   });
 });
 
-type History = Operation<CasInput, CasOutput>[];
+type History = Operation<RegisterInput, CasOutput>[];
 
 /** Members that were killed: nobody asks them. */
 const down = new Set<number>();
@@ -255,7 +255,7 @@ class Clients {
     for (let turn = 0; !this.isOver; turn += 1) {
       const key = `${this.prefix}${(client + turn) % 3}`;
       const isWrite = (client + turn) % 2 === 0;
-      const input: CasInput = isWrite
+      const input: RegisterInput = isWrite
         ? { kind: "write", value: `${client}.${turn}` }
         : { kind: "read" };
       const up = grid.pods.filter(({ ordinal }) => !down.has(ordinal));
@@ -268,7 +268,7 @@ class Clients {
   }
 
   private async operate(
-    asked: Omit<Operation<CasInput, CasOutput>, "told">,
+    asked: Omit<Operation<RegisterInput, CasOutput>, "told">,
     ordinal: number,
   ): Promise<boolean> {
     const begunMs = performance.now();
@@ -287,7 +287,7 @@ class Clients {
   }
 
   private async call(
-    { key, input }: Pick<Operation<CasInput, CasOutput>, "key" | "input">,
+    { key, input }: Pick<Operation<RegisterInput, CasOutput>, "key" | "input">,
     ordinal: number,
   ): Promise<string> {
     const client = at(ordinal);
@@ -302,7 +302,7 @@ class Clients {
 
   /** Fails with the best order that there is, if none is right. */
   check(): void {
-    const verdict = checkLinearizable(this.history, registerModel());
+    const verdict = checkRegisters(this.history);
     if (verdict.kind === "violation") throw new Error(tellViolation(verdict).join("\n"));
     expect(verdict.kind).toBe("linearizable");
   }

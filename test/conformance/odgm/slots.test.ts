@@ -4,8 +4,8 @@
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
-import type { CasInput, CasOutput, Operation } from "#test/support/linearizability.ts";
-import { checkLinearizable, registerModel, tellViolation } from "#test/support/linearizability.ts";
+import type { CasOutput, Operation, RegisterInput } from "#test/support/linearizability.ts";
+import { checkRegisters, tellViolation } from "#test/support/linearizability.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { DataClient } from "./data-client.ts";
@@ -16,7 +16,7 @@ import { Bed, checkPlaces, Lister, movingId, put, read, soon, STILL } from "./sl
 const CLIENTS = 4;
 /** Clients that write and read keys of all slots until they are told to stop. */
 class Load {
-  readonly history: Operation<CasInput, CasOutput>[] = [];
+  readonly history: Operation<RegisterInput, CasOutput>[] = [];
   readonly failures: string[] = [];
   /** Writes that were answered, by key. */
   readonly written = new Map<string, number>();
@@ -56,7 +56,7 @@ class Load {
   }
 
   async #write(
-    asked: Omit<Operation<CasInput, CasOutput>, "told"> & {
+    asked: Omit<Operation<RegisterInput, CasOutput>, "told"> & {
       readonly input: { readonly kind: "write"; readonly value: string };
     },
   ): Promise<void> {
@@ -70,7 +70,7 @@ class Load {
     this.history.push(asked);
   }
 
-  async #read(asked: Omit<Operation<CasInput, CasOutput>, "told">): Promise<void> {
+  async #read(asked: Omit<Operation<RegisterInput, CasOutput>, "told">): Promise<void> {
     const { status, text } = await read(this.#bed, asked.key);
     if (status === 200 || status === 404) {
       const output = status === 200 ? text : "";
@@ -84,7 +84,7 @@ class Load {
     const isLost = (text: string): boolean => text.includes("OUTCOME_UNKNOWN");
     expect(this.failures.filter((text) => !isLost(text))).toEqual([]);
     expect(this.failures.length).toBeLessThanOrEqual(this.#bed.strikes * CLIENTS);
-    const verdict = checkLinearizable(this.history, registerModel());
+    const verdict = checkRegisters(this.history);
     if (verdict.kind === "violation") throw new Error(tellViolation(verdict).join("\n"));
     expect(verdict.kind).toBe("linearizable");
     for (const [key, count] of this.written) {

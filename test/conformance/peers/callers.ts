@@ -2,8 +2,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 import { isNotDone } from "#api/workload/reasons.ts";
-import type { CasInput, CasOutput, Operation } from "#test/support/linearizability.ts";
-import { checkLinearizable, registerModel, tellViolation } from "#test/support/linearizability.ts";
+import type { CasOutput, Operation, RegisterInput } from "#test/support/linearizability.ts";
+import { checkRegisters, tellViolation } from "#test/support/linearizability.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -27,7 +27,7 @@ interface Acknowledged {
 
 /** They begin at once. */
 export class Callers {
-  readonly #history: Operation<CasInput, CasOutput>[] = [];
+  readonly #history: Operation<RegisterInput, CasOutput>[] = [];
   readonly #acknowledged: Acknowledged[] = [];
   readonly #runs: Promise<unknown>;
   #clock = 0;
@@ -79,7 +79,7 @@ export class Callers {
     const lost = this.#acknowledged
       .filter(({ key }) => key.startsWith(ONCE_PREFIX) && !found.has(key))
       .map(({ key }) => `${key} was acknowledged and is lost`);
-    const verdict = checkLinearizable(this.#history, registerModel());
+    const verdict = checkRegisters(this.#history);
     if (verdict.kind === "linearizable") return lost;
     return [...lost, ...(verdict.kind === "violation" ? tellViolation(verdict) : [verdict.kind])];
   }
@@ -90,7 +90,7 @@ export class Callers {
       const shared = `shared-${Math.floor(this.#clock / 40)}`;
       const key = turn % 3 === 0 ? `${ONCE_PREFIX}${client}-${turn}` : shared;
       const value = `${client}.${turn}`;
-      const input: CasInput = turn % 3 === 2 ? { kind: "read" } : { kind: "write", value };
+      const input: RegisterInput = turn % 3 === 2 ? { kind: "read" } : { kind: "write", value };
       const asked = { client, key, input, callAt: (this.#clock += 1) };
       const begunMs = performance.now();
       try {
@@ -108,7 +108,7 @@ export class Callers {
   }
 }
 
-async function call({ data }: Site, key: string, input: CasInput): Promise<string> {
+async function call({ data }: Site, key: string, input: RegisterInput): Promise<string> {
   if (input.kind === "write") {
     await data.raw.set({ ...data.to(key), object: { entries: values({ v: input.value }) } }, CALL);
     return "";
