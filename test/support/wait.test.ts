@@ -34,6 +34,16 @@ describe("waitUntil", () => {
     await expect(failing).rejects.toMatchObject({ name: "WaitTimeoutError", cause });
   });
 
+  it("tells the error of the previous look when the deadline interrupts one", async () => {
+    const errors = [new Error("3 of 5 ready")];
+    const look = (): Promise<true> => {
+      const error = errors.shift();
+      return error === undefined ? new Promise(() => undefined) : Promise.reject(error);
+    };
+    const waiting = waitUntil(look, { what: "pods", deadlineMs: 100, intervalMs: 1 });
+    await expect(waiting).rejects.toThrow("last error: 3 of 5 ready");
+  });
+
   it("ends when a look does not come back", async () => {
     const hanging = waitUntil(() => new Promise<true>(() => undefined), {
       what: "an answer",

@@ -30,11 +30,14 @@ export async function waitUntil<T>(
   options: WaitOptions,
 ): Promise<Exclude<T, NotYet>> {
   const startedMs = performance.now();
+  let completed: Seen<T> = { kind: "silence" };
   for (;;) {
     const leftMs = options.deadlineMs - (performance.now() - startedMs);
     const seen = await look(condition, Math.max(leftMs, 1));
     if (seen.kind === "answer" && isAnswer(seen.answer)) return seen.answer;
-    if (performance.now() - startedMs >= options.deadlineMs) throw timeoutError(seen, options);
+    // The deadline usually interrupts a look, and the previous one tells what is missing.
+    if (seen.kind !== "silence") completed = seen;
+    if (performance.now() - startedMs >= options.deadlineMs) throw timeoutError(completed, options);
     await delay(options.intervalMs ?? 100);
   }
 }
