@@ -1,6 +1,7 @@
 // Clones, deleted volumes with snapshots, and their reconstruction, with the operator, mds, real
 // targets and a real API server. Each test makes volumes of its own and deletes them.
 import { randomBytes, randomUUID } from "node:crypto";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { afterAll, afterEach, beforeAll, expect, it, jest } from "@jest/globals";
@@ -11,9 +12,12 @@ import { snapshotOf } from "#api/workload/volume-snapshots.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import { OperatorVolumePort } from "#operators/rawstor/map-port.ts";
 import { waitUntil } from "#test/support/wait.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { reconstruct } from "#workloads/mds/reconstruct/command.ts";
+import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 import type { OpenedVolume, OpenVolumeOptions } from "#workloads/rawstor/index.ts";
 import { openVolume } from "#workloads/rawstor/index.ts";
+import { connectWith } from "#workloads/rawstor/volume/open-volume.ts";
 
 import type { StorageBed } from "./storage-bed.ts";
 import { startStorageBed } from "./storage-bed.ts";
@@ -284,6 +288,26 @@ it("the snapshot of a deleted volume moves off a drained target and can be resto
   const patch = [{ op: "add", path: "/spec/snapshots/0/deleteWhenRead", value: true }];
   await kubectl("patch", "rmap", id, "--type=json", "-p", JSON.stringify(patch));
   await until("the map to go", async () => (await mapOf(id)) === undefined);
+});
+
+it("reconstruct does not revive a volume whose client installed an epoch after its deletion", async () => {
+  const id = await ready("db", {});
+  await using(id, scramble);
+  const key = volumeKeyOf(await readFile(join(bed.folder, "key")), id);
+  const address = (await mapOf(id))?.spec.copies[0]?.address ?? "";
+  const request = { address, volume: id as ObjectId, client: "late", epoch: 0 };
+  const target = await connectWith(() => key)(request);
+  try {
+    const { epoch = 0, map = {} } = (await target.record()) ?? {};
+    await kubectl("delete", "rvol", "db", "--timeout=60s");
+    await untilEmpty();
+    await target.install(epoch + 1, map);
+  } finally {
+    target.close();
+  }
+  const text = await reconstructAll();
+  expect(await mapOf(id)).toBeUndefined();
+  expect(text).toMatch(new RegExp(`${id} .* skip: `));
 });
 
 it("reconstruct gives a map from a backup its snapshots and its key", async () => {

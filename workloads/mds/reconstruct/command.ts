@@ -36,7 +36,8 @@ export async function reconstruct(
     const refused = volumes.filter(({ step }) => step.kind === "refuse").length;
     if (isWritten) for (const volume of inStoringOrder(due)) await storeMap(cluster, volume);
     const done = isWritten ? "stored" : "to be stored: run it again with --write";
-    print(`\n${due.length} of ${volumes.length} maps ${done}`);
+    const total = volumes.filter(({ step }) => step.kind !== "skip").length;
+    print(`\n${due.length} of ${total} maps ${done}`);
     return refused === 0 ? 0 : 1;
   } catch (cause: unknown) {
     print(`error: ${errorMessage(cause)}`);

@@ -134,3 +134,23 @@ it("an outdated stripe 0 gets an epoch with which the later stripes can be attac
   const steps = planOf(alone(ID, { stripe }), later).map(({ step }) => step);
   expect(steps).toMatchObject([{ spec: { epoch: 200 } }, { spec: { epoch: 8 } }]);
 });
+
+const withoutData = (record: VolumeRecord): VolumeRecord => ({ ...record, objects: [] });
+
+it("skips a volume of which targets have only a record, and asks for none of its stripes", () => {
+  const stripe = { volumeId: ID, index: 1, count: 3, chunkBytes: 4096 };
+  const records = [alone("whole", {}), alone(stripeIdOf(ID, 1), { stripe })];
+  const found = planOf(...records.map(withoutData));
+  expect(found.map(({ step }) => step.kind)).toEqual(["skip", "skip"]);
+});
+
+it("does not skip a volume whose data another stripe, copy or missing target may have", () => {
+  const stripeAt = (index: number) =>
+    alone(stripeIdOf(ID, index), { stripe: { volumeId: ID, index, count: 2, chunkBytes: 4096 } });
+  const kindsOf = (found: ReturnType<typeof planMaps>) => found.map(({ step }) => step.kind);
+  expect(kindsOf(planOf(withoutData(stripeAt(0)), stripeAt(1)))).toEqual(["create", "create"]);
+  const empty = { ...newest, volumes: newest.volumes.map(withoutData) };
+  expect(kindsOf(planMaps([old, empty], [], new Set()))).toEqual(["create"]);
+  const joining = withoutData(alone(ID, { copies: states("a=Syncing b=Current") }));
+  expect(kindsOf(planOf(joining))).toEqual(["refuse"]);
+});

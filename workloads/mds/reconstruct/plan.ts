@@ -34,6 +34,8 @@ export type MapStep =
   | { readonly kind: "create"; readonly spec: RawstorMapSpec }
   | { readonly kind: "correct"; readonly newer: FoundMap }
   | { readonly kind: "keep"; readonly why: string }
+  /** The volume has no map and gets none. */
+  | { readonly kind: "skip"; readonly why: string }
   /** A person has to do something first. */
   | { readonly kind: "refuse"; readonly why: string };
 
@@ -89,7 +91,11 @@ export function planMaps(
     return { id, owner: stored.owner, newer, step: stepOf(newer, stored.policy, map_) };
   });
   const indexOf = ({ newer }: FoundVolume): number => newer.stripe?.index ?? 0;
-  return [...aboveAttachments(planned), ...missingStripes(planned, known)].sort((a, b) => {
+  const hasObject = (id: string): boolean =>
+    volumes.get(id)?.some(({ record }) => record.objects.length > 0) === true;
+  const decided = skipEmpty(planned, hasObject);
+  const existing = decided.filter(({ step }) => step.kind !== "skip");
+  return [...aboveAttachments(decided), ...missingStripes(existing, known)].sort((a, b) => {
     if (wholeIdOf(a) === wholeIdOf(b)) return indexOf(a) - indexOf(b);
     return wholeIdOf(a) < wholeIdOf(b) ? -1 : 1;
   });
@@ -110,6 +116,21 @@ export function inStoringOrder(volumes: readonly FoundVolume[]): readonly FoundV
     return newer.source === undefined ? 2 : 1;
   };
   return volumes.toSorted((a, b) => rankOf(a) - rankOf(b));
+}
+
+/**
+ * Creates no map for a volume of which no stripe has an object. A target forgets a volume's epoch
+ * with its object, so a client that installs one after the deletion leaves such a record behind.
+ */
+function skipEmpty(
+  found: readonly FoundVolume[],
+  hasObject: (id: string) => boolean,
+): readonly FoundVolume[] {
+  const step = { kind: "skip", why: "no target has its data" } as const;
+  return [...Map.groupBy(found, wholeIdOf).values()].flatMap((stripes) => {
+    const isEmpty = stripes.every((one) => one.step.kind === "create" && !hasObject(one.id));
+    return isEmpty ? stripes.map((one) => ({ ...one, step })) : stripes;
+  });
 }
 
 /**
