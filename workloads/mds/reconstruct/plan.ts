@@ -68,7 +68,7 @@ export function planMaps(
   const all = found
     .flatMap((one) => one.volumes.map((record) => ({ ...one, record })))
     .filter(({ record }) => record.map[RELEASED] !== true);
-  const volumes = Map.groupBy(all, ({ record }) => record.volume);
+  const volumes = Map.groupBy(all, ({ record }): string => record.volume);
   const planned = [...volumes].map(([id, records]): FoundVolume => {
     const [newest] = records.toSorted((a, b) => b.record.epoch - a.record.epoch);
     const { epoch = 0, map = {} } = newest?.record ?? {};
