@@ -158,6 +158,7 @@ class Round {
       const fields = { segment: name, entry: move.entry.key, error: errorMessage(cause) };
       if (!this.#unreadable.has(name)) log.error("compaction cannot read a chunk", fields);
       this.#unreadable.add(name);
+      this.#context.unreadable.delete(name);
       this.#context.unreadable.add(name);
       return;
     }

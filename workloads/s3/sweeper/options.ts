@@ -58,8 +58,8 @@ export interface SweeperContext extends Required<
   readonly id: string;
   readonly settings: SweeperSettings;
   /**
-   * Segments in which compaction could not read a chunk. It adds them; a sweep removes those that
-   * no entry refers to.
+   * Segments in which compaction could not read a chunk. It moves a segment to the end at each
+   * failure; a sweep removes those that no entry refers to.
    */
   readonly unreadable: Set<string>;
 }

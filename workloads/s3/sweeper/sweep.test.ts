@@ -226,6 +226,25 @@ it("compacts other segments in the place of one that cannot be read", async () =
   expect((await sweep(context, b.term, true)).movedChunks).toBe(1);
 });
 
+it("compacts segments that can be read again, although another one is lost", async () => {
+  const b = await withSparseSegments();
+  const context = { ...b.context, settings: { ...b.context.settings, compactionKeyBytes: 1 } };
+  const { gate, disks } = b.segments;
+  const [first = ""] = (await b.segments.list()).flatMap((one) => (one.sealed ? one.name : []));
+  disks.volumes.delete(first);
+  b.segments.gate = (call, effect) =>
+    call.kind === "read"
+      ? Promise.reject(new SegmentError("UNAVAILABLE", "no copy answers"))
+      : gate(call, effect);
+  await sweep(b.context, b.term, true);
+  b.segments.gate = gate;
+  let moved = 0;
+  for (let round = 0; round < 4; round += 1) {
+    moved += (await sweep(context, b.term, true)).movedChunks;
+  }
+  expect(moved).toBe(3);
+});
+
 it("lets uploads create segments again before all sparse ones are emptied", async () => {
   const b = await withSparseSegments();
   const context = { ...b.context, settings: { ...b.context.settings, reserveVictims: 2 } };

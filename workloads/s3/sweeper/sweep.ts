@@ -60,7 +60,10 @@ export async function sweep(context: SweeperContext, term: Term, isShort: boolea
   return { report, movedChunks, wantsReserve: isFull, dueMs };
 }
 
-/** Segments that could not be read come last, so that they take the place of no other. */
+/**
+ * Segments that could not be read come last, in the order of their last failure. A round may reach
+ * only its first victims, so a lost segment must not stay ahead of one that can be read again.
+ */
 function chooseVictims(
   { unreadable }: SweeperContext,
   occupied: readonly Occupancy[],
@@ -71,8 +74,9 @@ function chooseVictims(
   const readable = occupied.filter(({ name }) => !unreadable.has(name));
   // The bound covers all segments, so it can need readable victims beyond those of the first plan.
   const planned = [...planVictims(readable, isShort), ...planVictims(occupied, isShort)];
-  const victims = [...new Set(planned.map(({ name }) => name))];
-  return victims.sort((a, b) => Number(unreadable.has(a)) - Number(unreadable.has(b)));
+  const victims = new Set(planned.map(({ name }) => name));
+  const again = [...unreadable].filter((name) => victims.has(name));
+  return [...[...victims].filter((name) => !unreadable.has(name)), ...again];
 }
 
 interface Volumes {
