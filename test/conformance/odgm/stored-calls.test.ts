@@ -354,7 +354,19 @@ it("keeps a refused durable call as a letter if it has steps or no caller", asyn
       (await shop.fn.attempt(object, 1)).answer("no", ResponseStatus.APP_ERROR);
     }
     await calls.write("trigger", { set: { bill: "1" } });
-    (await shop.fn.attempt("trigger", 1)).answer("no", ResponseStatus.APP_ERROR);
+    const event = await shop.fn.attempt("trigger", 1);
+    event.answer("no", ResponseStatus.APP_ERROR);
+    // The gateway replaces the key of another package's event, and drops the depth of a client.
+    for (const [object, payload, tracestate] of [
+      ["foreign", event.payload, "oaas=d1"],
+      ["client", event.payload, "vendor=1"],
+      ["nested", "{}", "oaas=d1"],
+    ] as const) {
+      const headers = { ...calls.alice, traceparent: event.header("traceparent"), tracestate };
+      const answered = shop.call(object, { key: object, payload, headers });
+      (await shop.fn.attempt(object, 1)).answer("no", ResponseStatus.APP_ERROR);
+      await answered;
+    }
     for (const object of ["charged", "declined", "invalid"]) {
       const answered = shop.call(object, { headers: calls.alice });
       const attempt = await shop.fn.attempt(object, 1);
@@ -367,6 +379,7 @@ it("keeps a refused durable call as a letter if it has steps or no caller", asyn
     expect(letters.map(({ objectId }) => objectId)).toEqual([
       "alarm",
       "charged",
+      "foreign",
       "send",
       "trigger",
     ]);

@@ -18,9 +18,11 @@ import {
   EVENT_RECORD,
   eventDepth,
   eventInfo,
+  eventPayload,
   eventRanges,
   eventTrace,
   EVENTS_PER_WRITE_MAX,
+  isEventPayload,
   Outbox,
   readDeadLetters,
   readEvents,
@@ -290,6 +292,18 @@ it("an event is told of in the same words wherever its slot is", () => {
     sourcePartitionId: 3,
     context: { event_id: "event-shop.Cart-3-5-0-rs" },
   });
+});
+
+it.each(["Json", "Protobuf"] as const)("recognizes the %s payload of an event", (format) => {
+  const records = new Records();
+  const outbox = outboxOf({ triggers: [trigger("any", { key: "*", events: ALL })] });
+  const write = mutation(["a"]);
+  outbox.appendForWrite({ before: entries(), triggers: undefined, depth: 0, write }, at, records);
+  const payloads = readEvents(records, undefined, 1).map(
+    (stored) => eventPayload({ cls: "shop.Cart" }, stored, { format, base64: String }).payload,
+  );
+  const others = ["", '{"cents":5}', "\n\0"].map((text) => Buffer.from(text));
+  expect([...payloads, ...others].map(isEventPayload)).toEqual([true, false, false, false]);
 });
 
 describe("the trace of an event", () => {

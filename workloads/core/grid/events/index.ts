@@ -40,7 +40,7 @@ export type {
   OutboxWriter,
   PendingWrite,
 } from "./outbox.ts";
-export { EVENT_KEY_PREFIX, eventCallKey, eventInfo, eventPayload } from "./payload.ts";
+export { eventCallKey, eventInfo, eventPayload, isEventPayload } from "./payload.ts";
 export type { EventSource, PayloadForm } from "./payload.ts";
 export { EventQueue, fateOf } from "./queue.ts";
 export type { EventProgress, Fate, Verdict } from "./queue.ts";

@@ -1,6 +1,6 @@
 // What a called function is given: oprc.TriggerPayload as JSON with upstream's names (bytes as
 // base64, enums as numbers) or as protobuf.
-import { create, toBinary } from "@bufbuild/protobuf";
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { utf8Encode } from "#api/base/index.ts";
 import type { EventInfo } from "#api/gen/oprc-data_pb.ts";
@@ -18,7 +18,9 @@ export interface EventSource {
 }
 
 /** Begins the idempotency key of every call that delivers an event. */
-export const EVENT_KEY_PREFIX = "event-";
+const EVENT_KEY_PREFIX = "event-";
+/** The first bytes that `jsonPayload` writes. */
+const JSON_START = utf8Encode('{"event_info":{"source_cls_id":');
 
 /**
  * The idempotency key of a call that delivers the event. It changes after each error of the
@@ -66,6 +68,18 @@ export function eventPayload(
     payload: isJson ? jsonPayload(source, stored, form.base64) : binaryPayload(source, stored),
     options: { "content-type": type, ...stored.event.target.options },
   };
+}
+
+/** Whether the argument of a call has the form that {@link eventPayload} gives it. */
+export function isEventPayload(payload: Uint8Array): boolean {
+  if (JSON_START.every((byte, at) => payload[at] === byte)) return true;
+  try {
+    const id = fromBinary(TriggerPayloadSchema, payload).eventInfo?.context["event_id"];
+    return id?.startsWith(EVENT_KEY_PREFIX) === true;
+  } catch {
+    // An argument can be any bytes.
+    return false;
+  }
 }
 
 /**

@@ -8,7 +8,7 @@ import type { Logger } from "#api/base/index.ts";
 import { joined } from "#api/base/index.ts";
 import { ObjectInvocationRequestSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { ALARM_OPTION } from "#api/workload/write-limits.ts";
-import { EVENT_KEY_PREFIX } from "#workloads/core/grid/events/index.ts";
+import { isEventPayload } from "#workloads/core/grid/events/index.ts";
 import type {
   Invocation,
   InvocationCommand,
@@ -80,10 +80,12 @@ export function needsLetter({ invocations, id }: DyingCall, response: Uint8Array
   try {
     const call = findPendingCall(invocations.reader, id);
     if (call === undefined) return false;
-    // A client may choose such a key too, but its call is in no chain of events.
-    if (id.startsWith(EVENT_KEY_PREFIX) && (call.durable?.depth ?? 0) > 0) return true;
+    const { payload, options } = storedRequestOf(call);
+    // The key does not identify an event, because the gateway hashes that of another package.
+    // A client may send such a payload too, but its call is in no chain of events.
+    if ((call.durable?.depth ?? 0) > 0 && isEventPayload(payload)) return true;
     // The time to live is the only mark that a send leaves in the record of its target.
-    if (call.ttlMs >= SENT_MS || ALARM_OPTION in storedRequestOf(call).options) return true;
+    if (call.ttlMs >= SENT_MS || ALARM_OPTION in options) return true;
     return (
       status === ResponseStatus.INVALID_REQUEST && readSteps(invocations.reader, id).length > 0
     );
