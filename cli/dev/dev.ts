@@ -106,6 +106,7 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
   await writeFile(stateFile(folder), JSON.stringify({ url, pid: process.pid }));
   tell(`oaas dev: package ${packageName} at ${url}, objects in ${STATE_FOLDER}/data`);
   await files.update();
+  platform.resumeCalls();
   tellFirstStep(files, url);
   await serveConsole(project, options, files);
 }

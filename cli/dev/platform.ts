@@ -38,6 +38,8 @@ export interface Platform {
   readonly dataService: string;
   /** Serves a class from now on instead of what it was under its name. */
   serve(served: ServedClass): Promise<void>;
+  /** Lets the stored calls of served classes run. They wait because they may call any class. */
+  resumeCalls(): void;
   /** Whether the state has a class of this name ("package.Class"), served or not. */
   isStored(name: string): boolean;
   /** Applies these rules to all classes from now on. */
@@ -68,12 +70,16 @@ export async function startPlatform(options: {
   });
   if (grid.kind === "invalid") throw new Error(grid.problems.join("\n"));
   const callers = classCredentials();
+  // Until a class is served again, its stored collection has the address of an ended process.
+  const loaded = new Set<string>();
+  let isResumed = false;
   const odgm = await startOdgm({
     config: grid.config,
     log,
     version: "dev",
     callers,
     hasLoopbackLink: true,
+    isHeld: (cls) => !isResumed || !loaded.has(cls),
     onStoreFailure,
   }).catch((cause: unknown) => {
     const advice = errorMessage(cause).includes("in use by another process")
@@ -91,7 +97,13 @@ export async function startPlatform(options: {
   return {
     port: gateway.port,
     dataService: `${LOOPBACK}:${odgm.ports.grpc}`,
-    serve: (served) => routes.serve(served),
+    serve: async (served) => {
+      await routes.serve(served);
+      loaded.add(served.name);
+    },
+    resumeCalls: () => {
+      isResumed = true;
+    },
     isStored: (name) => odgm.objectIdsOf(name) !== undefined,
     enforce: (rules) => routes.enforce(rules),
     declareFiles: (classes) => routes.declareFiles(() => files.declare(classes)),

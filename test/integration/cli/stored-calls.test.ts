@@ -36,6 +36,7 @@ const cls = "bank.Account";
 const eventually = (what: string) => ({ what, deadlineMs: 50_000, intervalMs: 20 });
 
 let folder: string;
+let port: number;
 let dev: OaasDev;
 let gateway: GatewayClient;
 
@@ -43,7 +44,7 @@ beforeAll(async () => {
   folder = await makeFolder();
   await link(folder, ".bin/oaas", join(ROOT, "bin/oaas.mjs"));
   await writeFiles(folder, { "package.json": '{"name":"bank"}', "account.ts": source("broken") });
-  const port = await freePort();
+  port = await freePort();
   dev = new OaasDev(folder, port);
   gateway = new GatewayClient(`http://127.0.0.1:${port}`, undefined);
   await dev.prints("call a method");
@@ -131,6 +132,22 @@ it("pages through alarms, cancels one and runs the other early", async () => {
   await calls(`retry Account/<b> ${ring}`);
   await callsEnd("<b>");
   expect(await getObject(gateway, { cls, id: "<b>" })).toEqual({ note: "rung" });
+});
+
+it("runs no stored call after a restart until its class has loaded", async () => {
+  const object = { cls, id: "early" };
+  await gateway.invoke(object, "arm", "");
+  await dev.stop();
+  await writeFiles(folder, { "account.ts": `${source("fixed")}throw new Error("not yet");` });
+  dev = new OaasDev(folder, port);
+  await dev.prints("not yet");
+  const ring = async () => (await callsOf(object.id)).find((one) => one.function === "ring");
+  await calls(`retry Account/early ${(await ring())?.id}`);
+  expect(await ring()).toMatchObject({ state: "waiting", attempts: 0 });
+
+  await writeFiles(folder, { "account.ts": source("fixed") });
+  await waitUntil(async () => (await ring()) === undefined, eventually("the alarm"));
+  expect(await getObject(gateway, object)).toMatchObject({ note: "rung" });
 });
 
 it.each([

@@ -90,7 +90,7 @@ export class Invocations {
   readonly queue: InvocationQueue;
 
   constructor(
-    host: CallingHost & Pick<QueueHost, "failures">,
+    host: CallingHost & Pick<QueueHost, "failures" | "isHeld">,
     settings: InvokeSettings,
     log: Logger,
   ) {
@@ -112,6 +112,7 @@ export class Invocations {
       durable: this.durable,
       methods: this.#methods,
       failures: host.failures,
+      isHeld: host.isHeld,
       time: nodeTime,
       log,
       prepare: (at, invocation) => this.#prepareQueued(at, invocation),

@@ -53,6 +53,8 @@ export interface OdgmOptions {
   readonly callers?: Callers;
   /** Standalone: also serves the link, without TLS on a free port of loopback. */
   readonly hasLoopbackLink?: boolean;
+  /** Whether the stored calls of a class must wait, as in `oaas dev` until it has loaded. */
+  readonly isHeld?: (cls: string) => boolean;
   /** Replaces the time by which unused files are deleted, which takes days. */
   readonly cleanupTime?: Time;
   /** A commit or sync failed: end the process at once, nothing more may be answered. */
@@ -86,7 +88,7 @@ const DRAIN_MS = 5000;
 
 /** Starts everything or throws; then nothing is left running but what the process' end clears. */
 export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
-  const { config, log, cleanupTime = nodeTime } = options;
+  const { config, log, isHeld, cleanupTime = nodeTime } = options;
   for (const name of config.notServed) log.warn("setting without effect", { name });
   const { member, metrics, tls, fixed } = await startMember(options);
   observeMember(metrics, member);
@@ -112,7 +114,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   });
   const issuer = tls?.peers.identity ?? "";
   const failures = new FailedAttempts((cls) => metrics.storedCalls.attemptFailed(cls));
-  const host = { functions, inner, events, callers, log, cleanupTime, issuer, failures };
+  const host = { functions, inner, events, callers, log, cleanupTime, issuer, failures, isHeld };
   const calls: Calls = new Calls(member, config, host);
   metrics.storedCalls.observe(member, calls.census);
   const context = { calls, metrics, callers };

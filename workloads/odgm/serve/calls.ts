@@ -22,6 +22,7 @@ import { FileSecrets } from "../files/secrets.ts";
 import { CallCensus } from "../inspect/census.ts";
 import { CallInspection } from "../inspect/service.ts";
 import type { FailedAttempts } from "../invoke/durable/failed-attempts.ts";
+import type { QueueHost } from "../invoke/durable/queue.ts";
 import type { Callers, CallingHost } from "../invoke/function-call.ts";
 import { callerIn } from "../invoke/function-call.ts";
 import type { InvokeSettings } from "../invoke/invocations.ts";
@@ -62,7 +63,7 @@ interface LocalWork {
   readonly shard: Shard;
 }
 
-interface CallParts extends Omit<CallingHost, "member" | "data"> {
+interface CallParts extends Omit<CallingHost, "member" | "data">, Pick<QueueHost, "isHeld"> {
   readonly log: Logger;
   /** The time by which unused files are deleted. */
   readonly cleanupTime: Time;

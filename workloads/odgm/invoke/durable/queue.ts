@@ -67,6 +67,8 @@ export interface QueueHost {
   readonly failures: FailedAttempts;
   readonly time: Time;
   readonly log: Logger;
+  /** While this is true for a class, its stored calls wait and use up no attempts. */
+  readonly isHeld?: ((cls: string) => boolean) | undefined;
   /** Builds the call from the current class definition. Throws if the invocation must wait. */
   prepare(at: QueuedAt, invocation: Invocation): Omit<DurableCall, "invocations" | "shard" | "id">;
 }
@@ -158,6 +160,7 @@ export class InvocationQueue {
     const { collections } = this.#host.member;
     this.#classCount = collections.length;
     for (const collection of collections) {
+      if (this.#host.isHeld?.(collection.name) === true) continue;
       for (const shard of collection.ownShards) {
         const { invocations } = shard;
         if (invocations === undefined || shard.lead.kind !== "here") continue;
