@@ -64,6 +64,13 @@ export interface CallDetail extends CallSummary {
   readonly steps: readonly { readonly name: string; readonly result?: CallValue }[];
 }
 
+/** Why a call shows no argument or step result. Only events and dead letters can lack one. */
+export function absenceOf({ kind, state }: CallSummary): string {
+  const mayLack = state === "dead" || kind === "trigger" || kind === "timer";
+  const needs = "it needs allow.read and allow.write or, without rules, a Public function";
+  return `${mayLack ? "not recorded, or hidden" : "hidden"} from this caller: ${needs}`;
+}
+
 /** A page of a listing. It may be short or empty although more calls follow. */
 export interface CallPage {
   readonly calls: readonly CallSummary[];

@@ -40,10 +40,21 @@ it("shows the fields that a call has", () => {
     "Attempts:   3",
     `Next:       ${at(300)} (in 5m)`,
     "Steps:      charge  7",
-    "            mail",
+    "            mail    (not shown)",
     "Error:      SYSTEM_ERROR: down",
     "              at pay",
   ]);
+});
+
+it.each([
+  ["durable", "failing", "hidden"],
+  ["durable", "dead", "not recorded, or hidden"],
+  ["trigger", "failing", "not recorded, or hidden"],
+] as const)("explains the absent argument of a %s call that is %s", (kind, state, want) => {
+  const { argument: _, ...call } = CALL;
+  expect(renderCall({ ...call, kind, state }, 0)).toContain(
+    `Argument:   (${want} from this caller`,
+  );
 });
 
 it("lets no stored text control the terminal or begin a line", () => {

@@ -5,6 +5,7 @@ import type {
   CallSummary,
   CallValue,
 } from "#api/workload/call-inspection.ts";
+import { absenceOf } from "#api/workload/call-inspection.ts";
 
 import { printable, printableLines } from "../printable.ts";
 
@@ -40,7 +41,10 @@ export function renderCall(call: CallDetail, nowMs: number): string {
   const { target, last_error: error } = call;
   const time = (at: string | undefined): string | undefined =>
     at && `${at} (${relativeTime(at, nowMs)})`;
-  const steps = call.steps.map(({ name, result }) => [name, result ? valueText(result) : ""]);
+  const steps = call.steps.map(({ name, result }) => [
+    name,
+    result ? valueText(result) : "(not shown)",
+  ]);
   const fields = {
     Id: call.id,
     Kind: call.kind,
@@ -49,7 +53,7 @@ export function renderCall(call: CallDetail, nowMs: number): string {
     Partition: String(call.partition),
     Target: target && target.class + (target.object === undefined ? "" : `/${target.object}`),
     Function: call.function,
-    Argument: call.argument && valueText(call.argument),
+    Argument: call.argument ? valueText(call.argument) : `(${absenceOf(call)})`,
     State: call.state,
     Attempts: String(call.attempts),
     Accepted: time(call.accepted_at),

@@ -4,6 +4,7 @@ import { useDebouncedValue } from "@mantine/hooks";
 import type { ReactNode } from "react";
 
 import {
+  absenceOf,
   CALL_KINDS,
   CALL_STATES,
   type CallDetail,
@@ -143,7 +144,7 @@ function Detail({ cls, call }: { readonly cls: ClassRef; readonly call: CallDeta
         }}
       />
       <Section title="Argument">
-        <Recorded value={call.argument} />
+        <Recorded call={call} value={call.argument} />
       </Section>
       <List
         title="Steps"
@@ -151,15 +152,21 @@ function Detail({ cls, call }: { readonly cls: ClassRef; readonly call: CallDeta
         empty="No step has been recorded."
         columns={[
           ["Step", ({ name }) => name],
-          ["Result", ({ result }) => <Recorded value={result} />],
+          ["Result", ({ result }) => <Recorded call={call} value={result} />],
         ]}
       />
     </>
   );
 }
 
-function Recorded({ value }: { readonly value: CallValue | undefined }): ReactNode {
-  if (value === undefined) return <Note>Not recorded, or hidden by the rule allow.write.</Note>;
+function Recorded({
+  call,
+  value,
+}: {
+  readonly call: CallDetail;
+  readonly value: CallValue | undefined;
+}): ReactNode {
+  if (value === undefined) return <Note>The value is {absenceOf(call)}.</Note>;
   if (value.bytes === 0) return <Note>Empty.</Note>;
   return (
     <>
