@@ -17,14 +17,22 @@ export class HttpError extends Error {
   readonly code: string;
 
   constructor(status: number, body: string) {
-    const parsed = parseJson(body);
-    const error = isRecord(parsed) && isRecord(parsed["error"]) ? parsed["error"] : {};
+    const error = errorIn(parseJson(body));
     const code = String(error["code"] ?? `HTTP ${status}`);
     const advice = code === "ACCESS_DENIED" ? `\n${ACCESS_ADVICE}` : "";
     super(`${code}: ${String(error["message"] ?? body)}${advice}`);
     this.status = status;
     this.code = code;
   }
+}
+
+/** The gateway's error, or the refusal of an argument, whose text lists its issues. */
+function errorIn(body: unknown): Readonly<Record<string, unknown>> {
+  if (!isRecord(body)) return {};
+  const { error, issues } = body;
+  if (isRecord(error)) return error;
+  const isRefusal = typeof error === "string" && Array.isArray(issues);
+  return isRefusal ? { code: "INVALID_REQUEST", message: error } : {};
 }
 
 /** Reads server-sent events until the stream ends. EventSource could not send the token. */

@@ -6,13 +6,13 @@ import { expect, it } from "@jest/globals";
 import type { ConditionStatus } from "#api/meta/index.ts";
 
 import { applyEvents, EMPTY_CLUSTER, itemsOf, type ClusterEvent } from "./cluster.ts";
-import { healthOf } from "./health.ts";
+import { healthOf, troubledItems } from "./health.ts";
 
 /** `conditions` is a list of TYPE=STATUS or TYPE=STATUS=REASON. */
-function itemOf(kind: string, conditions: string, generation = 1) {
+function itemOf(kind: string, conditions: string, generation = 1, message = "") {
   const parsed = conditions.split(" ").map((text) => {
     const [type = "", status, reason = "Any"] = text.split("=");
-    return { type, status: status as ConditionStatus, reason, message: "", lastTransitionTime: "" };
+    return { type, status: status as ConditionStatus, reason, message, lastTransitionTime: "" };
   });
   return {
     apiVersion: "v1",
@@ -59,4 +59,19 @@ it("trusts a kind again only after a new list", () => {
     cluster = applyEvents(cluster, [event]);
     expect(itemsOf(cluster, kind).map((one) => healthOf(cluster, one).state)).toEqual(want);
   }
+});
+
+it.each([
+  ["Ready=True", "Cart fails", ["OdgmCollection"]],
+  ["Ready=True", "Cart fails; Order fails", ["OPackage", "OdgmCollection"]],
+  ["Ready=False", "Cart fails", ["OPackage", "OdgmCollection"]],
+])("lists failing calls once, for a package with %s and %s", (ready, message, want) => {
+  const items = [
+    itemOf("OPackage", `${ready} CallsFailing=True`, 1, message),
+    itemOf("ClassRuntime", "Ready=True CallsFailing=True", 1, "Cart fails"),
+    itemOf("OdgmCollection", "Ready=True CallsFailing=True", 1, "Cart fails"),
+    itemOf("Node", "Ready=True"),
+  ];
+  const events = items.map((item): ClusterEvent => ({ type: "put", kind: item.kind, item }));
+  expect(troubledItems(applyEvents(EMPTY_CLUSTER, events)).map(({ kind }) => kind)).toEqual(want);
 });

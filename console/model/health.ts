@@ -1,7 +1,7 @@
 // Sums up the conditions of a kube object in one word, and names the runbook for its fault.
 import { conditions as types, type Condition, type Reason } from "#api/meta/index.ts";
 
-import { isKind, type Cluster, type Item } from "./cluster.ts";
+import { isKind, reportingItems, type Cluster, type Item } from "./cluster.ts";
 
 /** Worst first. `Stale`: the status describes an earlier spec. `Degraded`: Ready, with a fault. */
 export const HEALTH_STATES = [
@@ -57,6 +57,27 @@ export function healthOf(cluster: Cluster, item: Item): Health {
   const gap = cluster.kinds.get(item.kind)?.gap;
   if (gap === undefined) return reported;
   return { state: "Unknown", reason: gap.reason, message: `Last seen as ${reported.state}.` };
+}
+
+/**
+ * The objects that are not Ready. A ClassRuntime or package is left out if it only repeats the
+ * failing calls of listed collections, whose messages name class and namespace.
+ */
+export function troubledItems(cluster: Cluster): readonly Item[] {
+  const troubled = reportingItems(cluster)
+    .map((item) => ({ item, ...healthOf(cluster, item) }))
+    .filter(({ state }) => state !== "Ready");
+  const listed = new Set(
+    troubled.filter(({ item }) => item.kind === "OdgmCollection").map(({ message }) => message),
+  );
+  const isRepeat = ({ item, state, message }: (typeof troubled)[number]): boolean =>
+    item.kind !== "OdgmCollection" &&
+    state === "Degraded" &&
+    (item.status?.conditions ?? [])
+      .filter(isFault)
+      .every(({ type }) => type === types.CALLS_FAILING) &&
+    message.split("; ").every((part) => listed.has(part));
+  return troubled.filter((one) => !isRepeat(one)).map(({ item }) => item);
 }
 
 /** Sorts the worst first. */

@@ -5,8 +5,8 @@ import type { ReactNode } from "react";
 import { useInfo } from "../client/gateway.ts";
 import { useCluster } from "../client/use-cluster.ts";
 import { classesOf, hasData, hasFailingCalls } from "../model/classes.ts";
-import { installed, isComplete, isCurrent, itemsOf, reportingItems } from "../model/cluster.ts";
-import { HEALTH_STATES, healthOf } from "../model/health.ts";
+import { installed, isComplete, isCurrent, itemsOf } from "../model/cluster.ts";
+import { HEALTH_STATES, healthOf, troubledItems } from "../model/health.ts";
 import { hrefOf, KIND_PAGES } from "../model/routes.ts";
 import { spaceOf } from "../model/storage.ts";
 import { ABSENT } from "../model/values.ts";
@@ -21,9 +21,7 @@ import { ClassList } from "./packages.tsx";
 export function OverviewPage(): ReactNode {
   const cluster = useCluster();
   const isDev = useInfo()?.mode === "dev";
-  const troubled = reportingItems(cluster).filter(
-    (item) => healthOf(cluster, item).state !== "Ready",
-  );
+  const troubled = troubledItems(cluster);
   const space = spaceOf(itemsOf(cluster, "OstTarget"));
   const classes = classesOf(cluster);
   // In a cluster, a condition says which classes have such calls, so the others are not polled.
