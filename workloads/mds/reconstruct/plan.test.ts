@@ -153,4 +153,6 @@ it("does not skip a volume whose data another stripe, copy or missing target may
   expect(kindsOf(planMaps([old, empty], [], new Set()))).toEqual(["create"]);
   const joining = withoutData(alone(ID, { copies: states("a=Syncing b=Current") }));
   expect(kindsOf(planOf(joining))).toEqual(["refuse"]);
+  const outdated = withoutData(alone(ID, { copies: states("a=Current b=Out") }));
+  expect(kindsOf(planOf(outdated))).toEqual(["create"]);
 });

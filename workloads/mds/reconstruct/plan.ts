@@ -126,11 +126,15 @@ function skipEmpty(
   found: readonly FoundVolume[],
   hasObject: (id: string) => boolean,
 ): readonly FoundVolume[] {
-  const step = { kind: "skip", why: "no target has its data" } as const;
-  return [...Map.groupBy(found, wholeIdOf).values()].flatMap((stripes) => {
-    const isEmpty = stripes.every((one) => one.step.kind === "create" && !hasObject(one.id));
-    return isEmpty ? stripes.map((one) => ({ ...one, step })) : stripes;
-  });
+  const step = { kind: "skip", why: "no target lists a readable object" } as const;
+  // A copy without an address is on a target that was not asked, which may have older data.
+  const isEmpty = (one: FoundVolume): boolean =>
+    one.step.kind === "create" &&
+    !hasObject(one.id) &&
+    one.newer.copies.every(({ address }) => address !== undefined);
+  return [...Map.groupBy(found, wholeIdOf).values()].flatMap((stripes) =>
+    stripes.every(isEmpty) ? stripes.map((one) => ({ ...one, step })) : stripes,
+  );
 }
 
 /**
