@@ -17,12 +17,12 @@ const having = (drafts: readonly ConditionDraft[]) => ({
   status: { conditions: drafts.map((one) => ({ ...one, lastTransitionTime: "" })) },
 });
 
-function judge(members: MemberSeen[], earlier: readonly ConditionDraft[] = []) {
+function judge(members: MemberSeen[], earlier: readonly ConditionDraft[] = [], spec = {}) {
   const collection = {
     apiVersion: "oaas.io/v1alpha1",
     kind: "OdgmCollection",
     metadata: { name: "orders", namespace: "team", uid: "u" },
-    spec: { collection: "shop.Order" },
+    spec: { collection: "shop.Order", ...spec },
     ...having(earlier),
   } as const;
   const isComplete = members.every(({ kind }) => kind === "known");
@@ -45,6 +45,13 @@ it("adds up the members, and prefers a failing call as the example", () => {
         'see "oaas calls list shop.Order -n team --state failing,dead"',
     },
   ]);
+});
+
+it("refers to the logs for a class on Mst shards", () => {
+  const [condition] = judge([member(0, 1)], [], { shardType: "Mst" });
+  expect(condition?.message).toBe(
+    "shop.Order has 1 dead letter, such as pay (TIMEOUT): see the logs of its data pods",
+  );
 });
 
 it("stays true when the last failing call is given up", () => {

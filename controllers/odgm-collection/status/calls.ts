@@ -42,7 +42,9 @@ export function callsConditions(
   const code = example.exampleCode === "" ? "" : ` (${example.exampleCode})`;
   const call = `${example.exampleFunction}${code}`.slice(0, EXAMPLE_LENGTH_MAX);
   const command = `oaas calls list ${cls} -n ${collection.metadata.namespace} --state failing,dead`;
-  const message = `${cls} has ${countsOf(reports)}, such as ${call}: see "${command}"`;
+  // `oaas calls` refuses a class on Mst shards.
+  const source = collection.spec.shardType === "Mst" ? "the logs of its data pods" : `"${command}"`;
+  const message = `${cls} has ${countsOf(reports)}, such as ${call}: see ${source}`;
   return [{ type, status: "True", reason, message }];
 }
 
