@@ -60,6 +60,7 @@ export function callerIn(
   const namespace = said.signers.map(namespaceOfMember).find((name) => name !== "") ?? "";
   const own = table.find(cls, namespace === "" ? undefined : namespace);
   const isTrusted = own !== undefined && said.signers.some((name) => isOwnMember(own, name));
+  if (isTrusted && own.rules !== undefined) return { cls, namespace, isTrusted, hasRules: true };
   return { cls, namespace, isTrusted };
 }
 

@@ -15,7 +15,7 @@ import {
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
 import { ClsRoutingTableSchema } from "#api/gen/oprc-route_pb.ts";
-import { encodePrincipal, principalOf } from "#api/workload/principal.ts";
+import { encodePrincipal, OBJECT_TRIGGER, principalOf } from "#api/workload/principal.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import type { OidcProvider } from "#test/support/oidc-provider.ts";
 import { start as startProvider } from "#test/support/oidc-provider.ts";
@@ -72,6 +72,7 @@ function classes(realLink: string): readonly ClassInit[] {
     { name: "refund", url, allow: 'caller.id == "key:billing"', defaultRoute: true },
     { name: "public", url, allow: "true", stateless: true },
     { name: "far", url, allow: "true", stateless: true, external: true },
+    { name: "pay", url, allow: "true", durable: true },
   ];
   const closed = { ...open, disabled: true, protection: RULES, functions };
   const rateLimit = { perSecond: 1, burst: 2 };
@@ -90,7 +91,8 @@ beforeAll(async () => {
   [grid, provider] = await Promise.all([Grid.make(), startProvider({ audience: "shop" })]);
   await Promise.all([grid.start(0), fn.start()]);
   await grid.format();
-  const functions = ["add", "any"].map((name) => ({ name, url: fn.url }));
+  const pay = { name: "pay", url: fn.url, durable: true, concurrency: "Exclusive" };
+  const functions = [...["add", "any"].map((name) => ({ name, url: fn.url })), pay];
   const spec = grid.spec(1, { resolvedClassJson: JSON.stringify({ allow: {} }), functions });
   await grid.rollOut(0n, spec);
   const tls = { folder: await grid.tls(MEMBER), admit: [GATEWAY] };
@@ -283,6 +285,40 @@ describe("the principal", () => {
     const headers = { ...from("shop/shop.Cart"), [PRINCIPAL]: FORGED };
     expect(await statusOf("DELETE lib.Open/0/objects/x", headers)).toBe(204);
     expect(member.calls.map((call) => call.headers)).toEqual([{}]);
+  });
+});
+
+describe("the trigger of an object in another package", () => {
+  const event = { [PRINCIPAL]: OBJECT_TRIGGER, tracestate: "oaas=d3,oaas-turns=abc" };
+  const sentBy = async (cls: string): Promise<Fields> => {
+    const members = new CallerCredentials(await grid.tls(MEMBER), systemClock);
+    return { ...event, [CALLER]: members.issue(cls) };
+  };
+
+  it("keeps its depth, but is anonymous and brings no locks", async () => {
+    const headers = await sentBy("slow.Closed");
+    expect(await statusOf("POST shop.Note/0/objects/x/invokes/any", headers)).toBe(401);
+    await rest("POST shop.Note/0/objects/x/invokes/pay", headers);
+    expect(member.calls.map((call) => call.headers)).toEqual([
+      { [PRINCIPAL]: "null", tracestate: "oaas=d3" },
+    ]);
+  });
+
+  it.each([
+    ["a class with rules", "slow.Closed", [{ state: "dead" }]],
+    ["an open class", "lib.Open", []],
+    ["a client", undefined, []],
+  ])("of %s (%s) leaves %j if a durable method refuses it", async (_name, cls, calls) => {
+    const url = `${gateway.url}/api/class/shop.Cart/0/objects/${cls ?? "client"}`;
+    const headers = cls === undefined ? event : await sentBy(cls);
+    const body = JSON.stringify({ event_info: { source_cls_id: "slow.Closed" } });
+    const { answer } = fn;
+    fn.answer = () => ResponseStatus.INVALID_REQUEST;
+    const refused = await fetch(`${url}/invokes/pay`, { method: "POST", headers, body });
+    fn.answer = answer;
+    expect([refused.status, fn.told.length]).toEqual([400, 1]);
+    const listed = await fetch(`${url}/calls`, { headers: from("shop/shop.Cart") });
+    expect(await listed.json()).toMatchObject({ calls });
   });
 });
 

@@ -83,7 +83,12 @@ function classIdentity(
   const isValid = isInside ? caller.isUnscoped !== true : caller.namespace !== "";
   if (!caller.isTrusted || !isValid) return refused("x-oprc-caller is invalid or has expired");
   const given = header(PRINCIPAL_HEADER);
-  if (given === OBJECT_TRIGGER) return isInside ? { ...NOBODY, kind: "inside" } : NOBODY;
+  if (given === OBJECT_TRIGGER) {
+    if (isInside) return { ...NOBODY, kind: "inside" };
+    // A class keeps the event's depth, with which a refusal becomes a dead letter of the target.
+    // Any client can store a trigger in an open class, and could so displace the target's letters.
+    return caller.hasRules === true ? { ...NOBODY, kind: "class" } : NOBODY;
+  }
   if (isInside && given !== undefined && PRINTABLE.test(given)) {
     const parsed = parsePrincipal(given);
     if (parsed.kind === "ok") return { kind: "inside", principal: parsed.principal, header: given };

@@ -16,6 +16,8 @@ export interface Caller {
   readonly isTrusted: boolean;
   /** A gateway signed the credential without a namespace; `namespace` is that of the table. */
   readonly isUnscoped?: true;
+  /** A member of the class signed the credential, and the class has rules. */
+  readonly hasRules?: true;
 }
 
 /** A class as a call names it. */
