@@ -82,7 +82,7 @@ export function needsLetter({ invocations, id }: DyingCall, response: Uint8Array
     if (call === undefined) return false;
     const { payload, options } = storedRequestOf(call);
     // The key does not identify an event, because the gateway hashes that of another package.
-    // A client may send such a payload too, but its call is in no chain of events.
+    // A client may send such a payload too, but the gateway drops its depth if the class has rules.
     if ((call.durable?.depth ?? 0) > 0 && isEventPayload(payload)) return true;
     // The time to live is the only mark that a send leaves in the record of its target.
     if (call.ttlMs >= SENT_MS || ALARM_OPTION in options) return true;
