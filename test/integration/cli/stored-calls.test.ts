@@ -141,13 +141,22 @@ it("runs no stored call after a restart until its class has loaded", async () =>
   await writeFiles(folder, { "account.ts": `${source("fixed")}throw new Error("not yet");` });
   dev = new OaasDev(folder, port);
   await dev.prints("not yet");
+  const url = `http://127.0.0.1:${port}/api/class/${cls}/objects/fired`;
+  const target = { cls_id: cls, partition_id: 0, fn_id: "ring", object_id: "fired" };
+  const event = { data_trigger: { k: { on_create: [target] } } };
+  const body = JSON.stringify({ entries: {}, event });
+  await fetch(url, { method: "PUT", headers: { "content-type": "application/json" }, body });
+  await fetch(`${url}/entries/k`, { method: "PUT", body: "1" });
   const ring = async () => (await callsOf(object.id)).find((one) => one.function === "ring");
   await calls(`retry Account/early ${(await ring())?.id}`);
   expect(await ring()).toMatchObject({ state: "waiting", attempts: 0 });
+  expect(await callsOf("fired")).toMatchObject([{ state: "waiting", attempts: 0 }]);
 
   await writeFiles(folder, { "account.ts": source("fixed") });
   await waitUntil(async () => (await ring()) === undefined, eventually("the alarm"));
   expect(await getObject(gateway, object)).toMatchObject({ note: "rung" });
+  await waitUntil(async () => (await callsOf("fired")).length === 0, eventually("the trigger"));
+  expect(await getObject(gateway, { cls, id: "fired" })).toMatchObject({ note: "rung" });
 });
 
 it.each([

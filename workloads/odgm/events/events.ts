@@ -34,6 +34,8 @@ export interface EventHost {
   readonly time: Time;
   readonly log: Logger;
   readonly observerOf: (collection: string) => EventObserver;
+  /** While this is true for a class, its events wait and use up no attempts. */
+  readonly isHeld?: ((cls: string) => boolean) | undefined;
 }
 
 /** A finished function call, which may fire `Completed` or `Failed` triggers. */
@@ -176,11 +178,14 @@ export class Events {
     const existing = this.#dispatchers.get(shard);
     const { events, partition } = shard;
     if (existing !== undefined || events === undefined) return existing;
-    const { routes, time, log, observerOf, defaults } = this.#host;
+    const { routes, time, log, observerOf, defaults, isHeld } = this.#host;
     const source = eventSource(collection.spec, shard);
     const dispatcher = new Dispatcher({
       events,
-      policy: () => classEvents(collection.spec, defaults).policy,
+      policy: () => {
+        const { policy } = classEvents(collection.spec, defaults);
+        return isHeld?.(collection.name) === true ? { ...policy, maxConcurrent: 0 } : policy;
+      },
       deliver: (attempt, policy, done) => {
         const { spec } = collection;
         const declared = classEvents(spec, defaults);

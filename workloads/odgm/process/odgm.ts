@@ -269,7 +269,7 @@ function routesOf(
 }
 
 function startEvents(
-  { config, log }: OdgmOptions,
+  { config, log, isHeld }: OdgmOptions,
   parts: {
     readonly member: Member;
     readonly metrics: OdgmMetrics;
@@ -286,6 +286,7 @@ function startEvents(
     time: nodeTime,
     log,
     observerOf: (collection) => metrics.eventsOf(collection),
+    isHeld,
   });
 }
 
