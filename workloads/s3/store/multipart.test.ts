@@ -1,10 +1,10 @@
 import { expect, it } from "@jest/globals";
 
-import { PREFIX } from "#workloads/core/s3/layout/entries.ts";
+import { objectKey, PART, partKey, PREFIX } from "#workloads/core/s3/layout/entries.ts";
 
 import type { CompleteRequest } from "./object-store.ts";
 import { accepted, bodyOf, CHUNK, codeOf, collect, etagOf, get, put } from "./testing/site.ts";
-import { startSite, textOf } from "./testing/site.ts";
+import { type Site, startSite, textOf } from "./testing/site.ts";
 
 const HEADERS = [["content-type", "video/mp4"]] as const;
 const TEXTS = new Map([
@@ -31,6 +31,13 @@ async function startUpload() {
   const parts = [...TEXTS].map(([n, text]) => objects.putPart(bucket, upload, n, bodyOf(text)));
   (await Promise.all(parts)).forEach(accepted);
   return { site, gateway, objects, bucket, upload };
+}
+
+function setPartTime({ index }: Site, key: string, modifiedMs: number): void {
+  const set = index
+    .entries(key)
+    .map(({ value }) => ({ key, value: PART.encode({ ...PART.decode(value), modifiedMs }) }));
+  index.commitNow({ conditions: [], set, remove: [] });
 }
 
 it("makes an object of the listed parts, readable across their boundaries", async () => {
@@ -93,6 +100,45 @@ it("repeats a Complete while its object exists", async () => {
   expect(codeOf(await objects.complete(bucket, upload, stale))).toBe("NoSuchUpload");
   await gateway.objects.delete(bucket, "a");
   expect(codeOf(await complete())).toBe("NoSuchUpload");
+});
+
+it("fails no condition on the object that a concurrent Complete made", async () => {
+  const { site, objects, bucket, upload } = await startUpload();
+  const request = { ...requestFor(1), conditions: { ifNoneMatch: "*" } };
+  const beforeReads = [
+    () => objects.complete(bucket, upload, requestFor(1)),
+    () => site.index.commitNow({ conditions: [], set: [], remove: [objectKey(bucket.id, "a")] }),
+  ];
+  site.index.intercept = async (call) => {
+    if (call.kind === "get" && call.key.startsWith(PREFIX.object)) await beforeReads.shift()?.();
+    return undefined;
+  };
+  expect(codeOf(await objects.complete(bucket, upload, request))).toBe("NoSuchUpload");
+});
+
+it.each([
+  ["is open again", "other", 0, false],
+  ["has ended with a part of another size", "another", 0, true],
+  ["has ended with a newer part", "other", 1, true],
+])("ends a read after a restore if the upload %s", async (_, text, laterMs, hasEnded) => {
+  const { site, objects, bucket, upload } = await startUpload();
+  accepted(await objects.putPart(bucket, upload, 9, bodyOf(text)));
+  const backup = site.index.entries();
+  accepted(await objects.putPart(bucket, upload, 9, bodyOf(partText(9))));
+  accepted(await objects.complete(bucket, upload, requestFor(9)));
+  const object = accepted(await objects.open(bucket, "a"));
+  site.index.restore(backup);
+  setPartTime(site, partKey(upload.uploadId, 9), object.info.modifiedMs + laterMs);
+  const remove = hasEnded ? site.index.entries(PREFIX.uploadToken).map(({ key }) => key) : [];
+  site.index.commitNow({ conditions: [], set: [], remove });
+  await expect(collect(object.read(0, 5))).rejects.toMatchObject({ code: "GONE" });
+});
+
+it("reads a part from a gateway whose clock is ahead", async () => {
+  const { site, gateway, objects, bucket, upload } = await startUpload();
+  const { modifiedMs } = accepted(await objects.complete(bucket, upload, requestFor(9)));
+  setPartTime(site, partKey(upload.uploadId, 9), modifiedMs + 1);
+  expect(await get(gateway, bucket, "a")).toBe(partText(9));
 });
 
 it("checks the conditions of a Complete", async () => {

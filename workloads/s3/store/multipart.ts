@@ -161,9 +161,12 @@ export async function completeUpload(
     if (!isRefusal(decision)) return decision;
     // An earlier or concurrent attempt of the same client may have made the object.
     const object = await readObject(context, bucket, ref.key);
-    if (object === undefined || !isMadeBy(object, ref.uploadId, request.parts)) return decision;
-    const isSame = !isRefusal(await checkParts(context, ref.uploadId, request.parts));
-    return isSame ? { result: infoOf(ref.key, object) } : decision;
+    if (object !== undefined && isMadeBy(object, ref.uploadId, request.parts)) {
+      const parts = await checkParts(context, ref.uploadId, request.parts);
+      if (!isRefusal(parts)) return { result: infoOf(ref.key, object) };
+    }
+    // If the upload has ended meanwhile, a condition may have failed on the upload's own object.
+    return (await readUpload(context, bucket, ref)) === undefined ? NO_UPLOAD : decision;
   });
   if (!isRefusal(result)) writing.quotas.freed(bucket);
   return result;

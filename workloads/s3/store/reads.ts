@@ -9,6 +9,7 @@ import {
   PART,
   partKey,
   type PartRun,
+  uploadTokenKey,
 } from "#workloads/core/s3/layout/entries.ts";
 
 import { SegmentError } from "../segments/port.ts";
@@ -24,6 +25,15 @@ interface ChunkList {
   readonly start: number;
   /** Throws GONE if the entry no longer holds this version. */
   readonly reload: () => Promise<readonly Chunk[]>;
+}
+
+/** An opened object whose chunks are in part entries. */
+interface PartSource {
+  readonly uploadId: string;
+  readonly runs: readonly PartRun[];
+  readonly modifiedMs: number;
+  /** Whether the key still holds the opened version. */
+  readonly isCurrent: () => Promise<boolean>;
 }
 
 /** How often one chunk may move during its read. */
@@ -53,7 +63,9 @@ export async function openObject(
 ): Promise<OpenObject | undefined> {
   const object = keyRefusal(key) === undefined ? await readObject(context, bucket, key) : undefined;
   if (object === undefined) return undefined;
-  const { version, content, sizeBytes } = object;
+  const { version, content, sizeBytes, modifiedMs } = object;
+  const isCurrent = async (): Promise<boolean> =>
+    (await readObject(context, bucket, key))?.version === version;
   const reload = async (): Promise<readonly Chunk[]> => {
     const current = await readObject(context, bucket, key);
     if (current?.version !== version || current.content.kind !== "chunks") throw gone();
@@ -69,7 +81,7 @@ export async function openObject(
       const lists =
         content.kind === "chunks"
           ? [{ chunks: content.chunks, start: 0, reload }]
-          : partLists(context, content.uploadId, content.runs, start, end);
+          : partLists(context, { ...content, modifiedMs, isCurrent }, start, end);
       return readRange(context, lists, start, end);
     },
   };
@@ -84,8 +96,7 @@ function* partsOf(runs: readonly PartRun[]): Generator<{ number: number; sizeByt
 /** The parts that overlap the range. Each is read when the reader gets near it. */
 async function* partLists(
   { index }: Context,
-  uploadId: string,
-  runs: readonly PartRun[],
+  { uploadId, runs, modifiedMs, isCurrent }: PartSource,
   start: number,
   end: number,
 ): AsyncGenerator<ChunkList> {
@@ -95,7 +106,15 @@ async function* partLists(
     const reload = async (): Promise<readonly Chunk[]> => {
       const value = await index.get(partKey(uploadId, number));
       if (value === undefined) throw gone();
-      return PART.decode(value).chunks;
+      const part = PART.decode(value);
+      // A restore of the index can reopen the upload, whose parts can then change. A part also
+      // looks newer than its object if the gateways' clocks differ, so the version decides.
+      const mayDiffer =
+        part.sizeBytes !== sizeBytes ||
+        part.modifiedMs > modifiedMs ||
+        (await index.get(uploadTokenKey(uploadId))) !== undefined;
+      if (mayDiffer && !(await isCurrent())) throw gone();
+      return part.chunks;
     };
     if (position + sizeBytes > start) yield { chunks: await reload(), start: position, reload };
     position += sizeBytes;
