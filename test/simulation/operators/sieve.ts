@@ -19,6 +19,8 @@ const INCARNATION = /\binc-\d+-[0-9a-f]+/g;
 /** Of pod templates that name a uid. */
 const HASH = /\b[0-9a-f]{10,}\b/g;
 const VOLUME = /\bpv-\d+\b/g;
+/** A package that is deleted before a stalled operator has seen it leaves no volumes to adopt. */
+const ADOPTION = /"status":\{(?:"adoptedAsBasic":true,)?/g;
 
 /** Without autoscalers, to which the number of replicas would be left. */
 function plainSpec(shape: Shape, dice: Dice): ReturnType<typeof goodSpec> {
@@ -46,6 +48,7 @@ function oaasPlan(seed: number, names: readonly Shape["name"][]): SievePlan<Worl
     const isLeft = wanted.findLast((one) => one.shape === shape)?.spec !== undefined;
     if (isLeft) wanted.push({ shape, spec });
   }
+  const hasDeletion = wanted.some(({ spec }) => spec === undefined);
   return {
     intents: wanted.map(({ shape, spec }) => ({
       name: `want ${shape.name} ${spec === undefined ? "no more" : (spec.version ?? "")}`,
@@ -61,7 +64,7 @@ function oaasPlan(seed: number, names: readonly Shape["name"][]): SievePlan<Worl
       },
     ],
     restless: [KINDS.Pod],
-    volatile: [ADDRESS, INCARNATION, HASH, VOLUME],
+    volatile: [ADDRESS, INCARNATION, HASH, VOLUME, ...(hasDeletion ? [ADOPTION] : [])],
   };
 }
 
