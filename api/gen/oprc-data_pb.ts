@@ -286,7 +286,7 @@ export type ValData = Message<"oprc.ValData"> & {
 
   /**
    * Of JSON data that a class in TypeScript wrote: where it holds a Date, Map, Set or another type
-   * that JSON lacks (workloads/sdk/classes/values.ts). Stored with the data and replaced with it.
+   * that JSON lacks (workloads/sdk/classes/state/values.ts). Stored with the data and replaced with it.
    * REST's JSON neither shows nor accepts it.
    *
    * @generated from field: string type_note = 1000;

@@ -1,6 +1,6 @@
 // `oaas watch`: the results of a readonly method as lines of JSON, through the client library.
 import { errorMessage } from "#api/base/index.ts";
-import { encodeValue } from "#workloads/sdk/classes/values.ts";
+import { encodeValue } from "#workloads/sdk/classes/state/values.ts";
 import type { ConnectOptions } from "#workloads/sdk/client/index.ts";
 import { CallError, connect, watch } from "#workloads/sdk/client/index.ts";
 

@@ -14,7 +14,7 @@ import { parseAllDocuments } from "yaml";
 import { LABELS } from "#api/meta/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
-import { GridWorld } from "#workloads/sdk/classes/grid-world.ts";
+import { GridWorld } from "#workloads/sdk/classes/host/grid-world.ts";
 import { ObjectProxy, ObjectRef } from "#workloads/sdk/classes/index.ts";
 
 import { GatewayClient } from "./support/gateway.ts";

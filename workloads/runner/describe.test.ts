@@ -5,7 +5,7 @@ import { z } from "zod";
 
 import type { MethodInput } from "#api/gen/oaas-runner_pb.ts";
 import { ClassDescriptionSchema } from "#api/gen/oaas-runner_pb.ts";
-import { method } from "#workloads/sdk/classes/decorators.ts";
+import { method } from "#workloads/sdk/classes/api/decorators.ts";
 
 import { describerOf } from "./describe.ts";
 

@@ -7,7 +7,7 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { ClassDescriptionSchema } from "#api/gen/oaas-runner_pb.ts";
 import { INPUT_SCHEMA_BYTES_MAX } from "#api/workload/code.ts";
-import { callableMethods } from "#workloads/sdk/classes/decorators.ts";
+import { callableMethods } from "#workloads/sdk/classes/api/decorators.ts";
 
 type Converted = { readonly schemaJson: string } | { readonly problem: string };
 type Input = StandardSchemaV1.Props & Partial<StandardJSONSchemaV1.Props>;

@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 
 import { extractPackageMetadata } from "#workloads/sdk/classes/index.ts";
-import { noteModule } from "#workloads/sdk/classes/own-migrations.ts";
+import { noteModule } from "#workloads/sdk/classes/state/own-migrations.ts";
 
 import type { CodeReport } from "#api/workload/code.ts";
 

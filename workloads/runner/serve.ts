@@ -4,11 +4,11 @@ import { readFile } from "node:fs/promises";
 import { errorMessage } from "#api/base/index.ts";
 import { callTimeoutOf } from "#api/workload/code.ts";
 import { RUNNER_ENV } from "#api/workload/runner.ts";
-import { withOwnAlarmsOnly } from "#workloads/sdk/classes/alarms.ts";
-import { callableMethods, timeoutOf } from "#workloads/sdk/classes/decorators.ts";
-import { classHandlers } from "#workloads/sdk/classes/host.ts";
-import { GridWorld } from "#workloads/sdk/classes/grid-world.ts";
-import { classWarnings } from "#workloads/sdk/classes/warnings.ts";
+import { withOwnAlarmsOnly } from "#workloads/sdk/classes/state/alarms.ts";
+import { callableMethods, timeoutOf } from "#workloads/sdk/classes/api/decorators.ts";
+import { classHandlers } from "#workloads/sdk/classes/host/host.ts";
+import { GridWorld } from "#workloads/sdk/classes/host/grid-world.ts";
+import { classWarnings } from "#workloads/sdk/classes/host/warnings.ts";
 import type { Admit } from "#workloads/sdk/index.ts";
 import { runFunctions } from "#workloads/sdk/index.ts";
 

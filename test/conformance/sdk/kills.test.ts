@@ -12,7 +12,7 @@ import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 import { checkSource } from "#workloads/runner/check.ts";
-import { GridWorld } from "#workloads/sdk/classes/grid-world.ts";
+import { GridWorld } from "#workloads/sdk/classes/host/grid-world.ts";
 import { ObjectProxy, ObjectRef } from "#workloads/sdk/classes/index.ts";
 
 import type { Program } from "../gateway/support/process.ts";

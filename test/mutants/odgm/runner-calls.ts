@@ -4,7 +4,7 @@ import type { Mutant } from "#hack/mutants/model.ts";
 import { testsOf } from "../killer.ts";
 
 const ATTEMPT = "workloads/odgm/invoke/runner-call.ts";
-const UNSYNCED = "workloads/sdk/classes/unsynced.ts";
+const UNSYNCED = "workloads/sdk/classes/host/unsynced.ts";
 const inRoundTrip = testsOf("test/conformance/sdk/round-trip.test.ts");
 const whileUnsynced = (test: string) => inRoundTrip(`while a write is not synced ${test}`);
 

@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { silentLogger } from "#workloads/platform/index.ts";
-import { GridWorld } from "#workloads/sdk/classes/grid-world.ts";
+import { GridWorld } from "#workloads/sdk/classes/host/grid-world.ts";
 import { ObjectProxy, ObjectRef } from "#workloads/sdk/classes/index.ts";
 
 import type { Place } from "./everywhere.ts";

@@ -1,5 +1,5 @@
 // Uploads to the bucket of a class, and the File entries of an object.
-import type { Upload } from "../classes/upload.ts";
+import type { Upload } from "../classes/api/upload.ts";
 import { exchange } from "./call.ts";
 import { CallError } from "./errors.ts";
 import type { Gateway } from "./gateway.ts";

@@ -1,8 +1,8 @@
 // The connection to a gateway: addresses, credentials, and the bodies of requests and results.
 import { TYPED_JSON } from "#api/workload/typed-json.ts";
 
-import { decodeValue } from "../classes/revive.ts";
-import { encodeValue } from "../classes/values.ts";
+import { decodeValue } from "../classes/state/revive.ts";
+import { encodeValue } from "../classes/state/values.ts";
 
 /** Where the gateway is, and who calls. */
 export interface ConnectOptions {

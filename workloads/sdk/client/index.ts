@@ -5,6 +5,6 @@ export { CallError } from "./errors.ts";
 export type { Issue } from "./errors.ts";
 export { upload } from "./files.ts";
 export type { FileOptions, RemoteFiles, UploadOptions } from "./files.ts";
-export type { Upload } from "../classes/upload.ts";
+export type { Upload } from "../classes/api/upload.ts";
 export type { ConnectOptions } from "./gateway.ts";
 export type { CallOptions, Remote, Watched, WatchOptions } from "./remote.ts";

@@ -1,6 +1,6 @@
 // The types of a class as its callers see it. They are derived from the class, which a caller
 // imports with `import type`, so none of its code reaches a browser.
-import type { OaaSObject } from "../classes/oaas-object.ts";
+import type { OaaSObject } from "../classes/api/oaas-object.ts";
 
 /** Settings of one call. */
 export interface CallOptions {

@@ -1,6 +1,6 @@
 // Node reads no decorators, so unit tests apply them by hand, as TypeScript's older kind does.
-import type { MethodOptions } from "../decorators.ts";
-import { method } from "../decorators.ts";
+import type { MethodOptions } from "../api/decorators.ts";
+import { method } from "../api/decorators.ts";
 
 /** Puts `@method(options)` on these methods. */
 export function expose(

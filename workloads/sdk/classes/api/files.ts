@@ -1,0 +1,63 @@
+// `this.files`: the files of an object, for a field that its package declares as a key of type
+// File. The field holds the name of a blob, or null. A method hands out URLs and never sees bytes.
+import { FILE_COMMIT_MS, parseBlobName } from "#api/workload/files.ts";
+
+import { OaaSError } from "../errors.ts";
+import type { ObjectRef } from "./object-ref.ts";
+import type { Upload, UploadWish } from "./upload.ts";
+import type { World } from "./world.ts";
+
+/** The files of the object whose method runs. `key` is the name of a field. */
+export interface Files {
+  /**
+   * The request with which the caller uploads one file, for `upload` of "oaas/client". It changes
+   * nothing. Throws OaaSError for a size or type that the class does not take.
+   */
+  upload(key: string, wish: UploadWish): Promise<Upload>;
+  /**
+   * Sets the field to the name of an upload. Throws OaaSError if the name is of another field or
+   * object, or older than an hour. Whether the caller has finished its upload is not checked.
+   */
+  set(key: string, name: string): Promise<void>;
+  /** A URL that reads the file in the field for 15 minutes; undefined if there is none. */
+  url(key: string): Promise<string | undefined>;
+}
+
+/** The files of `object`, which is named `ref`. */
+export function filesOf(object: object, ref: ObjectRef, world: World): Files {
+  const fields = object as Record<string, unknown>;
+  const requireField = (key: string): void => {
+    if (Object.hasOwn(fields, key)) return;
+    throw new Error(`there is no field ${key}: declare it as ${key}: string | null = null`);
+  };
+  // An empty name would ask for the stored one.
+  const urlOf = async (key: string, name: unknown): Promise<string | undefined> =>
+    typeof name === "string" && parseBlobName(name) !== undefined
+      ? await world.signDownload(ref, key, name)
+      : undefined;
+  return {
+    upload: async (key, { size, contentType = "" }) => {
+      requireField(key);
+      if (!Number.isSafeInteger(size) || size < 0) {
+        throw new OaaSError("size must be the length of the file in bytes");
+      }
+      if (typeof contentType !== "string") throw new OaaSError("contentType must be a string");
+      return await world.signUpload(ref, key, { size, contentType });
+    },
+    set: async (key, name) => {
+      requireField(key);
+      if ((await urlOf(key, name)) === undefined) {
+        throw new OaaSError(`the name is not from an upload for field ${key} of this object`);
+      }
+      const ageMs = Date.now() - (parseBlobName(name)?.issuedAtMs ?? 0);
+      if (fields[key] !== name && ageMs > FILE_COMMIT_MS) {
+        throw new OaaSError(`the upload for field ${key} is older than an hour: upload it again`);
+      }
+      fields[key] = name;
+    },
+    url: async (key) => {
+      requireField(key);
+      return await urlOf(key, fields[key]);
+    },
+  };
+}

@@ -1,0 +1,73 @@
+// What a class offers, read from the class itself.
+import { membersOf, serviceOf, timeoutOf } from "./decorators.ts";
+import type { MemberMark } from "./decorators.ts";
+import { migrationsOf } from "../state/migrations.ts";
+import { tablesOf } from "./table.ts";
+
+/** A method as described. */
+export interface MethodMetadata {
+  readonly name: string;
+  readonly stateless: boolean;
+  readonly readonly: boolean;
+  readonly durable?: boolean;
+  readonly timeoutMs?: number;
+}
+
+/** A class as described. */
+export interface ClassMetadata {
+  readonly name: string;
+  readonly stateFields: readonly string[];
+  /** The fields that are a `Table`. */
+  readonly tables: readonly string[];
+  /** The length of `static migrations`. */
+  readonly migrations: number;
+  readonly functions: readonly MethodMetadata[];
+  readonly getters: readonly AccessorMetadata[];
+  readonly setters: readonly AccessorMetadata[];
+}
+
+/** An accessor and the field that it is for. */
+export interface AccessorMetadata {
+  readonly name: string;
+  readonly field: string;
+}
+
+/** A package as described by the class in it. */
+export interface PackageMetadata {
+  readonly name: string;
+  readonly classes: readonly ClassMetadata[];
+}
+
+/** Name, fields and members of a class. Makes one object to see its fields. */
+export function extractPackageMetadata(target: new () => object): PackageMetadata {
+  const { name, package: packageName = name } = serviceOf(target);
+  const members = [...membersOf(target)];
+  const object = new target();
+  const accessors = (kind: "getter" | "setter"): readonly AccessorMetadata[] =>
+    members.flatMap(([member, mark]) =>
+      mark.kind === kind ? [{ name: member, field: mark.field ?? member }] : [],
+    );
+  return {
+    name: packageName,
+    classes: [
+      {
+        name,
+        stateFields: Object.keys(object),
+        tables: [...tablesOf(object).keys()],
+        migrations: migrationsOf(target).length,
+        functions: members.flatMap(methodOf),
+        getters: accessors("getter"),
+        setters: accessors("setter"),
+      },
+    ],
+  };
+}
+
+function methodOf([name, mark]: readonly [string, MemberMark]): readonly MethodMetadata[] {
+  if (mark.kind !== "method") return [];
+  const { stateless = false, readonly = false } = mark.options;
+  const timeoutMs = timeoutOf(mark.options);
+  const durable = mark.options.durable === true ? { durable: true } : {};
+  const timeout = timeoutMs === undefined ? {} : { timeoutMs };
+  return [{ name, stateless, readonly, ...durable, ...timeout }];
+}

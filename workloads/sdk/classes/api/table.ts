@@ -1,0 +1,81 @@
+// The field type for many rows. It only forwards to the rows of the running call (rows.ts).
+import { isRowKey } from "../state/row-keys.ts";
+import type { ListOptions, Row, Rows } from "../state/rows.ts";
+
+const opened = new WeakMap<object, Rows>();
+
+/**
+ * A field whose rows are stored one by one, sorted by key, and read when a method asks for them.
+ * Reads see what the method has written. Writes are stored with the fields when the method returns,
+ * and so is a change inside a row that the method has read or written.
+ *
+ * A key is a non-empty string; any other throws OaaSError. Values keep their types, as in fields.
+ */
+export class Table<T = unknown> {
+  /** The value of a row; undefined if there is none. */
+  async get(key: string): Promise<T | undefined> {
+    return (await rowsOf(this).get(key)) as T | undefined;
+  }
+
+  /** Whether there is a row with this key. */
+  async has(key: string): Promise<boolean> {
+    return await rowsOf(this).has(key);
+  }
+
+  /** Adds or replaces a row. */
+  set(key: string, value: T): void {
+    rowsOf(this).set(key, value);
+  }
+
+  /** Adds a row and returns its key, which sorts after all keys that `push` has ever returned. */
+  push(value: T): string {
+    return rowsOf(this).push(value);
+  }
+
+  /** Removes a row, if there is one. */
+  delete(key: string): void {
+    rowsOf(this).delete(key);
+  }
+
+  /** Rows in the order of their keys' UTF-8 bytes. Without options these are all rows. */
+  async list(options: ListOptions = {}): Promise<Row<T>[]> {
+    return (await rowsOf(this).list(options)) as Row<T>[];
+  }
+
+  /** The number of rows. It is recorded, so the rows are not read for it. */
+  async size(): Promise<number> {
+    return await rowsOf(this).size();
+  }
+
+  /** Throws: a table is not a value. */
+  toJSON(): never {
+    throw new Error(
+      "a Table is not a value: declare it as a field of its own, and return rows from list()",
+    );
+  }
+}
+
+function rowsOf(table: object): Rows {
+  const rows = opened.get(table);
+  if (rows !== undefined) return rows;
+  throw new Error("a Table works as a field of a class, and in methods, not in the constructor");
+}
+
+/** Gives a table its rows for the time of one call. */
+export function openTable(name: string, table: Table, rows: Rows): void {
+  if (opened.has(table)) {
+    throw new Error(`field ${name} shares its Table: declare it as ${name} = new Table()`);
+  }
+  opened.set(table, rows);
+}
+
+/** The fields of a new object that are tables. Throws if another field could be taken for a row. */
+export function tablesOf(object: object): ReadonlyMap<string, Table> {
+  const tables = new Map<string, Table>();
+  for (const [name, value] of Object.entries(object)) {
+    if (value instanceof Table) tables.set(name, value as Table);
+  }
+  const confusable = tables.size === 0 ? undefined : Object.keys(object).find(isRowKey);
+  if (confusable === undefined) return tables;
+  throw new Error(`field ${confusable}: in a class with a Table, no field's name may contain "/"`);
+}

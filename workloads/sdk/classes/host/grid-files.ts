@@ -1,0 +1,67 @@
+// The URLs of files in the cluster, which the data service of the own class signs.
+import { create } from "@bufbuild/protobuf";
+
+import {
+  Files,
+  SignDownloadRequestSchema,
+  SignUploadRequestSchema,
+} from "#api/gen/oaas-files_pb.ts";
+import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
+import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
+
+import { throwAsObjectError } from "../../object-client.ts";
+import { OaaSError } from "../errors.ts";
+import type { ObjectRef } from "../api/object-ref.ts";
+import type { Upload, UploadWish } from "../api/upload.ts";
+
+/** One attempt of each call; see `World` for their meaning. Other failures are ObjectError. */
+export class GridFiles {
+  readonly #client: GrpcClient<typeof Files>;
+
+  constructor(dataService: string) {
+    this.#client = createGrpcClient(Files, { address: dataService });
+  }
+
+  async signUpload(
+    ref: ObjectRef,
+    key: string,
+    { size, contentType = "" }: UploadWish,
+    options: ClientCallOptions,
+  ): Promise<Upload> {
+    const wish = { ...entryOf(ref, key), size: BigInt(size), contentType };
+    try {
+      const request = create(SignUploadRequestSchema, wish);
+      const { name, url, headers } = await this.#client.signUpload(request, options);
+      return { name, url, headers };
+    } catch (cause: unknown) {
+      if (isFailure(cause, "INVALID_REQUEST")) throw new OaaSError(cause.message);
+      return throwAsObjectError(cause);
+    }
+  }
+
+  async signDownload(
+    ref: ObjectRef,
+    key: string,
+    name: string,
+    options: ClientCallOptions,
+  ): Promise<string | undefined> {
+    try {
+      const request = create(SignDownloadRequestSchema, { ...entryOf(ref, key), name });
+      return (await this.#client.signDownload(request, options)).url;
+    } catch (cause: unknown) {
+      return isFailure(cause, "NO_ENTRY") ? undefined : throwAsObjectError(cause);
+    }
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+}
+
+function entryOf(ref: ObjectRef, key: string) {
+  return { clsId: ref.cls, partitionId: ref.partition, objectId: ref.id, key };
+}
+
+function isFailure(cause: unknown, code: string): cause is GrpcFailure {
+  return cause instanceof GrpcFailure && cause.code === code;
+}

@@ -1,0 +1,164 @@
+// The objects of a class while its data pods are replaced.
+import { create } from "@bufbuild/protobuf";
+import { expect, it } from "@jest/globals";
+
+import {
+  DataService,
+  ObjectResponseSchema,
+  ValueEnvelopeSchema,
+  ValueResponseSchema,
+} from "#api/gen/oprc-data_pb.ts";
+import { InvocationResponseSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import { RETRIED_BY_HEADER, stillRunningMessage } from "#api/workload/durable.ts";
+import { CONSISTENCY_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
+import {
+  addService,
+  GrpcFailure,
+  startGrpcServer,
+  status,
+} from "#workloads/platform/grpc/index.ts";
+import { silentLogger } from "#workloads/platform/log/index.ts";
+
+import { runFor } from "../../call-context.ts";
+import { ObjectClient } from "../../object-client.ts";
+import { GridWorld } from "./grid-world.ts";
+import { ObjectProxy } from "../api/oaas-object.ts";
+import { ObjectRef } from "../api/object-ref.ts";
+
+it("a method waits for its object while no data pod answers", async () => {
+  const host = "127.0.0.1";
+  const nothing = () => undefined;
+  const { port, close } = await startGrpcServer({ listen: { host, port: 0 } }, nothing);
+  await close(0);
+  const address = `${host}:${port}`;
+  const options = { dataService: address, class: "shop.Cart", gateway: address };
+  const world = new GridWorld({ ...options, log: silentLogger });
+  const read = world.read(ObjectRef.from("shop.Cart", 0, "anna"));
+  await new Promise((resolve) => setTimeout(resolve, 200));
+  const found = create(ObjectResponseSchema, { objectVersion: 7n });
+  const server = await startGrpcServer({ listen: { host, port } }, (server) =>
+    addService(server, DataService, { get: () => Promise.resolve(found) } as never),
+  );
+  expect(await read).toMatchObject({ version: 7n });
+  world.close();
+  await server.close(0);
+});
+
+it.each([
+  { timeouts: 2, attempts: 3, want: "7" },
+  { timeouts: 9, attempts: 3, want: "no answer in time" },
+  { timeouts: 5, attempts: 6, want: "7", message: stillRunningMessage("key") },
+])("a call that times out $timeouts times is sent $attempts times, under one key", async (row) => {
+  const keys: unknown[] = [];
+  const invokeObj = (_request: unknown, call: { header(name: string): unknown }) => {
+    keys.push(call.header(IDEMPOTENCY_HEADER));
+    const late = new GrpcFailure(
+      status.DEADLINE_EXCEEDED,
+      "DEADLINE_EXCEEDED",
+      row.message ?? "no answer in time",
+    );
+    const answer = create(InvocationResponseSchema, { payload: Buffer.from("7") });
+    return keys.length > row.timeouts ? Promise.resolve(answer) : Promise.reject(late);
+  };
+  const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
+    addService(server, OprcFunction, { invokeObj } as never),
+  );
+  const address = `127.0.0.1:${server.port}`;
+  const options = { dataService: address, class: "shop.Cart", gateway: address };
+  const world = new GridWorld({ ...options, log: silentLogger });
+  const called = world.invoke(ObjectRef.from("shop.Bill", 0, "anna"), "add", undefined);
+  const outcome = await called.then(String, (cause) => cause.message);
+  world.close();
+  await server.close(0);
+  expect(outcome).toBe(row.want);
+  expect(keys).toEqual(Array(row.attempts).fill(expect.any(String)));
+  expect(new Set(keys).size).toBe(1);
+});
+
+it.each([
+  { reason: "NO_FUNCTION", code: status.NOT_FOUND, probes: 2, want: "refused" },
+  { reason: "ACCESS_DENIED", code: status.PERMISSION_DENIED, probes: 2, want: "refused" },
+  { reason: "INVALID_OBJECT_ID", code: status.INVALID_ARGUMENT, probes: 1, want: undefined },
+  { reason: "NO_ROUTES", code: status.UNAVAILABLE, probes: 1, want: undefined },
+] as const)("the target of two sends, whose probe gets $reason: $want", async (row) => {
+  let probes = 0;
+  const invokeObj = () => {
+    probes += 1;
+    return Promise.reject(new GrpcFailure(row.code, row.reason, "refused"));
+  };
+  const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
+    addService(server, OprcFunction, { invokeObj } as never),
+  );
+  const address = `127.0.0.1:${server.port}`;
+  const options = { dataService: address, class: "shop.Cart", gateway: address };
+  const world = new GridWorld({ ...options, log: silentLogger });
+  const probe = () => world.refusalOf(ObjectRef.from("shop.Bill", 0, "anna"), "add");
+  const refusals = [await probe(), await probe()];
+  world.close();
+  await server.close(0);
+  expect([refusals, probes]).toEqual([[row.want, row.want], row.probes]);
+});
+
+it("refuses, so that it is tried again, a range that an older data pod has ignored", async () => {
+  async function* listValues() {
+    yield await Promise.resolve(create(ValueEnvelopeSchema, { key: "rows/a" }));
+  }
+  const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
+    addService(server, DataService, { listValues } as never),
+  );
+  const client = new ObjectClient({ address: `127.0.0.1:${server.port}` });
+  const ref = { class: "shop.Cart", partition: 0, object: "anna" };
+  const ranges = [{ prefix: "rows/" }, { start: "b" }, { end: "a" }, { reverse: true }];
+  const outcomes = await Promise.all(
+    ranges.map((range) =>
+      client.listEntries(ref, range).then(
+        ({ entries }) => entries.length,
+        (cause) => cause.retry.kind,
+      ),
+    ),
+  );
+  client.close();
+  await server.close(0);
+  expect(outcomes).toEqual([1, "backoff", "backoff", "backoff"]);
+});
+
+it("a proxy asks for no Strong read, which Mst shards refuse", async () => {
+  const demands: unknown[] = [];
+  const answering =
+    (answer: object) => (_request: unknown, call: { header(name: string): unknown }) => {
+      demands.push(call.header(CONSISTENCY_HEADER));
+      return Promise.resolve(answer);
+    };
+  const get = answering(create(ObjectResponseSchema));
+  const getValue = answering(create(ValueResponseSchema));
+  const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
+    addService(server, DataService, { get, getValue } as never),
+  );
+  const address = `127.0.0.1:${server.port}`;
+  const options = { dataService: address, class: "shop.Cart", gateway: address };
+  const world = new GridWorld({ ...options, log: silentLogger });
+  await new ObjectProxy(ObjectRef.from("shop.Files", 0, "anna"), world).getMany("name", "dir/a");
+  world.close();
+  await server.close(0);
+  expect(demands).toEqual([undefined, undefined]);
+});
+
+it("a nested call says what retries the method that makes it", async () => {
+  const invokeObj = (_request: unknown, call: { header(name: string): unknown }) => {
+    const payload = Buffer.from(JSON.stringify(call.header(RETRIED_BY_HEADER) ?? null));
+    return Promise.resolve(create(InvocationResponseSchema, { payload }));
+  };
+  const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
+    addService(server, OprcFunction, { invokeObj } as never),
+  );
+  const address = `127.0.0.1:${server.port}`;
+  const options = { dataService: address, class: "shop.Cart", gateway: address };
+  const world = new GridWorld({ ...options, log: silentLogger });
+  const header = (name: string) => (name === RETRIED_BY_HEADER ? "durable" : undefined);
+  const said = await runFor({ deadlineAtMs: Number.POSITIVE_INFINITY, header }, () =>
+    world.invoke(ObjectRef.from("shop.Bill", 0, "anna"), "add", undefined),
+  );
+  world.close();
+  await server.close(0);
+  expect(said).toBe("durable");
+});

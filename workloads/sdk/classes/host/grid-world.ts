@@ -1,0 +1,312 @@
+// The objects of the cluster: those of the own class at its data service, all others through the
+// gateway. A call of another method carries an idempotency key, so that it can be sent again.
+import { setTimeout as delay } from "node:timers/promises";
+
+import { create } from "@bufbuild/protobuf";
+
+import type { Logger } from "#api/base/index.ts";
+import { ListStepsRequestSchema, RecordStepRequestSchema, Steps } from "#api/gen/oaas-steps_pb.ts";
+import {
+  ObjectInvocationRequestSchema,
+  OprcFunction,
+  ResponseStatus,
+} from "#api/gen/oprc-invoke_pb.ts";
+import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
+import { stillRunningMessage } from "#api/workload/durable.ts";
+import {
+  CONSISTENCY_HEADER,
+  IDEMPOTENCY_HEADER,
+  PREFER_HEADER,
+} from "#workloads/core/grid/demand/index.ts";
+import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
+import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
+
+import { ObjectError } from "../../errors.ts";
+import { handedOn, nextKey, requestHold, timeLeftMs } from "../../call-context.ts";
+import { ObjectClient, throwAsObjectError } from "../../object-client.ts";
+import type {
+  Batch,
+  CallOptions,
+  EntryPage,
+  EntryRange,
+  EntryState,
+  ObjectState,
+} from "../../object-client.ts";
+import { FailedCall, OaaSError } from "../errors.ts";
+import { GridFiles } from "./grid-files.ts";
+import type { ObjectRef } from "../api/object-ref.ts";
+import { decodePayload, encodeArgument } from "../state/payloads.ts";
+import { TargetProbe } from "./target-probe.ts";
+import type { Upload, UploadWish } from "../api/upload.ts";
+import { isPlainObject } from "../state/values.ts";
+import { Warnings } from "./warnings.ts";
+import type { HostWorld, LogLevel, ReadOptions } from "../api/world.ts";
+
+const CALL_MS = 30_000;
+const PAUSE_MS = 50;
+const PAUSE_MS_MAX = 500;
+/**
+ * Timeouts after which a call is sent again. The timeout of the called method includes the wait for
+ * pods and for its object, so a call may time out without having run; one that hangs is given up.
+ */
+const TIMEOUTS_MAX = 2;
+/** For what went wrong to reach the caller before its deadline. */
+const ANSWER_MS = 100;
+/** Read to find out whether a class accepts an id; it need not exist. */
+const PROBED_ENTRY = "$probe";
+const NO_SUCH_VERSION = BigInt(Number.MAX_SAFE_INTEGER);
+const NEWEST = { [CONSISTENCY_HEADER]: "Strong" };
+
+/** Where the objects are. */
+export interface GridWorldOptions {
+  /** host:port of the data service of the own class. */
+  readonly dataService: string;
+  /** Wire id of the own class. */
+  readonly class: string;
+  /** Namespace of the own class, which is part of the keys of steps. Default "default". */
+  readonly namespace?: string;
+  /** host:port of the gateway, for other classes. */
+  readonly gateway: string;
+  /** Headers of calls through the gateway. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** How long a call is tried; by default 30,000, or as long as the calling method has time. */
+  readonly callMs?: number;
+  readonly log: Logger;
+}
+
+/** The world of a class that runs in the cluster. */
+export class GridWorld implements HostWorld {
+  readonly namespace: string;
+  readonly #options: GridWorldOptions;
+  readonly #own: ObjectClient;
+  readonly #others: ObjectClient;
+  readonly #functions: GrpcClient<typeof OprcFunction>;
+  readonly #steps: GrpcClient<typeof Steps>;
+  readonly #files: GridFiles;
+  readonly #probe: TargetProbe;
+  readonly #warnings = new Warnings();
+
+  constructor(options: GridWorldOptions) {
+    const { dataService, gateway, headers = {} } = options;
+    this.namespace = options.namespace ?? "default";
+    this.#options = options;
+    this.#own = new ObjectClient({ address: dataService });
+    this.#others = new ObjectClient({ address: gateway, headers });
+    this.#functions = createGrpcClient(OprcFunction, { address: gateway });
+    this.#steps = createGrpcClient(Steps, { address: dataService });
+    this.#files = new GridFiles(dataService);
+    this.#probe = new TargetProbe(this.#functions, (ref, call) =>
+      this.#of(ref).getValue(scope(ref), PROBED_ENTRY, call),
+    );
+  }
+
+  read(ref: ObjectRef, options: ReadOptions = {}): Promise<ObjectState | undefined> {
+    const { newest = false, withoutRows = false } = options;
+    const headers = newest ? NEWEST : {};
+    return withRetries(() => this.#of(ref).get(scope(ref), { ...inTime(), headers, withoutRows }));
+  }
+
+  readEntry(ref: ObjectRef, key: string, options?: ReadOptions): Promise<EntryState> {
+    const headers = options?.newest === true ? NEWEST : {};
+    return withRetries(() => this.#of(ref).getValue(scope(ref), key, { ...inTime(), headers }));
+  }
+
+  listEntries(ref: ObjectRef, range: EntryRange): Promise<EntryPage> {
+    return withRetries(() =>
+      this.#of(ref).listEntries(scope(ref), range, { ...inTime(), headers: NEWEST }),
+    );
+  }
+
+  async listSteps(ref: ObjectRef, callId: string): Promise<ReadonlyMap<string, Uint8Array>> {
+    const request = create(ListStepsRequestSchema, callScope(ref, callId));
+    const { steps } = await withRetries(() =>
+      this.#steps.listSteps(request, ownOptions()).catch(throwAsObjectError),
+    );
+    return new Map(steps.map(({ name, result }) => [name, result]));
+  }
+
+  async recordStep(
+    ref: ObjectRef,
+    callId: string,
+    name: string,
+    result: Uint8Array,
+  ): Promise<void> {
+    const step = { name, result };
+    const request = create(RecordStepRequestSchema, { ...callScope(ref, callId), step });
+    await withRetries(() =>
+      this.#steps.recordStep(request, ownOptions()).catch(throwAsObjectError),
+    );
+  }
+
+  signUpload(ref: ObjectRef, key: string, wish: UploadWish): Promise<Upload> {
+    return withRetries(() => this.#files.signUpload(ref, key, wish, ownOptions()));
+  }
+
+  signDownload(ref: ObjectRef, key: string, name: string): Promise<string | undefined> {
+    return withRetries(() => this.#files.signDownload(ref, key, name, ownOptions()));
+  }
+
+  /**
+   * Makes a write that cannot succeed. The shard reports its version mismatch only when all earlier
+   * writes are durable, and after a restart it refuses the call's token instead.
+   */
+  async awaitSync(ref: ObjectRef): Promise<void> {
+    try {
+      await this.#own.batchSet(scope(ref), { expectedVersion: NO_SUCH_VERSION }, inTime());
+    } catch (thrown: unknown) {
+      const failure = thrown instanceof ObjectError ? thrown.cause : undefined;
+      if (!(failure instanceof GrpcFailure) || failure.code !== "VERSION_MISMATCH") throw thrown;
+    }
+  }
+
+  async write(ref: ObjectRef, batch: Batch): Promise<void> {
+    await requestHold();
+    await this.#of(ref).batchSet(scope(ref), batch, inTime());
+  }
+
+  async delete(ref: ObjectRef, expectedVersion?: bigint): Promise<void> {
+    const expected = expectedVersion === undefined ? {} : { expectedVersion };
+    await requestHold();
+    await this.#of(ref).delete(scope(ref), { ...inTime(), ...expected });
+  }
+
+  async invoke(ref: ObjectRef, method: string, payload: unknown, key?: string): Promise<unknown> {
+    return answerOf(await this.#call(ref, method, payload, {}, key));
+  }
+
+  async send(ref: ObjectRef, method: string, payload: unknown): Promise<void> {
+    await this.#call(ref, method, payload, { [PREFER_HEADER]: "respond-async" });
+  }
+
+  async refusalOf(ref: ObjectRef, method: string | undefined): Promise<string | undefined> {
+    await requestHold();
+    return await this.#probe.refusalOf(ref, method);
+  }
+
+  async #call(
+    ref: ObjectRef,
+    method: string,
+    payload: unknown,
+    more: Readonly<Record<string, string>>,
+    key?: string,
+  ): Promise<InvocationResponse> {
+    const argument = encodeArgument(payload, method, (message) => this.warn(message, ref));
+    const request = create(ObjectInvocationRequestSchema, {
+      clsId: ref.cls,
+      partitionId: ref.partition,
+      objectId: ref.id,
+      fnId: method,
+      ...argument,
+    });
+    const plain = { ...handedOn(), ...this.#options.headers, ...more };
+    let headers: Readonly<Record<string, string>> = {
+      ...plain,
+      [IDEMPOTENCY_HEADER]: key ?? nextKey(`${ref} ${method} ${argument.payload.toString()}`),
+    };
+    await requestHold();
+    const { callMs = Math.max(CALL_MS, timeLeftMs() ?? 0) } = this.#options;
+    const endMs = performance.now() + callMs;
+    for (let timeouts = 0; ;) {
+      const timeoutMs = Math.max(1, endMs - performance.now());
+      try {
+        return await this.#functions.invokeObj(request, { headers, timeoutMs });
+      } catch (cause: unknown) {
+        if (!(cause instanceof GrpcFailure) || headers === plain) throw cause;
+        if (cause.code === "UNSUPPORTED") {
+          // The class remembers no calls and has done nothing: without a key, and only once.
+          headers = plain;
+          continue;
+        }
+        const isOver = performance.now() + PAUSE_MS > endMs;
+        // The key makes it safe to ask again what came of it.
+        const isLate =
+          cause.code === "DEADLINE_EXCEEDED" &&
+          (isStillRunning(cause) || (timeouts += 1) <= TIMEOUTS_MAX);
+        const isDecided =
+          cause.retry.kind === "never" && cause.code !== "OUTCOME_UNKNOWN" && !isLate;
+        if (isDecided || isOver) throw cause;
+        await delay(PAUSE_MS);
+      }
+    }
+  }
+
+  log(level: LogLevel, message: string, ref: ObjectRef): void {
+    this.#options.log[level](message, { object: ref.toString() });
+  }
+
+  warn(message: string, ref: ObjectRef): void {
+    if (this.#warnings.isNew(ref.cls, message)) this.log("warn", message, ref);
+  }
+
+  /** Ends the connections. */
+  close(): void {
+    this.#own.close();
+    this.#others.close();
+    this.#functions.close();
+    this.#steps.close();
+    this.#files.close();
+  }
+
+  #of(ref: ObjectRef): ObjectClient {
+    return ref.cls === this.#options.class ? this.#own : this.#others;
+  }
+}
+
+/** Whether a timeout is that of a durable call, which goes on and is worth waiting for. */
+function isStillRunning({ message }: GrpcFailure): boolean {
+  const id = /"(.*)"/.exec(message)?.[1];
+  return id !== undefined && message === stillRunningMessage(id);
+}
+
+/** Waits, as long as the method has time, for a data pod that is being replaced. */
+async function withRetries<T>(call: () => Promise<T>): Promise<T> {
+  await requestHold();
+  const endMs = performance.now() + (timeLeftMs() ?? CALL_MS) - ANSWER_MS;
+  for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+    try {
+      return await call();
+    } catch (cause: unknown) {
+      const isPassing = cause instanceof ObjectError && cause.retry.kind !== "never";
+      if (!isPassing || performance.now() + pauseMs > endMs) throw cause;
+      await delay(pauseMs);
+    }
+  }
+}
+
+function ownOptions(): ClientCallOptions {
+  return { headers: handedOn(), timeoutMs: inTime().timeoutMs ?? CALL_MS };
+}
+
+function callScope(ref: ObjectRef, invocationId: string) {
+  return { clsId: ref.cls, partitionId: ref.partition, objectId: ref.id, invocationId };
+}
+
+/** Calls of the data service may take as long as the method has time. */
+function inTime(): CallOptions {
+  const leftMs = timeLeftMs();
+  return leftMs === undefined ? {} : { timeoutMs: Math.max(1, leftMs - ANSWER_MS) };
+}
+
+function scope(ref: ObjectRef): { class: string; partition: number; object: string } {
+  return { class: ref.cls, partition: ref.partition, object: ref.id };
+}
+
+function answerOf(response: InvocationResponse): unknown {
+  const text = Buffer.from(response.payload ?? new Uint8Array(0)).toString();
+  if (response.status === ResponseStatus.OKAY) return decodePayload(text, response.headers);
+  if (response.status === ResponseStatus.APP_ERROR) throw new OaaSError(text);
+  const isJson = response.headers["content-type"] === "application/json";
+  const message = (isJson ? errorIn(text) : undefined) ?? text;
+  throw new FailedCall(message === "" ? "the called method failed" : message);
+}
+
+/** The summary in the answer to an argument that violates its schema. */
+function errorIn(text: string): string | undefined {
+  try {
+    const body: unknown = JSON.parse(text);
+    return isPlainObject(body) && typeof body["error"] === "string" ? body["error"] : undefined;
+  } catch {
+    // A function with its own image may mislabel its answer. The caller then gets the whole text.
+    return undefined;
+  }
+}

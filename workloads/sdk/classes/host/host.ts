@@ -1,0 +1,255 @@
+// Runs the methods of a class: reads the object, fills the fields, calls the method, and writes
+// what has changed at the version that was read.
+import { WATCH_OPTION } from "#api/workload/watch.ts";
+import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+
+import type { Carried } from "../../carried.ts";
+import {
+  FunctionError,
+  needsRollout,
+  ObjectError,
+  stateAway,
+  throwCommitFailure,
+} from "../../errors.ts";
+import type { Answer, FunctionHandler, FunctionHandlers } from "../../serve.ts";
+import type { Alarms } from "../state/alarms.ts";
+import { ALARM_OPTION } from "../state/alarms.ts";
+import type { Changes } from "./call-state.ts";
+import { CallState, openEmptyTables } from "./call-state.ts";
+import { callableMethods } from "../api/decorators.ts";
+import type { MethodOptions } from "../api/decorators.ts";
+import { Later } from "../api/later.ts";
+import type { HostedClass, MethodCall, ObjectClass, Trace } from "./method-call.ts";
+import { newTrace, runMethod } from "./method-call.ts";
+import type { Own } from "./method-world.ts";
+import { methodWorld } from "./method-world.ts";
+import { assertKnownMigrations, migrationsOf } from "../state/migrations.ts";
+import { bind } from "../api/oaas-object.ts";
+import { ObjectRef } from "../api/object-ref.ts";
+import { decodeArgument, encodeResult } from "../state/payloads.ts";
+import { isRowKey } from "../state/row-keys.ts";
+import { copyInitialValues, largeFields } from "../state/state.ts";
+import type { Step } from "./steps.ts";
+import { refusingStep, Steps } from "./steps.ts";
+import type { Commit } from "./storage.ts";
+import { commitOutcome, entrySourceOf, loadObject, planDeletion } from "./storage.ts";
+import { runUnsynced } from "./unsynced.ts";
+import { withWatchHeaders } from "./watch-headers.ts";
+import type { HostWorld } from "../api/world.ts";
+
+export type { ObjectClass } from "./method-call.ts";
+
+/** Another writer may be faster this often; calls on one object run in turn, so it is rare. */
+const TRIES = 5;
+/**
+ * A method is given up this long before the deadline of its call, or a twentieth of the time if
+ * that is less. The failure is then recorded under the idempotency key, so a retry runs nothing.
+ */
+const ANSWER_MS = 1_000;
+const ANSWER_SHARE = 1 / 20;
+
+/** A handler per decorated method of the class; no other name can be called. */
+export function classHandlers(
+  target: ObjectClass,
+  world: HostWorld,
+  commit: Commit = commitOutcome,
+): FunctionHandlers {
+  const handlers = Object.create(null) as Record<string, FunctionHandler>;
+  const methods = callableMethods(target);
+  const migrations = migrationsOf(target);
+  const hosted: HostedClass = { target, methods, migrations, world, commit, told: new Set() };
+  for (const [name, options] of methods) handlers[name] = handlerOf(hosted, name, options);
+  return handlers;
+}
+
+function handlerOf(hosted: HostedClass, name: string, options: MethodOptions): FunctionHandler {
+  return async (call) => {
+    const { remainingMs } = call;
+    const endMs = performance.now() + remainingMs - Math.min(ANSWER_MS, remainingMs * ANSWER_SHARE);
+    if (call.object === undefined && options.stateless !== true) {
+      const path = `/api/class/${call.class}/objects/ID/invokes/${name}`;
+      throw new FunctionError("INVALID_REQUEST", `${name} is a method of an object: call ${path}`);
+    }
+    if (WATCH_OPTION in call.options && options.readonly !== true) {
+      throw new FunctionError(
+        "INVALID_REQUEST",
+        `${name} is not readonly, so it cannot be watched`,
+      );
+    }
+    const ref = ObjectRef.from(call.class, call.partition, call.object ?? "none");
+    const what: MethodCall = { ...hosted, name, options, ref, call, endMs };
+    const run = options.stateless === true ? callStateless : callWithRetries;
+    return await (call.carried?.isUnsynced === true
+      ? runUnsynced(what, () => run(what))
+      : run(what));
+  };
+}
+
+async function callStateless(what: MethodCall): Promise<Answer> {
+  const { name, ref, world, call } = what;
+  const argument = decodeArgument(call);
+  if (ALARM_OPTION in call.options) {
+    const reading = { newest: true, withoutRows: true, isWriter: false };
+    const { system } = await loadObject(world, ref, reading);
+    if (isCancelledAlarm(what, system.alarms)) return answerOf(what, null);
+  }
+  const object = newObject(what);
+  const step = refusingStep(name);
+  bind(object, { ref, world, later: undefined, caller: () => call.caller, callId: call.id, step });
+  copyInitialValues(object);
+  openEmptyTables(object);
+  return answerOf(what, await runMethod(what, object, argument));
+}
+
+async function callWithRetries(what: MethodCall): Promise<Answer> {
+  for (let tries = 1; ; tries += 1) {
+    const trace = newTrace();
+    try {
+      const run = callOnObject(what, trace, tries === 1 ? what.call.carried : undefined);
+      return await (WATCH_OPTION in what.call.options ? withWatchHeaders(run, trace) : run);
+    } catch (thrown: unknown) {
+      const cause = trace.failure ?? thrown;
+      if (cause instanceof ObjectError && isPassing(what, cause)) throw stateAway(cause);
+      const isRace = cause instanceof ObjectError && cause.code === "VERSION_MISMATCH";
+      if (!isRace || !isRepeatable(what, trace) || tries === TRIES) throw cause;
+    }
+  }
+}
+
+/** A request that has timed out may have taken effect, except in a readonly method. */
+function isPassing({ options }: MethodCall, { retry, code, cause }: ObjectError): boolean {
+  if (cause instanceof GrpcFailure && cause.code === "OVERLOADED") return true;
+  return retry.kind !== "never" || (code === "DEADLINE_EXCEEDED" && options.readonly === true);
+}
+
+/** The data service retries a durable call, and only its next attempt loads the steps. */
+function isRepeatable({ options }: MethodCall, trace: Trace): boolean {
+  return !trace.hasEffects && options.durable !== true;
+}
+
+async function callOnObject(
+  what: MethodCall,
+  trace: Trace,
+  carried: Carried | undefined,
+): Promise<Answer> {
+  const { name, options, ref, call, world, migrations } = what;
+  const argument = decodeArgument(call);
+  const steps = options.durable === true ? await openSteps(what, trace) : undefined;
+  const object = newObject(what);
+  const isAlarm = ALARM_OPTION in call.options;
+  const { stored, system, version } = await loadObject(world, ref, {
+    // A replica that lags might not list the alarm yet.
+    newest: isAlarm,
+    withoutRows: !Object.keys(object).some(isRowKey),
+    isWriter: options.readonly !== true,
+    carried,
+  });
+  trace.version = version;
+  if (performance.now() >= what.endMs) {
+    // The method has not run, so the call stays open for a retry.
+    throw stateAway(new ObjectError("DEADLINE_EXCEEDED", "reading it took all of the time", {}));
+  }
+  if (isCancelledAlarm(what, system.alarms)) return answerOf(what, null);
+  assertKnownMigrations(system, migrations.length);
+  const alarms = new Map(system.alarms);
+  if (isAlarm) alarms.delete(name);
+  const own: Own = { stored, later: new Later(ref, world, alarms), steps };
+  bindOwn(what, object, own, trace);
+  const warn = (message: string): void => world.warn(message, ref);
+  const entries = entrySourceOf(world, ref, trace.waits);
+  const state = new CallState(object, { stored, system, migrations, entries, warn });
+  const result = await runMethod(what, object, argument, trace.waits).finally(() => {
+    own.later.close();
+    steps?.close();
+    state.close();
+    Object.freeze(object);
+  });
+  if (trace.failure !== undefined) throw trace.failure;
+  const changes = own.later.isDestroyed ? undefined : state.changes();
+  // A result that cannot be sent fails the call before anything is written.
+  const answer = answerOf(what, result);
+  if (options.readonly === true) assertUnchanged(name, changes?.changed ?? [], own.later);
+  else await store(what, own, { state, changes, trace }).catch(throwCommitFailure);
+  return answer;
+}
+
+/** `changes` is undefined if the method has destroyed its object. */
+async function store(
+  what: MethodCall,
+  { stored, later }: Own,
+  { state, changes, trace }: { state: CallState; changes: Changes | undefined; trace: Trace },
+): Promise<void> {
+  const { world, ref, commit } = what;
+  await assertTargets(what, later);
+  if (changes === undefined) {
+    await commit(world, ref, planDeletion(stored, later.calls));
+    return;
+  }
+  const batch = await state.planWrite(changes, later);
+  if (
+    batch !== undefined &&
+    what.call.carried?.takeWrite(batch, isRepeatable(what, trace)) !== true
+  ) {
+    await commit(world, ref, { kind: "write", batch });
+  }
+  for (const line of largeFields(changes.fields, what.told)) world.log("warn", line, ref);
+}
+
+async function openSteps({ name, ref, call, world }: MethodCall, trace: Trace): Promise<Steps> {
+  const { id, durable } = call;
+  if (id === undefined || durable === undefined) {
+    throw needsRollout(`${name} is durable, but the data pod does not know that yet`);
+  }
+  return await Steps.open({ ...durable, world, ref, id, trace });
+}
+
+/** A new object that takes no further fields: a misspelt one would be lost in silence. */
+function newObject({ target }: MethodCall): object {
+  return Object.preventExtensions(new target());
+}
+
+function bindOwn(what: MethodCall, object: object, own: Own, trace: Trace): void {
+  const { name, ref, call } = what;
+  const { later, steps } = own;
+  bind(object, {
+    ref,
+    world: methodWorld(what, own, trace),
+    later,
+    caller: () => {
+      trace.dependsOnCaller = true;
+      return call.caller;
+    },
+    callId: call.id,
+    step: steps === undefined ? refusingStep(name) : (steps.step.bind(steps) as Step),
+  });
+}
+
+function answerOf({ name, world, ref }: MethodCall, result: unknown): Answer {
+  return encodeResult(result, name, (message) => world.warn(message, ref));
+}
+
+function isCancelledAlarm({ name, call }: MethodCall, alarms: Alarms): boolean {
+  const id = call.options[ALARM_OPTION];
+  return id !== undefined && alarms.get(name) !== id;
+}
+
+function assertUnchanged(name: string, changed: readonly string[], later: Later): void {
+  if (changed.length > 0)
+    throw new Error(`${name} is readonly and has changed ${changed.join(", ")}`);
+  if (later.isDestroyed) throw new Error(`${name} is readonly and has called destroy`);
+  if (later.calls.length > 0) {
+    throw new Error(`${name} is readonly and has sent a call or changed an alarm`);
+  }
+}
+
+/** Throws if a send or an alarm names a method that cannot be called. */
+async function assertTargets({ world, ref, methods }: MethodCall, later: Later): Promise<void> {
+  for (const target of later.targets) {
+    // During a rollout the gateway does not know a new method yet.
+    const isOwn = target.ref.cls === ref.cls && methods.has(target.method);
+    if (isOwn && target.ref.id === ref.id) continue;
+    const refusal = await world.refusalOf(target.ref, isOwn ? undefined : target.method);
+    if (refusal === undefined) continue;
+    throw new Error(`${target.action} of ${target.method} on ${target.ref}: ${refusal}`);
+  }
+}

@@ -1,0 +1,99 @@
+// The two places where a call touches its stored object: `loadObject` before the method, and
+// `commitOutcome` after it. Rows are read in between, through `entrySourceOf`. The object and a
+// plain write usually travel with the call instead; see carried.ts.
+import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+
+import type { Carried } from "../../carried.ts";
+import { ObjectError } from "../../errors.ts";
+import type { Batch, LaterCall, ObjectState } from "../../object-client.ts";
+import type { Loaded } from "./call-state.ts";
+import type { ObjectRef } from "../api/object-ref.ts";
+import { isRowKey, isTableMarker } from "../state/row-keys.ts";
+import type { EntrySource } from "../state/rows.ts";
+import { encodeSystemEntry, parseSystemEntry } from "../state/system-entry.ts";
+import type { Waits } from "./waits.ts";
+import type { HostWorld, ReadOptions, World } from "../api/world.ts";
+
+/** What a method leaves to be stored. */
+export type Outcome =
+  | { readonly kind: "write"; readonly batch: Batch }
+  /** A delete cannot queue calls, so they are in a write that comes `first`. */
+  | { readonly kind: "destroy"; readonly first: Batch | undefined };
+
+/** Stores an outcome. */
+export type Commit = (world: World, ref: ObjectRef, outcome: Outcome) => Promise<void>;
+
+/** How to load an object. */
+export interface LoadOptions extends ReadOptions {
+  readonly isWriter: boolean;
+  /** What came with the call. It has no rows, and may come from a replica that lags. */
+  readonly carried?: Carried | undefined;
+}
+
+/** Reads an object. `version` is 0 if nothing is stored. */
+export async function loadObject(
+  world: World,
+  ref: ObjectRef,
+  { isWriter, carried, ...options }: LoadOptions,
+): Promise<Loaded & { readonly version: bigint }> {
+  const isCarried =
+    carried !== undefined && options.withoutRows === true && options.newest !== true;
+  const stored = isCarried ? carried.read() : await world.read(ref, options);
+  const system = parseSystemEntry(stored);
+  const version = stored?.version ?? 0n;
+  if (!system.isDestroyed) return { stored, system, version };
+  // A crash came between the two writes of a deletion, so the rows are still there.
+  if (isWriter) await world.delete(ref, version);
+  return { stored: undefined, system: parseSystemEntry(undefined), version };
+}
+
+/** Where the tables of an object read their rows, which are never older than its fields. */
+export function entrySourceOf(world: HostWorld, ref: ObjectRef, waits: Waits): EntrySource {
+  return {
+    read: (key) => waits.track(world.readEntry(ref, key, { newest: true })),
+    list: (range) => waits.track(world.listEntries(ref, range)),
+  };
+}
+
+/**
+ * The deletion of an object. Its calls are written in one record with the removal of its fields and
+ * alarms, so a crash before the delete leaves an object without state. The rows are too many for
+ * that record, so it marks them as deleted. For a call with an idempotency key, odgm makes one
+ * record of both writes.
+ */
+export function planDeletion(
+  stored: ObjectState | undefined,
+  calls: readonly LaterCall[],
+): Outcome {
+  if (calls.length === 0) return { kind: "destroy", first: undefined };
+  const batch = { expectedVersion: stored?.version ?? 0n, later: calls };
+  const isSending = calls.some(({ call }) => call !== undefined);
+  if (!isSending || stored === undefined) return { kind: "destroy", first: batch };
+  const { entries } = stored;
+  const keys = [...entries.keys()];
+  const system = parseSystemEntry(stored);
+  if (system.tables.size === 0) return { kind: "destroy", first: { ...batch, delete: keys } };
+  const marked = encodeSystemEntry({ ...system, alarms: new Map(), isDestroyed: true }) ?? "";
+  const fields = keys.filter(
+    (key) => key !== SYSTEM_ENTRY && !isRowKey(key) && !isTableMarker(entries.get(key)),
+  );
+  return { kind: "destroy", first: { ...batch, set: { [SYSTEM_ENTRY]: marked }, delete: fields } };
+}
+
+/** Writes an outcome to the object. */
+export async function commitOutcome(world: World, ref: ObjectRef, outcome: Outcome): Promise<void> {
+  if (outcome.kind === "write") {
+    await world.write(ref, outcome.batch);
+    return;
+  }
+  const { first } = outcome;
+  if (first !== undefined) {
+    await world.write(ref, first).catch(async (cause: unknown) => {
+      const isRefused = cause instanceof ObjectError && cause.code === "INVALID_ARGUMENT";
+      if (!isRefused || (first.delete ?? []).length === 0) throw cause;
+      // A required entry can be removed only with its object.
+      await world.write(ref, { ...first, delete: [] });
+    });
+  }
+  await world.delete(ref);
+}

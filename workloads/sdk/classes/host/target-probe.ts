@@ -1,0 +1,97 @@
+// Finds out whether the target of a send or an alarm exists, without calling it. The gateway checks
+// class, method and access before the object id, so a call with an id that no class accepts is
+// refused either for one of those or for the id. Each target that exists is probed once.
+import { create } from "@bufbuild/protobuf";
+
+import type { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { parseId } from "#api/workload/object-ids.ts";
+import { parseTraceParent, renderTraceParent } from "#workloads/core/grid/demand/traceparent.ts";
+import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
+import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+
+import { ObjectError } from "../../errors.ts";
+import { handedOn, timeLeftMs } from "../../call-context.ts";
+import type { CallOptions } from "../../object-client.ts";
+import type { ObjectRef } from "../api/object-ref.ts";
+
+const NO_ID = "\0";
+const MISSING: ReadonlySet<string> = new Set(["NO_CLASS", "NO_FUNCTION", "ACCESS_DENIED"]);
+/** A send does not depend on its target being up: without an answer it is accepted. */
+const PROBE_MS = 5_000;
+/** After a probe without a verdict, sends to that target are not delayed again for so long. */
+const UNKNOWN_MS = 10_000;
+
+type Read = (ref: ObjectRef, options: CallOptions) => Promise<unknown>;
+
+/** The headers of a probe. It always fails, which a trace must not show as an error. */
+function unsampled(): Readonly<Record<string, string>> {
+  const headers = handedOn();
+  const span = parseTraceParent(headers["traceparent"]);
+  if (span === undefined) return headers;
+  return { ...headers, traceparent: renderTraceParent({ ...span, traceFlags: 0 }) };
+}
+
+/** Probes targets through the gateway. */
+export class TargetProbe {
+  readonly #functions: GrpcClient<typeof OprcFunction>;
+  readonly #read: Read;
+  /** Until when a question counts as answered. */
+  readonly #acceptedUntilMs = new Map<string, number>();
+
+  constructor(functions: GrpcClient<typeof OprcFunction>, read: Read) {
+    this.#functions = functions;
+    this.#read = read;
+  }
+
+  /** The reason why the call would be refused; undefined if none is known. */
+  async refusalOf(ref: ObjectRef, method: string | undefined): Promise<string | undefined> {
+    const refusal = method === undefined ? undefined : await this.#methodRefusal(ref.cls, method);
+    return refusal ?? (await this.#idRefusal(ref));
+  }
+
+  async #methodRefusal(clsId: string, fnId: string): Promise<string | undefined> {
+    const question = `method ${clsId}/${fnId}`;
+    if (this.#isAccepted(question)) return undefined;
+    const request = create(ObjectInvocationRequestSchema, { clsId, fnId, objectId: NO_ID });
+    try {
+      // The data pod makes the real call with the class's credential and no other header.
+      await this.#functions.invokeObj(request, { headers: unsampled(), timeoutMs: probeMs() });
+    } catch (cause: unknown) {
+      if (!(cause instanceof GrpcFailure)) throw cause;
+      if (MISSING.has(cause.code)) return cause.message;
+      this.#accept(question, cause.code === "INVALID_OBJECT_ID");
+    }
+    return undefined;
+  }
+
+  /** An id that only Exact classes accept is tried with a read. */
+  async #idRefusal(ref: ObjectRef): Promise<string | undefined> {
+    const question = `ids ${ref.cls}`;
+    if (parseId("Folded", ref.id).kind === "ok" || this.#isAccepted(question)) return undefined;
+    try {
+      await this.#read(ref, { timeoutMs: probeMs() });
+      this.#accept(question, true);
+    } catch (cause: unknown) {
+      if (!(cause instanceof ObjectError)) throw cause;
+      if (cause.cause instanceof GrpcFailure && cause.cause.code === "INVALID_OBJECT_ID")
+        return cause.message;
+      this.#accept(question, false);
+    }
+    return undefined;
+  }
+
+  #isAccepted(question: string): boolean {
+    return (this.#acceptedUntilMs.get(question) ?? 0) > performance.now();
+  }
+
+  #accept(question: string, isCertain: boolean): void {
+    const untilMs = isCertain ? Number.POSITIVE_INFINITY : performance.now() + UNKNOWN_MS;
+    this.#acceptedUntilMs.set(question, untilMs);
+  }
+}
+
+/** Leaves most of the call's time for the write that follows. */
+function probeMs(): number {
+  return Math.max(1, Math.min(PROBE_MS, (timeLeftMs() ?? Number.POSITIVE_INFINITY) / 4));
+}

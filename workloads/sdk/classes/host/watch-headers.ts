@@ -1,0 +1,24 @@
+// Tells the gateway, for a watch, which version a readonly method has read and who may see its
+// result. Rows are never read from a replica that lags, so no row is older than that version.
+import { READ_VERSION_HEADER, SHAREABLE_HEADER } from "#api/workload/watch.ts";
+
+import { wasCallerRead } from "../../call-context.ts";
+import { FunctionError } from "../../errors.ts";
+import type { Answer } from "../../serve.ts";
+import type { Trace } from "./method-call.ts";
+
+/** The answer or application error of a run, with the headers of api/workload/watch.ts. */
+export async function withWatchHeaders(run: Promise<Answer>, trace: Trace): Promise<Answer> {
+  try {
+    const answer = await run;
+    return { ...answer, headers: { ...answer.headers, ...headersOf(trace) } };
+  } catch (cause: unknown) {
+    if (!(cause instanceof FunctionError) || cause.code !== "APP_ERROR") throw cause;
+    throw new FunctionError(cause.code, cause.message, cause.cause, { headers: headersOf(trace) });
+  }
+}
+
+function headersOf({ version, dependsOnCaller }: Trace): Readonly<Record<string, string>> {
+  const isShareable = !dependsOnCaller && !wasCallerRead();
+  return { [READ_VERSION_HEADER]: String(version), [SHAREABLE_HEADER]: String(isShareable) };
+}

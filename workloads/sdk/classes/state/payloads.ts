@@ -1,0 +1,53 @@
+// Arguments and results of calls: JSON as the payload, its type note as an option or header.
+import { errorMessage } from "#api/base/index.ts";
+import { TYPE_NOTE } from "#api/workload/code.ts";
+
+import { FunctionError } from "../../errors.ts";
+import type { Answer, Invocation } from "../../serve.ts";
+import { decodeValue } from "./revive.ts";
+import { encodeValue } from "./values.ts";
+
+type Strings = Readonly<Record<string, string>>;
+
+/** Payload and options of a call of `method`. An undefined argument is an empty payload. */
+export function encodeArgument(
+  argument: unknown,
+  method: string,
+  warn: (message: string) => void,
+): { readonly payload: Buffer; readonly options: Strings } {
+  if (argument === undefined) return { payload: Buffer.alloc(0), options: {} };
+  const { json, note } = encodeValue(argument, `argument of ${method}`, { warn });
+  return { payload: Buffer.from(json), options: withNote(note) };
+}
+
+/** The answer of `method`. A method that returns nothing answers null. */
+export function encodeResult(
+  result: unknown,
+  method: string,
+  warn: (message: string) => void,
+): Answer {
+  const { json, note } = encodeValue(result ?? null, `result of ${method}`, { warn });
+  return { payload: json, headers: { "content-type": "application/json", ...withNote(note) } };
+}
+
+/** The value of a payload that came with these options or headers. */
+export function decodePayload(text: string, beside: Strings | undefined): unknown {
+  return text === "" ? undefined : decodeValue(text, beside?.[TYPE_NOTE] ?? "");
+}
+
+/** The argument of a call. Throws INVALID_REQUEST. */
+export function decodeArgument({ payload, options }: Invocation): unknown {
+  try {
+    const argument = decodePayload(Buffer.from(payload).toString("utf8"), options);
+    // Any caller can send a note, and a NaN would pass checks such as `amount > balance`.
+    if (TYPE_NOTE in options) encodeValue(argument, "argument");
+    return argument;
+  } catch (cause: unknown) {
+    const message = `the payload is not JSON: ${errorMessage(cause)}`;
+    throw new FunctionError("INVALID_REQUEST", message, cause);
+  }
+}
+
+function withNote(note: string): Strings {
+  return note === "" ? {} : { [TYPE_NOTE]: note };
+}
