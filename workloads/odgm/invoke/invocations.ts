@@ -10,68 +10,52 @@
 //   Calls of a function that is declared durable are also retried until they have a final result.
 import { randomUUID } from "node:crypto";
 
-import { create } from "@bufbuild/protobuf";
-
 import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
-import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
-import {
-  EXCLUSIVE_HEADER,
-  mayCall,
-  renderExclusiveToken,
-} from "#workloads/core/grid/demand/index.ts";
-import { eventTrace } from "#workloads/core/grid/events/index.ts";
-import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
-import {
-  findInvocation,
-  isAlarm,
-  queuedRequestOf,
-  SEND_FUNCTION,
-} from "#workloads/core/grid/invocations/index.ts";
+import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
 import { withFunction } from "#workloads/core/net/rest/index.ts";
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
-import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
 import type { NameSettings } from "../base/request-checks.ts";
 import { checkedId, wellFormed } from "../base/request-checks.ts";
-import { invocationIdOf, tokenOf } from "../base/request-identity.ts";
+import { invocationIdOf } from "../base/request-identity.ts";
 import { nodeTime } from "../base/timers.ts";
-import type { EndedCall } from "../events/events.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
 import { isProtected } from "../meta/protection.ts";
-import { storedTraceOf } from "../meta/stored-trace.ts";
-import type { Shard, StoredObject } from "../shards/shard.ts";
+import type { StoredObject } from "../shards/shard.ts";
 import type { NewDurableCall } from "./durable/durable-invocations.ts";
 import { DurableInvocations } from "./durable/durable-invocations.ts";
 import { DurableMethods } from "./durable/durable-methods.ts";
 import { METHOD_HEADERS, methodResponder } from "./durable/method-answers.ts";
-import type { QueuedAt, QueueHost } from "./durable/queue.ts";
+import type { QueueHost } from "./durable/queue.ts";
 import { InvocationQueue } from "./durable/queue.ts";
 import { resultTtlMsOf } from "./durable/result-ttl.ts";
 import type { CallingHost, Job } from "./function-call.ts";
-import {
-  callerIn,
-  callFunction,
-  carriesState,
-  isInner,
-  needsObjectLock,
-  refuseUnmet,
-} from "./function-call.ts";
-import { objectForFlow, refuseOwnFlow, withRun } from "./inner/macro.ts";
-import { chained, isLockConflict, lockConflict, runUnconflicted } from "./lock-conflicts.ts";
-import type { ObjectLock, ReleaseLock } from "./object-locks.ts";
-import { lockNameOf, ObjectLocks } from "./object-locks.ts";
-import { ownPrincipal, withPrincipal } from "../meta/principals.ts";
+import { needsObjectLock, refuseUnmet } from "./function-call.ts";
+import { objectForFlow, withRun } from "./inner/macro.ts";
+import { runUnconflicted } from "./lock-conflicts.ts";
+import { ObjectLocks } from "./object-locks.ts";
 import { isPrimaryOnly, replicaFor, runnerAmong } from "./placement.ts";
 import { findActive } from "./standby.ts";
+import {
+  checkAccess,
+  checkCallable,
+  checkProtectedRequest,
+  isDurableCall,
+  runsOnAnyReplica,
+  timeLimitMsOf,
+} from "./call-checks.ts";
+import { prepareQueued } from "./durable/queued-call.ts";
+import { runExclusive } from "./exclusive-call.ts";
+import type { LocalPartition, PlacedJob } from "./plain-call.ts";
+import { runPlain } from "./plain-call.ts";
+import { inheritedLock, runReentrant } from "./turns/reentry.ts";
 
 /** The member's settings for function calls. */
 export interface InvokeSettings extends NameSettings {
@@ -81,7 +65,7 @@ export interface InvokeSettings extends NameSettings {
 
 /** The entry point for all function calls that reach this member. */
 export class Invocations {
-  readonly #host: CallingHost;
+  readonly #host: CallingHost & { readonly locks: ObjectLocks };
   readonly #settings: InvokeSettings;
   /** The object locks, shared by durable and non-durable exclusive calls. */
   readonly #locks = new ObjectLocks();
@@ -94,7 +78,7 @@ export class Invocations {
     settings: InvokeSettings,
     log: Logger,
   ) {
-    this.#host = host;
+    this.#host = { ...host, locks: this.#locks };
     this.#settings = settings;
     this.durable = new DurableInvocations({
       ...host,
@@ -115,7 +99,7 @@ export class Invocations {
       isHeld: host.isHeld,
       time: nodeTime,
       log,
-      prepare: (at, invocation) => this.#prepareQueued(at, invocation),
+      prepare: (at, invocation) => prepareQueued(host, settings, at, invocation),
     });
   }
 
@@ -145,7 +129,7 @@ export class Invocations {
       : { ...received, request: withFunction(received.request, fn.name) };
     checkCallable(collection, fn, call);
     if (isProtected(collection.spec)) checkProtectedRequest(fn, call, request.id);
-    this.#checkAccess(collection, fn, call);
+    checkAccess(this.#host, collection, fn, call);
     refuseUnmet(fn, call);
     const decoded = { collection, fn, request };
     if (fn.durable) {
@@ -203,7 +187,7 @@ export class Invocations {
     const { member } = this.#host;
     const { spec } = collection;
     const classTarget = { collection, partition: request.partition, object: undefined };
-    const job = { call, fn, timeLimitMs: this.#timeLimitMs(fn), at: classTarget, spec };
+    const job = { call, fn, timeLimitMs: timeLimitMsOf(fn, this.#settings), at: classTarget, spec };
     const onObject = call.method === Method.INVOKE_OBJ;
     const isDurable = isDurableCall(call, fn, collection);
     if (!onObject && !isDurable && fn.disabled) {
@@ -211,7 +195,11 @@ export class Invocations {
       return forward(member, { call, collection, owner }, respond);
     }
     if (!onObject && !isDurable) {
-      return this.#run({ ...job, call: withFlow(job, collection, () => undefined) }, respond);
+      return runPlain(
+        this.#host,
+        { ...job, call: withFlow(job, collection, () => undefined) },
+        respond,
+      );
     }
     const object = onObject
       ? checkedId(request.id, collection.objectIds, this.#settings)
@@ -227,7 +215,7 @@ export class Invocations {
     const objectJob = { ...job, ...bindToShard(job, { collection, shard, object }) };
     const isLeaderRequired = isPrimaryOnly(collection, fn) && shard.lead.kind === "elsewhere";
     if (runsOnAnyReplica(call, fn, collection) && !isLeaderRequired) {
-      return this.#run(objectJob, respond);
+      return runPlain(this.#host, objectJob, respond);
     }
     if (shard.lead.kind !== "here") {
       const { lead } = shard;
@@ -236,53 +224,17 @@ export class Invocations {
     const at = { collection, shard, object };
     // An asynchronous call never shares its caller's lock: it runs later and takes the lock itself.
     const lock =
-      needsObjectLock(fn) && call.respondAsync !== true ? this.#inheritedLock(call, at) : undefined;
-    if (lock !== undefined) return this.#runReentrant(objectJob, lock, respond);
+      needsObjectLock(fn) && call.respondAsync !== true
+        ? inheritedLock(this.#locks, call, at)
+        : undefined;
+    if (lock !== undefined) return runReentrant(this.#host, objectJob, lock, respond);
     const run = (currentCall: DataCall, answer: Responder): Cancel => {
       const currentJob = { ...objectJob, call: currentCall };
       if (isDurable) return this.#runDurable(currentJob, { ...at, id }, answer);
-      return this.#runExclusive(currentJob, { ...at, object: object ?? "" }, answer);
+      return runExclusive(this.#host, currentJob, { ...at, object: object ?? "" }, answer);
     };
     if (!needsObjectLock(fn) || call.respondAsync === true) return run(objectJob.call, respond);
     return runUnconflicted(objectJob.call, respond, run);
-  }
-
-  /**
-   * Throws ACCESS_DENIED unless the caller's credential permits calling the function. Calls from
-   * gateways and members were checked by their sender, and are exempt like this member's own.
-   * Without certificates, callers cannot be identified and nothing is checked.
-   */
-  #checkAccess(collection: ServedCollection, fn: CollectionFunction, call: DataCall): void {
-    const { callers } = this.#host;
-    if (callers === undefined || call.isFromMember || call.isOwn === true) return;
-    const caller = callerIn(callers, call.headers);
-    if (mayCall(fn.access, collection.name, caller)) return;
-    const from = caller === undefined ? "outside" : `functions of ${caller}`;
-    throw refuse("ACCESS_DENIED", `function "${fn.name}" is ${fn.access}, not for ${from}`);
-  }
-
-  /** The longest duration of a call: the function's timeout plus the time to wake its workload. */
-  #timeLimitMs(fn: CollectionFunction): number {
-    return (fn.timeoutMs === 0 ? this.#settings.invokeTimeoutMs : fn.timeoutMs) + fn.wakeTimeoutMs;
-  }
-
-  /**
-   * Calls the function, records its end for triggers, and then responds. A lock conflict is not
-   * recorded, because the call will be restarted. Returns a function that cancels the call.
-   */
-  #run(job: PlacedJob, respond: Responder): () => void {
-    const { at, fn, call } = job;
-    return callFunction(this.#host, job, (result) => {
-      if (isLockConflict(result)) {
-        respond.fail(result);
-        return;
-      }
-      this.#host.events.recordEnd({ ...at, fn: fn.name, call, result }, (recordFailure) => {
-        if (recordFailure !== undefined) respond.fail(recordFailure);
-        else if (result instanceof GrpcFailure) respond.fail(result);
-        else respond.ok([result]);
-      });
-    });
   }
 
   /**
@@ -338,172 +290,6 @@ export class Invocations {
       cancel?.();
     };
   }
-
-  /**
-   * Builds the call for a queued invocation from the current class definition. Throws
-   * FUNCTION_DISABLED while the function is disabled, which leaves the invocation queued. A durable
-   * call gets that failure as its `refusal`, and stays durable whatever the definition says.
-   */
-  #prepareQueued({ collection, id }: QueuedAt, invocation: Invocation) {
-    const { fn: name, object, atMs, durable } = invocation;
-    const queued = queuedRequestOf(invocation);
-    // Only the class can set an alarm, so this holds also for one that was set while it was open.
-    const principal = isAlarm(id, invocation)
-      ? ownPrincipal(collection.spec, this.#host.callers?.namespace)
-      : queued?.principal;
-    const declared = collection.functions.find(name);
-    const fn =
-      name === SEND_FUNCTION
-        ? SEND_BUILTIN
-        : (declared ?? create(CollectionFunctionSchema, { name }));
-    const disabled = fn.disabled
-      ? refuse("FUNCTION_DISABLED", `function "${name}" is disabled`)
-      : undefined;
-    if (disabled !== undefined && durable === undefined) throw disabled;
-    const text = `class ${collection.name} has no workload for function "${name}"`;
-    const refusal = disabled ?? (hasWorkload(fn) ? undefined : refuse("NO_FUNCTION", text));
-    const depth = durable && durable.depth > 0 ? eventTrace(id, durable.depth, xxh3) : {};
-    const trace = { ...depth, ...storedTraceOf(queued?.request) };
-    return {
-      collection,
-      fn: durable === undefined ? fn : { ...fn, durable: true },
-      object: object === "" ? undefined : object,
-      request: queued?.request ?? new Uint8Array(0),
-      // In a lock conflict the older call wins. A queued call's age counts from its time in the
-      // queue, so it keeps its priority across attempts.
-      headers: chained(withPrincipal(trace, principal), durable?.acceptedAtMs ?? atMs),
-      timeLimitMs: this.#timeLimitMs(fn),
-      refusal,
-      // A retry after an unknown outcome is safe for an immutable function, and for an exclusive
-      // one, whose writes are staged until it ends. Any other function might take effect twice.
-      failsOnUnknownOutcome: !fn.immutable && !needsObjectLock(fn),
-    };
-  }
-
-  /**
-   * Returns the object's lock if the call was made, directly or indirectly, by the call that holds
-   * this lock. Throws TOKEN_STALE if the call carries a fencing token for the object but does not
-   * belong to the current lock holder.
-   */
-  #inheritedLock(
-    call: DataCall,
-    at: LocalPartition & { readonly object: string | undefined },
-  ): ObjectLock | undefined {
-    const { collection, object = "" } = at;
-    const lock = this.#locks.current(lockNameOf(at));
-    if (lock?.isOf(call.headers) === true) return lock;
-    if (tokenOf(call, collection.name, object) === undefined) return undefined;
-    const text = `the call of "${object}" that this one is part of has ended`;
-    throw refuse("TOKEN_STALE", `${text}, or did not forward its tracestate`);
-  }
-
-  /**
-   * Runs a nested call on an object that one of its own callers has locked. The call shares that
-   * lock and its fencing token, since waiting for the lock would deadlock. Throws CALL_CYCLE unless
-   * both functions are Reentrant, or if too many calls share the lock.
-   */
-  #runReentrant(
-    job: PlacedJob & { readonly call: DataCall },
-    lock: ObjectLock,
-    respond: Responder,
-  ): Cancel {
-    const { call, fn, at } = job;
-    const text = `"${at.object ?? ""}" is in a call that waits for this one`;
-    if (lock.isFull) throw refuse("CALL_CYCLE", `${text}, and for too many others`);
-    const token = fn.concurrency === "Reentrant" ? lock.token : undefined;
-    if (token === undefined) {
-      throw refuse(
-        "CALL_CYCLE",
-        `${text}: set concurrency Reentrant on both functions to allow this`,
-      );
-    }
-    if (fn.durable) throw refuse("CALL_CYCLE", `${text}: a durable function cannot share a lock`);
-    if (isDurableCall(call, fn, at.collection)) {
-      throw refuse("UNSUPPORTED", `${text}, and is recorded with it: omit the idempotency key`);
-    }
-    const releaseLock = lock.enter();
-    const headers = { ...call.headers, [EXCLUSIVE_HEADER]: token };
-    const cancel = this.#run(
-      { ...job, call: { ...call, headers } },
-      releaseBeforeResponse(respond, releaseLock),
-    );
-    return () => {
-      cancel();
-      releaseLock();
-    };
-  }
-
-  /**
-   * Waits for the object's lock, then calls the function with a new fencing token. The token is
-   * greater than all earlier ones, so the writes of an abandoned call that is still running
-   * somewhere fail with TOKEN_STALE. A call of a runner does not wait for the sync of earlier
-   * writes, and may release the lock before its own is synced; see runner-call.ts.
-   */
-  #runExclusive(
-    job: PlacedJob,
-    at: LocalPartition & { readonly object: string },
-    respond: Responder,
-  ): Cancel {
-    const { collection, shard, object } = at;
-    const { call } = job;
-    const cls = collection.name;
-    const arrivedAtMs = performance.now();
-    let cancel: Cancel;
-    let release: ReleaseLock | undefined;
-    let isCancelled = false;
-    const refuseLock = (): void => respond.fail(lockConflict(object));
-    const begin = (releaseLock: ReleaseLock, lock: ObjectLock): void => {
-      release = releaseLock;
-      const releasingResponder = releaseBeforeResponse(respond, releaseLock);
-      const run = (token: ExclusiveToken | GrpcFailure, pipeline?: Job["pipeline"]): void => {
-        const timeoutMs = call.timeoutMs - (performance.now() - arrivedAtMs);
-        if (token instanceof GrpcFailure) {
-          releasingResponder.fail(token);
-          return;
-        }
-        if (isCancelled || timeoutMs < 1) {
-          const text = "the call was cancelled while it waited for the object lock";
-          releasingResponder.fail(
-            new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text),
-          );
-          return;
-        }
-        const tokenHeader = renderExclusiveToken({ ...token, cls, object });
-        const headers = lock.begin({ headers: call.headers, token: tokenHeader, fn: job.fn });
-        const lockedJob = { ...job, call: { ...call, timeoutMs, headers }, pipeline };
-        cancel = this.#run(lockedJob, releasingResponder);
-      };
-      const unsynced = carriesState(this.#host, job) ? shard.unsynced : undefined;
-      const token = unsynced?.issueToken(object);
-      if (unsynced === undefined || token === undefined) shard.issueToken(object, run);
-      else run(token, { unsynced, object, releaseLock });
-    };
-    const taker = { headers: call.headers, refuse: refuseLock };
-    const leaveQueue = this.#locks.take(lockNameOf(at), begin, taker);
-    if (leaveQueue === undefined) throw refuse("OVERLOADED", `too many calls wait for "${object}"`);
-    return () => {
-      isCancelled = true;
-      leaveQueue();
-      // A cancelled call never responds, so its lock must be released here.
-      cancel?.();
-      release?.();
-    };
-  }
-}
-
-/**
- * The built-in function that delivers a call which a write has queued. It is marked immutable, so
- * it may be retried: every attempt sends the same idempotency key.
- */
-const SEND_BUILTIN = create(CollectionFunctionSchema, {
-  name: SEND_FUNCTION,
-  builtin: "Send",
-  immutable: true,
-});
-
-/** A function call together with the collection, partition and object that it runs on. */
-interface PlacedJob extends Job {
-  readonly at: Pick<EndedCall, "collection" | "partition" | "object">;
 }
 
 /** The parts of an invocation request that are needed to route it. */
@@ -537,22 +323,6 @@ function withFlow(
 }
 
 /**
- * Whether the partition must record the call and its result. True for asynchronous calls, for
- * macros, for durable functions, and for calls with a request identity unless the function is
- * immutable.
- */
-function isDurableCall(
-  call: DataCall,
-  fn: CollectionFunction,
-  { spec }: Pick<ServedCollection, "spec">,
-): boolean {
-  // Mst shards keep no invocation records, so macros run there without durability.
-  const isMacroRun = fn.macro !== "" && spec.shardType !== "Mst";
-  if (call.respondAsync === true || isMacroRun || fn.durable) return true;
-  return call.identity !== undefined && !fn.immutable;
-}
-
-/**
  * Returns the call of a durable function under its id. Only the principal and the trace context go
  * on to the function: it trusts the member's headers, and a retry would not have others.
  */
@@ -571,61 +341,6 @@ function isStoredAsDurable({ invocations, id }: NewDurableCall): boolean {
   return findInvocation(invocations.reader, id, nodeTime.clock.nowMs())?.durable !== undefined;
 }
 
-/** Whether a follower may run the call: true if it is neither durable nor exclusive. */
-function runsOnAnyReplica(
-  call: DataCall,
-  fn: CollectionFunction,
-  collection: Pick<ServedCollection, "spec">,
-): boolean {
-  return !isDurableCall(call, fn, collection) && !needsObjectLock(fn);
-}
-
-/** A partition of which this member holds a replica. */
-interface LocalPartition {
-  readonly collection: ServedCollection;
-  readonly shard: Shard;
-}
-
-function releaseBeforeResponse(respond: Responder, releaseLock: () => void): Responder {
-  return {
-    ok: (responses) => {
-      releaseLock();
-      respond.ok(responses);
-    },
-    fail: (failure) => {
-      releaseLock();
-      respond.fail(failure);
-    },
-  };
-}
-
 function keyIdentity(key: string) {
   return { kind: "key" as const, key };
-}
-
-/** Throws if the function runs in no site, has no workload, or is exclusive but has no object. */
-function checkCallable(collection: ServedCollection, fn: CollectionFunction, call: DataCall): void {
-  const name = `function "${fn.name}" of class ${collection.name}`;
-  const runsElsewhere = fn.disabled && collection.functions.isPartial(fn.name);
-  if (fn.disabled && !runsElsewhere) throw refuse("FUNCTION_DISABLED", `${name} is disabled`);
-  if (needsObjectLock(fn) && call.method !== Method.INVOKE_OBJ) {
-    const text = `${name}: concurrency ${fn.concurrency} applies only to calls on an object`;
-    throw refuse("OBJECT_REQUIRED", text);
-  }
-  if (!runsElsewhere && !hasWorkload(fn)) throw refuse("NO_FUNCTION", `${name} has no workload`);
-}
-
-/** Throws INVALID_REQUEST if the request could do more than what the gateway has authorized. */
-function checkProtectedRequest(fn: CollectionFunction, call: DataCall, object = ""): void {
-  // Built-in functions, macros and HTTP functions would act on an object that no rule has seen.
-  if (call.method === Method.INVOKE_FN && object !== "") {
-    throw refuse("INVALID_REQUEST", "a call on the class must not name an object");
-  }
-  // A stored request may run when its function has become a macro.
-  const isStored = call.respondAsync === true || fn.durable;
-  if (isStored && fn.macro === "") refuseOwnFlow(call.request);
-}
-
-function hasWorkload(fn: CollectionFunction): boolean {
-  return fn.url !== "" || isInner(fn);
 }

@@ -1,0 +1,73 @@
+// Turns a stored invocation into the call that its next attempt makes.
+import { create } from "@bufbuild/protobuf";
+
+import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
+import { eventTrace } from "#workloads/core/grid/events/index.ts";
+import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
+import { isAlarm, queuedRequestOf, SEND_FUNCTION } from "#workloads/core/grid/invocations/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+
+import { refuse } from "../../base/errors.ts";
+import { storedTraceOf } from "../../meta/stored-trace.ts";
+import type { QueuedAt } from "./queue.ts";
+import type { CallingHost } from "../function-call.ts";
+import { needsObjectLock } from "../function-call.ts";
+import { chained } from "../lock-conflicts.ts";
+import { ownPrincipal, withPrincipal } from "../../meta/principals.ts";
+import { hasWorkload, timeLimitMsOf } from "../call-checks.ts";
+
+/**
+ * The built-in function that delivers a call which a write has queued. It is marked immutable, so
+ * it may be retried: every attempt sends the same idempotency key.
+ */
+const SEND_BUILTIN = create(CollectionFunctionSchema, {
+  name: SEND_FUNCTION,
+  builtin: "Send",
+  immutable: true,
+});
+
+/**
+ * Builds the call for a queued invocation from the current class definition. Throws
+ * FUNCTION_DISABLED while the function is disabled, which leaves the invocation queued. A durable
+ * call gets that failure as its `refusal`, and stays durable whatever the definition says.
+ */
+export function prepareQueued(
+  host: Pick<CallingHost, "callers">,
+  settings: { readonly invokeTimeoutMs: number },
+  { collection, id }: QueuedAt,
+  invocation: Invocation,
+) {
+  const { fn: name, object, atMs, durable } = invocation;
+  const queued = queuedRequestOf(invocation);
+  // Only the class can set an alarm, so this holds also for one that was set while it was open.
+  const principal = isAlarm(id, invocation)
+    ? ownPrincipal(collection.spec, host.callers?.namespace)
+    : queued?.principal;
+  const declared = collection.functions.find(name);
+  const fn =
+    name === SEND_FUNCTION
+      ? SEND_BUILTIN
+      : (declared ?? create(CollectionFunctionSchema, { name }));
+  const disabled = fn.disabled
+    ? refuse("FUNCTION_DISABLED", `function "${name}" is disabled`)
+    : undefined;
+  if (disabled !== undefined && durable === undefined) throw disabled;
+  const text = `class ${collection.name} has no workload for function "${name}"`;
+  const refusal = disabled ?? (hasWorkload(fn) ? undefined : refuse("NO_FUNCTION", text));
+  const depth = durable && durable.depth > 0 ? eventTrace(id, durable.depth, xxh3) : {};
+  const trace = { ...depth, ...storedTraceOf(queued?.request) };
+  return {
+    collection,
+    fn: durable === undefined ? fn : { ...fn, durable: true },
+    object: object === "" ? undefined : object,
+    request: queued?.request ?? new Uint8Array(0),
+    // In a lock conflict the older call wins. A queued call's age counts from its time in the
+    // queue, so it keeps its priority across attempts.
+    headers: chained(withPrincipal(trace, principal), durable?.acceptedAtMs ?? atMs),
+    timeLimitMs: timeLimitMsOf(fn, settings),
+    refusal,
+    // A retry after an unknown outcome is safe for an immutable function, and for an exclusive
+    // one, whose writes are staged until it ends. Any other function might take effect twice.
+    failsOnUnknownOutcome: !fn.immutable && !needsObjectLock(fn),
+  };
+}

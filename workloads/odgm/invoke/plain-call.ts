@@ -1,0 +1,54 @@
+// A call of a function whose result is not recorded.
+import type { Responder } from "#workloads/platform/index.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
+
+import type { EndedCall } from "../events/events.ts";
+import type { ServedCollection } from "../member/collection.ts";
+import type { Shard } from "../shards/shard.ts";
+import type { CallingHost, Job } from "./function-call.ts";
+import { callFunction } from "./function-call.ts";
+import { isLockConflict } from "./lock-conflicts.ts";
+
+/** A function call together with the collection, partition and object that it runs on. */
+export interface PlacedJob extends Job {
+  readonly at: Pick<EndedCall, "collection" | "partition" | "object">;
+}
+
+/** A partition of which this member holds a replica. */
+export interface LocalPartition {
+  readonly collection: ServedCollection;
+  readonly shard: Shard;
+}
+
+/**
+ * Calls the function, records its end for triggers, and then responds. A lock conflict is not
+ * recorded, because the call will be restarted. Returns a function that cancels the call.
+ */
+export function runPlain(host: CallingHost, job: PlacedJob, respond: Responder): () => void {
+  const { at, fn, call } = job;
+  return callFunction(host, job, (result) => {
+    if (isLockConflict(result)) {
+      respond.fail(result);
+      return;
+    }
+    host.events.recordEnd({ ...at, fn: fn.name, call, result }, (recordFailure) => {
+      if (recordFailure !== undefined) respond.fail(recordFailure);
+      else if (result instanceof GrpcFailure) respond.fail(result);
+      else respond.ok([result]);
+    });
+  });
+}
+
+/** Returns a responder that releases the lock and then responds. */
+export function releaseBeforeResponse(respond: Responder, releaseLock: () => void): Responder {
+  return {
+    ok: (responses) => {
+      releaseLock();
+      respond.ok(responses);
+    },
+    fail: (failure) => {
+      releaseLock();
+      respond.fail(failure);
+    },
+  };
+}
