@@ -9,6 +9,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Signals } from "./signals.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
+/** Node keys compiled code by its absolute path, so the cache belongs to the checkout. */
+const COMPILE_CACHE = join(ROOT, ".build", "cache", "compiled");
 /** What is not gone so long after it was told to end is killed. */
 const GRACE_MS = 10_000;
 const LOOK_MS = 50;
@@ -39,7 +41,7 @@ export async function runNode(
     cwd: ROOT,
     // No terminal: a group in the background must not read from one.
     stdio: isQuiet ? ["ignore", "pipe", "pipe"] : ["ignore", "inherit", "inherit"],
-    env: { ...process.env, ...env },
+    env: { NODE_COMPILE_CACHE: COMPILE_CACHE, ...process.env, ...env },
     detached: true,
   });
   const said: Buffer[] = [];

@@ -5,6 +5,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { PROGRAM_ENV } from "#test/support/program-env.ts";
+
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 /** The program as `npm run workload -- odgm` runs it. */
 export const ODGM_MAIN = join(ROOT, "workloads", "odgm", "main.ts");
@@ -73,7 +75,7 @@ export function launch(options: LaunchOptions): {
   readonly ended: Promise<Ended>;
   readonly log: () => string;
 } {
-  const env = { PATH: process.env["PATH"] ?? "", LOG_FORMAT: "plain", ...options.env };
+  const env = { ...PROGRAM_ENV, LOG_FORMAT: "plain", ...options.env };
   const { wrapper = [], nodeArgs = [], main = ODGM_MAIN, args } = options;
   const [program = "", ...rest] = [...wrapper, process.execPath, ...nodeArgs, main, ...args];
   const child = spawn(program, rest, { stdio: ["ignore", "pipe", "pipe"], env });

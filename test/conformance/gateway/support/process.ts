@@ -6,6 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 
+import { PROGRAM_ENV } from "#test/support/program-env.ts";
+
 const ROOT = join(import.meta.dirname, "..", "..", "..", "..");
 
 /** A program that has said that it serves. */
@@ -33,7 +35,7 @@ export async function startProgram(
   main: string = join(ROOT, "workloads", name, "main.ts"),
 ): Promise<Program> {
   const child: ChildProcess = spawn(process.execPath, [main, ...args], {
-    env: { PATH: process.env["PATH"] ?? "", NODE_NO_WARNINGS: "1", ...env },
+    env: { ...PROGRAM_ENV, NODE_NO_WARNINGS: "1", ...env },
     stdio: ["ignore", "ignore", "pipe"],
   });
   const lines: string[] = [];
