@@ -31,6 +31,9 @@ export function callTimeoutOf(methodMs: number | undefined, functionMs: number):
   return methodMs === undefined ? functionMs : Math.max(functionMs, methodMs + STATE_ACCESS_MS);
 }
 
+/** The highest limit of attempts that a durable method can set. */
+export const ATTEMPTS_MAX = 1_000_000;
+
 /** One method. */
 export interface CodeMethod {
   readonly name: string;
@@ -38,6 +41,10 @@ export interface CodeMethod {
   readonly readonly: boolean;
   /** Its calls are stored before they start, and retried until they end. */
   readonly durable?: boolean;
+  /** A durable call keeps its object between attempts. Absent: the package's setting decides. */
+  readonly hold?: boolean;
+  /** Most attempts of a durable call, from 1 to {@link ATTEMPTS_MAX}. */
+  readonly attempts?: number;
   /** The method's own timeout, at most {@link METHOD_TIMEOUT_MS_MAX}. */
   readonly timeoutMs?: number;
 }

@@ -24,6 +24,9 @@ const NUMBER: Values = { accepts: (value) => !Number.isNaN(Number(value)), text:
 const POSITIVE: Values = { accepts: (value) => Number(value) > 0, text: "a number above 0" };
 const LOCAL: Values = { accepts: (value) => value === "Local", text: "Local" };
 
+/** The option for the most stored calls that one data pod runs at once for a class. */
+export const STORED_CALLS_OPTION = "storedCallsRunningMax";
+
 /** The options that data pods read. */
 const KNOWN_OPTIONS: ReadonlyMap<string, KnownOption> = new Map<string, KnownOption>([
   ["cas", { values: LOCAL, shardTypes: ["Mst"] }],
@@ -35,6 +38,7 @@ const KNOWN_OPTIONS: ReadonlyMap<string, KnownOption> = new Map<string, KnownOpt
   ["offload_max_pool_size", { values: NUMBER }],
   ["pool_max_idle_lifetime", { values: NUMBER }],
   ["pool_max_lifetime", { values: NUMBER }],
+  [STORED_CALLS_OPTION, { values: POSITIVE, shardTypes: ["Basic", "Raft"], isUnlisted: true }],
 ]);
 
 /** Upstream's options that data pods do not read, with the reason. */

@@ -9,6 +9,7 @@ import { callTimeoutOf } from "#api/workload/code.ts";
 import type { CodeMethod } from "#api/workload/code.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import { withMethods } from "#controllers/class-runtime/plan/methods.ts";
 
 /** What is served under the name of a class. */
@@ -33,6 +34,7 @@ export function collectionOf(
     shardType: "Basic",
     objectIds: objectIds === "Exact" ? objectIds : "",
     persistent: true,
+    callFormat: CALL_FORMAT,
     disabled: methods.length === 0,
     members: [{ id: 1n, ordinal: 0 }],
     partitions: [{ partition: 0, members: [1n] }],
@@ -45,6 +47,8 @@ export function collectionOf(
         stateless: binding.stateless ?? false,
         immutable: binding.immutable ?? false,
         durable: method?.durable ?? false,
+        hold: method?.hold ?? false,
+        attempts: method?.attempts ?? 0,
         access: "Public",
         timeoutMs: callTimeoutOf(method?.timeoutMs, DEFAULT_FUNCTION_TIMEOUT_MS),
         concurrency: binding.concurrency ?? "Shared",

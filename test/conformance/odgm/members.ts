@@ -6,6 +6,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, OdgmAdmin } from "#api/gen/oaas-admin_pb.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import { evenSlots } from "#workloads/core/grid/slots/index.ts";
 import type { GrpcClient, TlsFolder } from "#workloads/platform/index.ts";
 import { createGrpcClient, openTlsFolder, silentLogger } from "#workloads/platform/index.ts";
@@ -167,6 +168,7 @@ export class Grid {
       hashVersion: 1,
       shardType: "Basic",
       persistent: true,
+      callFormat: CALL_FORMAT,
       members: this.pods.map(({ ordinal, odgm }) => ({
         id: BigInt(ordinal + 1),
         environment: "default",

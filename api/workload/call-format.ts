@@ -1,0 +1,11 @@
+// The format of stored calls. Format 2 adds holders of objects, ordered sends and receipts with
+// owners. Ordinary traffic writes them, and a release that knows only format 1 then refuses the
+// data. So members write format 2 only if their generation allows it.
+
+/** The newest format, which this release's members and runners support. */
+export const CALL_FORMAT = 2;
+
+/** Whether a generation allows {@link CALL_FORMAT}, or a member or runner supports it. */
+export function hasCallFormat(of: { readonly callFormat?: number | undefined }): boolean {
+  return (of.callFormat ?? 0) >= CALL_FORMAT;
+}
