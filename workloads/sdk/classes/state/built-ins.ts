@@ -3,8 +3,15 @@
 
 const HAS_BUFFER = typeof Buffer === "function";
 const BY_TAG: ReadonlyMap<string, string> = new Map(
-  ["Date", "Map", "Set", "Uint8Array"].map((name) => [`[object ${name}]`, name]),
+  ["Date", "Map", "Set", "Uint8Array", "ArrayBuffer"].map((name) => [`[object ${name}]`, name]),
 );
+/** Holders of bytes that JSON.stringify writes as {}, with the expression that gets their bytes. */
+const HIDDEN_BYTES: ReadonlyMap<string, string> = new Map([
+  ["[object Blob]", "await blob.arrayBuffer()"],
+  ["[object File]", "await file.arrayBuffer()"],
+  ["[object DataView]", "new Uint8Array(view.buffer, view.byteOffset, view.byteLength)"],
+  ["[object SharedArrayBuffer]", "new Uint8Array(buffer)"],
+]);
 /** Bytes per call of String.fromCharCode, which takes a limited number of arguments. */
 const CHUNK_BYTES = 8192;
 
@@ -16,6 +23,11 @@ export function builtInOf(value: object): string | undefined {
   if (Array.isArray(value)) return "Array";
   if (HAS_BUFFER && Buffer.isBuffer(value)) return "Buffer";
   return BY_TAG.get(Object.prototype.toString.call(value));
+}
+
+/** For a holder of bytes that the codec cannot store, the expression to store in its place. */
+export function bytesExpressionOf(value: object): string | undefined {
+  return HIDDEN_BYTES.get(Object.prototype.toString.call(value));
 }
 
 /** Standard base64 with padding. */

@@ -20,6 +20,7 @@ const REVIVERS: ReadonlyMap<string, (json: unknown) => unknown> = new Map([
   ["Map", asMap],
   ["Set", asSet],
   ["Uint8Array", asBytes],
+  ["ArrayBuffer", asArrayBuffer],
   ["Buffer", asBuffer],
 ]);
 
@@ -99,6 +100,11 @@ function asBytes(json: unknown): unknown {
   if (typeof json === "string") return BASE64.test(json) ? decodeBase64(json) : json;
   const bytes = isPlainObject(json) ? Object.values(json) : json;
   return isByteList(bytes) ? Uint8Array.from(bytes) : json;
+}
+
+function asArrayBuffer(json: unknown): unknown {
+  const bytes = asBytes(json);
+  return bytes instanceof Uint8Array ? bytes.buffer : json;
 }
 
 function asBuffer(json: unknown): unknown {

@@ -3,10 +3,11 @@
 import { types } from "node:util";
 
 import { errorMessage } from "#api/base/index.ts";
+import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 
 import type { Batch, ObjectState } from "../../object-client.ts";
 import { decodeValue, impliesTypes, withTypesOf } from "./revive.ts";
-import { TABLE_MARKER } from "./row-keys.ts";
+import { isRowKey, isTableMarker, TABLE_MARKER } from "./row-keys.ts";
 import type { Encoded } from "./values.ts";
 import { builtInOf, classNameOf, encodeValue, isPlainObject, PLAIN_NOTE } from "./values.ts";
 
@@ -100,6 +101,7 @@ export class Fields {
       const isChanged = before?.json !== json || before.note !== note;
       if (isChanged) changed.push(name);
       else if (this.#stored?.entries.has(name) === true) continue;
+      assertLoadable(name, initial, value, { json, note });
       // With a space, readers do not take this value for a table.
       const text = json === TABLE_MARKER ? `${json} ` : json;
       entries.set(name, {
@@ -107,7 +109,29 @@ export class Fields {
         note: note === "" && impliesTypes(initial) ? PLAIN_NOTE : note,
       });
     }
+    this.#warnOfRenames(warn);
     return { changed, entries };
+  }
+
+  /** A stored entry without a field, beside a field without an entry, suggests a rename. */
+  #warnOfRenames(warn: (message: string) => void): void {
+    const entries = this.#stored?.entries;
+    if (entries === undefined) return;
+    const added = Object.keys(this.#initial).filter((name) => !entries.has(name));
+    if (added.length === 0) return;
+    for (const [key, bytes] of entries) {
+      if (Object.hasOwn(this.#initial, key) || key === SYSTEM_ENTRY || isRowKey(key)) continue;
+      const isTable = isTableMarker(bytes);
+      const names = added.filter((name) => this.#tables.has(name) === isTable);
+      if (names.length === 0) continue;
+      const fix = isTable
+        ? "if the table was renamed, give it its former name"
+        : "if the field was renamed, move its value with static migrations";
+      warn(
+        `the stored entry ${key} has no field, and ${names.join(", ")} is not stored yet: ${fix}`,
+      );
+      return;
+    }
   }
 }
 
@@ -155,6 +179,7 @@ function copyOf(value: unknown, copies: Map<object, unknown>): unknown {
   if (builtInOf(value) !== classNameOf(value)) return value;
   if (types.isDate(value)) return started(new Date(value));
   if (types.isUint8Array(value)) return started(Uint8Array.prototype.slice.call(value));
+  if (types.isArrayBuffer(value)) return started(value.slice(0));
   if (types.isMap(value)) {
     const made = started(new Map<unknown, unknown>());
     for (const [key, item] of value) made.set(copy(key), copy(item));
@@ -171,10 +196,24 @@ function copyOf(value: unknown, copies: Map<object, unknown>): unknown {
 }
 
 function assertType(name: string, declared: unknown, value: unknown): void {
+  if (fitsType(declared, value)) return;
+  throw new Error(`field ${name} is declared as ${typeOf(declared)} and got ${typeOf(value)}`);
+}
+
+/** Refuses a value that JSON turns into another type, because no later call could load it. */
+function assertLoadable(name: string, declared: unknown, value: unknown, stored: Encoded): void {
+  if (typeof value !== "object" || value === null) return;
+  if (!("toJSON" in value) && !types.isBoxedPrimitive(value)) return;
+  const loaded = decodeValue(stored.json, stored.note);
+  if (fitsType(declared, loaded)) return;
+  const [cls, type] = [classNameOf(value), typeOf(loaded)];
+  const fix = `declare the field as ${type}, and make the ${cls} from it in the method`;
+  throw new Error(`field ${name} is an instance of ${cls}, which would return as ${type}: ${fix}`);
+}
+
+function fitsType(declared: unknown, value: unknown): boolean {
   const [want, found] = [typeOf(declared), typeOf(value)];
-  if (want !== "null" && found !== "null" && want !== found) {
-    throw new Error(`field ${name} is declared as ${want} and got ${found}`);
-  }
+  return want === "null" || found === "null" || want === found;
 }
 
 function typeOf(value: unknown): string {

@@ -4,12 +4,13 @@
 //   Date        ISO text           Map, Set     array of pairs, array
 //   bigint      decimal text       Uint8Array   base64 text (a Buffer keeps its own JSON form)
 //   Infinity    null               undefined    null; as a property it is left out
+//   ArrayBuffer base64 text
 //
 // A note is JSON in the shape of the value: {"2":{"at":"Date"}} says that value[2].at is a Date,
 // and ["Set",{"0":"bigint"}] is a Set whose first member is a bigint.
 //
 // `oaas/client` uses this codec in browsers, so it imports none of Node's modules.
-import { builtInOf, encodeBase64 } from "./built-ins.ts";
+import { builtInOf, bytesExpressionOf, encodeBase64 } from "./built-ins.ts";
 
 export { builtInOf };
 
@@ -41,7 +42,7 @@ interface Replaced {
   readonly note: Note | undefined;
 }
 
-/** Encodes a value, which messages call `name`. Throws for NaN, cycles and promises. */
+/** Encodes a value, which messages call `name`. Throws for NaN, cycles, promises and blobs. */
 export function encodeValue(value: unknown, name: string, options: EncodeOptions = {}): Encoded {
   const encoder = new Encoder(name, options);
   if (typeof value === "function" || typeof value === "symbol") {
@@ -117,11 +118,7 @@ class Encoder {
     if (typeof then === "function") throw this.#refusal("is a promise: await it first");
     if (isPlainObject(value) && typeof toJSON !== "function") return this.#properties(value);
     const builtIn = builtInOf(value);
-    const name = classNameOf(value);
-    if (name !== builtIn) {
-      const becomes = builtIn === undefined ? "plain JSON" : `a plain ${builtIn}`;
-      this.#warn(`is an instance of ${name} and returns as ${becomes}, without its methods`);
-    }
+    if (classNameOf(value) !== builtIn) this.#checkInstance(value, builtIn);
     if (builtIn === "Date") {
       const date = value as Date;
       if (Number.isNaN(date.getTime())) throw this.#refusal("is an invalid Date");
@@ -129,6 +126,9 @@ class Encoder {
     }
     if (builtIn === "Buffer") return { json: value, note: builtIn };
     if (builtIn === "Uint8Array") return { json: encodeBase64(value as Uint8Array), note: builtIn };
+    if (builtIn === "ArrayBuffer") {
+      return { json: encodeBase64(new Uint8Array(value as ArrayBuffer)), note: builtIn };
+    }
     if (typeof toJSON === "function") {
       const json: unknown = toJSON.call(value);
       const replaced = json === value ? this.#properties(value) : this.replace(json);
@@ -138,6 +138,20 @@ class Encoder {
       return this.#collection(builtIn, [...(value as Iterable<unknown>)]);
     }
     return Array.isArray(value) ? this.#items(value) : this.#properties(value);
+  }
+
+  /** Other empty instances are only warned of: steps often return a Response that is never read. */
+  #checkInstance(value: object, builtIn: string | undefined): void {
+    const subject = `is an instance of ${classNameOf(value)}`;
+    const bytes = bytesExpressionOf(value);
+    if (bytes !== undefined)
+      throw this.#refusal(`${subject}, whose bytes would be lost: use ${bytes}`);
+    if (builtIn === undefined && !("toJSON" in value) && Object.keys(value).length === 0) {
+      this.#warn(`${subject} and returns as {}, without its content`);
+      return;
+    }
+    const becomes = builtIn === undefined ? "plain JSON" : `a plain ${builtIn}`;
+    this.#warn(`${subject} and returns as ${becomes}, without its methods`);
   }
 
   #collection(type: string, items: readonly unknown[]): Replaced {
