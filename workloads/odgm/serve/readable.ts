@@ -5,6 +5,7 @@ import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { Consistency, ReadDemand } from "#workloads/core/grid/demand/index.ts";
 import {
+  CALLER_HEADER,
   demandOf,
   isConsistency,
   NO_DEMAND,
@@ -17,17 +18,23 @@ import { demandHere } from "../base/call.ts";
 import { toFailure } from "../base/errors.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import type { ReadWish, Shard } from "../shards/shard.ts";
+import type { ObjectRead } from "./decode.ts";
 
 /** A read of one partition. */
 export interface PartitionRead {
   readonly call: DataCall;
   readonly collection: ServedCollection;
   readonly partition: number;
+  /** What is read. An object without its rows is the state of a method. */
+  readonly read?: ObjectRead;
 }
 
 /** What a read has to see: what the class says, and what the caller asks for beyond. */
-export function wishOf({ call, collection, partition }: PartitionRead): ReadWish {
-  const said = classDemand(collection.spec);
+export function wishOf({ call, collection, partition, read }: PartitionRead): ReadWish {
+  const { ofClient, ofFunction } = classDemands(collection.spec);
+  const isOfFunction =
+    (read?.kind === "object" && read.withoutRows) || CALLER_HEADER in call.headers;
+  const said = isOfFunction ? ofFunction : ofClient;
   const asked = demandHere(call, collection.name, partition);
   const demand = asked === NO_DEMAND ? said : strongerDemand(said, asked);
   return { ...demand, waitMs: call.timeoutMs };
@@ -61,18 +68,24 @@ interface ClassPart {
   readonly stalenessBoundSeconds?: number;
 }
 
-const demands = new WeakMap<CollectionSpec, ReadDemand>();
+/** What every read of a class has to see. */
+interface ClassDemands {
+  readonly ofClient: ReadDemand;
+  /** A function lacks the session of its caller, so ReadYourWrites needs a strong read. */
+  readonly ofFunction: ReadDemand;
+}
 
-/** The demand of every read of this class. */
-function classDemand(spec: CollectionSpec): ReadDemand {
+const demands = new WeakMap<CollectionSpec, ClassDemands>();
+
+function classDemands(spec: CollectionSpec): ClassDemands {
   const known = demands.get(spec);
   if (known !== undefined) return known;
-  const demand = read(spec);
+  const demand = parseDemands(spec);
   demands.set(spec, demand);
   return demand;
 }
 
-function read(spec: CollectionSpec): ReadDemand {
+function parseDemands(spec: CollectionSpec): ClassDemands {
   const json = spec.resolvedClassJson === "" ? "{}" : spec.resolvedClassJson;
   const parsed: unknown = JSON.parse(json);
   assert(typeof parsed === "object" && parsed !== null, "the operator sends a class");
@@ -80,5 +93,7 @@ function read(spec: CollectionSpec): ReadDemand {
   const said: Consistency | undefined = isConsistency(consistency) ? consistency : undefined;
   const otherwise = spec.shardType === "Raft" ? "Strong" : undefined;
   const boundMs = stalenessBoundSeconds === undefined ? undefined : stalenessBoundSeconds * 1000;
-  return demandOf(said ?? otherwise, boundMs);
+  const ofClient = demandOf(said ?? otherwise, boundMs);
+  const needsSession = said === "ReadYourWrites" && spec.shardType === "Raft";
+  return { ofClient, ofFunction: needsSession ? { ...ofClient, strong: true } : ofClient };
 }
