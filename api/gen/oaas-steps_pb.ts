@@ -13,7 +13,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file oaas-steps.proto.
  */
 export const file_oaas_steps: GenFile = /*@__PURE__*/
-  fileDesc("ChBvYWFzLXN0ZXBzLnByb3RvEgRvYWFzIiQKBFN0ZXASDAoEbmFtZRgBIAEoCRIOCgZyZXN1bHQYAiABKAwifQoRUmVjb3JkU3RlcFJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYAyABKAkSFQoNaW52b2NhdGlvbl9pZBgEIAEoCRIYCgRzdGVwGAUgASgLMgoub2Fhcy5TdGVwIhQKElJlY29yZFN0ZXBSZXNwb25zZSJiChBMaXN0U3RlcHNSZXF1ZXN0Eg4KBmNsc19pZBgBIAEoCRIUCgxwYXJ0aXRpb25faWQYAiABKA0SEQoJb2JqZWN0X2lkGAMgASgJEhUKDWludm9jYXRpb25faWQYBCABKAkiLgoRTGlzdFN0ZXBzUmVzcG9uc2USGQoFc3RlcHMYASADKAsyCi5vYWFzLlN0ZXAyhgEKBVN0ZXBzEj8KClJlY29yZFN0ZXASFy5vYWFzLlJlY29yZFN0ZXBSZXF1ZXN0Ghgub2Fhcy5SZWNvcmRTdGVwUmVzcG9uc2USPAoJTGlzdFN0ZXBzEhYub2Fhcy5MaXN0U3RlcHNSZXF1ZXN0Ghcub2Fhcy5MaXN0U3RlcHNSZXNwb25zZWIGcHJvdG8z");
+  fileDesc("ChBvYWFzLXN0ZXBzLnByb3RvEgRvYWFzIiQKBFN0ZXASDAoEbmFtZRgBIAEoCRIOCgZyZXN1bHQYAiABKAwifQoRUmVjb3JkU3RlcFJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYAyABKAkSFQoNaW52b2NhdGlvbl9pZBgEIAEoCRIYCgRzdGVwGAUgASgLMgoub2Fhcy5TdGVwIicKElJlY29yZFN0ZXBSZXNwb25zZRIRCgljYW5jZWxsZWQYASABKAgieAoQTGlzdFN0ZXBzUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgDIAEoCRIVCg1pbnZvY2F0aW9uX2lkGAQgASgJEhQKDGF3YWl0X2NhbmNlbBgFIAEoCCJBChFMaXN0U3RlcHNSZXNwb25zZRIZCgVzdGVwcxgBIAMoCzIKLm9hYXMuU3RlcBIRCgljYW5jZWxsZWQYAiABKAgyhgEKBVN0ZXBzEj8KClJlY29yZFN0ZXASFy5vYWFzLlJlY29yZFN0ZXBSZXF1ZXN0Ghgub2Fhcy5SZWNvcmRTdGVwUmVzcG9uc2USPAoJTGlzdFN0ZXBzEhYub2Fhcy5MaXN0U3RlcHNSZXF1ZXN0Ghcub2Fhcy5MaXN0U3RlcHNSZXNwb25zZWIGcHJvdG8z");
 
 /**
  * @generated from message oaas.Step
@@ -80,6 +80,12 @@ export const RecordStepRequestSchema: GenMessage<RecordStepRequest> = /*@__PURE_
  * @generated from message oaas.RecordStepResponse
  */
 export type RecordStepResponse = Message<"oaas.RecordStepResponse"> & {
+  /**
+   * The step is recorded, but the call is being cancelled and must start nothing further.
+   *
+   * @generated from field: bool cancelled = 1;
+   */
+  cancelled: boolean;
 };
 
 /**
@@ -112,6 +118,14 @@ export type ListStepsRequest = Message<"oaas.ListStepsRequest"> & {
    * @generated from field: string invocation_id = 4;
    */
   invocationId: string;
+
+  /**
+   * A long poll that lists no steps. It is answered when the call is being cancelled, when the
+   * attempt ends, or after CANCEL_POLL_MS (api/workload/attempts.ts).
+   *
+   * @generated from field: bool await_cancel = 5;
+   */
+  awaitCancel: boolean;
 };
 
 /**
@@ -129,6 +143,13 @@ export type ListStepsResponse = Message<"oaas.ListStepsResponse"> & {
    * @generated from field: repeated oaas.Step steps = 1;
    */
   steps: Step[];
+
+  /**
+   * The call is being cancelled.
+   *
+   * @generated from field: bool cancelled = 2;
+   */
+  cancelled: boolean;
 };
 
 /**

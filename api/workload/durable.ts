@@ -64,12 +64,11 @@ export function parseDurableAttempt(text: string | undefined): DurableAttempt | 
   return { acceptedAtMs: Number(acceptedAtMs), attempt: Number(attempt) };
 }
 
-/**
- * The part of a step's result that is shown to people. The SDK records a value as three lines:
- * "value", its type note and its JSON. Any other result is returned whole.
- */
+/** The part of a step's record that is shown to people: the JSON of a value, or else all of it. */
 export function readableStepResult(result: Uint8Array): Uint8Array {
   const head = "value\n";
   if (String.fromCharCode(...result.subarray(0, head.length)) !== head) return result;
-  return result.subarray(result.indexOf(0x0a, head.length) + 1);
+  const start = result.indexOf(0x0a, head.length) + 1;
+  const end = result.indexOf(0x0a, start);
+  return result.subarray(start, end < 0 ? undefined : end);
 }

@@ -8,6 +8,7 @@ import { createHash, randomUUID } from "node:crypto";
 
 import { assert } from "#api/base/index.ts";
 import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
+import { OWNER_HEADER } from "#api/workload/owners.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import { CALLER_HEADER, chainOf, EXCLUSIVE_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
@@ -21,6 +22,7 @@ const HANDED_ON = [
   EXCLUSIVE_HEADER,
   CALLER_HEADER,
   RETRIED_BY_HEADER,
+  OWNER_HEADER,
 ] as const;
 const HANDED_ON_WITH_RULES = [...HANDED_ON, PRINCIPAL_HEADER] as const;
 

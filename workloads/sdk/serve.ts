@@ -3,6 +3,8 @@ import { create, fromBinary } from "@bufbuild/protobuf";
 
 import type { Logger } from "#api/base/index.ts";
 import { ANY_HOST, errorMessage } from "#api/base/index.ts";
+import type { AttemptTerms } from "#api/workload/attempts.ts";
+import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/attempts.ts";
 import type { DurableAttempt } from "#api/workload/durable.ts";
 import { DURABLE_HEADER, parseDurableAttempt } from "#api/workload/durable.ts";
 import { FUNCTION_PORTS } from "#api/workload/function.ts";
@@ -58,6 +60,8 @@ export interface Invocation {
   readonly id?: string | undefined;
   /** Given if the data service has stored the call and retries it until it ends. */
   readonly durable?: DurableAttempt | undefined;
+  /** How the data service runs this attempt; undefined if it is of an older release. */
+  readonly terms?: AttemptTerms | undefined;
   /** Options of the call: `accept`, `content-type`, the trace, what the caller added. */
   readonly options: Readonly<Record<string, string>>;
   readonly payload: Uint8Array;
@@ -216,6 +220,7 @@ function invocationOf(
     caller,
     id: context.header(INVOCATION_HEADER),
     durable: parseDurableAttempt(context.header(DURABLE_HEADER)),
+    terms: parseAttemptTerms(context.header(TERMS_HEADER)),
     options: request.options,
     payload: request.payload,
     signal: context.signal,

@@ -2,7 +2,7 @@
 export { currentCaller } from "../call-context.ts";
 export type { Caller } from "../caller.ts";
 export { getter, method, service, setter } from "./api/decorators.ts";
-export type { MethodOptions } from "./api/decorators.ts";
+export type { DurableOptions, MethodOptions } from "./api/decorators.ts";
 export { isOaaSError, OaaSError } from "./errors.ts";
 export type { Files } from "./api/files.ts";
 export type { When } from "./api/later.ts";

@@ -3,7 +3,7 @@
 // module that a class was built with does not matter.
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 
-import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
+import { ATTEMPTS_MAX, METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
 
 const MARK = Symbol.for("oaas.member");
 const SERVICE = Symbol.for("oaas.service");
@@ -25,7 +25,15 @@ export interface MethodOptions {
    * The call is stored before it starts, and retried for a day until the method returns or throws
    * OaaSError. Effects outside the object belong in `this.step`. Default false.
    */
-  readonly durable?: boolean;
+  readonly durable?: boolean | DurableOptions;
+}
+
+/** Settings of a durable method. */
+export interface DurableOptions {
+  /** A call keeps its object between attempts. Default: `durableCalls` of the package. */
+  readonly hold?: boolean;
+  /** A call becomes a dead letter when this many attempts have failed. Default: no limit. */
+  readonly attempts?: number;
 }
 
 /** What a decorator has noted on a member of a class. */
@@ -60,13 +68,30 @@ export function method(options: MethodOptions = {}): MethodDecorator {
 
 function problemOf(options: MethodOptions): string | undefined {
   const other = (["readonly", "stateless"] as const).find((name) => options[name] === true);
-  if (options.durable === true && other !== undefined) {
+  const durable = durableOf(options);
+  if (durable !== undefined && other !== undefined) {
     return `durable cannot be combined with ${other}, because the call is stored with its object`;
   }
   // The source of a class is compiled without a type check.
+  const problem = durable && durableProblemOf(durable);
+  if (problem !== undefined) return problem;
   const input = options.input as Partial<StandardSchemaV1> | null | undefined;
   if (input === undefined || typeof input?.["~standard"]?.validate === "function") return undefined;
   return "input must be a Standard Schema, such as z.object({ ... }) of Zod";
+}
+
+function durableProblemOf({ hold, attempts = 1, ...rest }: DurableOptions): string | undefined {
+  const [unknown] = Object.keys(rest);
+  if (unknown !== undefined) return `durable has no option ${unknown}: use hold or attempts`;
+  if (hold !== undefined && typeof hold !== "boolean") return "durable.hold must be true or false";
+  if (Number.isInteger(attempts) && attempts >= 1 && attempts <= ATTEMPTS_MAX) return undefined;
+  return `durable.attempts must be a whole number from 1 to ${ATTEMPTS_MAX}`;
+}
+
+/** The settings of a durable method; undefined for any other. */
+export function durableOf({ durable }: MethodOptions): DurableOptions | undefined {
+  if (durable === true) return {};
+  return typeof durable === "object" && durable !== null ? durable : undefined;
 }
 
 /** An accessor that reads `field`; described in the metadata of the package. */

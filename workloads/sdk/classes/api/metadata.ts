@@ -1,11 +1,11 @@
 // What a class offers, read from the class itself.
-import { membersOf, serviceOf, timeoutOf } from "./decorators.ts";
-import type { MemberMark } from "./decorators.ts";
+import { durableOf, membersOf, serviceOf, timeoutOf } from "./decorators.ts";
+import type { DurableOptions, MemberMark } from "./decorators.ts";
 import { migrationsOf } from "../state/migrations.ts";
 import { tablesOf } from "./table.ts";
 
 /** A method as described. */
-export interface MethodMetadata {
+export interface MethodMetadata extends DurableOptions {
   readonly name: string;
   readonly stateless: boolean;
   readonly readonly: boolean;
@@ -67,7 +67,8 @@ function methodOf([name, mark]: readonly [string, MemberMark]): readonly MethodM
   if (mark.kind !== "method") return [];
   const { stateless = false, readonly = false } = mark.options;
   const timeoutMs = timeoutOf(mark.options);
-  const durable = mark.options.durable === true ? { durable: true } : {};
+  const options = durableOf(mark.options);
+  const durable = options === undefined ? {} : { durable: true, ...options };
   const timeout = timeoutMs === undefined ? {} : { timeoutMs };
   return [{ name, stateless, readonly, ...durable, ...timeout }];
 }

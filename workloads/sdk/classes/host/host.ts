@@ -16,7 +16,7 @@ import type { Alarms } from "../state/alarms.ts";
 import { ALARM_OPTION } from "../state/alarms.ts";
 import type { Changes } from "./call-state.ts";
 import { CallState, openEmptyTables } from "./call-state.ts";
-import { callableMethods } from "../api/decorators.ts";
+import { callableMethods, durableOf } from "../api/decorators.ts";
 import type { MethodOptions } from "../api/decorators.ts";
 import { Later } from "../api/later.ts";
 import type { HostedClass, MethodCall, ObjectClass, Trace } from "./method-call.ts";
@@ -124,7 +124,7 @@ function isPassing({ options }: MethodCall, { retry, code, cause }: ObjectError)
 
 /** The data service retries a durable call, and only its next attempt loads the steps. */
 function isRepeatable({ options }: MethodCall, trace: Trace): boolean {
-  return !trace.hasEffects && options.durable !== true;
+  return !trace.hasEffects && durableOf(options) === undefined;
 }
 
 async function callOnObject(
@@ -134,7 +134,7 @@ async function callOnObject(
 ): Promise<Answer> {
   const { name, options, ref, call, world, migrations } = what;
   const argument = decodeArgument(call);
-  const steps = options.durable === true ? await openSteps(what, trace) : undefined;
+  const steps = durableOf(options) !== undefined ? await openSteps(what, trace) : undefined;
   const object = newObject(what);
   const isAlarm = ALARM_OPTION in call.options;
   const { stored, system, version } = await loadObject(world, ref, {

@@ -27,7 +27,7 @@ import type {
 import type { FunctionHandlers, Invocation } from "../../serve.ts";
 import { ALARM_OPTION } from "../state/alarms.ts";
 import type { MethodOptions } from "../api/decorators.ts";
-import { callableMethods, timeoutOf } from "../api/decorators.ts";
+import { callableMethods, durableOf, timeoutOf } from "../api/decorators.ts";
 import { FailedCall, isOaaSError, OaaSError } from "../errors.ts";
 import { classHandlers } from "../host/host.ts";
 import type { ObjectClass } from "../host/host.ts";
@@ -291,7 +291,7 @@ export class TestWorld implements HostWorld {
   /** Finds or accepts the call; undefined if its method is not durable. */
   #durableCallOf(call: TestCall): MemoryDurableCall | undefined {
     const { ref, method, id } = call;
-    if (this.#classes.get(ref.cls)?.methods.get(method)?.durable !== true) return undefined;
+    if (!durableOf(this.#classes.get(ref.cls)?.methods.get(method) ?? {})) return undefined;
     const durable =
       this.#durable.get(id) ??
       new MemoryDurableCall({
