@@ -1,0 +1,91 @@
+// The queue of the sends from one object to one target. A send's place in the queue is part of its
+// name, so the queue is a range of the records of later.ts, and moves and is backed up with them:
+//
+//   "send " | target | " now " | position | " " | key
+//   "send " | target | " at " | due time | position | " " | key
+//
+// Positions only order the sends that are stored at one time. They never detect a duplicate, so a
+// restored sender may reuse them.
+import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
+import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
+import type { StoreRange } from "#workloads/core/grid/store/index.ts";
+import { parseKey } from "#workloads/core/grid/store/index.ts";
+
+import type { Invocation } from "./invocation.ts";
+import { laterId } from "./later.ts";
+import type { ListedInvocation } from "./state-machine.ts";
+import { findPendingCall, INVOCATION_KINDS } from "./state-machine.ts";
+import { timeText } from "./time-keys.ts";
+
+const ORDERED_ID = /^(later \S+ send [0-9a-f]{16} )(?:now |at ([0-9a-f]{12}))([0-9a-f]{12}) /;
+
+/** Where a send stands in its queue. */
+export interface SendPlace {
+  /** A hash of the target, as 16 hexadecimal digits. */
+  readonly target: string;
+  readonly position: number;
+  /** Undefined for a send without a delay, whose order depends on no clock. */
+  readonly dueMs: number | undefined;
+}
+
+/** A send that has not ended. */
+export interface PendingSend {
+  readonly id: string;
+  readonly call: Invocation;
+}
+
+/** The name under which a write queues a send with this idempotency key. */
+export function orderedName({ target, position, dueMs }: SendPlace, key: string): string {
+  const when = dueMs === undefined ? "now " : `at ${timeText(dueMs)}`;
+  return `send ${target} ${when}${timeText(position)} ${key}`;
+}
+
+/** Names a queue. The ids of its sends begin with this. */
+export function sendQueuePrefix(object: string, target: string): string {
+  return laterId(object, `send ${target} `);
+}
+
+/** The queue of a stored call, if any. A delayed send leaves it when a person makes it due early. */
+export function sendQueueOf({ id, atMs }: ListedInvocation): string | undefined {
+  const [, queue, due = "0"] = ORDERED_ID.exec(id) ?? [];
+  return atMs < Number.parseInt(due, 16) ? undefined : queue;
+}
+
+/** The highest position among the stored sends without a delay; 0 if there are none. */
+export function lastSendPosition(reader: RecordReader, queue: string): number {
+  for (const { key } of reader.scan(rangeOf(reader, `${queue}now`), { reverse: true })) {
+    return Number.parseInt(ORDERED_ID.exec(parseKey(key).entryKey)?.[3] ?? "0", 16);
+  }
+  return 0;
+}
+
+/**
+ * The only send of a queue that may be delivered. A delayed send stands behind those that were
+ * stored before it became due. A send that was attempted stays first, whatever the clock does.
+ */
+export function firstSend(
+  reader: RecordReader,
+  queue: string,
+  nowMs: number,
+): PendingSend | undefined {
+  const prompt = firstPending(reader, `${queue}now`);
+  if (prompt !== undefined && prompt.call.attempt > 0) return prompt;
+  const delayed = firstPending(reader, `${queue}at`);
+  if (delayed === undefined) return prompt;
+  const hasJoined = delayed.call.atMs <= (prompt?.call.atMs ?? nowMs);
+  return hasJoined || delayed.call.attempt > 0 ? delayed : prompt;
+}
+
+function firstPending(reader: RecordReader, prefix: string): PendingSend | undefined {
+  for (const { key } of reader.scan(rangeOf(reader, prefix))) {
+    const id = parseKey(key).entryKey;
+    const call = findPendingCall(reader, id);
+    if (call !== undefined) return { id, call };
+  }
+  return undefined;
+}
+
+function rangeOf({ number }: RecordReader, prefix: string): StoreRange {
+  const keyOf = (id: string): Uint8Array => recordKeyOf(number, INVOCATION_KINDS.first, id);
+  return { start: keyOf(`${prefix} `), end: keyOf(`${prefix}!`) };
+}

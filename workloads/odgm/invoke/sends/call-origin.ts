@@ -1,0 +1,71 @@
+// Reads and builds the headers of api/workload/owners.ts.
+import { hash } from "node:crypto";
+
+import type { CallOwner, Delivery } from "#api/workload/owners.ts";
+import {
+  ORIGIN_HEADER,
+  OWNER_HEADER,
+  parseDelivery,
+  parseOwner,
+  renderOwner,
+} from "#api/workload/owners.ts";
+import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
+
+import type { DataCall } from "../../base/call.ts";
+
+/** Response header of a durable target that has stored an ordered send, which must be repeated. */
+export const UNFINISHED_HEADER = "x-oprc-unfinished";
+
+/** What the queue tells the attempt of a send or an alarm. */
+export interface Sending {
+  readonly delivery: Delivery;
+  /** The value of the owner header. */
+  readonly owner: string;
+  /** Attempts before this one. */
+  readonly attempts: number;
+  /** Reports that a durable target has stored the call. False if there is no room to await it. */
+  readonly mayAwait: () => boolean;
+}
+
+/** Where an owner is stored. */
+interface OwnerPlace {
+  readonly collection: { readonly name: string };
+  readonly shard: { readonly partition: number };
+  readonly object: string | undefined;
+  readonly id: string;
+}
+
+/** The owner to store with a call; undefined if it has none, or a malformed one. */
+export function ownerOf(headers: DataCall["headers"]): string | undefined {
+  const text = headers[OWNER_HEADER];
+  return parseOwner(text) === undefined ? undefined : text;
+}
+
+/** The origin to store with a call. Only the result of a `client` call has a reader. */
+export function originOf(headers: DataCall["headers"]): "client" | "send" | "alarm" | "event" {
+  const delivery = parseDelivery(headers[ORIGIN_HEADER]) ?? "client";
+  return delivery === "ordered" ? "send" : delivery;
+}
+
+/** The owner of the calls that a durable call makes. */
+export function durableOwner(at: OwnerPlace, acceptedAtMs: number, namespace = ""): string {
+  return render(at, { kind: "durable", namespace, stamp: String(acceptedAtMs) });
+}
+
+/** The owner of the call that a send or an alarm makes. */
+export function sendOwner(at: OwnerPlace, send: Invocation, namespace = ""): string {
+  return render(at, { kind: "send", namespace, stamp: stampOf(send) });
+}
+
+/** The {@link CallOwner.stamp} of a pending call, or of the call in a dead letter. */
+export function stampOf({ durable, work }: Invocation): string {
+  if (durable !== undefined) return String(durable.acceptedAtMs);
+  return hash("sha256", work?.request ?? "").slice(0, 16);
+}
+
+function render(
+  { collection, shard, object = "", id }: OwnerPlace,
+  owner: Pick<CallOwner, "kind" | "namespace" | "stamp">,
+): string {
+  return renderOwner({ ...owner, cls: collection.name, partition: shard.partition, object, id });
+}
