@@ -1,5 +1,5 @@
 // The shop and the chat of examples/, deployed with `oaas deploy` and used through oaas/client
-// while their pods are killed.
+// while their pods are killed, and a bank in two packages whose sum must not change meanwhile.
 import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
@@ -25,9 +25,11 @@ import type { Remote } from "#workloads/sdk/client/index.ts";
 import type Account from "../../examples/shop/account.ts";
 import { MockProvider } from "../../examples/shop/mock/provider.ts";
 
+import type { BankAccount, BankPackage, Transfer } from "./support/bank.ts";
+import { bankPackage, OPENING_CENTS } from "./support/bank.ts";
 import { killProcess } from "./support/faults.ts";
 import type { AnyObject } from "./support/kube.ts";
-import { condition, waitCondition } from "./support/kube.ts";
+import { condition, eventually, waitCondition } from "./support/kube.ts";
 import type { World } from "./support/world.ts";
 import { hostAddress, openWorld } from "./support/world.ts";
 
@@ -70,12 +72,14 @@ async function declareIssuer(url: string, audience: string): Promise<void> {
   await waitCondition(world.kube, ISSUER, READY, 60_000);
 }
 
-async function deploy({ folder }: Example, name: string): Promise<void> {
-  cleanups.push(async () => {
-    await world.kube.run("delete", "opackage", name, "--ignore-not-found", "--timeout=180s");
-    const isGone = async (): Promise<boolean> => (await world.kube.list("pods")).length === 0;
-    await waitUntil(isGone, { what: `the pods of ${name} to end`, deadlineMs: RECOVERY_MS });
-  });
+async function deletePackages(): Promise<void> {
+  await world.kube.run("delete", "opackages", "--all", "--timeout=180s");
+  const isGone = async (): Promise<boolean> => (await world.kube.list("pods")).length === 0;
+  await waitUntil(isGone, { what: "the pods to end", deadlineMs: RECOVERY_MS });
+}
+
+async function deploy({ folder }: Example): Promise<void> {
+  cleanups.push(deletePackages);
   const env = { KUBECONFIG: world.cluster.kubeconfigPath };
   const ran = await runProgram("bin/oaas.mjs", ["deploy", "-n", NAMESPACE], { cwd: folder, env });
   if (ran.code !== 0) throw new Error(`oaas deploy has failed:\n${ran.stdout}${ran.stderr}`);
@@ -139,7 +143,7 @@ describe("the shop", () => {
     const login = await startOidcProvider({ host, audience: "shop" });
     cleanups.push(() => login.stop());
     await declareIssuer(login.url, "shop");
-    await deploy(await copyExample("shop"), "shop");
+    await deploy(await copyExample("shop"));
     for (let user = 0; user < 20; user += 1) {
       const token = await login.tokenFor(`user-${user}`, { ttlSeconds: 3600 });
       const { url } = world.gateway;
@@ -188,6 +192,118 @@ describe("the shop", () => {
   }, 1_200_000);
 });
 
+describe("the bank", () => {
+  const CALLERS = 32;
+  const WAYS = ["invoke", "refund", "send"] as const;
+  const provider = new MockProvider();
+  const packages: Omit<BankPackage, "partitions">[] = [];
+  const accounts: { readonly ref: string; readonly remote: Remote<BankAccount>; cents: number }[] =
+    [];
+  /** The receipt of each transfer that has ended, by its id. */
+  const receipts = new Map<number, string>();
+  let begun = 0;
+
+  async function applyWith(partitions: number): Promise<void> {
+    for (const one of packages) await world.kube.apply(bankPackage({ ...one, partitions }));
+  }
+
+  async function untilSettled(partitions: number): Promise<void> {
+    await eventually(`${partitions} partitions in each package`, RECOVERY_MS, async () => {
+      const collections = await world.kube.list("odgmcollections");
+      expect(collections.map(({ spec }) => spec?.["partitions"])).toEqual([partitions, partitions]);
+      for (const one of [...collections, ...(await world.kube.list("opackages"))]) {
+        expect(one.status?.["observedGeneration"]).toBe(one.metadata.generation);
+        expect(condition(one, "Ready")).toMatchObject(READY);
+        expect(condition(one, "Reconciling")).toBeUndefined();
+      }
+      return true;
+    });
+  }
+
+  beforeAll(async () => {
+    const env = await provider.listen(0, hostAddress(world));
+    cleanups.push(() => provider.close(), deletePackages);
+    packages.push(
+      { name: "north", shardType: "Raft", provider: env, durableCalls: "Hold" },
+      { name: "south", shardType: "Basic", provider: env, durableCalls: "Hold" },
+    );
+    await applyWith(1);
+    await untilSettled(1);
+    const client = connect({ url: world.gateway.url, namespace: NAMESPACE, retryMs: RECOVERY_MS });
+    for (let at = 0; at < 10; at += 1) {
+      const [cls, id] = [`${packages[at % 2]?.name}.Account`, `a${at}`];
+      const remote = client.object<BankAccount>(cls, id);
+      accounts.push({ ref: `${cls}/0/${id}`, remote, cents: OPENING_CENTS });
+      await eventually("the first call", 60_000, () => remote.show());
+    }
+  }, 900_000);
+
+  afterAll(cleanUp, 600_000);
+
+  /** Goes through every pair of accounts in every way, so transfers also wait for each other. */
+  async function transfer(): Promise<void> {
+    const id = (begun += 1);
+    const [from, to] = [accounts[id % 10], accounts[(id + 1 + (id % 9)) % 10]];
+    const by = WAYS[(id % 7) % WAYS.length];
+    if (!from || !to || !by) throw new Error("the bank is not open");
+    const order: Transfer = { id, to: to.ref, cents: 1 + (id % 97), by };
+    const { receipt, isMade } = await from.remote.transfer(order);
+    receipts.set(id, receipt);
+    if (!isMade) return;
+    from.cents -= order.cents;
+    to.cents += order.cents;
+  }
+
+  /** Makes transfers before, during and after the fault. Then every balance must be exact. */
+  async function transferDuring(fault: () => Promise<void>): Promise<void> {
+    let isOver = false;
+    const callers = Array.from({ length: CALLERS }, async () => {
+      while (!isOver) await transfer();
+    });
+    const progress = async (): Promise<void> => {
+      const wanted = receipts.size + CALLERS;
+      await waitUntil(() => receipts.size >= wanted, {
+        what: "transfers",
+        deadlineMs: RECOVERY_MS,
+      });
+    };
+    const faulted = progress()
+      .then(fault)
+      .then(progress)
+      .finally(() => (isOver = true));
+    await Promise.all([faulted, ...callers]);
+    await eventually("the sends to arrive", RECOVERY_MS, async () => {
+      const balances = await Promise.all(accounts.map(({ remote }) => remote.show()));
+      expect(balances).toEqual(accounts.map(({ cents }) => cents));
+      return true;
+    });
+  }
+
+  it("keeps its sum and charges each transfer once while pods are killed and partitions are added", async () => {
+    const killAll = async (selector: string, suffix = ""): Promise<void> => {
+      const pods = await world.kube.list("pods", selector);
+      await (
+        await kill(pods.filter(({ metadata }) => metadata.name.endsWith(suffix)))
+      )();
+    };
+    await transferDuring(() => killAll(CLASS_PODS));
+    await transferDuring(() => killAll(DATA_PODS, "-0"));
+    await transferDuring(async () => {
+      await applyWith(3);
+      await killAll(DATA_PODS, "-1");
+      await untilSettled(3);
+      await killAll(DATA_PODS, "-2");
+    });
+
+    expect(new Set(provider.requests).size).toBe(begun);
+    const charged = [...provider.charges.values()].map(
+      ({ cents, receipt }) => [cents, receipt] as const,
+    );
+    expect(new Map(charged)).toEqual(receipts);
+    process.stderr.write(`bank: ${begun} transfers, ${provider.requests.length} requests\n`);
+  }, 1_200_000);
+});
+
 describeOrSkip("the chat in two pages", CHROMIUM_SKIP_REASON, () => {
   const pages: Page[] = [];
   const sent: string[] = [];
@@ -201,7 +317,7 @@ describeOrSkip("the chat in two pages", CHROMIUM_SKIP_REASON, () => {
     const login = await startLoginProvider({ clientId: "chat", redirectUri, host });
     cleanups.push(() => login.stop());
     await declareIssuer(login.url, "chat");
-    await deploy(example, "chat");
+    await deploy(example);
     const oidc = { issuer: login.url, clientId: "chat" };
     await site.configure({ gateway, namespace: NAMESPACE, oidc });
     const browser = new Chromium(join(example.folder, ".browser"), [

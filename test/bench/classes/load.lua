@@ -1,15 +1,21 @@
 -- Makes wrk POST to objects chosen at random. The arguments are the path, with %d for the number of
--- the object, and the count of objects. One JSON line reports the result.
-local requests = {}
+-- the object, the count of objects, and optionally a prefix for idempotency keys, of which each
+-- request gets its own. One JSON line reports the result.
+local heads = {}
+local prefix
+local sent = 0
 
 function init(args)
+  prefix = args[3]
   for number = 1, tonumber(args[2]) do
-    requests[number] = wrk.format("POST", string.format(args[1], number))
+    heads[number] = wrk.format("POST", string.format(args[1], number)):sub(1, -3)
   end
 end
 
 function request()
-  return requests[math.random(#requests)]
+  sent = sent + 1
+  local key = prefix and ("Idempotency-Key: " .. math.random(1e9) .. prefix .. sent .. "\r\n") or ""
+  return heads[math.random(#heads)] .. key .. "\r\n"
 end
 
 function done(summary)

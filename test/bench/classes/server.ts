@@ -8,8 +8,8 @@ import { tail } from "#hack/cluster/run.ts";
 import { cpuSeconds } from "#test/bench/operator/proc.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-/** `add` increments a counter durably, and both answer its value. */
-export type CounterMethod = "add" | "read";
+/** `add` increments a counter, `steps` does so after three steps, and all answer its value. */
+export type CounterMethod = "add" | "steps" | "read";
 
 const START_MS = 180_000;
 const STOP_MS = 10_000;
@@ -21,6 +21,8 @@ export class Server {
   /** The path of a call. */
   readonly pathOf: (object: string, method: CounterMethod) => string;
   readonly #children: ChildProcess[] = [];
+  /** Its processes that others have started. */
+  readonly #otherPids: number[] = [];
   /** The end of what the processes have printed. */
   #output = "";
 
@@ -40,6 +42,11 @@ export class Server {
     child.on("error", note);
     for (const stream of [child.stdout, child.stderr]) stream.on("data", note);
     this.#children.push(child);
+  }
+
+  /** Includes a process in {@link cpuSeconds} that `spawn` has not started. */
+  countCpuOf(pid: number): void {
+    this.#otherPids.push(pid);
   }
 
   /** Repeats a request until it succeeds. Throws with the server's output if it never does. */
@@ -74,7 +81,8 @@ export class Server {
 
   /** CPU seconds of each process so far, each followed by those of its children. */
   cpuSeconds(): readonly number[] {
-    return this.#children.flatMap(({ pid = 0 }) => [pid, ...childrenOf(pid)]).map(cpuSeconds);
+    const own = this.#children.flatMap(({ pid = 0 }) => [pid, ...childrenOf(pid)]);
+    return [...own, ...this.#otherPids].map(cpuSeconds);
   }
 
   async stop(): Promise<void> {

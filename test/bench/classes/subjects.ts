@@ -37,13 +37,20 @@ export async function installPeers(say: Say): Promise<void> {
   await writeFiles(PEERS, { installed: "" });
 }
 
-const OUR_COUNTER = `import { method, OaaSObject } from "oaas";
+/** The source of our class. */
+export const OUR_COUNTER = `import { method, OaaSObject } from "oaas";
 
 export default class Counter extends OaaSObject {
   count = 0;
 
   @method()
   add() {
+    return ++this.count;
+  }
+
+  @method({ durable: true })
+  async steps() {
+    for (const name of ["a", "b", "c"]) await this.step(name, () => name);
     return ++this.count;
   }
 
@@ -55,7 +62,15 @@ export default class Counter extends OaaSObject {
 `;
 
 /** `oaas dev`: gateway and data service in one process, the class in another. */
-export const startOurs: Start = (folder, started) => oursAt(ROOT, process.env)(folder, started);
+export const startOurs: Start = async (folder, started) => {
+  const manifest = {
+    apiVersion: "oaas.io/v1alpha1",
+    kind: "OPackage",
+    spec: { durableCalls: "Hold" },
+  };
+  await writeFiles(folder, { "oaas.yaml": JSON.stringify(manifest) });
+  await oursAt(ROOT, process.env)(folder, started);
+};
 
 /** The same from the sources in `root`. */
 export const oursAt =
@@ -140,32 +155,60 @@ const add = async (context) => {
   context.set("count", count);
   return count;
 };
-const handlers = { add, read: restate.handlers.object.shared((context) => read(context)) };
+const steps = async (context) => {
+  for (const name of ["a", "b", "c"]) await context.run(name, () => name);
+  return await add(context);
+};
+const handlers = { add, steps, read: restate.handlers.object.shared((context) => read(context)) };
 const services = [restate.object({ name: "Counter", handlers })];
 createServer(restate.createEndpointHandler({ services })).listen(${port}, "127.0.0.1");
 `;
 }
 
-/** A virtual object, which the Restate server calls in a Node process. */
-export const startRestate: Start = async (folder, started) => {
-  const [ingress = 0, admin = 0, node = 0, service = 0] = await freePorts(4);
-  const config = [
+/** The configuration of one node. A cluster stores each record on two nodes, as a Raft group does. */
+function restateConfig(nodes: readonly RestatePorts[], own: RestatePorts): string {
+  const addresses = JSON.stringify(nodes.map(({ node }) => `http://127.0.0.1:${node}`));
+  const cluster = [
+    ...[`auto-provision = ${own === nodes[0]}`, "default-replication = 2"],
+    ...["default-num-partitions = 1", "[metadata-client]", `addresses = ${addresses}`],
+  ];
+  return [
     ...['bind-ip = "127.0.0.1"', 'advertised-host = "127.0.0.1"', 'listen-mode = "tcp"'],
-    ...[`bind-port = ${node}`, "disable-telemetry = true", 'log-filter = "warn"'],
-    ...["[ingress]", `bind-port = ${ingress}`, "[admin]", `bind-port = ${admin}`],
+    ...[`bind-port = ${own.node}`, "disable-telemetry = true", 'log-filter = "warn"'],
+    `node-name = "node-${own.node}"`,
+    ...(nodes.length === 1 ? [] : cluster),
+    ...["[ingress]", `bind-port = ${own.ingress}`, "[admin]", `bind-port = ${own.admin}`],
   ].join("\n");
-  await writeFiles(folder, { "service.mjs": restateService(service), "restate.toml": config });
-  const server = new Server("Restate", ingress, (id, method) => `/Counter/${id}/${method}`);
-  started(server);
-  const platform = `${process.platform}-${process.arch}`;
-  const program = peers.resolve(`@restatedev/restate-server-${platform}/bin/restate-server`);
-  const env = { PATH: process.env["PATH"], DO_NOT_TRACK: "1", RESTATE_LOGGING: "WARN" };
-  server.spawn([program, "--config-file", "restate.toml"], folder, env);
-  server.spawn([process.execPath, "service.mjs"], folder, env);
-  await server.waitFor(`http://127.0.0.1:${admin}/deployments`, {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({ uri: `http://127.0.0.1:${service}` }),
-  });
-  await server.waitFor(server.url + server.pathOf("o1", "read"));
-};
+}
+
+type RestatePorts = Readonly<Record<"node" | "ingress" | "admin", number>>;
+
+/** A virtual object in a Node process, which this many Restate servers call. */
+export const restateWith =
+  (count: number): Start =>
+  async (folder, started) => {
+    const [service = 0, ...ports] = await freePorts(1 + 3 * count);
+    const nodes = Array.from({ length: count }, (_, at): RestatePorts => {
+      const [node = 0, ingress = 0, admin = 0] = ports.slice(3 * at);
+      return { node, ingress, admin };
+    });
+    const { ingress = 0, admin = 0 } = nodes[0] ?? {};
+    const server = new Server("Restate", ingress, (id, method) => `/Counter/${id}/${method}`);
+    started(server);
+    const platform = `${process.platform}-${process.arch}`;
+    const program = peers.resolve(`@restatedev/restate-server-${platform}/bin/restate-server`);
+    const env = { PATH: process.env["PATH"], DO_NOT_TRACK: "1", RESTATE_LOGGING: "WARN" };
+    for (const own of nodes) {
+      const file = `restate-${own.node}.toml`;
+      await writeFiles(folder, { [file]: restateConfig(nodes, own) });
+      server.spawn([program, "--config-file", file], folder, env);
+    }
+    await writeFiles(folder, { "service.mjs": restateService(service) });
+    server.spawn([process.execPath, "service.mjs"], folder, env);
+    await server.waitFor(`http://127.0.0.1:${admin}/deployments`, {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ uri: `http://127.0.0.1:${service}` }),
+    });
+    await server.waitFor(server.url + server.pathOf("o1", "read"));
+  };
