@@ -41,11 +41,19 @@ export const startOursOnRaft: Start = async (folder, started) => {
     slots: [{ first: 0, last: 4095, partition: 0 }],
     routing: [{ data: { linkAddress: link }, replicas }],
     shardType: "Raft",
-    functions: Object.fromEntries(functions.map(({ name, ...fn }) => [name, fn])),
+    functions,
   });
   await writeRoutes(join(folder, "routes.json"), [route]);
   const gateway = `127.0.0.1:${port}`;
-  const flags = ["--listen", gateway, "--health-listen", "127.0.0.1:0", "--routes", "routes.json"];
+  const flags = [
+    "--listen",
+    gateway,
+    "--health-listen",
+    "127.0.0.1:0",
+    "--routes",
+    "routes.json",
+    "--insecure",
+  ];
   server.spawn([process.execPath, join(ROOT, "workloads/gateway/main.ts"), ...flags], folder);
 
   await checkSource(OUR_COUNTER, "counter.ts", join(folder, "class.mjs"));

@@ -115,7 +115,7 @@ function report(
 ): void {
   const [ours = []] = all.values();
   for (const [{ name }, runs] of all) {
-    const of = { server: name, ...load };
+    const of = { server: name, ...load, keyed: load.keyed === true ? "yes" : "no" };
     const rates = runs.map(({ perSecond }) => perSecond);
     const ratios = rates.map((rate, round) => (ours[round]?.perSecond ?? Number.NaN) / rate);
     const target = targetOf(name, load);

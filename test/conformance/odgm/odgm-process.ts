@@ -30,6 +30,7 @@ export interface Ports {
 export interface OdgmProcess {
   readonly child: ChildProcess;
   readonly ports: Ports;
+  readonly pid: number;
   /** host:port of a port. */
   at(port: keyof Ports): string;
   kill(signal: NodeJS.Signals): void;
@@ -117,6 +118,7 @@ export async function startOdgm(options: LaunchOptions): Promise<OdgmProcess> {
   return {
     child,
     ports,
+    pid: child.pid ?? 0,
     at: (port) => `127.0.0.1:${ports[port]}`,
     kill: (signal) => void child.kill(signal),
     ended,

@@ -78,10 +78,10 @@ export function bankPackage(bank: BankPackage): string {
   const { name, provider, shardType, partitions, durableCalls } = bank;
   const env = Object.entries(provider).map(([name, value]) => ({ name, value }));
   const replicas = shardType === "Raft" ? 3 : 1;
-  const data = { shardType, partitions, replicas, nodes: replicas, deletionPolicy: "Delete" };
+  const data = { shardType, partitions, replicas, deletionPolicy: "Delete" };
   const spec = {
     durableCalls,
-    classes: [{ name: "Account", code: { source: SOURCE, env } }],
+    classes: [{ name: "Account", storage: { size: "128Mi" }, code: { source: SOURCE, env } }],
     deployments: [{ name: "account", class: "Account", ...data }],
   };
   const metadata = { name };

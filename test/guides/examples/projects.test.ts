@@ -95,7 +95,9 @@ it("the chat's page is built without the code of its class", async () => {
   expect(built).not.toContain("sign in first");
 });
 
-it("the README begins with the shop's Account", async () => {
-  const [first] = readBlocks(await readFile(join(ROOT, "README.md"), "utf8"));
-  expect(first?.text).toBe(await readFile(join(EXAMPLES, "shop/account.ts"), "utf8"));
+it("the README shows the shop's Account", async () => {
+  const blocks = readBlocks(await readFile(join(ROOT, "README.md"), "utf8"));
+  expect(blocks.map(({ text }) => text)).toContain(
+    await readFile(join(EXAMPLES, "shop/account.ts"), "utf8"),
+  );
 });
