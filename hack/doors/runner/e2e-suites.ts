@@ -1,6 +1,8 @@
-// The files of test/e2e, in the order in which they get the time that is left. Every one of them
-// runs the operators and the gateway, so each declares the code that it is about.
+// The files of test/e2e, most important first. Each one runs much of the system, so it declares
+// the code that it is about.
 import { basename } from "node:path";
+
+import { PROGRAMS } from "./graph.ts";
 
 /** One file, `test/e2e/NAME.test.ts`. */
 export interface E2eSuite {
@@ -37,7 +39,8 @@ export const SHORT_E2E: readonly E2eSuite[] = [
   { name: "trouble", minutes: 0.5, about: OPERATOR },
 ];
 
-const GUARDING_DATA: readonly E2eSuite[] = [
+/** The long suites that show that no data is lost. */
+export const GUARDING_DATA: readonly E2eSuite[] = [
   { name: "handover", minutes: 10, about: CLAIMS },
   { name: "backup", minutes: 1, about: BACKUPS },
   // Stored formats select it too.
@@ -106,6 +109,13 @@ const OTHERS: readonly E2eSuite[] = [
 
 /** All of them, in order. */
 export const E2E_SUITES: readonly E2eSuite[] = [...SHORT_E2E, ...GUARDING_DATA, ...OTHERS];
+
+/** Everything that is built and installed for a suite. Suites about claims use no program of OaaS. */
+export function systemOf({ about }: Pick<E2eSuite, "about">): readonly string[] {
+  const storage = [...CLAIMS, "workloads/csi-driver", "workloads/ost"];
+  const programs = about.includes(DRIVER) ? storage : PROGRAMS;
+  return [...programs, "config", "crds", "hack/cluster", "hack/doors/e2e-cluster.ts"];
+}
 
 /** Whether these arguments of `npm run e2e` name only tests that do not use the shared cluster. */
 export function needNoCluster(args: readonly string[]): boolean {

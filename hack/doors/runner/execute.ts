@@ -1,22 +1,19 @@
 // Starts the programs of batches, and owns the shared cluster of the e2e suites.
-import { existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 
 import { errorMessage } from "#api/base/index.ts";
 import { removeClustersOf } from "#hack/cluster/index.ts";
 
 import { keepE2eLogs, removeE2eCluster } from "../e2e-cluster.ts";
-import { jestArguments } from "../jest.ts";
 import { runNode } from "../run-node.ts";
+import { REPORTS, runBatch, type Report } from "./batch.ts";
 import type { Need, Unmet } from "./needs.ts";
 import type { Batch } from "./schedule.ts";
-import { tallyCheck, tallyJest, type Counts } from "./tally.ts";
-import { ROOT } from "./tree.ts";
+import type { Counts } from "./tally.ts";
 
-const REPORTS = join(ROOT, ".build", "reports");
 const PREPARE = "hack/doors/runner/prepare.ts";
-/** Jest waits for whatever a failed test has left open, perhaps for ever. */
-const LINGER_MS = 30_000;
+const TIMER_MS_MAX = 2 ** 31 - 1;
 /** Marks the clusters that tests start as this run's. */
 const OWNER = `test-${process.pid}`;
 
@@ -30,6 +27,8 @@ export class Executor {
    * not tried again. Only the e2e lane and {@link close} change it.
    */
   #cluster: "down" | "up" | "broken" = "down";
+  /** Set once a batch was stopped at its time limit. */
+  #hasOverrun = false;
 
   constructor(ended: AbortSignal) {
     this.#ended = ended;
@@ -48,38 +47,27 @@ export class Executor {
   }
 
   /** Undefined if the batch could not run because the shared cluster did not start. */
-  async run(batch: Batch, isQuiet: boolean): Promise<Counts | undefined> {
+  async run(batch: Batch, isQuiet: boolean, report: Report): Promise<Counts | undefined> {
     const [{ name, cluster }] = batch.suites;
+    const limitMs = Math.min(Math.ceil(batch.limitSeconds * 1000), TIMER_MS_MAX);
+    const overrun = AbortSignal.timeout(limitMs);
     if (cluster === "shared" && !(await this.#startCluster())) return undefined;
     // Two clusters at once would overload a small machine.
     if (cluster === "own" || cluster === "none") await this.#removeCluster();
-    const counts = await this.#runProgram(batch, isQuiet);
+    const ended = AbortSignal.any([this.#ended, overrun]);
+    const env = { OAAS_CLUSTER_OWNER: OWNER };
+    const counts = await runBatch(batch.suites, { ended, isQuiet, env }, report);
     if (cluster === "shared" && counts.failed > 0) await this.#keepLogs(basename(name));
+    this.#hasOverrun ||= overrun.aborted;
+    // A stopped suite may have left nodes switched off.
+    if (overrun.aborted && cluster === "shared") await this.#removeCluster();
     return counts;
   }
 
   /** Removes the shared cluster, and those that interrupted tests have left. */
   async close(): Promise<void> {
     await this.#removeCluster();
-    if (this.#ended.aborted) await this.#attempt(() => removeClustersOf(OWNER));
-  }
-
-  async #runProgram({ suites }: Batch, isQuiet: boolean): Promise<Counts> {
-    const [{ name, step, command }] = suites;
-    const running = { ended: this.#ended, isQuiet };
-    if (command.kind === "node") return tallyCheck(name, await runNode(command.args, running));
-    const path = join(REPORTS, `${name.replaceAll("/", "-")}.json`);
-    rmSync(path, { force: true });
-    const files = suites.flatMap(({ command: one }) => (one.kind === "jest" ? one.file : []) ?? []);
-    const paths = files.length === 0 ? [] : ["--runTestsByPath", ...files];
-    const args = jestArguments([command.project], ["--json", `--outputFile=${path}`, ...paths]);
-    const exitCode = await runNode(args, {
-      ...running,
-      env: { OAAS_CLUSTER_OWNER: OWNER },
-      last: { path, lingerMs: LINGER_MS },
-    });
-    const report = existsSync(path) ? readFileSync(path, "utf8") : undefined;
-    return tallyJest({ step, files, exitCode, report, root: ROOT });
+    if (this.#ended.aborted || this.#hasOverrun) await this.#attempt(() => removeClustersOf(OWNER));
   }
 
   async #startCluster(): Promise<boolean> {

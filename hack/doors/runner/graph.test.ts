@@ -1,7 +1,7 @@
 import { expect, it } from "@jest/globals";
 
 import { Graph } from "./graph.ts";
-import { hashTree, type Tree } from "./tree.ts";
+import type { Tree } from "./tree.ts";
 
 function treeOf(files: Readonly<Record<string, string>>): Tree {
   return { files: Object.keys(files).sort(), read: (path) => Buffer.from(files[path] ?? "") };
@@ -29,9 +29,4 @@ it.each([
 ])("$text reaches $want", ({ text, want }) => {
   const graph = new Graph(treeOf({ ...FILES, "test/a.test.ts": text }), ["test/data/deleted.tgz"]);
   expect([...graph.reach(["test/a.test.ts"])].sort()).toEqual([...want, "test/a.test.ts"].sort());
-});
-
-it("the hash of a tree depends on names and content", () => {
-  const trees = [{ a: "1" }, { a: "1" }, { a: "2" }, { b: "1" }, { a: "1", b: "" }];
-  expect(new Set(trees.map((files) => hashTree(treeOf(files)))).size).toBe(4);
 });

@@ -10,7 +10,8 @@ const CODE = /\.(tsx?|mjs)$/;
 /** Files that a folder does not stand for: documentation and unit tests. Examples ship theirs. */
 const NOT_SHIPPED = /\.md$|^(?!examples\/).*\.test\.ts$|\/(testing|testdata)\//;
 
-const PROGRAMS = [
+/** The folders of the programs that have an image. */
+export const PROGRAMS = [
   ...["csi-driver", "gateway", "mds", "odgm", "ost", "runner", "s3"].map(
     (name) => `workloads/${name}`,
   ),

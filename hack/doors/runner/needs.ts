@@ -66,7 +66,11 @@ export function needsOf(suite: Suite, graph: Graph): readonly Need[] {
 }
 
 /** Skips the suites with an unmet need. */
-export function withoutUnmet(suites: readonly Selected[], unmet: Unmet, graph: Graph): Selection {
+export function withoutUnmet(
+  suites: readonly Selected[],
+  unmet: Unmet,
+  graph: Graph,
+): Omit<Selection, "reused"> {
   const selected: Selected[] = [];
   const skips: Skip[] = [];
   for (const suite of suites) {

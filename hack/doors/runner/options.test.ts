@@ -14,6 +14,7 @@ describe("the command line", () => {
     { line: "--only=types", want: { form: "steps", steps: ["types"] } },
     { line: "--changed --list", want: { form: "changed", minutes: 55, isList: true } },
     { line: "--changed HEAD~2 --minutes 30", want: { since: "HEAD~2", minutes: 30 } },
+    { line: "--all --minutes 5 --fresh", want: { form: "all", minutes: 5, isFresh: true } },
     { line: "--all --only unit", want: { form: "all", steps: ["unit"], minutes: Infinity } },
   ])("accepts '$line'", ({ line, want }) => {
     expect(parse(line)).toMatchObject(want);
@@ -21,7 +22,7 @@ describe("the command line", () => {
 
   it.each([
     ...["--only unit,e2e", "--only", "--only unit lint", "--fast"],
-    ...["--all --changed", "--all --minutes 5", "--minutes 5", "--changed --minutes soon"],
+    ...["--all --changed", "--minutes 5", "--changed --minutes soon"],
   ])("refuses '%s'", (line) => {
     expect(() => parse(line)).toThrow(/^error: /);
   });

@@ -2,7 +2,7 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 
 /**
- * `quick`: the quick suites. `changed`: also the suites whose code changed. `all`: every suite.
+ * `quick`: the quick suites. `changed`: also unproven suites. `all`: every unproven suite.
  * `steps`: `--only` without a form; whole steps, but of the long e2e suites only the changed ones.
  */
 export type Form = "quick" | "changed" | "all" | "steps";
@@ -13,8 +13,10 @@ export interface Options {
   /** The revision to compare with; absent for the default. */
   readonly since?: string;
   readonly steps: readonly string[];
-  /** The time budget. It cuts only suites that were selected by a change. */
+  /** The time budget. It never cuts a required suite. */
   readonly minutes: number;
+  /** The record of passes is not read. It is still written. */
+  readonly isFresh: boolean;
   readonly isList: boolean;
 }
 
@@ -23,6 +25,7 @@ interface Flags {
   readonly all?: true;
   readonly only?: readonly string[];
   readonly minutes?: number;
+  readonly fresh?: true;
   readonly list?: true;
 }
 
@@ -39,17 +42,19 @@ export function parseOptions(
   args: readonly string[],
   say: (text: string) => void,
 ): Options {
-  const minutes = new Option("--minutes <count>", `time budget; default ${BUDGET_MINUTES.changed}`);
+  const minutes = new Option(
+    "--minutes <count>",
+    `time budget; default ${BUDGET_MINUTES.changed}, none for --all`,
+  );
   const command = new Command("npm test --")
     .description("Without options: the quick suites. See docs/testing.md.")
-    .option("--changed [revision]", "also the suites whose code changed since the revision")
-    .addOption(
-      new Option("--all", "every suite; continues an interrupted run").conflicts("changed"),
-    )
+    .option("--changed [revision]", "also unproven suites, those that have waited longest first")
+    .addOption(new Option("--all", "every unproven suite, and new seeds").conflicts("changed"))
     .option("--only <steps>", `out of ${available.join(",")}`, (text) =>
       parseSteps(available, text),
     )
-    .addOption(minutes.argParser(parseMinutes).conflicts("all"))
+    .addOption(minutes.argParser(parseMinutes))
+    .option("--fresh", "ignore the record of passes")
     .option("--list", "print what would run and what would be skipped")
     .configureOutput({ writeOut: say, writeErr: say })
     .showHelpAfterError()
@@ -59,7 +64,7 @@ export function parseOptions(
   const form = formOf(flags);
   if (form === "quick" && flags.minutes !== undefined) {
     command.error(
-      "error: --minutes needs --changed or --only, because the quick suites always run",
+      "error: --minutes needs --changed, --all or --only, because the quick suites always run",
     );
   }
   return {
@@ -67,6 +72,7 @@ export function parseOptions(
     ...(typeof flags.changed === "string" ? { since: flags.changed } : {}),
     steps: flags.only ?? available,
     minutes: flags.minutes ?? BUDGET_MINUTES[form],
+    isFresh: flags.fresh === true,
     isList: flags.list === true,
   };
 }

@@ -2,8 +2,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { runPhases, type Outcome } from "./phases.ts";
-import { parseProgress, type Finished } from "./progress.ts";
-import { CLUSTER_UP_SECONDS, forecast } from "./schedule.ts";
+import { CLUSTER_UP_SECONDS, forecast, OVERRUN_SECONDS } from "./schedule.ts";
 import type { Selected } from "./select.ts";
 import { closingLine, tallyCheck } from "./tally.ts";
 
@@ -19,7 +18,6 @@ interface Scene {
   readonly startSeconds?: number;
   /** Every batch takes so many times its expected time. */
   readonly slowdown?: number;
-  readonly before?: readonly Finished[];
   readonly failing?: string;
   readonly interruptedIn?: string;
   readonly isClusterBroken?: boolean;
@@ -28,31 +26,27 @@ interface Scene {
 async function play(
   suites: readonly Selected[],
   scene: Scene,
-): Promise<Outcome & { started: string[]; skipped: string[]; finished: Finished[] }> {
-  const { budgetSeconds = Infinity, before = [], slowdown = 1 } = scene;
+): Promise<Outcome & { started: string[]; skipped: string[]; limits: number[] }> {
+  const { budgetSeconds = Infinity, slowdown = 1 } = scene;
   let clock = scene.startSeconds ?? 0;
   const started: string[] = [];
-  const finished: Finished[] = [];
+  const limits: number[] = [];
   const stop = new AbortController();
-  const outcome = await runPhases(
-    suites,
-    { budgetSeconds, before },
-    {
-      run(batch) {
-        const name = batch.suites.map((one) => one.name).join("+");
-        if (scene.isClusterBroken === true) return Promise.resolve(undefined);
-        started.push(name);
-        clock += batch.seconds * slowdown;
-        if (name === scene.interruptedIn) stop.abort();
-        return Promise.resolve(tallyCheck(name, name === scene.failing ? 1 : 0));
-      },
-      elapsedSeconds: () => clock,
-      remember: (one) => void finished.push(one),
-      say: () => undefined,
-      ended: stop.signal,
+  const outcome = await runPhases(suites, budgetSeconds, {
+    run(batch) {
+      const name = batch.suites.map((one) => one.name).join("+");
+      if (scene.isClusterBroken === true) return Promise.resolve(undefined);
+      started.push(name);
+      limits.push(batch.limitSeconds);
+      clock += batch.seconds * slowdown;
+      if (name === scene.interruptedIn) stop.abort();
+      return Promise.resolve(tallyCheck(name, name === scene.failing ? 1 : 0));
     },
-  );
-  return { ...outcome, started, finished, skipped: outcome.skips.map(({ name }) => name) };
+    elapsedSeconds: () => clock,
+    say: () => undefined,
+    ended: stop.signal,
+  });
+  return { ...outcome, started, limits, skipped: outcome.skips.map(({ name }) => name) };
 }
 
 describe("the time budget", () => {
@@ -63,7 +57,7 @@ describe("the time budget", () => {
     { scene: { budgetSeconds: 199 }, started: ["a", "c"], skipped: ["b"] },
     { scene: { budgetSeconds: 220, slowdown: 2 }, started: ["a", "c"], skipped: ["b"] },
     { scene: { budgetSeconds: 220, startSeconds: 150 }, started: ["c"], skipped: ["a", "b"] },
-    { scene: { budgetSeconds: 120, slowdown: 0.01 }, started: ["a", "b", "c"], skipped: [] },
+    { scene: { budgetSeconds: 120, slowdown: 0.01 }, started: ["a", "c", "b"], skipped: [] },
   ])("follows the clock: $scene starts $started", async ({ scene, started, skipped }) => {
     expect(await play(suites, scene)).toMatchObject({ started, skipped });
   });
@@ -75,11 +69,24 @@ describe("the time budget", () => {
     expect((await play(both, { budgetSeconds: 1 })).started).toEqual(["quick"]);
   });
 
-  it("counts each start of the shared cluster", () => {
-    const clusters = ["shared", "shared", "own", "shared"] as const;
+  it("keeps time for a more urgent suite of a later phase", async () => {
+    const both = [suite("urgent", "e2e", 100), suite("other", "unit", 100)];
+    expect((await play(both, { budgetSeconds: 200 })).started).toEqual(["other", "urgent"]);
+    expect((await play(both, { budgetSeconds: 199 })).started).toEqual(["urgent"]);
+  });
+
+  it("starts the shared cluster once, and keeps time for a more urgent suite behind it", async () => {
+    const clusters = ["shared", "own", "shared"] as const;
     const e2e = clusters.map((cluster, at) => suite(`${at}`, "e2e", 10, { cluster }));
-    expect(forecast(e2e, Infinity).seconds).toBe(40 + 2 * CLUSTER_UP_SECONDS);
-    expect(forecast(e2e, 39 + 2 * CLUSTER_UP_SECONDS).skips).toMatchObject([{ name: "3" }]);
+    const budgetSeconds = 30 + CLUSTER_UP_SECONDS;
+    expect((await play(e2e, { budgetSeconds })).started).toEqual(["0", "2", "1"]);
+    expect((await play(e2e, { budgetSeconds, slowdown: 1.05 })).started).toEqual(["0", "1"]);
+  });
+
+  it("limits the overrun of a suite, unless it is required", async () => {
+    const both = [suite("optional", "unit", 10), suite("quick", "e2e", 30, { isRequired: true })];
+    const { limits } = await play(both, { budgetSeconds: 100 });
+    expect(limits).toEqual([70 + OVERRUN_SECONDS, Infinity]);
   });
 
   it("counts lanes that run at the same time once", () => {
@@ -97,27 +104,14 @@ describe("the time budget", () => {
   });
 });
 
-describe("an interrupted run", () => {
+it("an interrupted run starts nothing more, and the running suite has no result", async () => {
   const suites = ["a", "b", "c", "d"].map((name) => suite(name, "unit", 1));
-
-  it("continues at the suite that was running, and keeps earlier counts and failures", async () => {
-    const first = await play(suites, { failing: "b", interruptedIn: "c" });
-    expect(first.started).toEqual(["a", "b", "c"]);
-    const second = await play(suites, { before: first.finished });
-    expect(second.started).toEqual(["c", "d"]);
-    expect(closingLine(second.results)).toBe("3 passed, 1 failed, 0 skipped");
-  });
-
-  it("keeps its progress and its seeds only for the same tree", async () => {
-    const saved = { key: "tree", firstNewSeed: 7, finished: (await play(suites, {})).finished };
-    expect(parseProgress(JSON.stringify(saved), "tree")).toEqual(saved);
-    const fresh = parseProgress(JSON.stringify(saved), "edited tree");
-    expect(fresh.finished).toEqual([]);
-    expect(fresh.firstNewSeed).toBeGreaterThan(2_000);
-  });
+  const { started, results } = await play(suites, { failing: "b", interruptedIn: "c" });
+  expect(started).toEqual(["a", "b", "c"]);
+  expect(closingLine(results)).toBe("1 passed, 1 failed, 0 skipped");
 });
 
-it("a suite whose cluster did not start is skipped, and not remembered", async () => {
+it("a suite whose cluster did not start is skipped", async () => {
   const run = await play([suite("a", "e2e", 1, { cluster: "shared" })], { isClusterBroken: true });
-  expect(run).toMatchObject({ skipped: ["a"], results: [], finished: [] });
+  expect(run).toMatchObject({ skipped: ["a"], results: [] });
 });

@@ -1,7 +1,6 @@
 // Runs the selected suites within the time budget. The clock and the programs are arguments, so
 // that tests can drive a whole run.
-import type { Finished } from "./progress.ts";
-import { batchesOf, inPhases, type Batch } from "./schedule.ts";
+import { batchesOf, inPhases, type Batch, type Planned } from "./schedule.ts";
 import type { Selected } from "./select.ts";
 import { closingLine, type Counts, type Skip, type StepResult } from "./tally.ts";
 
@@ -11,8 +10,6 @@ export interface RunPorts {
   elapsedSeconds(): number;
   /** Undefined if the shared cluster did not start. Quiet output is printed at the end. */
   run(batch: Batch, isQuiet: boolean): Promise<Counts | undefined>;
-  /** Called for each batch that ran to its end. */
-  remember(finished: Finished): void;
   say(line: string): void;
   /** Once it aborts, nothing more starts and the running batches have no result. */
   readonly ended: AbortSignal;
@@ -20,18 +17,17 @@ export interface RunPorts {
 
 /** What became of the suites. */
 export interface Outcome {
-  /** Those of `before` first. */
   readonly results: readonly StepResult[];
   readonly skips: readonly Skip[];
 }
 
-/** Runs the suites that are not in `before`, the finished part of an interrupted run. */
+/** Runs as many of the suites as the budget allows. They are given most urgent first. */
 export async function runPhases(
   suites: readonly Selected[],
-  { budgetSeconds, before }: { budgetSeconds: number; before: readonly Finished[] },
+  budgetSeconds: number,
   ports: RunPorts,
 ): Promise<Outcome> {
-  const results = before.map(({ result }) => result);
+  const results: StepResult[] = [];
   const skips: Skip[] = [];
   const runBatch = async (batch: Batch, isQuiet: boolean): Promise<void> => {
     const [{ step }] = batch.suites;
@@ -45,14 +41,13 @@ export async function runPhases(
       return;
     }
     const seconds = ports.elapsedSeconds() - startSeconds;
-    const result = { ...counts, step, seconds, expectedSeconds: batch.seconds };
-    results.push(result);
-    ports.remember({ names, result });
+    results.push({ ...counts, step, seconds, expectedSeconds: batch.seconds });
     ports.say(`== ${step}: ${closingLine([counts])}, ${seconds.toFixed(1)} s ==`);
   };
-  for (const { lanes, reservedSeconds } of inPhases(unfinished(suites, before))) {
-    const secondsLeft = (): number => budgetSeconds - reservedSeconds - ports.elapsedSeconds();
-    const runLane = async (lane: readonly Selected[], at: number): Promise<void> => {
+  const budgetLeft = (): number => budgetSeconds - ports.elapsedSeconds();
+  for (const { lanes, reservedSeconds } of inPhases(suites, budgetLeft)) {
+    const secondsLeft = (): number => budgetLeft() - reservedSeconds;
+    const runLane = async (lane: readonly Planned[], at: number): Promise<void> => {
       for (const batch of batchesOf(lane, secondsLeft, (skip) => void skips.push(skip))) {
         if (ports.ended.aborted) return;
         // Only the first lane prints while it runs.
@@ -62,13 +57,4 @@ export async function runPhases(
     await Promise.all(lanes.map(runLane));
   }
   return { results, skips };
-}
-
-/** The suites that an interrupted run has left. */
-export function unfinished(
-  suites: readonly Selected[],
-  before: readonly Finished[],
-): readonly Selected[] {
-  const finished = new Set(before.flatMap(({ names }) => names));
-  return suites.filter(({ name }) => !finished.has(name));
 }

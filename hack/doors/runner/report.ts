@@ -1,6 +1,6 @@
 // The text that ends a run, and the text of `--list`.
 import { forecast } from "./schedule.ts";
-import type { Selection } from "./select.ts";
+import type { Reused, Selection } from "./select.ts";
 import { closingLine, type Counts, type Skip, type StepResult } from "./tally.ts";
 
 /** More names of one folder than this are given as a count; e2e suites are always named. */
@@ -10,6 +10,7 @@ const NAMES_MAX = 3;
 export function summaryLines(run: {
   readonly results: readonly StepResult[];
   readonly rest: Counts;
+  readonly reused: readonly Reused[];
   readonly seconds: number;
   readonly budgetSeconds: number;
   readonly logFolders: readonly string[];
@@ -30,25 +31,27 @@ export function summaryLines(run: {
     ...skipLines(counts.flatMap(({ skips }) => skips)),
     ...(failures.length === 0 ? [] : ["", "failed:", ...failures, ...logs]),
     "",
+    ...reusedLines(run.reused),
     closingLine(counts),
   ];
 }
 
 /** Every suite by name, with the reason why it would run or be skipped. */
 export function listLines(
-  { selected, skips }: Selection,
+  { selected, reused, skips }: Selection,
   budgetSeconds: number,
 ): readonly string[] {
   const { run, skips: cut, seconds } = forecast(selected, budgetSeconds);
   const skipped = [...cut, ...skips];
   const row = (verb: string, { name, reason }: Skip): string =>
-    `${verb.padEnd(5)}${name.padEnd(40)} ${reason}`;
+    `${verb.padEnd(6)}${name.padEnd(40)} ${reason}`;
   const minutes = Math.ceil(seconds / 60);
   return [
     ...run.map((suite) => row("run", suite)),
+    ...reused.map(({ name }) => row("reuse", { name, reason: "passed with the same inputs" })),
     ...skipped.map((skip) => row("skip", skip)),
     "",
-    `${run.length} suites to run in about ${minutes} minutes, ${skipped.length} to skip`,
+    `${run.length} suites to run in about ${minutes} minutes, ${reused.length} to reuse, ${skipped.length} to skip`,
   ];
 }
 
@@ -65,6 +68,12 @@ export function skipLines(skips: readonly Skip[]): readonly string[] {
     return [`  ${String(some.length).padStart(3)}  ${reason}`, `       ${parts.join(", ")}`];
   });
   return ["", "skipped:", ...entries];
+}
+
+function reusedLines(reused: readonly Reused[]): readonly string[] {
+  if (reused.length === 0) return [];
+  const tests = reused.reduce((sum, one) => sum + one.tests, 0);
+  return [`${tests} reused from ${reused.length} suites with unchanged inputs; --fresh runs them`];
 }
 
 function timeRow(name: string, seconds: number, expected: number): string {

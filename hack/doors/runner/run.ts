@@ -1,32 +1,35 @@
 // One run of `npm test` or `npm run check`: select, prepare, run, report. See docs/testing.md.
+import { randomInt } from "node:crypto";
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
 import { CommanderError } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
+import { cachesFolder } from "#hack/cluster/build/binaries.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 
 import { FAILURE_LOGS } from "../e2e-cluster.ts";
 import { exitCodeOf, Signals } from "../signals.ts";
+import type { Report } from "./batch.ts";
 import { findChanges, type Changes } from "./changes.ts";
 import { Executor } from "./execute.ts";
 import { Graph } from "./graph.ts";
+import { inputHasher } from "./inputs.ts";
 import { failuresOfUnmet, NEEDS, needsOf, withoutUnmet, type Need } from "./needs.ts";
 import { parseOptions, type Options } from "./options.ts";
-import { runPhases, unfinished } from "./phases.ts";
-import { ProgressFile } from "./progress.ts";
+import { runPhases } from "./phases.ts";
+import { PassRecord } from "./record.ts";
 import { listLines, summaryLines } from "./report.ts";
-import { selectSuites, type Selection } from "./select.ts";
-import { FULL_SEEDS, listSuites } from "./suites.ts";
-import { hashTree, readTree, ROOT, type Tree } from "./tree.ts";
+import { selectSuites, type Evidence, type Selection } from "./select.ts";
+import { listSuites } from "./suites.ts";
+import { readTree, ROOT } from "./tree.ts";
 
 /** A run before anything has started. */
 interface Plan extends Selection {
   readonly options: Options;
-  readonly graph: Graph;
-  /** Only `--all` has one. */
-  readonly file: ProgressFile | undefined;
+  readonly evidence: Evidence;
+  readonly record: PassRecord;
 }
 
 /**
@@ -50,8 +53,7 @@ export async function runDoor(
   }
   const plan = makePlan(available, options, changed);
   if (options.isList) {
-    const selected = unfinished(plan.selected, plan.file?.progress.finished ?? []);
-    say(listLines({ selected, skips: plan.skips }, options.minutes * 60).join("\n"));
+    say(listLines(plan, options.minutes * 60).join("\n"));
     return 0;
   }
   const signals = new Signals();
@@ -82,67 +84,66 @@ async function changedFiles({ form, since, steps }: Options): Promise<Changes["f
 function makePlan(available: readonly string[], options: Options, changed: Changes["files"]): Plan {
   const tree = readTree();
   const graph = new Graph(tree, changed === "everything" ? [] : changed);
-  const file = options.form === "all" ? openProgress(tree, options) : undefined;
-  const suites = listSuites(tree.files, file?.progress.firstNewSeed ?? 1);
+  const suites = listSuites(tree.files, randomInt(10_000_000, 2_000_000_000));
+  const record = new PassRecord(join(cachesFolder(), "test-record"));
+  const evidence: Evidence = {
+    changed,
+    graph,
+    runStartMs: Date.now(),
+    entryOf: ({ name }) => (options.isFresh ? {} : record.read(name)),
+    inputsOf: inputHasher(tree, graph),
+  };
   const offered = suites.filter(({ step }) => available.includes(step));
-  return { ...selectSuites(offered, options, changed, graph), options, graph, file };
+  return { ...selectSuites(offered, options, evidence), options, evidence, record };
 }
 
-function openProgress(tree: Tree, { steps }: Options): ProgressFile {
-  const path = join(ROOT, ".build", "test-progress.json");
-  const file = new ProgressFile(path, `${hashTree(tree)} ${steps.join(",")}`);
-  const count = file.progress.finished.flatMap(({ names }) => names).length;
-  if (count > 0) say(`continuing an interrupted run; finished suites: ${count}`);
-  return file;
-}
-
-function sayNewSeeds({ file, selected }: Plan): void {
-  if (file === undefined || !selected.some(({ tier }) => tier === "random")) return;
-  const { firstNewSeed } = file.progress;
-  say(`new seeds: npm run sim -- NAME --start ${firstNewSeed} --seeds ${FULL_SEEDS}`);
+/** Notes which passes are outdated, and returns the function that records each verdict. */
+function startRecording({ selected, evidence, record }: Plan): Report {
+  const { graph, runStartMs } = evidence;
+  const atStart = new Map(selected.map((suite) => [suite.name, evidence.inputsOf(suite)]));
+  for (const [name, inputs] of atStart) record.markOutdated(name, inputs, runStartMs);
+  return (suite, verdict) => {
+    // After an edit during the run, it is unknown which version of a file was tested.
+    const inputs = inputHasher(readTree(), graph)(suite);
+    const tested = inputs === atStart.get(suite.name) ? inputs : undefined;
+    record.add(suite.name, verdict, tested, runStartMs);
+  };
 }
 
 async function runPlan(plan: Plan, signals: Signals): Promise<number> {
-  const { graph, file } = plan;
+  const { selected, reused } = plan;
+  const { graph } = plan.evidence;
   const { ended } = signals;
-  const before = file?.progress.finished ?? [];
+  const report = startRecording(plan);
   const logs = join(ROOT, FAILURE_LOGS);
-  if (before.length === 0) rmSync(logs, { recursive: true, force: true });
+  rmSync(logs, { recursive: true, force: true });
   const executor = new Executor(ended);
-  const waiting = unfinished(plan.selected, before);
-  const unmet = await executor.provide([...new Set(waiting.flatMap((one) => needsOf(one, graph)))]);
+  const unmet = await executor.provide([
+    ...new Set(selected.flatMap((one) => needsOf(one, graph))),
+  ]);
   for (const [need, why] of Object.entries(unmet)) {
     say(`skipping the tests that need ${NEEDS[need as Need]}: ${why}`);
   }
-  sayNewSeeds(plan);
-  const possible = withoutUnmet(waiting, unmet, graph);
+  const possible = withoutUnmet(selected, unmet, graph);
   const budgetSeconds = plan.options.minutes * 60;
-  const { results, skips } = await runPhases(
-    possible.selected,
-    { budgetSeconds, before },
-    {
-      elapsedSeconds,
-      run: (batch, isQuiet) => executor.run(batch, isQuiet),
-      remember: (finished) => file?.add(finished),
-      say,
-      ended,
-    },
-  ).finally(() => executor.close());
+  const { results, skips } = await runPhases(possible.selected, budgetSeconds, {
+    elapsedSeconds,
+    run: (batch, isQuiet) => executor.run(batch, isQuiet, report),
+    say,
+    ended,
+  }).finally(() => executor.close());
   if (signals.first !== undefined) {
     for (const failure of executor.failures) say(failure);
-    const next = file === undefined ? "" : "; the same command continues it";
-    say(`\nended by ${signals.first}: this run has no result${next}`);
+    say(`\nended by ${signals.first}: this run has no result; finished suites are recorded`);
     return exitCodeOf(signals.first);
   }
-  file?.remove();
   const failures = [...failuresOfUnmet(unmet, process.env["CI"] === "true"), ...executor.failures];
   const skipped = [...possible.skips, ...skips, ...plan.skips];
   const rest = { passed: 0, failed: failures.length, failures, skips: skipped };
   const logFolders = existsSync(logs)
     ? readdirSync(logs).map((one) => join(FAILURE_LOGS, one))
     : [];
-  sayNewSeeds(plan);
   const seconds = elapsedSeconds();
-  say(summaryLines({ results, rest, seconds, budgetSeconds, logFolders }).join("\n"));
+  say(summaryLines({ results, rest, reused, seconds, budgetSeconds, logFolders }).join("\n"));
   return [...results, rest].some(({ failed }) => failed > 0) ? 1 : 0;
 }

@@ -1,19 +1,30 @@
-// Applies the time budget. Suites start in a fixed order, and each decision reads the clock. A
-// suite starts only if it, and the required suites after it, are expected to end within the budget.
+// Applies the time budget. Before each phase, the time that is left is promised to the remaining
+// suites in the order of their rank. A suite starts only if it is expected to end without taking
+// time that is promised to a later phase, or to a suite of its lane that ranks before it.
 import type { Selected } from "./select.ts";
 import { PHASES } from "./steps.ts";
 import type { Skip } from "./tally.ts";
 
 /** Expected time to build the images, start the shared cluster and install the system. */
 export const CLUSTER_UP_SECONDS = 150;
+/** A batch that is not required is stopped when it has overrun its share of the budget by this. */
+export const OVERRUN_SECONDS = 300;
 /** Test files share a Jest process up to this expected time, which saves its start for each. */
 const BATCH_SECONDS = 120;
-const OVER_BUDGET = "no time left in the budget; raise --minutes or use --all";
+const OVER_BUDGET = "no time left in the budget; a later run makes it up";
+
+/** A suite with its place in the schedule. */
+export interface Planned extends Selected {
+  /** Lower ranks get time first. Required suites have the lowest. */
+  readonly rank: number;
+  /** Time is kept for it. Other suites run only if time turns out to be left. */
+  readonly isPromised: boolean;
+}
 
 /** Lanes that run at the same time. */
 export interface Phase {
-  readonly lanes: readonly (readonly Selected[])[];
-  /** Expected time of the required suites of all later phases. */
+  readonly lanes: readonly (readonly Planned[])[];
+  /** The time that is promised to later phases. */
   readonly reservedSeconds: number;
 }
 
@@ -22,19 +33,44 @@ export interface Batch {
   readonly suites: readonly [Selected, ...Selected[]];
   /** Expected, including the start of the shared cluster if it is down. */
   readonly seconds: number;
+  /** The batch is stopped after this time, which may be infinite. */
+  readonly limitSeconds: number;
 }
 
-/** The phases that have any of these suites. */
-export function inPhases(suites: readonly Selected[]): readonly Phase[] {
-  const laneOf = (steps: readonly string[]): readonly Selected[] =>
-    steps.flatMap((step) => suites.filter((suite) => suite.step === step));
-  const phases = PHASES.map((lanes) => lanes.map(laneOf).filter(({ length }) => length > 0)).filter(
-    ({ length }) => length > 0,
-  );
-  const required = phases.map((lanes) =>
-    Math.max(...lanes.map((lane) => requiredSeconds(lane, false))),
-  );
-  return phases.map((lanes, at) => ({ lanes, reservedSeconds: sum(required.slice(at + 1)) }));
+/**
+ * The phases of these suites, which are given most urgent first. The caller runs each phase before
+ * it asks for the next, so that each is planned by the clock.
+ */
+export function* inPhases(
+  suites: readonly Selected[],
+  secondsLeft: () => number,
+): Generator<Phase> {
+  for (const [at, phase] of PHASES.entries()) {
+    const planned = promise(inSteps(suites, PHASES.slice(at).flat(2)), secondsLeft());
+    const lanes = phase.map((steps) => inRunningOrder(inSteps(planned, steps)));
+    const later = inSteps(planned, PHASES.slice(at + 1).flat(2));
+    yield {
+      lanes: lanes.filter(({ length }) => length > 0),
+      reservedSeconds: runSeconds(later.filter(({ isPromised }) => isPromised)),
+    };
+  }
+}
+
+function promise(suites: readonly Selected[], secondsLeft: number): readonly Planned[] {
+  const promised: Selected[] = [];
+  const ranked = suites.toSorted((a, b) => Number(b.isRequired) - Number(a.isRequired));
+  return ranked.map((suite, rank) => {
+    const isPromised = suite.isRequired || runSeconds([...promised, suite]) <= secondsLeft;
+    if (isPromised) promised.push(suite);
+    return { ...suite, rank, isPromised };
+  });
+}
+
+/** Promised suites first; among them those of the shared cluster, so that it starts only once. */
+function inRunningOrder(lane: readonly Planned[]): readonly Planned[] {
+  const groupOf = ({ isPromised, cluster }: Planned): number =>
+    (isPromised ? 0 : 2) + (cluster === "shared" ? 0 : 1);
+  return lane.toSorted((a, b) => groupOf(a) - groupOf(b));
 }
 
 /**
@@ -43,7 +79,7 @@ export function inPhases(suites: readonly Selected[]): readonly Phase[] {
  * shorter one behind them may still fit.
  */
 export function* batchesOf(
-  lane: readonly Selected[],
+  lane: readonly Planned[],
   secondsLeft: () => number,
   skip: (skip: Skip) => void,
 ): Generator<Batch> {
@@ -57,9 +93,15 @@ export function* batchesOf(
     const isShared = suite.cluster === "shared";
     const setUp = isShared && !isClusterUp ? CLUSTER_UP_SECONDS : 0;
     const seconds: number = (open?.seconds ?? 0) + setUp + suite.seconds;
-    const reserved = requiredSeconds(lane.slice(at + 1), isShared);
-    if (suite.isRequired || seconds + reserved <= secondsLeft()) {
-      open = { suites: open === undefined ? [suite] : [...open.suites, suite], seconds };
+    const urgent = lane.slice(at + 1).filter((one) => one.isPromised && one.rank < suite.rank);
+    const share = suite.isRequired ? Infinity : secondsLeft() - laneSeconds(urgent);
+    if (seconds <= share) {
+      const limitSeconds = share + OVERRUN_SECONDS;
+      open = {
+        suites: open === undefined ? [suite] : [...open.suites, suite],
+        seconds,
+        limitSeconds,
+      };
       // The shared cluster is removed before any suite that does not use it.
       isClusterUp = isShared;
     } else {
@@ -81,7 +123,7 @@ export function forecast(
   const run: Selected[] = [];
   const skips: Skip[] = [];
   let seconds = 0;
-  for (const { lanes, reservedSeconds } of inPhases(suites)) {
+  for (const { lanes, reservedSeconds } of inPhases(suites, () => budgetSeconds - seconds)) {
     const startSeconds = seconds;
     for (const lane of lanes) {
       let clock = startSeconds;
@@ -98,13 +140,23 @@ export function forecast(
 
 function canJoin({ suites: [first], seconds }: Batch, suite: Selected): boolean {
   const isFile = suite.command.kind === "jest" && suite.cluster === undefined;
-  return isFile && suite.step === first.step && seconds + suite.seconds <= BATCH_SECONDS;
+  const isAlike = suite.step === first.step && suite.isRequired === first.isRequired;
+  return isFile && isAlike && seconds + suite.seconds <= BATCH_SECONDS;
 }
 
-function requiredSeconds(lane: readonly Selected[], isClusterUp: boolean): number {
-  const required = lane.filter(({ isRequired }) => isRequired);
-  const needsCluster = !isClusterUp && required.some(({ cluster }) => cluster === "shared");
-  return sum(required.map(({ seconds }) => seconds)) + (needsCluster ? CLUSTER_UP_SECONDS : 0);
+function inSteps<One extends Selected>(suites: readonly One[], steps: readonly string[]): One[] {
+  return suites.filter(({ step }) => steps.includes(step));
+}
+
+/** Each phase takes as long as its longest lane. */
+function runSeconds(suites: readonly Selected[]): number {
+  const secondsOf = (steps: readonly string[]): number => laneSeconds(inSteps(suites, steps));
+  return sum(PHASES.map((lanes) => Math.max(...lanes.map(secondsOf))));
+}
+
+function laneSeconds(lane: readonly Selected[]): number {
+  const setUp = lane.some(({ cluster }) => cluster === "shared") ? CLUSTER_UP_SECONDS : 0;
+  return setUp + sum(lane.map(({ seconds }) => seconds));
 }
 
 function sum(values: readonly number[]): number {

@@ -1,15 +1,19 @@
 // The selection on the real tree.
 import { describe, expect, it } from "@jest/globals";
 
+import { SUITES } from "#test/simulation/run/suite.ts";
+
 import { E2E_SUITES, needNoCluster } from "./e2e-suites.ts";
 import { COMPUTED_USES, Graph } from "./graph.ts";
+import { inputHasher, USED_BY_ALL } from "./inputs.ts";
 import { failuresOfUnmet, NEED_MARKERS, withoutUnmet, type Unmet } from "./needs.ts";
 import type { Form } from "./options.ts";
+import type { Entry } from "./record.ts";
 import { forecast } from "./schedule.ts";
-import { selectSuites, USED_BY_ALL, type Selection } from "./select.ts";
+import { selectSuites, type Selection } from "./select.ts";
 import { ALL_STEPS } from "./steps.ts";
 import { FORMAT_SUITES, STORED_FORMATS } from "./stored-formats.ts";
-import { listSuites, QUICK_CONFORMANCE } from "./suites.ts";
+import { listSuites, QUICK_CONFORMANCE, type Suite } from "./suites.ts";
 import { isWithin, readTree } from "./tree.ts";
 
 const tree = readTree();
@@ -21,7 +25,12 @@ function select(
   changed: readonly string[] | "everything" = [],
   steps: readonly string[] = ALL_STEPS,
 ): Selection {
-  return selectSuites(suites, { form, steps }, changed, graph);
+  const evidence = { changed, graph, runStartMs: 1, entryOf: () => ({}), inputsOf: () => "" };
+  return selectSuites(suites, { form, steps }, evidence);
+}
+
+function concernedBy(file: string): readonly string[] {
+  return names(select("changed", [file]).selected.filter(({ reason }) => reason.includes(file)));
 }
 
 function names(some: readonly { readonly name: string }[]): readonly string[] {
@@ -80,9 +89,11 @@ describe("a change of one file", () => {
     },
   ])("in $what selects $selects", ({ file, selects, spares }) => {
     expect(tree.files).toContain(file);
-    const { selected, skips } = select("changed", [file]);
-    expect(names(selected)).toEqual(expect.arrayContaining(selects));
-    expect(names(skips)).toEqual(expect.arrayContaining(spares));
+    const concerned = concernedBy(file);
+    expect(concerned).toEqual(expect.arrayContaining(selects));
+    expect(names(suites).filter((name) => !concerned.includes(name))).toEqual(
+      expect.arrayContaining(spares),
+    );
   });
 
   it("in a stored format runs the upgrade suite whatever the budget", () => {
@@ -92,14 +103,25 @@ describe("a change of one file", () => {
     expect(run).not.toContain("e2e/grid");
   });
 
-  it("in an e2e test selects only that test", () => {
-    const { selected } = select("changed", ["test/e2e/goals.test.ts"]);
-    expect(names(selected.filter(({ isRequired }) => !isRequired))).toEqual(["e2e/goals"]);
+  it("in an e2e test concerns only that test", () => {
+    expect(concernedBy("test/e2e/goals.test.ts")).toEqual(["e2e/goals"]);
   });
 
-  it("in the lock file selects all but the new seeds", () => {
-    const { skips } = select("changed", ["package-lock.json"]);
-    expect(names(skips)).toEqual(["sim-volume/new", "sim-odgm/new", "sim-operators/new"]);
+  it("in the lock file concerns every suite that a change can", () => {
+    const all = names(suites.filter(({ tier }) => tier === "regular" || tier === "long"));
+    expect(concernedBy("package-lock.json").toSorted()).toEqual(all.toSorted());
+  });
+
+  it.each([
+    { file: "workloads/core/grid/raft/leader.ts", outdates: ["lint", "sim-odgm", "e2e/drift"] },
+    { file: "workloads/ost/Dockerfile", outdates: ["lint", "e2e/drift", "e2e/claim"] },
+    { file: "test/simulation/run/regressions.ts", outdates: ["lint", "sim-odgm"] },
+    { file: "docs/glossary.md", outdates: ["lint"] },
+  ])("in $file outdates the passes of $outdates", ({ file, outdates }) => {
+    const read = (path: string): Buffer => (path === file ? Buffer.from("edit") : tree.read(path));
+    const [before, after] = [inputHasher(tree, graph), inputHasher({ ...tree, read }, graph)];
+    const some = suites.filter(({ name }) => /^(lint|sim-odgm|e2e\/(drift|claim))$/.test(name));
+    expect(names(some.filter((suite) => before(suite) !== after(suite)))).toEqual(outdates);
   });
 });
 
@@ -118,20 +140,28 @@ describe("the forms", () => {
     expect(forecast(selected, Infinity).seconds).toBeLessThan(20 * 60);
   });
 
-  it("an hour suffices for all but the long e2e suites when everything has changed", () => {
-    const { selected } = select("changed", "everything");
-    const { run, skips } = forecast(selected, 60 * 60);
-    const long = names(suites.filter(({ tier }) => tier === "long"));
-    expect(long).toEqual(expect.arrayContaining([...names(skips)]));
-    expect(long[0]).toBe("e2e/handover");
-    expect(names(run)).toContain("mutants");
+  it("changed reaches every suite within seven runs, although each run outdates every pass", () => {
+    const lastRun = new Map<string, number>();
+    const entryOf = ({ name }: Suite): Entry => ({ unprovenSinceMs: lastRun.get(name) ?? 0 });
+    for (let run = 1; run <= 7; run += 1) {
+      const evidence = { changed: [], graph, runStartMs: run, entryOf, inputsOf: () => "" };
+      const { selected } = selectSuites(suites, { form: "changed", steps: ALL_STEPS }, evidence);
+      const plan = forecast(selected, 55 * 60);
+      expect(plan.seconds).toBeLessThanOrEqual(55 * 60);
+      for (const { name } of plan.run) lastRun.set(name, run);
+    }
+    expect(
+      names(suites.filter(({ name, tier }) => tier !== "random" && !lastRun.has(name))),
+    ).toEqual([]);
   });
 
-  it("all skips nothing and draws new seeds", () => {
+  it("all skips nothing and draws new seeds for every simulation", () => {
     const { selected, skips } = select("all");
     expect(skips).toEqual([]);
-    const random = selected.find(({ name }) => name === "sim-odgm/new");
-    expect(random?.command).toMatchObject({ args: expect.arrayContaining(["--start=5000000"]) });
+    const drawn = selected.flatMap(({ command }) =>
+      command.kind === "node" && command.args.includes("--start=5000000") ? [command.args[1]] : [],
+    );
+    expect(drawn.toSorted()).toEqual(Object.keys(SUITES).toSorted());
   });
 
   it("--only runs a whole step although nothing has changed", () => {
@@ -169,7 +199,11 @@ describe("a machine that lacks something", () => {
 describe("the tables", () => {
   it("name files and folders that exist", () => {
     const places = [
-      ...suites.flatMap(({ about, harness = [] }) => [...about, ...harness]),
+      ...suites.flatMap(({ about, harness = [], system = [] }) => [
+        ...about,
+        ...harness,
+        ...system,
+      ]),
       ...Object.entries(COMPUTED_USES).flat(2),
       ...Object.keys(NEED_MARKERS),
       ...STORED_FORMATS,

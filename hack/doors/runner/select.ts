@@ -1,8 +1,10 @@
-// Decides which suites a run wants, from its form and the changed files. The time budget is applied
-// later, by schedule.ts.
+// Decides which suites a run wants and how urgent each is, from its form, the record of passes and
+// the changed files. The time budget is applied later, by schedule.ts.
 import type { Changes } from "./changes.ts";
 import type { Graph } from "./graph.ts";
+import { USED_BY_ALL } from "./inputs.ts";
 import type { Options } from "./options.ts";
+import { unprovenSinceOf, type Entry } from "./record.ts";
 import { FORMAT_SUITES, STORED_FORMATS } from "./stored-formats.ts";
 import type { Suite } from "./suites.ts";
 import type { Skip } from "./tally.ts";
@@ -15,48 +17,77 @@ export interface Selected extends Suite {
   readonly reason: string;
 }
 
-/** Every suite is in exactly one of the two lists. */
+/** A suite that need not run, because it has passed with the same inputs. */
+export interface Reused {
+  readonly name: string;
+  readonly tests: number;
+}
+
+/** Every suite is in exactly one of the lists. */
 export interface Selection {
+  /** Most urgent first. */
   readonly selected: readonly Selected[];
+  readonly reused: readonly Reused[];
   readonly skips: readonly Skip[];
 }
 
-/** Every suite depends on these: the dependencies, the version of Node, and Jest's settings. */
-export const USED_BY_ALL: readonly string[] = [
-  "package-lock.json",
-  "bin/node.mjs",
-  "jest.config.mjs",
-  "hack/jest-strip-types.mjs",
-];
+/** What is known when a run begins. */
+export interface Evidence {
+  readonly changed: Changes["files"];
+  readonly graph: Graph;
+  readonly runStartMs: number;
+  entryOf(suite: Suite): Entry;
+  /** The hash of the suite's present inputs. */
+  inputsOf(suite: Suite): string;
+}
 
-/** Keeps the order of `suites`. */
+/** One pass that had to compile its tools must not keep a suite out of every later budget. */
+const EXPECTED_SECONDS_MAX = 20 * 60;
+
+/**
+ * The suite that has been unproven longest is the most urgent. Among equals, those that the change
+ * concerns come first, then those that guard data, and then the order of `suites` holds.
+ */
 export function selectSuites(
   suites: readonly Suite[],
   { form, steps }: Pick<Options, "form" | "steps">,
-  changed: Changes["files"],
-  graph: Graph,
+  evidence: Evidence,
 ): Selection {
-  const selected: Selected[] = [];
+  const { changed, graph, runStartMs } = evidence;
+  const wanted: { suite: Selected; sinceMs: number; weight: number }[] = [];
+  const reused: Reused[] = [];
   const skips: Skip[] = [];
   for (const suite of suites) {
     const { name, step, tier } = suite;
+    const entry = evidence.entryOf(suite);
+    const seconds = Math.min(Math.ceil(entry.seconds ?? suite.seconds), EXPECTED_SECONDS_MAX);
     const skip = (reason: string): void => void skips.push({ name, reason });
-    const want = (reason: string, isRequired: boolean): void =>
-      void selected.push({ ...suite, reason, isRequired });
+    const want = (reason: string, isRequired: boolean, sinceMs = -2, weight = 0): void =>
+      void wanted.push({ suite: { ...suite, seconds, reason, isRequired }, sinceMs, weight });
     if (!steps.includes(step)) skip("not named by --only");
-    else if (tier === "quick") want("part of every run", true);
-    else if (form === "all") want("--all", true);
-    else if (tier === "random") skip("only --all draws new seeds");
+    else if (tier === "quick" && form !== "all") want("part of every run", true);
+    else if (tier === "random" && form !== "all") skip("only --all draws new seeds");
     else if (form === "quick") skip("not a quick suite; use --changed or --all");
     else if (form === "steps" && tier === "regular") want("--only", true);
-    else {
+    else if (entry.pass?.inputs === evidence.inputsOf(suite)) {
+      reused.push({ name, tests: entry.pass.tests });
+    } else {
       const format = findFormatChange(suite, changed);
       const change = format ?? findChange(suite, changed, graph);
-      if (change === undefined) skip("its code has not changed");
-      else want(change, format !== undefined);
+      const sinceMs = unprovenSinceOf(entry, runStartMs);
+      const weight = (change === undefined ? 0 : 2) + (suite.guardsData === true ? 1 : 0);
+      const reason = [describeAge(sinceMs), change ?? []].flat().join("; ");
+      if (form === "steps" && change === undefined) skip("its code has not changed");
+      else want(reason, format !== undefined, sinceMs, weight);
     }
   }
-  return { selected, skips };
+  wanted.sort((a, b) => a.sinceMs - b.sinceMs || b.weight - a.weight);
+  return { selected: wanted.map(({ suite }) => suite), reused, skips };
+}
+
+function describeAge(sinceMs: number): string {
+  if (sinceMs <= 0) return sinceMs < 0 ? "failed in its last run" : "no recorded pass";
+  return `unproven since ${new Date(sinceMs).toISOString().slice(0, 16)}Z`;
 }
 
 /** The test file of a suite and its helpers under test/, without the product that they import. */

@@ -1,7 +1,8 @@
 // Everything that `npm test` can run, as suites: the smallest parts that are selected, skipped or
 // remembered. A suite is a static check, a range of seeds, a set of mutants or a test file.
 import type { JestProject } from "../jest.ts";
-import { E2E_SUITES, SHORT_E2E, type E2eSuite } from "./e2e-suites.ts";
+import { E2E_SUITES, GUARDING_DATA, SHORT_E2E, systemOf, type E2eSuite } from "./e2e-suites.ts";
+import { simulationSuites } from "./simulations.ts";
 import { isWithin } from "./tree.ts";
 
 /** Node with these arguments, or Jest with one file; without a file, with a whole project. */
@@ -15,17 +16,21 @@ export interface Suite {
   readonly name: string;
   readonly step: string;
   readonly command: Command;
-  /** Expected on two quiet cores. */
+  /** Expected on two quiet cores, until the record has a real duration. */
   readonly seconds: number;
   /**
-   * `quick` suites are part of every run. `regular` and `long` ones run when their code changed;
+   * `quick` suites are part of every run. `regular` and `long` ones run while they are unproven;
    * `--only` runs the regular ones in any case. `random` ones run only with `--all`.
    */
   readonly tier: "quick" | "regular" | "long" | "random";
-  /** Files and folders. A change to them, or to anything that they use, selects the suite. */
+  /** Files and folders. A change to them, or to anything that they use, concerns the suite. */
   readonly about: readonly string[];
-  /** Files and folders whose own change selects the suite; what they use is not followed. */
+  /** Files and folders whose own change concerns the suite; what they use is not followed. */
   readonly harness?: readonly string[];
+  /** Further files and folders that it runs. A change to them, or to what they use, outdates a pass. */
+  readonly system?: readonly string[];
+  /** It shows that no data is lost, so it goes before equally urgent suites. */
+  readonly guardsData?: boolean;
   /** For e2e suites: the shared cluster, clusters of its own, or none. */
   readonly cluster?: "shared" | "own" | "none";
 }
@@ -39,8 +44,7 @@ export const QUICK_CONFORMANCE: readonly string[] = [
   ].map((name) => `test/conformance/${name}.test.ts`),
 ];
 
-/** Test files that guard data run before the others of their step. */
-const GUARDS_DATA = /^test\/\w+\/(odgm|kv|ost|volumes?|mds|csi|s3)\//;
+const GUARDS_DATA = /^test\/\w+\/(odgm|kv|ost|volumes?|mds|csi|s3|sdk)\//;
 
 /** A test file belongs to the first step that matches. `seconds` is the average of a file. */
 const FILE_STEPS = [
@@ -54,23 +58,9 @@ const PRETTIER = [
   ...["node_modules/prettier/bin/prettier.cjs", "--check", "--log-level", "warn", "."],
   ...["--cache", "--cache-strategy", "content", "--cache-location", ".build/cache/prettier"],
 ];
-const SUBJECTS = ["volume", "odgm", "operators"];
-const QUICK_SEEDS = 200;
-/** How many seeds a full run of a simulation has, fixed or new. */
-export const FULL_SEEDS = 2_000;
+const MUTANT_LISTS = ["volume", "odgm", "operators"];
 
-/** The second simulation of volumes. The step "simulation" always runs a few of its seeds. */
-const SNAPSHOT_SIMULATION: Suite = {
-  name: "sim-volume/snapshots",
-  step: "sim-volume",
-  command: node("test/simulation/run/main.ts", "snapshots", "--seeds=1000"),
-  seconds: 30,
-  tier: "regular",
-  about: ["test/simulation/volume/snapshots/suite.ts"],
-  harness: ["test/simulation/run"],
-};
-
-/** This integration test takes minutes, so it runs after the long e2e suites, if time is left. */
+/** This integration test takes minutes, so it runs among the long e2e suites. */
 const SITES_TEST = "test/integration/sites/three-clusters.test.ts";
 const SITES_SUITE: Suite = {
   name: nameOf(SITES_TEST),
@@ -79,36 +69,13 @@ const SITES_SUITE: Suite = {
   seconds: 600,
   tier: "long",
   about: [SITES_TEST, "operators/oaas", "workloads/odgm/main.ts", "workloads/gateway/main.ts"],
+  system: systemOf({ about: [] }),
   cluster: "none",
 };
 
-/** The second simulation of the grid. The step "simulation" always runs a few of its seeds. */
-const SITES_SIMULATION: Suite = {
-  name: "sim-odgm/sites",
-  step: "sim-odgm",
-  command: node("test/simulation/run/main.ts", "odgm-sites", "--seeds=110"),
-  seconds: 15,
-  tier: "regular",
-  about: ["test/simulation/odgm/sites/suite.ts"],
-  harness: ["test/simulation/run"],
-};
-
-/** The simulation of a hub and its sites. The step "simulation" always runs its scenarios. */
-const GROUP_SIMULATION: Suite = {
-  name: "sim-operators/sites",
-  step: "sim-operators",
-  command: node("test/simulation/run/main.ts", "sites", "--seeds=150", "--regressions"),
-  seconds: 15,
-  tier: "regular",
-  about: ["test/simulation/sites/suite.ts"],
-  harness: ["test/simulation/run"],
-};
-
-/** Every suite of a tree with these files; within a step, in the order in which they run. */
+/** Every suite of a tree with these files. Equally urgent suites get time in this order. */
 export function listSuites(files: readonly string[], firstNewSeed: number): readonly Suite[] {
   const tests = files.filter((file) => file.endsWith(".test.ts") && file !== SITES_TEST);
-  const rank = (file: string): number =>
-    isWithin(file, QUICK_CONFORMANCE) ? 0 : GUARDS_DATA.test(file) ? 1 : 2;
   const declared = E2E_SUITES.map(({ name }) => `test/e2e/${name}.test.ts`);
   // A file without an entry still runs with `--all`; a unit test asks for the entry.
   const undeclared = tests
@@ -121,13 +88,10 @@ export function listSuites(files: readonly string[], firstNewSeed: number): read
     always("tidy", 20, node("hack/tidy/main.ts")),
     always("gen", 10, node("hack/gen/main.ts", "--check")),
     always("unit", 180, { kind: "jest", project: "unit" }),
-    ...SUBJECTS.flatMap((subject) => simulations(subject, firstNewSeed)),
-    SNAPSHOT_SIMULATION,
-    SITES_SIMULATION,
-    GROUP_SIMULATION,
+    ...simulationSuites(firstNewSeed),
     always("simulation", 60, { kind: "jest", project: "simulation" }),
-    ...tests.toSorted((a, b) => rank(a) - rank(b)).flatMap(testFile),
-    ...SUBJECTS.map(mutants),
+    ...tests.flatMap(testFile),
+    ...MUTANT_LISTS.map(mutants),
     ...[...E2E_SUITES, ...undeclared].map(e2e),
     SITES_SUITE,
   ];
@@ -145,19 +109,6 @@ function always(step: string, seconds: number, command: Command): Suite {
   return { name: step, step, command, seconds, tier: "quick", about: [] };
 }
 
-function simulations(subject: string, firstNewSeed: number): readonly Suite[] {
-  const step = `sim-${subject}`;
-  const run = (start: number, seeds: number, ...rest: readonly string[]): Command =>
-    node("test/simulation/run/main.ts", subject, `--start=${start}`, `--seeds=${seeds}`, ...rest);
-  const about = [`test/simulation/${subject}/suite.ts`];
-  const full = { step, seconds: 60, about, harness: ["test/simulation/run"] };
-  return [
-    { ...always(step, 12, run(1, QUICK_SEEDS, "--regressions")), name: `${step}/quick` },
-    { ...full, name: step, tier: "regular", command: run(1, FULL_SEEDS) },
-    { ...full, name: `${step}/new`, tier: "random", command: run(firstNewSeed, FULL_SEEDS) },
-  ];
-}
-
 function testFile(file: string): readonly Suite[] {
   const found = FILE_STEPS.find(({ files }) => files.test(file));
   if (found === undefined) return [];
@@ -165,7 +116,8 @@ function testFile(file: string): readonly Suite[] {
   const project = step === "integration" ? "integration" : "conformance";
   const tier = isWithin(file, QUICK_CONFORMANCE) ? "quick" : "regular";
   const command: Command = { kind: "jest", project, file };
-  return [{ name: nameOf(file), step, command, seconds, tier, about: [file] }];
+  const guardsData = GUARDS_DATA.test(file);
+  return [{ name: nameOf(file), step, command, seconds, tier, about: [file], guardsData }];
 }
 
 /** The lists name the mutated files and the killing tests by path, so the graph finds both. */
@@ -192,6 +144,8 @@ function e2e(suite: E2eSuite): Suite {
     seconds: suite.minutes * 60,
     tier: suite === SHORT_E2E[0] ? "quick" : tier,
     about: suite.about,
+    system: systemOf(suite),
+    guardsData: SHORT_E2E.includes(suite) || GUARDING_DATA.includes(suite),
     cluster: suite.cluster ?? "shared",
   };
 }

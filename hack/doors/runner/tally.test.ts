@@ -61,6 +61,10 @@ it("ends a run with times, grouped skips, failures and the sums", () => {
       { ...jest({ exitCode: 1, report: mixed }), step: "sim", seconds: 2, expectedSeconds: 60 },
     ],
     rest: { passed: 0, failed: 1, failures: ["no engine"], skips },
+    reused: [
+      { name: "e2e/raft", tests: 3 },
+      { name: "e2e/mst", tests: 4 },
+    ],
     seconds: 64,
     budgetSeconds: 1200,
     logFolders: ["logs/e2e"],
@@ -85,6 +89,7 @@ it("ends a run with times, grouped skips, failures and the sums", () => {
     "  no engine",
     "logs: logs/e2e",
     "",
+    "7 reused from 2 suites with unchanged inputs; --fresh runs them",
     "2 passed, 4 failed, 6 skipped",
   ]);
 });

@@ -1,5 +1,4 @@
 // The files of the checkout. They are read without git, so that an unpacked archive works too.
-import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -18,16 +17,6 @@ export interface Tree {
 /** Lists the files now; their content is read on demand. */
 export function readTree(): Tree {
   return { files: filesBelow("").sort(), read: (path) => readFileSync(join(ROOT, path)) };
-}
-
-/** Differs whenever the name or the content of any file does. */
-export function hashTree(tree: Tree): string {
-  const hash = createHash("sha256");
-  for (const path of tree.files) {
-    const content = tree.read(path);
-    hash.update(`${path}\0${content.length}\0`).update(content);
-  }
-  return hash.digest("hex");
 }
 
 /** Whether the path is one of these files, or lies in one of these folders. */

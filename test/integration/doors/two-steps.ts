@@ -27,21 +27,16 @@ const suites = ["one", "two"].map((name): Selected => ({
 
 const signals = new Signals();
 const { ended } = signals;
-await runPhases(
-  suites,
-  { budgetSeconds: Infinity, before: [] },
-  {
-    async run({ suites: [{ name }] }) {
-      console.log(`step ${name}`);
-      const code = await runNode(["-e", PROGRAM], { ended });
-      console.log(`step ${name} ended with ${code}`);
-      return tallyCheck(name, code);
-    },
-    elapsedSeconds: () => 0,
-    remember: () => undefined,
-    say: () => undefined,
-    ended,
+await runPhases(suites, Infinity, {
+  async run({ suites: [{ name }] }) {
+    console.log(`step ${name}`);
+    const code = await runNode(["-e", PROGRAM], { ended });
+    console.log(`step ${name} ended with ${code}`);
+    return tallyCheck(name, code);
   },
-);
+  elapsedSeconds: () => 0,
+  say: () => undefined,
+  ended,
+});
 signals.close();
 if (signals.first !== undefined) process.exitCode = exitCodeOf(signals.first);

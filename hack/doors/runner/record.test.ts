@@ -1,0 +1,98 @@
+// Series of runs over one record.
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+import { afterEach, beforeEach, expect, it } from "@jest/globals";
+
+import { Graph } from "./graph.ts";
+import { inputHasher } from "./inputs.ts";
+import type { Form } from "./options.ts";
+import { PassRecord } from "./record.ts";
+import { selectSuites, type Evidence, type Selection } from "./select.ts";
+import type { Suite } from "./suites.ts";
+
+const PASS = { passed: 3, failed: 0, skipped: 0, seconds: 42 };
+const tree = { files: ["a.ts"], read: () => Buffer.from("") };
+const graph = new Graph(tree);
+let folder: string;
+let record: PassRecord;
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), "record-"));
+  record = new PassRecord(folder);
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+function suite(name: string, more?: Partial<Suite>): Suite {
+  const command = { kind: "node", args: [] } as const;
+  return { name, step: "e2e", command, seconds: 1, tier: "long", about: [], ...more };
+}
+
+function select(suites: readonly Suite[], inputs: string, form: Form = "changed"): Selection {
+  const evidence: Evidence = {
+    changed: ["a.ts"],
+    graph,
+    runStartMs: 100,
+    entryOf: ({ name }) => new PassRecord(folder).read(name),
+    inputsOf: () => inputs,
+  };
+  return selectSuites(suites, { form, steps: ["e2e"] }, evidence);
+}
+
+it("reuses a pass for the same inputs, and plans with its duration for others", () => {
+  const suites = [suite("e2e/a")];
+  record.add("e2e/a", PASS, "v1", 1);
+  expect(select(suites, "v1")).toMatchObject({ selected: [], reused: [{ tests: 3 }] });
+  expect(select(suites, "v2")).toMatchObject({ selected: [{ seconds: 42 }], reused: [] });
+});
+
+it("reuses a quick suite only in --all", () => {
+  const suites = [suite("a", { tier: "quick" })];
+  record.add("a", PASS, "v1", 1);
+  expect(select(suites, "v1").selected).toMatchObject([{ isRequired: true }]);
+  expect(select(suites, "v1", "all").selected).toEqual([]);
+});
+
+it.each([
+  { what: "a failed test", verdict: { ...PASS, failed: 1 }, inputs: "v1" },
+  { what: "a skipped test", verdict: { ...PASS, skipped: 1 }, inputs: "v1" },
+  { what: "no test", verdict: { ...PASS, passed: 0 }, inputs: "v1" },
+  { what: "an edit meanwhile", verdict: PASS, inputs: undefined },
+])("a run with $what leaves the suite unproven, even after a pass", ({ verdict, inputs }) => {
+  record.add("a", PASS, "v1", 1);
+  record.add("a", verdict, inputs, 2);
+  expect(select([suite("a")], "v1").selected).toHaveLength(1);
+});
+
+it("orders by failure, time unproven, the change, and data", () => {
+  const want = [
+    ...["failed", "never", "older", "newer"].map((name) => suite(name)),
+    suite("both", { about: ["a.ts"], guardsData: true }),
+    suite("concerned", { about: ["a.ts"] }),
+    suite("data", { guardsData: true }),
+    suite("other"),
+  ];
+  for (const { name } of want.slice(2)) record.add(name, PASS, "v1", 1);
+  record.markOutdated("other", "v1", 2);
+  record.markOutdated("older", "v2", 2);
+  record.markOutdated("newer", "v3", 3);
+  record.markOutdated("older", "v4", 4);
+  record.add("failed", { ...PASS, failed: 1 }, "v4", 4);
+  const { selected } = select(want.toReversed(), "v5");
+  expect(selected.map(({ name }) => name)).toEqual(want.map(({ name }) => name));
+});
+
+it("treats a torn entry as missing", () => {
+  record.add("a", PASS, "v1", 1);
+  writeFileSync(join(folder, "a.json"), '{"pass":');
+  expect(record.read("a")).toEqual({});
+});
+
+it("hashes the command and the variables that tests read, but no others", () => {
+  const hash = (env: NodeJS.ProcessEnv, ...args: string[]): string =>
+    inputHasher(tree, graph, env)(suite("a", { command: { kind: "node", args } }));
+  expect(hash({ CI: "true", PWD: "/another/clone" })).toBe(hash({}));
+  expect(hash({ OAAS_UPGRADE_FROM: "c029429" })).not.toBe(hash({}));
+  expect(hash({}, "--start=2")).not.toBe(hash({}));
+});

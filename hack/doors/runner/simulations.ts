@@ -1,0 +1,71 @@
+// The ranges of seeds that `npm test` runs. The step "simulation" also runs a few seeds of each
+// simulation in Jest.
+import type { Command, Suite } from "./suites.ts";
+
+interface Simulation {
+  /** The argument of `npm run sim`. */
+  readonly subject: string;
+  /** The name of its suite, which begins with the step. */
+  readonly name: string;
+  /** Below test/simulation; the subject by default. */
+  readonly folder?: string;
+  /** The length of the fixed range and of the new one, and the expected time of either. */
+  readonly seeds: number;
+  readonly seconds: number;
+  /** So many seeds are part of every run. */
+  readonly quickSeeds?: number;
+}
+
+const SIMULATIONS: readonly Simulation[] = [
+  { subject: "volume", name: "sim-volume", seeds: 2_000, seconds: 60, quickSeeds: 200 },
+  {
+    subject: "snapshots",
+    name: "sim-volume/snapshots",
+    folder: "volume/snapshots",
+    seeds: 1_000,
+    seconds: 30,
+  },
+  { subject: "odgm", name: "sim-odgm", seeds: 2_000, seconds: 60, quickSeeds: 200 },
+  { subject: "odgm-sites", name: "sim-odgm/sites", folder: "odgm/sites", seeds: 110, seconds: 15 },
+  { subject: "s3", name: "sim-s3", seeds: 500, seconds: 40 },
+  { subject: "operators", name: "sim-operators", seeds: 2_000, seconds: 60, quickSeeds: 200 },
+  { subject: "sites", name: "sim-operators/sites", seeds: 150, seconds: 15 },
+  { subject: "goals", name: "sim-operators/goals", seeds: 60, seconds: 30 },
+];
+
+/** For each simulation: its quick seeds if it has any, its fixed seeds, and as many new ones. */
+export function simulationSuites(firstNewSeed: number): readonly Suite[] {
+  return SIMULATIONS.flatMap(({ subject, name, folder = subject, seeds, seconds, quickSeeds }) => {
+    const run = (start: number, count: number, ...rest: readonly string[]): Command => ({
+      kind: "node",
+      args: [
+        "test/simulation/run/main.ts",
+        subject,
+        `--start=${start}`,
+        `--seeds=${count}`,
+        ...rest,
+      ],
+    });
+    const step = name.replace(/\/.*/, "");
+    const fixed: Suite = {
+      name,
+      step,
+      command: run(1, seeds, "--regressions"),
+      seconds,
+      tier: "regular",
+      about: [`test/simulation/${folder}/suite.ts`],
+      harness: ["test/simulation/run"],
+      guardsData: step !== "sim-operators",
+    };
+    const drawn: Suite = {
+      ...fixed,
+      name: `${name}/new`,
+      tier: "random",
+      command: run(firstNewSeed, seeds),
+    };
+    if (quickSeeds === undefined) return [fixed, drawn];
+    const command = run(1, quickSeeds, "--regressions");
+    const quick: Suite = { ...fixed, name: `${name}/quick`, tier: "quick", command, seconds: 12 };
+    return [quick, fixed, drawn];
+  });
+}
