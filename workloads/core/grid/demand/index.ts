@@ -34,3 +34,6 @@ export {
 export type { CallHeaders, CallHeadersResult } from "./headers.ts";
 export { chainOf, newChain, withChain } from "./chain.ts";
 export { lockNames, withLockName, withoutLockNames } from "./lock-names.ts";
+export { renderSeal, SEAL_HEADER, sealOf } from "./seal.ts";
+export type { Seal } from "./seal.ts";
+export { TraceMember } from "./trace-member.ts";

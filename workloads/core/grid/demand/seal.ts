@@ -1,0 +1,30 @@
+// A seal makes a refusal final. The caller repeats the refused call with its key and this header,
+// and the target stores the refusal as the key's result, so that no retry of the call can commit.
+import { unescapeId } from "#api/workload/object-ids.ts";
+
+/** The reason, a space, and the percent-encoded message. Gateways accept it only from classes. */
+export const SEAL_HEADER = "x-oprc-seal";
+
+const REASONS = ["CALL_CYCLE", "NO_FUNCTION", "FUNCTION_DISABLED"] as const;
+const MESSAGE_LENGTH_MAX = 500;
+
+/** The refusal to store. */
+export interface Seal {
+  readonly reason: (typeof REASONS)[number];
+  readonly message: string;
+}
+
+/** The value of {@link SEAL_HEADER}, with the first 500 characters of the message. */
+export function renderSeal({ reason, message }: Seal): string {
+  return `${reason} ${encodeURIComponent(message.slice(0, MESSAGE_LENGTH_MAX).toWellFormed())}`;
+}
+
+/** The seal that a call asks for; undefined for an ordinary call or a malformed header. */
+export function sealOf(headers: Readonly<Record<string, string>>): Seal | undefined {
+  const value = headers[SEAL_HEADER];
+  if (value === undefined) return undefined;
+  const [name, text = ""] = value.split(" ");
+  const reason = REASONS.find((known) => known === name);
+  const message = unescapeId(text)?.slice(0, MESSAGE_LENGTH_MAX);
+  return reason === undefined || message === undefined ? undefined : { reason, message };
+}

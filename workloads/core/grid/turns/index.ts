@@ -1,0 +1,8 @@
+// Public face of the rules by which calls take turns at objects.
+export { givingWayMessage, parseConflict, renderConflict } from "./conflict.ts";
+export type { Conflict, Release } from "./conflict.ts";
+export { findVictims, turnsAwaitedBy } from "./cycles.ts";
+export type { Victim, Waiter } from "./cycles.ts";
+export { Line } from "./line.ts";
+export { isNested, parentOf, withoutParent, withParent } from "./parent.ts";
+export type { Parent } from "./parent.ts";

@@ -1,0 +1,357 @@
+import type { CancelTimer, Logger } from "#api/base/index.ts";
+import { backoffMs } from "#api/base/index.ts";
+import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
+import { chainOf } from "#workloads/core/grid/demand/index.ts";
+import type { Conflict } from "#workloads/core/grid/turns/index.ts";
+import {
+  isNested,
+  Line,
+  parentOf,
+  parseConflict,
+  renderConflict,
+} from "#workloads/core/grid/turns/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
+import { traceFields } from "#workloads/platform/tracing/index.ts";
+
+import type { DataCall } from "../../base/call.ts";
+import { refuse, toFailure } from "../../base/errors.ts";
+import { randomText } from "../../base/random-text.ts";
+import type { Time } from "../../base/timers.ts";
+import type { Leaders } from "./leaders.ts";
+import type { CallName } from "./nested-callers.ts";
+import { NestedCallers } from "./nested-callers.ts";
+import { cycleRefusal, lateRefusal, placeRefusal, waitDieRefusal } from "./refusals.ts";
+import type { Holder, TurnPlace, TurnRequest } from "./request.ts";
+import { Turn } from "./turn.ts";
+
+/**
+ * The calls that may wait for one object, apart from stored ones. Nested calls have their own room,
+ * because a probe cannot see a call that was refused and is about to come again.
+ */
+export const WAITING_MAX = { plain: 256, nested: 4_096 } as const;
+const ID_BYTES = 9;
+const RESTART_BACKOFF = { baseMs: 2, maxMs: 100 };
+/** A call leaves the queue this much before its deadline, so that its caller learns the reason. */
+const MARGIN = { share: 0.1, maxMs: 250 };
+
+/** The parts of the member that turns depend on. */
+export interface TurnsHost {
+  readonly leaders: Pick<Leaders, "ask" | "serve" | "namespace">;
+  readonly time: Time;
+  readonly log: Logger;
+}
+
+/** A call from `take` until its last run has ended. */
+interface Claim {
+  readonly id: string | undefined;
+  readonly name: CallName;
+  readonly at: TurnPlace;
+  readonly request: TurnRequest;
+  /** The room that it takes while it waits; undefined for a stored call. */
+  readonly room: keyof typeof WAITING_MAX | undefined;
+  /** On the monotonic clock; infinite without a deadline. */
+  readonly leavesAtMs: number;
+  /** How often it has given way and was queued again. */
+  restarts: number;
+  /** Set when a run gives way after effects, and never reset. */
+  hasEffects: boolean;
+  /** Removes the caller of a nested call without an id. */
+  detach?: () => void;
+  stopDeadline?: CancelTimer;
+  /** Set while it pauses before a restart. */
+  stopPause?: CancelTimer | undefined;
+}
+
+/** The running turn of one object, and the calls that wait for theirs. */
+export class ObjectTurns {
+  readonly callers: NestedCallers;
+  readonly #host: TurnsHost;
+  readonly #object: string;
+  readonly #byTurn: Map<string, NestedCallers>;
+  readonly #onIdle: () => void;
+  readonly #line = new Line<Claim>();
+  /** The calls in the line, and those that pause outside it under wait-die. */
+  readonly #waiting = new Set<Claim>();
+  readonly #used = { plain: 0, nested: 0 };
+  /** Set by `#begin`, and reset when the turn is over. */
+  #running: { readonly claim: Claim; readonly turn: Turn } | undefined;
+  /** Set while `advance` runs, so that turns which end at once do not deepen the stack. */
+  #isAdvancing = false;
+
+  /** The callers are in `byTurn` while a turn runs. `onIdle`: nothing runs or waits any more. */
+  constructor(
+    host: TurnsHost,
+    object: string,
+    byTurn: Map<string, NestedCallers>,
+    onIdle: () => void,
+  ) {
+    this.callers = new NestedCallers(host);
+    this.#host = host;
+    this.#object = object;
+    this.#byTurn = byTurn;
+    this.#onIdle = onIdle;
+  }
+
+  get current(): Turn | undefined {
+    return this.#running?.turn;
+  }
+
+  /** See `Turns.take`. */
+  take(at: TurnPlace, request: TurnRequest): () => void {
+    const { id, headers, waitMs = Infinity } = request;
+    const kind = isNested(headers) ? "nested" : "plain";
+    const room = request.isStored === true ? undefined : kind;
+    if (room !== undefined && this.#used[room] >= WAITING_MAX[room]) {
+      request.refuse(refuse("OVERLOADED", `too many calls wait for "${this.#object}"`));
+      return () => undefined;
+    }
+    const marginMs = Math.min(waitMs * MARGIN.share, MARGIN.maxMs);
+    const leavesAtMs = this.#host.time.clock.monotonicMs() + waitMs - marginMs;
+    const name = id ?? Symbol();
+    const claim: Claim = {
+      id,
+      name,
+      at,
+      request,
+      room,
+      leavesAtMs,
+      restarts: 0,
+      hasEffects: false,
+    };
+    if (id === undefined && kind === "nested") {
+      claim.detach = this.callers.add(name, headers, (victim) =>
+        this.#refuse(claim, this.#conflict(victim, claim.hasEffects)),
+      );
+    }
+    this.#startWaiting(claim);
+    this.#line.add(claim, this.#hasNestedCaller(claim));
+    this.advance();
+    this.#setDeadline(claim);
+    return () => this.#leave(claim);
+  }
+
+  /** See `Turns.attach`. */
+  attach(
+    id: string,
+    headers: DataCall["headers"],
+    refuseCaller: TurnRequest["refuse"],
+  ): () => void {
+    const detach = this.callers.add(id, headers, (victim) => {
+      const claim = this.#line.find(id);
+      // A stored call goes on without its caller, which counts as an effect.
+      if (claim === undefined || isStored(claim)) refuseCaller(this.#conflict(victim, true));
+      else this.#refuse(claim, this.#conflict(victim, claim.hasEffects));
+    });
+    const waiting = this.#line.find(id);
+    if (waiting !== undefined) this.#line.add(waiting, true);
+    return () => {
+      detach();
+      this.#checkIdle();
+    };
+  }
+
+  /** Begins the next call if the object is free. */
+  advance(): void {
+    if (this.#isAdvancing) return;
+    this.#isAdvancing = true;
+    try {
+      for (let next = this.#next(); next; next = this.#next()) this.#begin(next.claim, next.holder);
+    } finally {
+      this.#isAdvancing = false;
+    }
+    this.#checkIdle();
+  }
+
+  /**
+   * Sends away the calls that wait at a former leader, where no probe sees them, and notices a hold
+   * that has ended without a turn.
+   */
+  check(): void {
+    for (const claim of this.#waiting) {
+      const failure = this.#read(claim, () => placeRefusal(claim.at));
+      // Later calls wait at the same shard or at its successor.
+      if (failure === undefined) break;
+      this.#sendAway(claim, failure);
+    }
+    this.advance();
+  }
+
+  #next(): { readonly claim: Claim; readonly holder: string | undefined } | undefined {
+    if (this.#running !== undefined) return undefined;
+    for (const first of this.#waiting) {
+      const holder = this.#holder(first)?.id;
+      if (!this.#waiting.has(first)) continue;
+      const claim = this.#line.next(holder);
+      return claim && { claim, holder };
+    }
+    return undefined;
+  }
+
+  #holder(claim: Claim): Holder | undefined {
+    return this.#read(claim, claim.request.holder);
+  }
+
+  /** Reads from the shard of a waiting call, and refuses the call if the shard has closed. */
+  #read<Value>(claim: Claim, read: () => Value): Value | undefined {
+    try {
+      return read();
+    } catch (cause: unknown) {
+      this.#sendAway(claim, toFailure(cause));
+      return undefined;
+    }
+  }
+
+  #begin(claim: Claim, holder: string | undefined): void {
+    const { headers, fn } = claim.request;
+    const parent = parentOf(headers);
+    const self = {
+      namespace: this.#host.leaders.namespace,
+      cls: claim.at.collection.name,
+      partition: claim.at.shard.partition,
+      turn: randomText(ID_BYTES),
+      age: parent?.age ?? chainOf(headers) ?? "",
+      isDurable: fn.durable || parent?.isDurable === true,
+    };
+    const turn = new Turn({
+      self,
+      isReentrant: fn.concurrency === "Reentrant",
+      admittedBy: holder === claim.id ? undefined : holder,
+      onConflict: (failure) => this.#giveWay(claim, self.turn, failure),
+      onOver: () => {
+        this.#running = undefined;
+        this.#byTurn.delete(self.turn);
+        this.callers.unwatch();
+        if (!this.#waiting.has(claim)) claim.detach?.();
+        this.advance();
+      },
+    });
+    this.#stopWaiting(claim);
+    this.#running = { claim, turn };
+    this.#byTurn.set(self.turn, this.callers);
+    this.callers.watch(turn, claim.name);
+    claim.request.begin(turn);
+  }
+
+  /** Passes a conflict on while it names a turn above this one. Otherwise restarts the call. */
+  #giveWay(claim: Claim, turn: string, failure: GrpcFailure): GrpcFailure | undefined {
+    const { headers, fn } = claim.request;
+    const conflict = parseConflict(failure.message);
+    const releases = conflict.releases.filter((release) => release.turn !== turn);
+    claim.hasEffects ||= conflict.hasEffects || !conflict.isReported;
+    const goesOn = fn.durable || isStored(claim);
+    const isForCaller = conflict.releases.length === 0 ? !goesOn : releases.length > 0;
+    if (isForCaller && (goesOn ? this.#hasNestedCaller(claim) : isNested(headers))) {
+      const hasEffects = claim.hasEffects || goesOn;
+      const passed = { text: conflict.text, releases, hasEffects, isReported: false };
+      return refuse("LOCK_CONFLICT", renderConflict(passed));
+    }
+    this.#logRestart(claim, conflict);
+    this.#restart(claim, conflict);
+    return undefined;
+  }
+
+  #restart(claim: Claim, { releases }: Conflict): void {
+    const holder = this.#holder(claim)?.id;
+    // Wait-die does not know the cycle, so the call lets all pass that a hold does not keep out.
+    const goesLast = releases.length === 0 && holder === undefined;
+    const pauseMs = backoffMs(RESTART_BACKOFF, claim.restarts);
+    claim.restarts += 1;
+    claim.stopPause = this.#host.time.timers.schedule(pauseMs, () => {
+      claim.stopPause = undefined;
+      if (goesLast) this.#line.add(claim, this.#hasNestedCaller(claim));
+      this.advance();
+    });
+    this.#startWaiting(claim);
+    this.#setDeadline(claim);
+    if (goesLast) return;
+    const suspects = new Set(releases.length === 0 ? this.#waiting : []);
+    const admits = (other: Claim): boolean =>
+      this.callers
+        .parentsOf(other.name)
+        .some(
+          (parent) => suspects.has(other) || releases.some(({ admit }) => admit === parent?.turn),
+        );
+    this.#line.addFirst({ call: claim, holder, admits, isReady: () => !claim.stopPause });
+  }
+
+  #logRestart({ at, request, hasEffects, restarts }: Claim, { text, releases }: Conflict): void {
+    // Wait-die restarts a call many times for one wait.
+    if (releases.length === 0 && restarts > 0) return;
+    const fields = {
+      collection: at.collection.name,
+      object: this.#object,
+      fn: request.fn.name,
+      ...traceFields(request.headers["traceparent"]),
+      why: text,
+      hasEffects,
+    };
+    const message = "a call gives way and runs again; use send where objects call each other";
+    this.#host.log.warn(message, fields);
+  }
+
+  #hasNestedCaller({ name }: Claim): boolean {
+    return this.callers.parentsOf(name).length > 0;
+  }
+
+  #conflict(victim: CycleVictim | undefined, hasEffects: boolean): GrpcFailure {
+    return victim ? cycleRefusal(this.#object, victim, hasEffects) : waitDieRefusal(this.#object);
+  }
+
+  #setDeadline(claim: Claim): void {
+    if (!this.#waiting.has(claim) || isStored(claim) || claim.leavesAtMs === Infinity) return;
+    const { clock, timers } = this.#host.time;
+    claim.stopDeadline?.();
+    claim.stopDeadline = timers.schedule(
+      Math.max(0, claim.leavesAtMs - clock.monotonicMs()),
+      () => {
+        const running = this.#running?.claim.request.fn.name;
+        this.#refuse(claim, lateRefusal(this.#object, this.#holder(claim), running));
+      },
+    );
+  }
+
+  #startWaiting(claim: Claim): void {
+    this.#waiting.add(claim);
+    if (claim.room !== undefined) this.#used[claim.room] += 1;
+  }
+
+  /** Returns false if the call does not wait. */
+  #stopWaiting(claim: Claim): boolean {
+    if (!this.#waiting.delete(claim)) return false;
+    if (claim.room !== undefined) this.#used[claim.room] -= 1;
+    this.#line.remove(claim);
+    claim.stopDeadline?.();
+    claim.stopPause?.();
+    return true;
+  }
+
+  #leave(claim: Claim): void {
+    if (!this.#stopWaiting(claim)) return;
+    claim.detach?.();
+    this.advance();
+  }
+
+  #refuse(claim: Claim, failure: GrpcFailure): void {
+    if (!this.#waiting.has(claim)) return;
+    this.#leave(claim);
+    claim.request.refuse(failure);
+  }
+
+  /** A call without a key would repeat its effects under new keys, so it must not be retried. */
+  #sendAway(claim: Claim, failure: GrpcFailure): void {
+    if (!this.#stopWaiting(claim)) return;
+    claim.detach?.();
+    const mayRepeat = claim.id !== undefined || !claim.hasEffects;
+    claim.request.refuse(mayRepeat ? failure : refuse("OUTCOME_UNKNOWN", failure.message));
+  }
+
+  #checkIdle(): void {
+    const isBusy = this.#isAdvancing || this.#running !== undefined || this.#waiting.size > 0;
+    if (!isBusy && this.callers.isEmpty) this.#onIdle();
+  }
+}
+
+/** A durable call is stored when its first run begins, at the latest. */
+function isStored({ request, restarts }: Claim): boolean {
+  return request.isStored === true || (request.fn.durable && restarts > 0);
+}

@@ -1,0 +1,59 @@
+// The failures of calls that leave the queue of an object without a turn.
+import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
+import { renderConflict } from "#workloads/core/grid/turns/index.ts";
+import { GrpcFailure, status } from "#workloads/platform/index.ts";
+
+import { refuse } from "../../base/errors.ts";
+import type { Holder, TurnPlace } from "./request.ts";
+
+/** The classes of a cycle that its message names. */
+const CLASSES_MAX = 8;
+
+/** Refuses the victim of a cycle. */
+export function cycleRefusal(
+  object: string,
+  victim: CycleVictim,
+  hasEffects: boolean,
+): GrpcFailure {
+  const { release: turn, admit, classes } = victim;
+  const waits = `"${object}" is in a call that waits for this one`;
+  if (turn === "") return refuse("CALL_CYCLE", `${waits}: use send to call it back`);
+  const last = classes.length > CLASSES_MAX ? "..." : classes[0];
+  const text = `${waits} (${[...classes.slice(0, CLASSES_MAX), last].join(" -> ")})`;
+  const conflict = { text, releases: [{ turn, admit }], hasEffects, isReported: false };
+  return refuse("LOCK_CONFLICT", renderConflict(conflict));
+}
+
+/** Refuses the younger call where probes cannot tell whether there is a cycle. */
+export function waitDieRefusal(object: string): GrpcFailure {
+  const text = `"${object}" is locked by an older call, and waiting for it could deadlock`;
+  return refuse("LOCK_CONFLICT", text);
+}
+
+/** Refuses a call at its deadline. `running` is the function that has the turn. */
+export function lateRefusal(
+  object: string,
+  holder: Holder | undefined,
+  running: string | undefined,
+): GrpcFailure {
+  const busy = running === undefined ? "other calls came first" : `"${running}" is running on it`;
+  const why =
+    holder === undefined
+      ? busy
+      : `the durable call "${holder.id}" of "${holder.fn}" holds it; see "oaas calls show"`;
+  const text = `the call has waited for "${object}" until its deadline: ${why}`;
+  return new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text);
+}
+
+/** The reason why this shard does not run the object's calls any more; undefined if it does. */
+export function placeRefusal({
+  collection,
+  shard,
+  object = "",
+}: TurnPlace): GrpcFailure | undefined {
+  // A conversion to Raft replaces the shard while calls wait.
+  if (collection.ownShards.includes(shard) && shard.lead.kind === "here") {
+    return collection.refusalAt(shard, object);
+  }
+  return refuse("NO_LEADER", `the leader of "${object}" has changed while the call waited`);
+}

@@ -1,0 +1,49 @@
+// What a call says when it asks for a turn.
+import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
+
+import type { DataCall } from "../../base/call.ts";
+import type { ServedCollection } from "../../member/collection.ts";
+import type { Shard } from "../../shards/shard.ts";
+import type { Turn } from "./turn.ts";
+
+/** An object on the leader of its partition. */
+export interface TurnPlace {
+  readonly collection: Pick<ServedCollection, "name" | "refusalAt" | "ownShards">;
+  readonly shard: Shard;
+  readonly object: string | undefined;
+}
+
+/** A durable call that keeps its object between attempts. */
+export interface Holder {
+  readonly id: string;
+  readonly fn: string;
+}
+
+/** A call that needs its object to itself. */
+export interface TurnRequest {
+  /** With the chain of the call; see `chained`. */
+  readonly headers: DataCall["headers"];
+  readonly fn: Pick<CollectionFunction, "name" | "concurrency" | "durable">;
+  /** The id of a remembered call. Each of its callers must be registered with `Turns.attach`. */
+  readonly id?: string | undefined;
+  /** A stored call needs no room, and a cycle refuses its callers instead of the call. */
+  readonly isStored?: boolean | undefined;
+  /** The time until the caller's deadline. Absent: the call waits as long as it takes. */
+  readonly waitMs?: number | undefined;
+  /** Reads the newest holder of the object. */
+  readonly holder: () => Holder | undefined;
+  /** Starts a run, possibly before `take` returns. Called again after the run has given way. */
+  readonly begin: (turn: Turn) => void;
+  /** The call has left the queue without a turn. The failure must not be stored as its result. */
+  readonly refuse: (failure: GrpcFailure) => void;
+}
+
+/** Names an object among all of this member. */
+export function lockNameOf(at: {
+  readonly collection: { readonly name: string };
+  readonly shard: { readonly partition: number };
+  readonly object: string | undefined;
+}): string {
+  return `${at.collection.name}/${at.shard.partition}/${at.object ?? ""}`;
+}

@@ -1,0 +1,106 @@
+// The turns of all objects on this member: an object runs one exclusive call at a time, and the
+// others wait. See README.md.
+import { create, toBinary } from "@bufbuild/protobuf";
+
+import type { CancelTimer } from "#api/base/index.ts";
+import {
+  VictimsRequestSchema,
+  WaitersRequestSchema,
+  WaitersResponseSchema,
+} from "#api/gen/oaas-leaders_pb.ts";
+import { isNested } from "#workloads/core/grid/turns/index.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
+
+import type { DataCall } from "../../base/call.ts";
+import { decodeBody } from "./leaders.ts";
+import type { NestedCallers } from "./nested-callers.ts";
+import type { TurnsHost } from "./object-turns.ts";
+import { ObjectTurns } from "./object-turns.ts";
+import type { TurnPlace, TurnRequest } from "./request.ts";
+import { lockNameOf } from "./request.ts";
+import type { Turn } from "./turn.ts";
+
+/** Interval at which waiting calls are checked for a lost leadership, a move or an ended hold. */
+const CHECK_MS = 500;
+
+/** Gives calls their turns, and answers the probes of other leaders. */
+export class Turns {
+  /** Stops the periodic check. Running and waiting calls continue. */
+  readonly close: CancelTimer;
+  readonly #host: TurnsHost;
+  /** By `lockNameOf`. An object has an entry while a call runs on it or waits for it. */
+  readonly #objects = new Map<string, ObjectTurns>();
+  /** The nested callers of each object with a running turn, by the id of that turn. */
+  readonly #byTurn = new Map<string, NestedCallers>();
+
+  constructor(host: TurnsHost) {
+    this.#host = host;
+    host.leaders.serve("waiters", ({ body }, respond) => respond.ok([this.#waiters(body)]));
+    host.leaders.serve("victims", ({ body }, respond) => {
+      this.#refuseVictims(body);
+      respond.ok([]);
+    });
+    this.close = host.time.timers.every(CHECK_MS, () => {
+      for (const object of [...this.#objects.values()]) object.check();
+    });
+  }
+
+  /**
+   * Queues a call for its turn. Returns a function that takes the call out of the queue without a
+   * refusal, and does nothing while the call runs.
+   */
+  take(at: TurnPlace, request: TurnRequest): () => void {
+    return this.#objectAt(at).take(at, request);
+  }
+
+  /**
+   * Registers a caller that waits for the call `id`, so that probes see it. Returns the function
+   * that removes it. `refuse` is called if the caller loses in a cycle and the call is stored.
+   */
+  attach(
+    at: TurnPlace,
+    id: string,
+    headers: DataCall["headers"],
+    refuse: TurnRequest["refuse"],
+  ): () => void {
+    return isNested(headers) ? this.#objectAt(at).attach(id, headers, refuse) : () => undefined;
+  }
+
+  /** Begins the next call of an object whose hold has ended outside a turn. */
+  wake(at: TurnPlace): void {
+    this.#objects.get(lockNameOf(at))?.advance();
+  }
+
+  /** The running turn of the object. */
+  current(at: TurnPlace): Turn | undefined {
+    return this.#objects.get(lockNameOf(at))?.current;
+  }
+
+  #objectAt(at: TurnPlace): ObjectTurns {
+    const name = lockNameOf(at);
+    const known = this.#objects.get(name);
+    if (known !== undefined) return known;
+    const made = new ObjectTurns(this.#host, at.object ?? "", this.#byTurn, () => {
+      if (this.#objects.get(name) === made) this.#objects.delete(name);
+    });
+    this.#objects.set(name, made);
+    return made;
+  }
+
+  #waiters(body: Uint8Array): Uint8Array {
+    const request = decodeBody(WaitersRequestSchema, body);
+    if (request instanceof GrpcFailure) throw request;
+    const turns = [...new Set(request.turns)].flatMap((turn) => {
+      const callers = this.#byTurn.get(turn);
+      if (callers === undefined || callers.isEmpty) return [];
+      return [{ turn, waiters: callers.waiters(), hasUnknown: callers.hasUnknown }];
+    });
+    return toBinary(WaitersResponseSchema, create(WaitersResponseSchema, { turns }));
+  }
+
+  #refuseVictims(body: Uint8Array): void {
+    const request = decodeBody(VictimsRequestSchema, body);
+    if (request instanceof GrpcFailure) throw request;
+    for (const victim of request.victims) this.#byTurn.get(victim.behind)?.refuse(victim);
+  }
+}
