@@ -124,9 +124,8 @@ describe("gRPC", () => {
     expect(paths.toSorted()).toEqual([...GRPC_OPERATIONS.keys()].toSorted());
   });
 
-  const ofClasses = [...GRPC_OPERATIONS].filter(
-    ([, one]) => one !== "public" && one !== Method.STATS && one !== Method.CAPABILITIES,
-  );
+  const unguarded: Operation[] = ["public", Method.STATS, Method.CAPABILITIES, Method.ASK_LEADER];
+  const ofClasses = [...GRPC_OPERATIONS].filter(([, one]) => !unguarded.includes(one));
 
   it.each(ofClasses)("%s asks the guard first", (path, operation) => {
     const rule = ruleOf(operation);

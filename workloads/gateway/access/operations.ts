@@ -1,5 +1,6 @@
 // The rule that each route and method of the gateway needs on a protected class. Both edges name
 // their operations by `Method`, so a REST route and its gRPC counterpart cannot differ.
+import { Leaders } from "#api/gen/oaas-leaders_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { DataService } from "#api/gen/oprc-data_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
@@ -40,6 +41,7 @@ export const METHOD_RULES: Readonly<Record<Method, RuleName>> = {
   [Method.GROUP]: "never",
   [Method.AWAIT_VERSION]: "never",
   [Method.CONDITIONAL_BATCH]: "never",
+  [Method.ASK_LEADER]: "never",
   [Method.OPEN_SESSION]: "never",
   [Method.CLOSE_SESSION]: "never",
   [Method.MOVE_SLOTS]: "never",
@@ -98,6 +100,7 @@ export const GRPC_OPERATIONS: ReadonlyMap<string, Operation> = new Map<string, O
   [methodPath(DataService.method.capabilities), Method.CAPABILITIES],
   [methodPath(OprcFunction.method.invokeFn), Method.INVOKE_FN],
   [methodPath(OprcFunction.method.invokeObj), Method.INVOKE_OBJ],
+  [methodPath(Leaders.method.ask), Method.ASK_LEADER],
   ["/grpc.health.v1.Health/Check", "public"],
   ["/grpc.health.v1.Health/Watch", "public"],
   ["/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", "public"],

@@ -22,9 +22,9 @@ const [PARTITION, CLASS, FUNCTION, OPTIONS, PAYLOAD, OBJECT] = [1, 3, 4, 5, 6, 7
 const FIELDS_BYTES = 64;
 /** Options by which members and the SDK mark alarms, sends and runs of macros. */
 const RESERVED_OPTION = /^(oaas|x-oprc)-/i;
-/** Members of `tracestate` that name object locks, a chain of locked calls, or an event's depth. */
+/** Members of `tracestate` that name object locks, a parent, a chain, or an event's depth. */
 const OWN_TRACE_MEMBER = /^\s*oaas(-[^=]*)?=/;
-const DEPTH_TRACE_MEMBER = /^\s*oaas=/;
+const CLASS_TRACE_MEMBER = /^\s*oaas(-parent)?=/;
 
 /** The call as members and functions may see it; undefined if its request is malformed. */
 export function confined(call: GatewayCall, outside: OutsideCall): GatewayCall | undefined {
@@ -32,7 +32,8 @@ export function confined(call: GatewayCall, outside: OutsideCall): GatewayCall |
   const request = confinedRequest(call, outside, invocation);
   if (request === undefined) return undefined;
   const headers = call.headers && confinedHeaders(call.headers, outside);
-  return { ...call, object: outside.object, request, headers, invocation };
+  const isSeal = outside.isClass && call.isSeal === true;
+  return { ...call, object: outside.object, request, headers, invocation, isSeal };
 }
 
 /**
@@ -45,21 +46,23 @@ function scopedKey({ callerId }: OutsideCall, key: string): string {
 
 function confinedHeaders(headers: CallHeaders, outside: OutsideCall): CallHeaders {
   const { idempotencyKey: key, trace, token } = headers;
-  if ((key ?? token ?? trace?.["tracestate"]) === undefined) return headers;
+  if ((key ?? token ?? trace?.["tracestate"] ?? headers.ofClass) === undefined) return headers;
   const { tracestate = "", ...parent } = trace ?? {};
   const kept = foreignTraceState(tracestate, outside);
   return {
     ...headers,
     idempotencyKey: key && scopedKey(outside, key),
     token: undefined,
+    // The trigger of an object in an open class counts as a client, although a member sends it.
+    ofClass: outside.isClass ? headers.ofClass : undefined,
     trace: kept === "" ? parent : { ...parent, tracestate: kept },
   };
 }
 
-/** Another class keeps the depth, so that a loop of triggers through two packages still ends. */
+/** Another class keeps depth and parent, so that loops and cycles through two packages end. */
 function foreignTraceState(state: string, { isClass }: OutsideCall): string {
   const isKept = (member: string): boolean =>
-    !OWN_TRACE_MEMBER.test(member) || (isClass && DEPTH_TRACE_MEMBER.test(member));
+    !OWN_TRACE_MEMBER.test(member) || (isClass && CLASS_TRACE_MEMBER.test(member));
   return state.split(",").filter(isKept).join(",");
 }
 

@@ -21,6 +21,7 @@ import { findClass } from "../routing/find-class.ts";
 import type { CallSubject, Destination } from "../routing/resolve.ts";
 import { resolveCall, resolveStandalone } from "../routing/resolve.ts";
 import type { Caller, CallHead, CallSink, GatewayCall } from "./call.ts";
+import { asClassCall, FOR_CLASSES_ONLY, isFromClass } from "./class-calls.ts";
 import { Leaders } from "./leaders.ts";
 import { MEMBER_CALLS_MAX } from "./member-pool.ts";
 import type { DispatcherOptions, MemberAddress } from "./options.ts";
@@ -82,10 +83,19 @@ export class Dispatcher implements Caller {
     return this.#run(call, sink, undefined);
   }
 
+  /** Passes a question of a class on to a leader. No rule or rate limit applies to it. */
+  askLeader(call: GatewayCall, sink: CallSink): () => void {
+    const known = named(call, this.options.callerOf);
+    if (isFromClass(known, this.options)) return this.callForItself(known, sink);
+    sink.fail(FOR_CLASSES_ONLY);
+    return () => undefined;
+  }
+
   /** Starts a call; answers how to cancel it (the sink hears nothing after that). */
   call(call: GatewayCall, sink: CallSink): () => void {
     const { callerOf, onCall } = this.options;
-    const whole = this.#asDurable(this.#withFunction(named(call, callerOf)));
+    const known = this.#asDurable(this.#withFunction(named(call, callerOf)));
+    const whole = isFromClass(known, this.options) ? asClassCall(known) : known;
     if (call.pass?.outside === undefined) return this.#run(whole, sink, onCall);
     return startOutside(whole, sink, this.guard.audit, (confined, filtered) =>
       this.#run(confined, filtered, onCall),

@@ -1,7 +1,6 @@
 import type { Rope } from "#api/base/index.ts";
 import { assert, joined } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import { isNotDone, isPassing } from "#api/workload/reasons.ts";
 import type { CallIdentity, ReadDemand } from "#workloads/core/grid/demand/index.ts";
@@ -26,6 +25,7 @@ import type { FunctionTarget } from "../routing/class-route.ts";
 import type { CallSubject, Destination, MemberDestination } from "../routing/resolve.ts";
 import { callerWithin, isFromElsewhere } from "../routing/resolve.ts";
 import type { CallSink, GatewayCall } from "./call.ts";
+import { isFromClass, passedHeaders } from "./class-calls.ts";
 import type { CallWatch, DispatcherOptions, MemberAddress } from "./options.ts";
 import type { Leaders } from "./leaders.ts";
 import { Retries } from "./retries.ts";
@@ -61,6 +61,7 @@ const REPEATABLE: ReadonlySet<number> = new Set([
   ...READS,
   Method.OPEN_SESSION,
   Method.AWAIT_VERSION,
+  Method.ASK_LEADER,
 ]);
 
 const WRITES: ReadonlySet<number> = new Set([
@@ -174,12 +175,20 @@ export class CallRun {
     return named === partition ? [request] : [request, partitionField(method, partition)];
   }
 
-  /** What is left. A function's own time counts instead of the default, never beyond a wish. */
+  /**
+   * The time left. A function's timeout replaces the default, and a caller's deadline limits both.
+   * The timeout of a call that may wait for its object starts with its turn, so the member enforces
+   * it, and the default is the time for waiting.
+   */
   #remainingMs(fn: FunctionTarget | undefined): number {
     if (fn !== undefined && fn.timeoutMs > 0) {
       const ownEndAtMs = this.#startedMs + fn.timeoutMs + fn.wakeTimeoutMs;
       const given = this.#call.timeoutMs !== undefined;
-      this.#deadlineAtMs = given ? Math.min(this.#deadlineAtMs, ownEndAtMs) : ownEndAtMs;
+      const mayWait =
+        this.#call.method === Method.INVOKE_OBJ && !(fn.stateless || fn.immutable || fn.durable);
+      const waitMs = mayWait ? this.#host.options.requestTimeoutMs : 0;
+      if (!given) this.#deadlineAtMs = ownEndAtMs + waitMs;
+      else if (!mayWait) this.#deadlineAtMs = Math.min(this.#deadlineAtMs, ownEndAtMs);
     }
     return Math.max(1, this.#deadlineAtMs - performance.now());
   }
@@ -221,24 +230,13 @@ export class CallRun {
    */
   #headersFor(cls: string | undefined, namespace: string): Readonly<Record<string, string>> {
     const { pass } = this.#call;
-    const trace = this.#chainHeaders();
+    const trace = passedHeaders(this.#call, isFromClass(this.#call, this.#host.options));
     const headers = pass === undefined ? trace : { ...trace, [PRINCIPAL_HEADER]: pass.header };
     if (cls === undefined) return headers ?? NO_HEADERS;
     const { credentialOf } = this.#host.options;
     const credential = credentialOf?.(cls, pass?.policy.namespace ?? namespace, pass !== undefined);
     if (credential === undefined) return headers ?? NO_HEADERS;
     return { ...headers, [CALLER_HEADER]: credential };
-  }
-
-  /**
-   * The trace, and what retries the call. Only a class may say that, because it makes members keep
-   * the result for days. Without certificates, callers cannot be told apart.
-   */
-  #chainHeaders(): Readonly<Record<string, string>> | undefined {
-    const { caller, headers } = this.#call;
-    const isClass = caller?.isTrusted ?? this.#host.options.callerOf === undefined;
-    if (headers?.retriedBy === undefined || !isClass) return headers?.trace;
-    return { ...headers.trace, [RETRIED_BY_HEADER]: headers.retriedBy };
   }
 
   /** The calling class as members are told it. Those of a protected class learn only their own. */

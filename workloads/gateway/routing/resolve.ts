@@ -31,6 +31,8 @@ export interface CallSubject extends ClassSubject {
   readonly fn: string;
   /** Under which the partition remembers it, or is asked for it; its place if it has no object. */
   readonly invocation?: string | undefined;
+  /** A class seals the key `invocation`, so no function will run. */
+  readonly isSeal?: boolean;
   /** The guard's permission; without one the call reaches no protected class. */
   readonly pass?: Pass | undefined;
 }
@@ -111,8 +113,19 @@ export function resolveStandalone(
   };
 }
 
-/** The gateway makes these calls for itself, without a pass; no edge serves them. */
-const OWN_METHODS: ReadonlySet<number> = new Set([Method.OPEN_SESSION, Method.AWAIT_VERSION]);
+/** These need no pass: the gateway makes them for itself, or for the members of a class. */
+const OWN_METHODS: ReadonlySet<number> = new Set([
+  Method.OPEN_SESSION,
+  Method.AWAIT_VERSION,
+  Method.ASK_LEADER,
+]);
+/** The stored calls of a disabled class can still be inspected and cancelled. */
+const WHILE_DISABLED: ReadonlySet<number> = new Set([
+  Method.LIST_CALLS,
+  Method.GET_CALL,
+  Method.CANCEL_CALL,
+  Method.ASK_LEADER,
+]);
 
 /** Decides where a call goes. */
 export function resolveCall(routes: Routes, subject: CallSubject, hash: Hasher): Destination {
@@ -126,7 +139,7 @@ export function resolveCall(routes: Routes, subject: CallSubject, hash: Hasher):
   if (!mayReach(subject.pass, route) && !OWN_METHODS.has(subject.method)) {
     return { kind: "fault", fault: RULES_CHANGED };
   }
-  if (route.disabled) {
+  if (route.disabled && !WHILE_DISABLED.has(subject.method)) {
     return refuse(GrpcCode.unavailable, "CLASS_DISABLED", `class "${route.name}" is disabled`);
   }
   const invokes = subject.method === Method.INVOKE_FN || subject.method === Method.INVOKE_OBJ;
@@ -134,12 +147,23 @@ export function resolveCall(routes: Routes, subject: CallSubject, hash: Hasher):
   const fn = route.functions.get(subject.fn);
   const refusal =
     fn === undefined ? noFunction(route, subject.fn) : refuseFunction(route, fn, subject);
+  const isDenied = refusal?.kind === "fault" && refusal.fault.reason === "ACCESS_DENIED";
+  if (subject.isSeal === true && !isDenied) {
+    return hasMembers(route) ? resolveOwner(route, subject, hash, undefined) : notRecorded(route);
+  }
   if (refusal !== undefined || fn === undefined) return refusal ?? noFunction(route, subject.fn);
   if (subject.invocation === undefined) return resolveOwner(route, subject, hash, fn);
   // A partition remembers it, so its owner calls the function.
-  const isRemembered = route.links.some((link) => link !== "");
-  if (isRemembered) return resolveOwner(route, subject, hash, { ...fn, stateless: false });
+  if (hasMembers(route)) return resolveOwner(route, subject, hash, { ...fn, stateless: false });
   if (fn.immutable) return resolveOwner(route, { ...subject, invocation: undefined }, hash, fn);
+  return notRecorded(route);
+}
+
+function hasMembers(route: ClassRoute): boolean {
+  return route.links.some((link) => link !== "");
+}
+
+function notRecorded(route: ClassRoute): Destination {
   const message = `class "${route.name}" has no data pods to record the call in`;
   return refuse(GrpcCode.unimplemented, "UNSUPPORTED", message);
 }
@@ -195,7 +219,10 @@ function resolveOwner(
   fn: FunctionTarget | undefined,
 ): Destination {
   const none = subject.zeroIsNone && subject.partition === 0 && route.slots !== undefined;
-  const given = none ? undefined : subject.partition;
+  const isQuestion = subject.method === Method.ASK_LEADER;
+  // The object of a question may have moved since its partition was noted.
+  const followsObject = isQuestion && subject.object !== "" && route.slots !== undefined;
+  const given = none || followsObject ? undefined : subject.partition;
   if (given !== undefined && given >= route.partitionCount) {
     const message = `class "${route.name}" has partitions 0 to ${route.partitionCount - 1}`;
     return refuse(GrpcCode.notFound, "NO_PARTITION", message);
@@ -205,7 +232,9 @@ function resolveOwner(
   if (invocation === undefined && subject.method === Method.INVOKE_FN) {
     return destination(route, given ?? 0, given, fn);
   }
-  if (subject.method === Method.OPEN_SESSION) return destination(route, given ?? 0, given, fn);
+  if (subject.method === Method.OPEN_SESSION || (isQuestion && subject.object === "")) {
+    return destination(route, given ?? 0, given, fn);
+  }
   if (subject.method === Method.LIST_OBJECTS) {
     if (given !== undefined) return destination(route, given, given, undefined);
     // Any member merges the partitions, in one order that no move of slots disturbs.

@@ -67,6 +67,10 @@ function routed(options: GrpcServicesOptions, method: Method): Serve {
     const { dispatcher } = options;
     const { headers } = said;
     const { namespace, caller: credential } = headers;
+    if (method === Method.ASK_LEADER) {
+      const asked = { method, ...target, request, timeoutMs: call.timeoutMs, headers, namespace };
+      return dispatcher.askLeader({ ...asked, zeroIsNone: false }, call);
+    }
     const start = (admission: Admission): (() => void) | undefined => {
       if (admission.kind === "refused") {
         call.fail(admission.fault);

@@ -19,6 +19,7 @@ import type { Callers } from "../invoke/function-call.ts";
 import { gatewayDataOf } from "../invoke/inner/output.ts";
 import { FailedAttempts } from "../invoke/durable/failed-attempts.ts";
 import { InnerFunctions } from "../invoke/inner/inner-functions.ts";
+import { gatewayLeadersOf } from "../invoke/turns/leaders.ts";
 import type { FixedMember } from "../member/fixed-member.ts";
 import { Member, STANDALONE_OWNER } from "../member/member.ts";
 import { withNodeNames } from "../member/node-names.ts";
@@ -103,6 +104,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   const routes = routesOf(config, parts, () => context.calls);
   const events = startEvents(options, { ...parts, routes }, () => context.calls);
   const gatewayData = gatewayDataOf(config);
+  const leaders = gatewayLeadersOf(config);
   const inner = new InnerFunctions({
     routes,
     gatewayData,
@@ -115,7 +117,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   const issuer = tls?.peers.identity ?? "";
   const failures = new FailedAttempts((cls) => metrics.storedCalls.attemptFailed(cls));
   const host = { functions, inner, events, callers, log, cleanupTime, issuer, failures, isHeld };
-  const calls: Calls = new Calls(member, config, host);
+  const calls: Calls = new Calls(member, config, { ...host, askGateway: leaders?.ask });
   metrics.storedCalls.observe(member, calls.census);
   const context = { calls, metrics, callers };
   const servers = await startServers(options, { member, context, tls, fixed });
@@ -145,6 +147,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
       { name: "zenoh", run: () => zenoh?.close(DRAIN_MS) },
       { name: "functions", run: () => functions.close() },
       { name: "gateway", run: () => gatewayData?.close() },
+      { name: "questions", run: () => leaders?.close() },
       { name: "peers", run: () => member.peers.close() },
       { name: "store", run: () => member.close() },
       { name: "health", run: () => health?.close() },

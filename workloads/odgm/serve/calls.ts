@@ -27,6 +27,9 @@ import type { Callers, CallingHost } from "../invoke/function-call.ts";
 import { callerIn } from "../invoke/function-call.ts";
 import type { InvokeSettings } from "../invoke/invocations.ts";
 import { Invocations } from "../invoke/invocations.ts";
+import type { AskGateway } from "../invoke/turns/leaders.ts";
+import { Leaders } from "../invoke/turns/leaders.ts";
+import { Turns } from "../invoke/turns/turns.ts";
 import { withQueuingPrincipal } from "../meta/principals.ts";
 import { withWriteTrace } from "../meta/stored-trace.ts";
 import { calledCollection } from "../member/called-collection.ts";
@@ -70,6 +73,8 @@ interface CallParts extends Omit<CallingHost, "member" | "data">, Pick<QueueHost
   /** The identity in this member's certificate; empty without one. */
   readonly issuer: string;
   readonly failures: FailedAttempts;
+  /** Absent if no gateway is known. */
+  readonly askGateway?: AskGateway | undefined;
 }
 
 /** Answers calls for one member. */
@@ -83,10 +88,12 @@ export class Calls {
   readonly #files: FileHost;
   readonly #stopCleanup: () => void;
   readonly #inspection: CallInspection;
+  readonly #turns: Turns;
   readonly #waits = new RetryWaits();
   /** For calls that this member makes by itself. */
   readonly invoker: Invoker;
   readonly census: CallCensus;
+  readonly leaders: Leaders;
 
   constructor(
     member: Member,
@@ -98,7 +105,11 @@ export class Calls {
     this.#decoding = { ...settings, objectIdsOf: (cls) => member.collection(cls).objectIds };
     this.#callers = parts.callers;
     const data: CallingHost["data"] = (call, respond) => this.handle(call, respond);
-    this.#invocations = new Invocations({ ...parts, member, data }, settings, log);
+    const leaders = new Leaders({ ...parts, member, data });
+    this.leaders = leaders;
+    this.#turns = new Turns({ leaders, time: nodeTime, log });
+    const host = { ...parts, member, data, leaders, turns: this.#turns };
+    this.#invocations = new Invocations(host, settings, log);
     const { durable, queue } = this.#invocations;
     const inspected = { ...parts, member, durable, queue, log, time: nodeTime };
     this.#inspection = new CallInspection(inspected, settings);
@@ -120,6 +131,7 @@ export class Calls {
     this.#stopCleanup();
     this.census.close();
     this.#invocations.close();
+    this.#turns.close();
   }
 
   /** Answers through `respond`; returns what cancels it. Never throws. */
@@ -178,6 +190,8 @@ export class Calls {
         return this.#withRetries(call, respond, (now, answer) =>
           answerLookup(this.#member, now, this.#settings, answer),
         );
+      case Method.ASK_LEADER:
+        return this.#withRetries(call, respond, (...one) => this.leaders.answer(...one));
       case Method.AWAIT_VERSION:
         return this.#polls.answer(this.#admit(call), respond);
       case Method.RECORD_STEP:
@@ -226,7 +240,7 @@ export class Calls {
       const staged = { ...this.#staging, call, collection, shard, hidden, asked };
       return answerStaged(staged, token, respond);
     }
-    const wished = wishOf({ call, collection, partition: shard.partition });
+    const wished = wishOf({ call, collection, partition: shard.partition, read });
     // A replica that is behind may not know yet that the slot was given up and written elsewhere.
     const wish = collection.isMoving(read.id) ? { ...wished, strong: true } : wished;
     const unsynced = call.unsynced === shard.unsynced ? shard.unsynced : undefined;

@@ -68,6 +68,7 @@ export const LINK_REQUIREMENTS: Readonly<Record<Method, LinkRequirement>> = {
   [Method.CAPABILITIES]: "certificate",
   [Method.CANCEL]: "certificate",
   [Method.AWAIT_VERSION]: "certificate",
+  [Method.ASK_LEADER]: "certificate",
   [Method.OPEN_SESSION]: "certificate",
   [Method.CLOSE_SESSION]: "certificate",
   [Method.GROUP]: "certificate",

@@ -15,10 +15,12 @@ import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import {
   CALLER_HEADER,
   encodeSessionToken,
+  isClassHeader,
   mergeMarks,
   readCallHeaders,
   SESSION_HEADER,
 } from "#workloads/core/grid/demand/index.ts";
+import { withoutParent } from "#workloads/core/grid/turns/index.ts";
 import type {
   GrpcMethod,
   GrpcServices,
@@ -38,6 +40,7 @@ import {
 import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { Callers } from "../invoke/function-call.ts";
+import { callerIn } from "../invoke/function-call.ts";
 import type { Calls } from "./calls.ts";
 
 /** Time of a call whose caller names none. */
@@ -120,10 +123,20 @@ function exchange(context: ServiceContext, isFromMember: boolean): StreamHandler
       timeoutMs: Math.min(timeoutMs, TIMEOUT_MS_MAX),
     };
     return calls.handle(
-      isFromMember ? whole : withOwnCredential(whole, callers),
+      isFromMember ? whole : fromOutside(whole, callers),
       new CountedCall(respond, metrics, call.method),
     );
   };
+}
+
+/** A call on port 8080. Only a class may name a parent, an owner or an origin, or seal a key. */
+function fromOutside(received: DataCall, callers: Callers | undefined): DataCall {
+  const call = withOwnCredential(received, callers);
+  const isInvocation = call.method === Method.INVOKE_OBJ || call.method === Method.INVOKE_FN;
+  if (!isInvocation || callers === undefined) return call;
+  if (callerIn(callers, call.headers) !== undefined) return call;
+  const kept = Object.entries(call.headers).filter(([name]) => !isClassHeader(name));
+  return { ...call, headers: withoutParent(Object.fromEntries(kept)) };
 }
 
 /**
@@ -142,7 +155,7 @@ function served({ calls, metrics, callers }: ServiceContext, method: Method): Gr
     const read = dataCall(request, call, method);
     const respond = new CountedCall(new CallResponder(call, read, method), metrics, method);
     if (!(read instanceof GrpcFailure)) {
-      return calls.handle(withOwnCredential(read, callers), respond);
+      return calls.handle(fromOutside(read, callers), respond);
     }
     respond.fail(read);
     return undefined;
@@ -182,7 +195,7 @@ function dataCall(request: Buffer, call: ServerCall, method: Method): Read {
   if (read.kind === "invalid") return refuse(read.reason, read.message);
   const timeoutMs = Math.max(1, Math.min(leftMs, TIMEOUT_MS_MAX));
   const { idempotencyKey: key, demand, session, token, respondAsync, caller, trace } = read.headers;
-  const headers: Record<string, string> = { ...trace };
+  const headers: Record<string, string> = { ...trace, ...read.headers.ofClass };
   if (caller !== undefined) {
     headers[CALLER_HEADER] = caller;
     const principal = call.header(PRINCIPAL_HEADER);

@@ -5,6 +5,7 @@ import type { Retrier } from "#api/workload/durable.ts";
 import { parseRetrier, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 
+import { readClassHeaders } from "./class-headers.ts";
 import type { ReadDemand } from "./demand.ts";
 import { CONSISTENCIES, demandOf, isConsistency, NO_DEMAND } from "./demand.ts";
 import type { HeldToken } from "./identity.ts";
@@ -50,6 +51,8 @@ export interface CallHeaders {
   readonly isAsyncIfDurable?: true;
   /** See {@link RETRIED_BY_HEADER}. It is read only beside an idempotency key. */
   readonly retriedBy?: Retrier | undefined;
+  /** Its owner, origin and seal, by header name. They count only if a class calls. */
+  readonly ofClass?: Readonly<Record<string, string>> | undefined;
   /** The namespace whose class is meant. */
   readonly namespace?: string | undefined;
   /** The credential of a function that calls, as it came. */
@@ -113,7 +116,11 @@ export function readCallHeaders(get: (name: string) => string | undefined): Call
   const headers = { idempotencyKey: key, demand, session, token, respondAsync };
   const ifDurable = prefer === ASYNC_IF_DURABLE ? { isAsyncIfDurable: true as const } : {};
   const retriedBy = key === undefined ? undefined : parseRetrier(get(RETRIED_BY_HEADER));
-  return { kind: "ok", headers: { ...headers, ...ifDurable, retriedBy, namespace, caller, trace } };
+  const ofClass = readClassHeaders(get);
+  return {
+    kind: "ok",
+    headers: { ...headers, ...ifDurable, retriedBy, ofClass, namespace, caller, trace },
+  };
 }
 
 function readTrace(

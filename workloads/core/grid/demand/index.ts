@@ -37,3 +37,4 @@ export { lockNames, withLockName, withoutLockNames } from "./lock-names.ts";
 export { renderSeal, SEAL_HEADER, sealOf } from "./seal.ts";
 export type { Seal } from "./seal.ts";
 export { TraceMember } from "./trace-member.ts";
+export { isClassHeader } from "./class-headers.ts";

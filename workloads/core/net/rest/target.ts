@@ -48,6 +48,7 @@ const LAYOUTS: Readonly<Record<number, Layout>> = {
   [Method.INVOKE_FN]: { cls: 3, partition: 1, object: NONE, objectNumber: NONE, fn: 4 },
   [Method.INVOKE_OBJ]: { cls: 3, partition: 1, object: 7, objectNumber: 2, fn: 4 },
   [Method.AWAIT_VERSION]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
+  [Method.ASK_LEADER]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
   [Method.SIGN_UPLOAD]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
   [Method.SIGN_DOWNLOAD]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },
   [Method.LIST_CALLS]: { cls: 1, partition: 2, object: 4, objectNumber: NONE, fn: NONE },

@@ -5,12 +5,17 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
 import type { LeaderAnswer, LeaderQuestion } from "#api/gen/oaas-leaders_pb.ts";
-import { LeaderAnswerSchema, LeaderQuestionSchema } from "#api/gen/oaas-leaders_pb.ts";
+import {
+  LeaderAnswerSchema,
+  LeaderQuestionSchema,
+  Leaders as Service,
+} from "#api/gen/oaas-leaders_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { NAMESPACE_HEADER } from "#api/workload/class-address.ts";
+import type { OdgmConfig } from "#api/workload/odgm.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
-import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import type { GrpcClient, Responder } from "#workloads/platform/index.ts";
+import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../../base/call.ts";
 import { refuse, toFailure } from "../../base/errors.ts";
@@ -56,6 +61,11 @@ export type AskGateway = (
   question: LeaderQuestion,
   options: Pick<DataCall, "headers" | "timeoutMs">,
 ) => Promise<LeaderAnswer>;
+
+/** The client of oaas.Leaders; undefined if no gateway address is configured. */
+export function gatewayLeadersOf({ gateway }: OdgmConfig): GrpcClient<typeof Service> | undefined {
+  return gateway && createGrpcClient(Service, { address: `${gateway.host}:${gateway.port}` });
+}
 
 interface LeadersHost {
   readonly member: Member;

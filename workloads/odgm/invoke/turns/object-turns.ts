@@ -305,7 +305,7 @@ export class ObjectTurns {
       Math.max(0, claim.leavesAtMs - clock.monotonicMs()),
       () => {
         const running = this.#running?.claim.request.fn.name;
-        this.#refuse(claim, lateRefusal(this.#object, this.#holder(claim), running));
+        this.#refuse(claim, lateRefusal(claim.at, this.#holder(claim), running));
       },
     );
   }

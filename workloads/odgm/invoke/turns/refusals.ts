@@ -32,15 +32,16 @@ export function waitDieRefusal(object: string): GrpcFailure {
 
 /** Refuses a call at its deadline. `running` is the function that has the turn. */
 export function lateRefusal(
-  object: string,
+  { collection, object = "" }: TurnPlace,
   holder: Holder | undefined,
   running: string | undefined,
 ): GrpcFailure {
   const busy = running === undefined ? "other calls came first" : `"${running}" is running on it`;
+  const command = `oaas calls list ${collection.name}/${object}`;
   const why =
     holder === undefined
       ? busy
-      : `the durable call "${holder.id}" of "${holder.fn}" holds it; see "oaas calls show"`;
+      : `the durable call "${holder.id}" of "${holder.fn}" holds it; see ${command}`;
   const text = `the call has waited for "${object}" until its deadline: ${why}`;
   return new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text);
 }

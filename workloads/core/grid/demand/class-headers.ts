@@ -1,0 +1,27 @@
+// Headers that only a class may set, because they make members store or keep something.
+import { ORIGIN_HEADER, OWNER_HEADER, parseDelivery, parseOwner } from "#api/workload/owners.ts";
+
+import { SEAL_HEADER, sealOf } from "./seal.ts";
+
+const CHECKS = new Map<string, (value: string) => unknown>([
+  [OWNER_HEADER, parseOwner],
+  [ORIGIN_HEADER, parseDelivery],
+  [SEAL_HEADER, (value) => sealOf({ [SEAL_HEADER]: value })],
+]);
+
+/** Whether this is the name of such a header, in any spelling. */
+export function isClassHeader(name: string): boolean {
+  return CHECKS.has(name.toLowerCase());
+}
+
+/** The well-formed ones of a call; undefined if it has none. */
+export function readClassHeaders(
+  get: (name: string) => string | undefined,
+): Readonly<Record<string, string>> | undefined {
+  let found: Record<string, string> | undefined;
+  for (const [name, parse] of CHECKS) {
+    const value = get(name);
+    if (value !== undefined && parse(value) !== undefined) found = { ...found, [name]: value };
+  }
+  return found;
+}

@@ -1,0 +1,43 @@
+// What only classes may do, whatever their package: name a parent, an owner or an origin, seal a
+// key, and ask the leader of a partition.
+import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
+import { SEAL_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { withoutParent } from "#workloads/core/grid/turns/index.ts";
+import type { CallFault } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+
+import type { GatewayCall } from "./call.ts";
+import type { DispatcherOptions } from "./options.ts";
+
+/** The answer to a client that calls oaas.Leaders. */
+export const FOR_CLASSES_ONLY: CallFault = {
+  code: GrpcCode.permissionDenied,
+  reason: "ACCESS_DENIED",
+  message: "oaas.Leaders needs the credential of a class in x-oprc-caller",
+};
+
+/** Whether a class calls. Without certificates, callers cannot be told apart and all count. */
+export function isFromClass(
+  { caller }: GatewayCall,
+  { callerOf }: Pick<DispatcherOptions, "callerOf">,
+): boolean {
+  return caller?.isTrusted ?? callerOf === undefined;
+}
+
+/** The call of a class, marked if it is a seal. */
+export function asClassCall(call: GatewayCall): GatewayCall {
+  const isSeal =
+    call.invocation !== undefined && call.headers?.ofClass?.[SEAL_HEADER] !== undefined;
+  return isSeal ? { ...call, isSeal } : call;
+}
+
+/** The headers that go on with a call, to a member or a function. */
+export function passedHeaders(
+  { headers }: GatewayCall,
+  isClass: boolean,
+): Readonly<Record<string, string>> | undefined {
+  const { trace, retriedBy, ofClass } = headers ?? {};
+  if (!isClass) return trace && withoutParent(trace);
+  const passed = ofClass === undefined ? trace : { ...trace, ...ofClass };
+  return retriedBy === undefined ? passed : { ...passed, [RETRIED_BY_HEADER]: retriedBy };
+}
