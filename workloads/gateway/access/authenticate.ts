@@ -85,8 +85,7 @@ function classIdentity(
   const given = header(PRINCIPAL_HEADER);
   if (given === OBJECT_TRIGGER) {
     if (isInside) return { ...NOBODY, kind: "inside" };
-    // A class keeps the event's depth, with which a refusal becomes a dead letter of the target.
-    // Any client can store a trigger in an open class, and could so displace the target's letters.
+    // A class keeps the event's depth. Any client can store a trigger in an open class.
     return caller.hasRules === true ? { ...NOBODY, kind: "class" } : NOBODY;
   }
   if (isInside && given !== undefined && PRINTABLE.test(given)) {

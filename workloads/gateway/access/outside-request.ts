@@ -32,8 +32,7 @@ export function confined(call: GatewayCall, outside: OutsideCall): GatewayCall |
   const request = confinedRequest(call, outside, invocation);
   if (request === undefined) return undefined;
   const headers = call.headers && confinedHeaders(call.headers, outside);
-  const isSeal = outside.isClass && call.isSeal === true;
-  return { ...call, object: outside.object, request, headers, invocation, isSeal };
+  return { ...call, object: outside.object, request, headers, invocation };
 }
 
 /**
@@ -46,15 +45,13 @@ function scopedKey({ callerId }: OutsideCall, key: string): string {
 
 function confinedHeaders(headers: CallHeaders, outside: OutsideCall): CallHeaders {
   const { idempotencyKey: key, trace, token } = headers;
-  if ((key ?? token ?? trace?.["tracestate"] ?? headers.ofClass) === undefined) return headers;
+  if ((key ?? token ?? trace?.["tracestate"]) === undefined) return headers;
   const { tracestate = "", ...parent } = trace ?? {};
   const kept = foreignTraceState(tracestate, outside);
   return {
     ...headers,
     idempotencyKey: key && scopedKey(outside, key),
     token: undefined,
-    // The trigger of an object in an open class counts as a client, although a member sends it.
-    ofClass: outside.isClass ? headers.ofClass : undefined,
     trace: kept === "" ? parent : { ...parent, tracestate: kept },
   };
 }

@@ -16,7 +16,8 @@ export interface Seal {
 
 /** The value of {@link SEAL_HEADER}, with the first 500 characters of the message. */
 export function renderSeal({ reason, message }: Seal): string {
-  return `${reason} ${encodeURIComponent(message.slice(0, MESSAGE_LENGTH_MAX).toWellFormed())}`;
+  const text = message.slice(0, MESSAGE_LENGTH_MAX).replace(/\p{Surrogate}/gu, "\ufffd");
+  return `${reason} ${encodeURIComponent(text)}`;
 }
 
 /** The seal that a call asks for; undefined for an ordinary call or a malformed header. */
