@@ -4,11 +4,25 @@ import { assert, assertNever } from "#api/base/index.ts";
 import type { ByteReader } from "#workloads/core/grid/raft/index.ts";
 import { ByteWriter, decodeKind } from "#workloads/core/grid/raft/index.ts";
 
+import { isScopedId } from "./call-ids.ts";
+import type { AttemptFailure, LetterTerms } from "./details.ts";
+import { detailBitsOf, readDetails, writeDetails } from "./details.ts";
 import type { InvocationHead, InvocationResult, InvocationWork } from "./invocation.ts";
 import { readHead, readResult, readWork, writeHead, writeResult, writeWork } from "./invocation.ts";
+import type { ReceiptChange } from "./receipts.ts";
 import type { RecordedStep } from "./steps.ts";
 
-/** A command for the invocation state machine. All but `sweep` address one invocation by id. */
+/** The result of a call that has no record yet, with all that its record needs. */
+export interface KeyedResult extends InvocationHead {
+  readonly id: string;
+  readonly result: InvocationResult;
+}
+
+/**
+ * A command for the invocation state machine. `admittedBy` is the id of the object's holder, if that
+ * gives way to the call. `failure` becomes the call's last error, and `letter` also keeps the call as
+ * a dead letter.
+ */
 export type InvocationCommand =
   /**
    * Registers a request with this id. With `work`, the invocation is queued. Without, its first
@@ -20,19 +34,32 @@ export type InvocationCommand =
       readonly work: InvocationWork | undefined;
     } & InvocationHead)
   /** Begins an attempt of a queued invocation. `atMs` is its time in the waiting index. */
-  | { readonly kind: "start"; readonly id: string; readonly atMs: number }
+  | {
+      readonly kind: "start";
+      readonly id: string;
+      readonly atMs: number;
+      readonly admittedBy?: string | undefined;
+    }
   /** Stores the result and ends the invocation, if `attempt` is still its latest attempt. */
   | {
       readonly kind: "end";
       readonly id: string;
       readonly attempt: number;
       readonly result: InvocationResult;
+      readonly admittedBy?: string | undefined;
+      readonly failure?: AttemptFailure | undefined;
+      readonly letter?: LetterTerms | undefined;
     }
   /**
    * Abandons an attempt that has no result. A synchronous invocation is deleted, so that a retry
-   * starts afresh. A queued invocation is left unchanged.
+   * starts afresh. A queued invocation stays, and only stores `failure`.
    */
-  | { readonly kind: "drop"; readonly id: string; readonly attempt: number }
+  | {
+      readonly kind: "drop";
+      readonly id: string;
+      readonly attempt: number;
+      readonly failure?: AttemptFailure | undefined;
+    }
   /** Deletes a batch of expired records. Every other command does this too, as a side effect. */
   | { readonly kind: "sweep" }
   /**
@@ -45,6 +72,8 @@ export type InvocationCommand =
       readonly work: InvocationWork;
       readonly depth: number;
       readonly begins: boolean;
+      readonly hold?: boolean | undefined;
+      readonly admittedBy?: string | undefined;
     } & InvocationHead)
   /** Ends the latest attempt of a durable call without a result, and sets the next due time. */
   | {
@@ -54,6 +83,9 @@ export type InvocationCommand =
       readonly dueMs: number;
       /** The call could not be attempted, so the time until `dueMs` is added to its retries. */
       readonly isInterrupted?: boolean;
+      /** The attempt had no effects. Frees the object, unless an earlier attempt has kept it. */
+      readonly releases?: boolean | undefined;
+      readonly failure?: AttemptFailure | undefined;
     }
   /** Records a step of a durable call, if `attempt` is running and is its latest attempt. */
   | ({ readonly kind: "step"; readonly id: string; readonly attempt: number } & RecordedStep)
@@ -68,12 +100,28 @@ export type InvocationCommand =
       readonly id: string;
       readonly attempt: number;
       readonly atMs: number;
+      readonly letter?: LetterTerms | undefined;
     }
   /**
    * Replaces the dead letter `id` with its call, due now. The outcome is `reused` if a later call
    * has taken the id of that call. `isDurable` tells a Basic store which format the call needs.
    */
-  | { readonly kind: "revive"; readonly id: string; readonly isDurable: boolean };
+  | { readonly kind: "revive"; readonly id: string; readonly isDurable: boolean }
+  /** Commits a method that began without a command. Its key, if it has one, must be unused. */
+  | {
+      readonly kind: "finish";
+      readonly keyed?: KeyedResult | undefined;
+      readonly admittedBy?: string | undefined;
+    }
+  /** Stores a refusal as the result of an unused key, so that its call can never commit. */
+  | ({ readonly kind: "seal" } & KeyedResult)
+  /** Deletes or postpones up to RECEIPTS_MAX expired receipts of any slots. */
+  | { readonly kind: "receipts"; readonly receipts: readonly ReceiptChange[] }
+  /** Deletes those of these records that a move has left behind. */
+  | {
+      readonly kind: "discard";
+      readonly records: readonly { readonly kind: number; readonly name: string }[];
+    };
 
 /** The outcome of applying an {@link InvocationCommand}. */
 export type InvocationOutcome =
@@ -93,10 +141,13 @@ export type InvocationOutcome =
   /** A command without an outcome of its own was applied. */
   | { readonly kind: "done" }
   /** The step was not recorded, because the call has reached the limits of its steps. */
-  | { readonly kind: "steps-full" };
+  | { readonly kind: "steps-full" }
+  /** Another call holds the object. Nothing was changed, except that `accept` has stored its call. */
+  | { readonly kind: "held" };
 
 const DURABLE_COMMANDS = ["accept", "retry", "step", "forget"] as const;
 const STEERING_COMMANDS = ["cancel", "hasten", "revive"] as const;
+const CALL_FORMAT_COMMANDS = ["finish", "seal", "receipts", "discard"] as const;
 const COMMANDS = [
   "open",
   "start",
@@ -105,6 +156,7 @@ const COMMANDS = [
   "sweep",
   ...DURABLE_COMMANDS,
   ...STEERING_COMMANDS,
+  ...CALL_FORMAT_COMMANDS,
 ] as const;
 const OUTCOMES = [
   "begun",
@@ -114,6 +166,7 @@ const OUTCOMES = [
   "superseded",
   "done",
   "steps-full",
+  "held",
 ] as const;
 
 /** Whether only releases that know durable functions can apply this command. */
@@ -126,14 +179,29 @@ export function isSteeringCommand({ kind }: InvocationCommand): boolean {
   return STEERING_COMMANDS.some((steering) => steering === kind);
 }
 
+/** Whether only releases that know call format 2 can apply this command. */
+export function isCallFormatCommand(command: InvocationCommand): boolean {
+  if (CALL_FORMAT_COMMANDS.some((kind) => kind === command.kind)) return true;
+  return detailBitsOf(command) !== 0 || ("id" in command && isScopedId(command.id));
+}
+
 /** Encodes an invocation command for the log: one byte for its kind, then its fields. */
 export function encodeInvocationCommand(command: InvocationCommand): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(COMMANDS.indexOf(command.kind));
+  writeFields(writer, command);
+  if (command.kind === "finish") {
+    const { keyed, admittedBy } = command;
+    writeDetails(writer, { origin: keyed?.origin, owner: keyed?.owner, admittedBy });
+  } else writeDetails(writer, command);
+  return writer.finish();
+}
+
+function writeFields(writer: ByteWriter, command: InvocationCommand): void {
+  if ("id" in command) writer.text(command.id);
   switch (command.kind) {
     case "open":
     case "accept":
-      writer.text(command.id);
       writer.varint(command.slot);
       writeHead(writer, command);
       writeWork(writer, command.work);
@@ -142,49 +210,100 @@ export function encodeInvocationCommand(command: InvocationCommand): Uint8Array 
       writer.byte(command.begins ? 1 : 0);
       break;
     case "start":
-      writer.text(command.id);
       writer.varint(command.atMs);
       break;
     case "end":
-      writer.text(command.id);
       writer.varint(command.attempt);
       writeResult(writer, command.result);
       break;
     case "drop":
-      writer.text(command.id);
       writer.varint(command.attempt);
       break;
     case "retry":
-      writer.text(command.id);
       writer.varint(command.attempt);
       writer.varint(command.dueMs);
       writer.byte(command.isInterrupted === true ? 1 : 0);
       break;
     case "step":
-      writer.text(command.id);
       writer.varint(command.attempt);
       writer.text(command.name);
       writer.bytes(command.result);
       break;
-    case "forget":
-      writer.text(command.id);
-      break;
     case "cancel":
     case "hasten":
-      writer.text(command.id);
       writer.varint(command.attempt);
       writer.varint(command.atMs);
       break;
     case "revive":
-      writer.text(command.id);
       writer.byte(command.isDurable ? 1 : 0);
       break;
+    case "finish":
+      writer.byte(command.keyed === undefined ? 0 : 1);
+      if (command.keyed === undefined) break;
+      writer.text(command.keyed.id);
+      writeKeyed(writer, command.keyed);
+      break;
+    case "seal":
+      writeKeyed(writer, command);
+      break;
+    case "receipts":
+    case "discard":
+      writeBatch(writer, command);
+      break;
+    case "forget":
     case "sweep":
       break;
     default:
       assertNever(command);
   }
-  return writer.finish();
+}
+
+function writeKeyed(writer: ByteWriter, keyed: KeyedResult): void {
+  writer.varint(keyed.slot);
+  writeHead(writer, keyed);
+  writeResult(writer, keyed.result);
+}
+
+function readKeyed(reader: ByteReader): KeyedResult {
+  const id = reader.text(reader.remaining);
+  const slot = reader.varint();
+  const { fingerprint, fn, object, ttlMs } = readHead(reader);
+  const result = readResult(reader);
+  assert(result !== undefined, "a key with a result");
+  return { id, slot, fingerprint, fn, object, ttlMs, result };
+}
+
+type BatchCommand = Extract<InvocationCommand, { kind: "receipts" | "discard" }>;
+
+function writeBatch(writer: ByteWriter, command: BatchCommand): void {
+  if (command.kind === "discard") {
+    for (const { kind, name } of command.records) {
+      writer.byte(kind);
+      writer.text(name);
+    }
+    return;
+  }
+  for (const { id, atMs, untilMs = 0 } of command.receipts) {
+    writer.text(id);
+    writer.varint(atMs);
+    writer.varint(untilMs);
+  }
+}
+
+function readBatch(reader: ByteReader, kind: BatchCommand["kind"]): BatchCommand {
+  const text = (): string => reader.text(reader.remaining);
+  const all = <T>(read: () => T): readonly T[] => {
+    const items: T[] = [];
+    while (reader.remaining > 0 && !reader.failed) items.push(read());
+    return items;
+  };
+  if (kind === "discard")
+    return { kind, records: all(() => ({ kind: reader.byte(), name: text() })) };
+  const receipts = all(() => {
+    const [id, atMs, untilMs] = [text(), reader.varint(), reader.varint()];
+    return untilMs === 0 ? { id, atMs } : { id, atMs, untilMs };
+  });
+  return { kind, receipts };
 }
 
 /** Decodes an invocation command from the log, and asserts that it is well-formed. */
@@ -194,6 +313,18 @@ export function decodeInvocationCommand(bytes: Uint8Array): InvocationCommand {
 
 function readCommand(reader: ByteReader, kind: InvocationCommand["kind"]): InvocationCommand {
   if (kind === "sweep") return { kind };
+  if (kind !== "finish") return Object.assign(readFields(reader, kind), readDetails(reader));
+  const keyed = reader.bool() ? readKeyed(reader) : undefined;
+  const { origin, owner, admittedBy } = readDetails(reader);
+  return { kind, keyed: keyed && Object.assign(keyed, { origin, owner }), admittedBy };
+}
+
+function readFields(
+  reader: ByteReader,
+  kind: Exclude<InvocationCommand["kind"], "finish" | "sweep">,
+): InvocationCommand {
+  if (kind === "receipts" || kind === "discard") return readBatch(reader, kind);
+  if (kind === "seal") return { kind, ...readKeyed(reader) };
   const id = reader.text(reader.remaining);
   if (kind === "start") return { kind, id, atMs: reader.varint() };
   if (kind === "forget") return { kind, id };

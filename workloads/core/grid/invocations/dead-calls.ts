@@ -12,7 +12,9 @@ import { escapeId } from "#api/workload/object-ids.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import { byteText, textBytes } from "#workloads/core/grid/store/index.ts";
 
+import { isScopedId, keyOfId } from "./call-ids.ts";
 import type { InvocationCommand } from "./commands.ts";
+import { detailBitsOf } from "./details.ts";
 import type { Invocation } from "./invocation.ts";
 import { decodeInvocation, encodeInvocation, functionOfInvocation } from "./invocation.ts";
 import type { RecordedStep } from "./steps.ts";
@@ -45,6 +47,13 @@ export function deadPrefixOf(object: string): string {
   return `${DEAD_PREFIX}${escapeId(object)} `;
 }
 
+/** The id of the letter of a call that dies at this time. */
+export function letterIdOf(id: string, object: string, diedAtMs: number): string {
+  // The id of a send or an alarm repeats the object in its second word.
+  const name = object === "" ? id : keyOfId(id).replace(/^\S+ \S+ /, "");
+  return `${deadPrefixOf(object)}${timeText(diedAtMs)}${name}`;
+}
+
 /** Splits the id of a letter. For a call on the class, `name` is the id of the call. */
 export function parseLetterId(id: string): { readonly diedAtMs: number; readonly name: string } {
   const rest = id.slice(id.indexOf(" ", DEAD_PREFIX.length) + 1);
@@ -68,17 +77,18 @@ export function letterCommand(
     const steps = dead.steps.map(({ name }) => ({ name, result: NO_BYTES }));
     bytes = encodeDeadCall({ ...dead, call, steps, isWhole: false });
   }
-  // The id of a send or an alarm repeats the object in its second word.
-  const name = object === "" ? dead.id : dead.id.replace(/^\S+ \S+ /, "");
+  // The letter of a call of format 2 has an origin, which marks its own record as format 2.
+  const isMarked = detailBitsOf(dead.call) !== 0 || isScopedId(dead.id);
   return {
     kind: "open",
-    id: `${deadPrefixOf(object)}${timeText(nowMs)}${name}`,
+    id: letterIdOf(dead.id, object, nowMs),
     fingerprint: byteText(bytes),
     slot,
     fn: DEAD_FUNCTION,
     object,
     ttlMs: DEAD_CALL_TTL_MS,
     work: undefined,
+    origin: isMarked ? (dead.call.origin ?? "client") : undefined,
   };
 }
 

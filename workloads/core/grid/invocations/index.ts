@@ -1,32 +1,44 @@
 // Public face: what a partition remembers of invocations.
+export { runInvocation } from "./state-machine.ts";
+export { findByKey, keyOfId, storedIdOf } from "./call-ids.ts";
+export { refusalOfCommit } from "./commits.ts";
+export type { AttemptFailure, CallOrigin, LetterTerms, StoredError } from "./details.ts";
+export { finishedCalls } from "./finished.ts";
+export { holderOf } from "./holders.ts";
+export { INVOCATION_KINDS, parseIndexKey } from "./keys.ts";
+export type { ListedInvocation } from "./keys.ts";
+export { hasLetter } from "./letters.ts";
 export {
-  bringsDurableCalls,
   dueDurableCalls,
-  findInvocation,
-  findPendingCall,
-  parseIndexKey,
-  deleteMovedInvocation,
   hasExpired,
-  INVOCATION_KINDS,
-  isCurrentAttempt,
+  queuedInvocationsAfter,
+  waitingInvocations,
+} from "./listings.ts";
+export type { ListedDurableCall } from "./listings.ts";
+export {
+  bringsCallFormat,
+  bringsDurableCalls,
+  deleteMovedInvocation,
+  discardLeftBehind,
+  isCallFormatRecord,
   isDurableRecord,
   isInvocationRecord,
-  limitResultSize,
-  queuedInvocationsAfter,
-  runInvocation,
+  isLeftBehind,
   slotOfInvocationRecord,
-  waitingInvocations,
-} from "./state-machine.ts";
-export type { ListedDurableCall, ListedInvocation } from "./state-machine.ts";
+} from "./moving.ts";
+export { dueReceipts, RECEIPTS_MAX } from "./receipts.ts";
+export type { DueReceipt, ReceiptChange } from "./receipts.ts";
+export { findInvocation, findPendingCall, isCurrentAttempt, limitResultSize } from "./records.ts";
 export {
   decodeInvocationCommand,
   decodeInvocationOutcome,
   encodeInvocationCommand,
   encodeInvocationOutcome,
+  isCallFormatCommand,
   isDurableCommand,
   isSteeringCommand,
 } from "./commands.ts";
-export type { InvocationCommand, InvocationOutcome } from "./commands.ts";
+export type { InvocationCommand, InvocationOutcome, KeyedResult } from "./commands.ts";
 export type {
   DurableOrigin,
   Invocation,
@@ -34,6 +46,7 @@ export type {
   InvocationResult,
   InvocationState,
   InvocationWork,
+  StoredCall,
 } from "./invocation.ts";
 export { isFinalStatus, planRetry } from "./retry-plan.ts";
 export { readSteps } from "./steps.ts";
@@ -53,6 +66,7 @@ export {
   deadPrefixOf,
   isLetterRecord,
   letterCommand,
+  letterIdOf,
   parseLetterId,
   storesLetter,
 } from "./dead-calls.ts";

@@ -5,9 +5,12 @@
 //   result { form u8 | ... } | acceptedAtMs varint? | depth varint? | interruptedMs varint?
 //
 // The last three fields belong to a pending call of a durable function. Its state has DURABLE_FLAG,
-// which older releases reject.
+// which older releases reject. The fields of details.ts can follow, and add DETAILS_FLAG.
 import { assert } from "#api/base/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
+
+import type { CallOrigin, StoredError } from "./details.ts";
+import { detailBitsOf, readDetails, writeDetails } from "./details.ts";
 
 /** The state of a durable invocation. A synchronous invocation starts in `running`. */
 export type InvocationState =
@@ -54,6 +57,10 @@ export interface InvocationHead {
   readonly object: string;
   /** How long the result is kept after the invocation has ended. */
   readonly ttlMs: number;
+  /** Absent if the call was stored in call format 1. */
+  readonly origin?: CallOrigin | undefined;
+  /** The send or durable call that may repeat this call. It makes the result a receipt. */
+  readonly owner?: string | undefined;
 }
 
 /** What every attempt of a durable function's call needs beside its request. */
@@ -84,6 +91,19 @@ export interface Invocation extends InvocationHead {
   readonly result: InvocationResult | undefined;
   /** Present for a call of a durable function, until it ends. */
   readonly durable?: DurableOrigin | undefined;
+  /** True for a durable call that keeps its object between attempts. */
+  readonly hold?: boolean | undefined;
+  /** The attempt that made the call a holder. Present until it ends or releases the object. */
+  readonly heldSince?: number | undefined;
+  readonly lastError?: StoredError | undefined;
+  /** Present exactly for a durable call with an `origin` that has ended. Epoch milliseconds. */
+  readonly endedAtMs?: number | undefined;
+}
+
+/** An invocation and the id under which it is stored. */
+export interface StoredCall {
+  readonly id: string;
+  readonly call: Invocation;
 }
 
 /** Size of the largest function response that is stored for retries. */
@@ -91,13 +111,16 @@ export const RESULT_BYTES_MAX = 512 * 1024;
 
 const STATES = ["queued", "running", "ended"] as const satisfies readonly InvocationState[];
 const DURABLE_FLAG = 0x80;
+const DETAILS_FLAG = 0x40;
 const RESULTS = ["none", "answered", "too-large", "failed"] as const;
 
 /** Encodes an invocation record for the store. */
 export function encodeInvocation(invocation: Invocation): Uint8Array {
   const writer = new ByteWriter();
   const { durable } = invocation;
-  writer.byte(STATES.indexOf(invocation.state) | (durable === undefined ? 0 : DURABLE_FLAG));
+  const details = detailBitsOf(invocation);
+  const flags = (durable === undefined ? 0 : DURABLE_FLAG) | (details === 0 ? 0 : DETAILS_FLAG);
+  writer.byte(STATES.indexOf(invocation.state) | flags);
   writer.varint(invocation.slot);
   writeHead(writer, invocation);
   writer.varint(invocation.atMs);
@@ -110,13 +133,14 @@ export function encodeInvocation(invocation: Invocation): Uint8Array {
     writer.varint(durable.depth);
     writer.varint(durable.interruptedMs);
   }
+  writeDetails(writer, invocation, details);
   return writer.finish();
 }
 
 /** Decodes a stored invocation record and asserts that it is well-formed. Copies byte fields. */
 export function decodeInvocation(bytes: Uint8Array): Invocation {
   const reader = new ByteReader(bytes);
-  const state = STATES[reader.byte() & ~DURABLE_FLAG];
+  const state = STATES[reader.byte() & ~(DURABLE_FLAG | DETAILS_FLAG)];
   assert(state !== undefined, "an invocation in a state that this release knows");
   const slot = reader.varint();
   const head = readHead(reader);
@@ -129,8 +153,14 @@ export function decodeInvocation(bytes: Uint8Array): Invocation {
   const durable = isDurableInvocation(bytes)
     ? { acceptedAtMs: reader.varint(), depth: reader.varint(), interruptedMs: reader.varint() }
     : undefined;
+  const details = hasDetails(bytes) ? readDetails(reader) : undefined;
   assert(!reader.failed && reader.remaining === 0, "an invocation that is whole");
-  return { ...head, state, slot, atMs, attempt, expiresAtMs, work, result, durable };
+  return { ...head, state, slot, atMs, attempt, expiresAtMs, work, result, durable, ...details };
+}
+
+/** Whether an encoded invocation has fields of call format 2. */
+export function hasDetails(bytes: Uint8Array): boolean {
+  return ((bytes[0] ?? 0) & DETAILS_FLAG) !== 0;
 }
 
 /** Whether an encoded invocation is a pending call of a durable function. */

@@ -11,8 +11,7 @@ import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/inde
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
-/** The record kind of steps. */
-export const STEP_KIND = 20;
+import { KIND } from "./keys.ts";
 
 /** A step of a durable call. Only the function can decode `result`. */
 export interface RecordedStep {
@@ -78,5 +77,5 @@ function decodeTotals(value: Uint8Array | undefined) {
 }
 
 function stepKey(shard: number, id: string, rest: string): Uint8Array {
-  return recordKeyOf(shard, STEP_KIND, `${id.length} ${id}${rest}`);
+  return recordKeyOf(shard, KIND.step, `${id.length} ${id}${rest}`);
 }

@@ -1,0 +1,80 @@
+// The conditions under which a method commits, and the commands that store a result in one step.
+import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
+
+import { findUnscoped } from "./call-ids.ts";
+import type { InvocationCommand, InvocationOutcome, KeyedResult } from "./commands.ts";
+import { isHeldAgainst } from "./holders.ts";
+import {
+  deleteInvocation,
+  findInvocation,
+  findOrVacate,
+  isCurrentAttempt,
+  limitResultSize,
+  putEnded,
+} from "./records.ts";
+
+/**
+ * Returns the outcome of an `end` or `finish` that must change nothing, and otherwise undefined.
+ * Shards ask before they apply the writes. `object` is given if the call ran in that object's turn.
+ */
+export function refusalOfCommit(
+  command: InvocationCommand,
+  object: string | undefined,
+  reader: RecordReader,
+  nowMs: number,
+): InvocationOutcome | undefined {
+  if (command.kind === "end") {
+    if (!isCurrentAttempt(reader, command, nowMs)) return { kind: "superseded" };
+  } else if (command.kind === "finish") {
+    const used = command.keyed && refusalOfKey(command.keyed, reader, nowMs);
+    if (used !== undefined) return used;
+  } else return undefined;
+  return object !== undefined && isHeldAgainst(reader, object, command)
+    ? { kind: "held" }
+    : undefined;
+}
+
+/** A synchronous invocation that never ended leaves its key unused. Its `end` then fails. */
+function refusalOfKey(
+  keyed: KeyedResult,
+  reader: RecordReader,
+  nowMs: number,
+): InvocationOutcome | undefined {
+  const existing = findInvocation(reader, keyed.id, nowMs);
+  if (existing === undefined) {
+    return findUnscoped(reader, keyed, nowMs) === undefined ? undefined : { kind: "superseded" };
+  }
+  if (existing.fingerprint !== keyed.fingerprint) return { kind: "reused" };
+  return existing.state === "running" && existing.work === undefined
+    ? undefined
+    : { kind: "known" };
+}
+
+/** Applies a `seal` command. */
+export function seal(keyed: KeyedResult, writer: RecordWriter, nowMs: number): InvocationOutcome {
+  const used = refusalOfKey(keyed, writer, nowMs);
+  if (used === undefined) putKeyedResult(keyed, writer, nowMs);
+  return used ?? { kind: "done" };
+}
+
+/** Stores the result of a key that is unused. */
+export function putKeyedResult(keyed: KeyedResult, writer: RecordWriter, nowMs: number): void {
+  const { id, fingerprint, slot, fn, object, ttlMs, origin, owner } = keyed;
+  const abandoned = findOrVacate(writer, id, nowMs);
+  if (abandoned !== undefined) deleteInvocation(writer, id, abandoned);
+  putEnded(writer, id, {
+    fingerprint,
+    slot,
+    fn,
+    object,
+    ttlMs,
+    origin,
+    owner,
+    state: "ended",
+    atMs: nowMs,
+    attempt: (abandoned?.attempt ?? 0) + 1,
+    expiresAtMs: nowMs + ttlMs,
+    work: undefined,
+    result: limitResultSize(keyed.result),
+  });
+}

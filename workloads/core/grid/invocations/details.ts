@@ -1,0 +1,174 @@
+// The optional fields that call format 2 adds to records and commands. They follow all other fields,
+// as a varint with one bit for each and then the values of those that are present. Without any,
+// nothing is written, so the bytes are those of format 1.
+import type { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
+
+const ORIGINS = ["client", "send", "alarm", "event"] as const;
+/** Most characters of a stored error. */
+const WHY_MAX = 4_096;
+/** A longer report is left out, because a part of it could not be parsed. */
+const REPORT_MAX = 16 * 1024;
+
+/** What has made a call. Only a client can read an error as the result. */
+export type CallOrigin = (typeof ORIGINS)[number];
+
+/** Why an attempt has failed. */
+export interface AttemptFailure {
+  /** As "CODE: message". */
+  readonly why: string;
+  /** The function's report of the attempt. The state machine does not read it. */
+  readonly report?: string | undefined;
+  /** False if the failure does not count towards the call's limit of attempts. */
+  readonly counts?: boolean | undefined;
+}
+
+/** The last failure of a call. */
+export interface StoredError {
+  readonly why: string;
+  /** Empty if there is none. */
+  readonly report: string;
+  /** Epoch milliseconds. */
+  readonly atMs: number;
+  /** The failures that count, since the call was stored or its dead letter was retried. */
+  readonly count: number;
+}
+
+/** What a dead letter needs beside the stored call and its steps. */
+export interface LetterTerms {
+  /** The last error, as "CODE: message". */
+  readonly why: string;
+  /** Part of the letter's id; see `letterIdOf`. */
+  readonly diedAtMs: number;
+  /** Replaces the request if the letter would be too large. */
+  readonly shortRequest: Uint8Array;
+  /** Is appended to the request, to give a retry other fields. */
+  readonly requestSuffix?: Uint8Array | undefined;
+}
+
+interface Values {
+  origin: CallOrigin;
+  owner: string;
+  hold: boolean;
+  heldSince: number;
+  endedAtMs: number;
+  lastError: StoredError;
+  admittedBy: string;
+  releases: boolean;
+  failure: AttemptFailure;
+  letter: LetterTerms;
+}
+
+/** Any record or command, as far as it has these fields. */
+export type Details = { [Name in keyof Values]?: Values[Name] | undefined };
+
+interface Codec<T> {
+  write(writer: ByteWriter, value: T): void;
+  read(reader: ByteReader): T;
+}
+
+const TEXT: Codec<string> = {
+  write: (writer, value) => writer.text(value),
+  read: (reader) => reader.text(reader.remaining),
+};
+const NUMBER: Codec<number> = {
+  write: (writer, value) => writer.varint(value),
+  read: (reader) => reader.varint(),
+};
+const FLAG: Codec<boolean> = { write: () => undefined, read: () => true };
+
+/** The position of a field here is its bit, so new fields go to the end. */
+const CODECS: { readonly [Name in keyof Values]: Codec<Values[Name]> } = {
+  origin: {
+    write: (writer, value) => writer.byte(ORIGINS.indexOf(value)),
+    read: (reader) => {
+      const origin = ORIGINS[reader.byte()];
+      if (origin === undefined) reader.fail();
+      return origin ?? "client";
+    },
+  },
+  owner: TEXT,
+  hold: FLAG,
+  heldSince: NUMBER,
+  endedAtMs: NUMBER,
+  lastError: {
+    write: (writer, value) => {
+      writeError(writer, value);
+      writer.varint(value.atMs);
+      writer.varint(value.count);
+    },
+    read: (reader) => ({ ...readError(reader), atMs: reader.varint(), count: reader.varint() }),
+  },
+  admittedBy: TEXT,
+  releases: FLAG,
+  failure: {
+    write: (writer, value) => {
+      writeError(writer, value);
+      writer.byte(value.counts === false ? 0 : 1);
+    },
+    read: (reader) => ({ ...readError(reader), counts: reader.bool() }),
+  },
+  letter: {
+    write: (writer, value) => {
+      writer.text(value.why);
+      writer.varint(value.diedAtMs);
+      writer.bytes(value.shortRequest);
+      writer.bytes(value.requestSuffix ?? []);
+    },
+    read: (reader) => ({
+      why: TEXT.read(reader),
+      diedAtMs: reader.varint(),
+      shortRequest: reader.bytes(reader.remaining),
+      requestSuffix: reader.bytes(reader.remaining),
+    }),
+  },
+};
+const NAMES = Object.keys(CODECS) as readonly (keyof Values)[];
+
+/** The bits of the fields that are present; 0 if format 1 can express the record or command. */
+export function detailBitsOf(of: object): number {
+  const details: Details = of;
+  return NAMES.reduce((bits, name, at) => {
+    const value = details[name];
+    return value === undefined || value === false ? bits : bits | (1 << at);
+  }, 0);
+}
+
+/** Writes the fields that a record or command has. */
+export function writeDetails(writer: ByteWriter, of: object, bits = detailBitsOf(of)): void {
+  if (bits === 0) return;
+  const details: Details = of;
+  writer.varint(bits);
+  NAMES.forEach((name, at) => {
+    if ((bits & (1 << at)) !== 0) writeField(writer, name, details[name]);
+  });
+}
+
+/** Reads the fields that end a record or command. An unknown field fails the reader. */
+export function readDetails(reader: ByteReader): Details {
+  const details: Details = {};
+  if (reader.remaining === 0) return details;
+  const bits = reader.varint();
+  if (bits === 0 || bits >= 1 << NAMES.length) reader.fail();
+  NAMES.forEach((name, at) => {
+    if ((bits & (1 << at)) !== 0)
+      (details as Record<string, unknown>)[name] = CODECS[name].read(reader);
+  });
+  return details;
+}
+
+function writeField<Name extends keyof Values>(
+  writer: ByteWriter,
+  name: Name,
+  value: Values[Name] | undefined,
+): void {
+  if (value !== undefined) CODECS[name].write(writer, value);
+}
+
+function writeError(writer: ByteWriter, { why, report = "" }: AttemptFailure): void {
+  writer.text(why.slice(0, WHY_MAX));
+  writer.text(report.length > REPORT_MAX ? "" : report);
+}
+
+function readError(reader: ByteReader): Pick<StoredError, "report" | "why"> {
+  return { why: TEXT.read(reader), report: TEXT.read(reader) };
+}

@@ -1,0 +1,112 @@
+// How the records of invocations take part in moves and backups, and which releases can read them.
+import type { MoveCommand, RecordWriter, SlotLedger } from "#workloads/core/grid/moves/index.ts";
+import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
+import { ByteReader } from "#workloads/core/grid/raft/index.ts";
+import { parseKey } from "#workloads/core/grid/store/index.ts";
+
+import { isScopedId } from "./call-ids.ts";
+import type { InvocationCommand } from "./commands.ts";
+import { DEAD_PREFIX } from "./dead-calls.ts";
+import { hasDetails, isDurableInvocation, slotOfInvocation } from "./invocation.ts";
+import { indexKey, INVOCATION_KINDS, KIND } from "./keys.ts";
+import { deleteQueued } from "./records.ts";
+
+/** The id of a send. Its queue is a range of such ids, in which no deleted one may reappear. */
+const SEND_ID = /^later \S+ send /;
+
+/**
+ * Deletes the local records of a queued invocation whose slot has moved to another partition, so
+ * that the local queue stops trying to start it. `start` does this for an ordinary invocation, and
+ * `forget` for a durable call. Neither may be applied between the cut-over and the activation of
+ * the target, which may not have the records yet.
+ */
+export function deleteMovedInvocation(command: InvocationCommand, writer: RecordWriter): void {
+  if (command.kind === "forget") deleteQueued(command.id, writer);
+  if (command.kind !== "start") return;
+  const { id, atMs } = command;
+  const key = recordKeyOf(writer.number, KIND.invocation, id);
+  const stored = writer.get(key);
+  if (stored !== undefined && isDurableInvocation(stored.value)) return;
+  writer.set(indexKey(writer.number, KIND.waiting, atMs, id), undefined);
+  writer.set(key, undefined);
+}
+
+/** Whether a store key of a partition is that of an invocation, an index entry or a step. */
+export function isInvocationRecord(key: Uint8Array): boolean {
+  const kind = key[5] ?? 0;
+  return key[4] === 0 && kind >= KIND.invocation && kind <= INVOCATION_KINDS.last;
+}
+
+/** Whether a record belongs to a pending durable call, which older releases cannot read. */
+export function isDurableRecord(key: Uint8Array, value: Uint8Array): boolean {
+  if (!isInvocationRecord(key)) return false;
+  if (key[5] === KIND.invocation) return isDurableInvocation(value);
+  return key[5] === KIND.durableWaiting || key[5] === KIND.step;
+}
+
+/** Whether only releases that know call format 2 can read a record. */
+export function isCallFormatRecord(key: Uint8Array, value: Uint8Array): boolean {
+  if (!isInvocationRecord(key)) return false;
+  if (key[5] !== KIND.invocation) return (key[5] ?? 0) > KIND.step;
+  return hasDetails(value) || isScopedId(parseKey(key).entryKey);
+}
+
+/** Whether a command of a slot move or a restore brings records of pending durable calls. */
+export function bringsDurableCalls(command: MoveCommand): boolean {
+  return brings(command, isDurableRecord);
+}
+
+/** Whether a command of a slot move or a restore brings records of call format 2. */
+export function bringsCallFormat(command: MoveCommand): boolean {
+  return brings(command, isCallFormatRecord);
+}
+
+function brings(command: MoveCommand, isWanted: typeof isDurableRecord): boolean {
+  if (command.kind !== "take") return false;
+  return command.changes.some((change) => {
+    if (change.kind !== "put" || change.key[0] !== 0) return false;
+    const key = new Uint8Array(4 + change.key.byteLength);
+    key.set(change.key, 4);
+    return isWanted(key, change.value);
+  });
+}
+
+/**
+ * Returns the slot with which a record moves; see `RecordSlots`. A move does not copy deletions, so
+ * the waiting index and the records of pending durable calls move after the cut-over, when they
+ * cannot change any more. Otherwise the target would start an alarm that was cancelled or postponed
+ * during the copy. Dead letters, sends and holders move then too, so that none comes back.
+ */
+export function slotOfInvocationRecord(
+  key: Uint8Array,
+  value: Uint8Array,
+): number | { readonly last: number } {
+  const slot = storedSlotOf(key, value);
+  const id = key[5] === KIND.invocation ? parseKey(key).entryKey : "";
+  if (key[5] === KIND.holder || id.startsWith(DEAD_PREFIX) || SEND_ID.test(id))
+    return { last: slot };
+  return key[5] === KIND.waiting || isDurableRecord(key, value) ? { last: slot } : slot;
+}
+
+/** Whether another partition serves the slot of this record of an invocation, and has its copy. */
+export function isLeftBehind(ledger: SlotLedger, key: Uint8Array, value: Uint8Array): boolean {
+  const slot = storedSlotOf(key, value);
+  return ledger.markOf(slot).kind === "gone" && !ledger.isOnItsWay(slot);
+}
+
+/** Applies a `discard` command. */
+export function discardLeftBehind(
+  { records }: Extract<InvocationCommand, { kind: "discard" }>,
+  ledger: SlotLedger,
+  writer: RecordWriter,
+): void {
+  for (const { kind, name } of records) {
+    const key = recordKeyOf(writer.number, kind, name);
+    const stored = writer.get(key);
+    if (stored !== undefined && isLeftBehind(ledger, key, stored.value)) writer.set(key, undefined);
+  }
+}
+
+function storedSlotOf(key: Uint8Array, value: Uint8Array): number {
+  return key[5] === KIND.invocation ? slotOfInvocation(value) : new ByteReader(value).varint();
+}
