@@ -21,7 +21,7 @@ import {
   decodeIdempotencyRecord,
   IDEMPOTENCY_TTL_MS,
 } from "../shards/basic/idempotency-records.ts";
-import { decodeOutcome, encodeOutcome } from "../shards/raft/raft-commands.ts";
+import { CALL_FORMAT_LEVEL, decodeOutcome, encodeOutcome } from "../shards/raft/raft-commands.ts";
 import {
   decodeKeyRecord,
   encodeKeyRecord,
@@ -139,7 +139,8 @@ export async function foundGroup(records: PartitionRecords, founding: Founding):
   });
   const { bytes, digest } = state;
   const value = encodeStateRecord({ applied: index, bytes, digest, sealed });
-  const base = { ...foundingBase(makeConfiguration([founding.founder]), CONVERTED_LEVEL), index };
+  const level = counters.usesCallFormat ? CALL_FORMAT_LEVEL : CONVERTED_LEVEL;
+  const base = { ...foundingBase(makeConfiguration([founding.founder]), level), index };
   const log = GroupLog.begin(store, number as GroupId, base);
   await store.commit([...tokens, { key: shardKey(number), value, index }, ...log.writes]);
 }

@@ -8,6 +8,7 @@ import type {
   CollectionSpec,
 } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
+import { hasCallFormat } from "#api/workload/call-format.ts";
 import { historyAt } from "#api/workload/grid.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
@@ -73,6 +74,8 @@ export interface CollectionHost {
   readonly events: EventDefaults;
   /** See {@link DataDir.allowExtendedFormat}. */
   readonly allowExtendedFormat: () => Promise<void>;
+  /** See {@link DataDir.allowCallFormat}. */
+  readonly allowCallFormat?: () => Promise<void>;
   /** A shard has another leader or standing. */
   readonly onChange: () => void;
 }
@@ -458,12 +461,15 @@ export class ServedCollection {
       this.#shards.set(partition, replica);
       return replica;
     }
-    const { store, committer, allowExtendedFormat } = this.#host;
+    const { store, committer, allowExtendedFormat, allowCallFormat } = this.#host;
     const incarnation = historyAt(this.gridPosition, this.#host.incarnation);
     const number = this.#position * PARTITIONS_MAX + partition;
     const parts = { partition, number, incarnation, store, committer, allowExtendedFormat };
-    const shard = this.#shards.get(partition) ?? new BasicShard(parts);
-    if (shard instanceof BasicShard) shard.isPersistent = this.#spec.persistent;
+    const shard = this.#shards.get(partition) ?? new BasicShard({ ...parts, allowCallFormat });
+    if (shard instanceof BasicShard) {
+      shard.isPersistent = this.#spec.persistent;
+      shard.callFormat.isAllowed ||= hasCallFormat(this.#spec);
+    }
     this.#shards.set(partition, shard);
     return shard;
   }

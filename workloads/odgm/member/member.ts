@@ -1,5 +1,6 @@
 import { assert, errorReasons } from "#api/base/index.ts";
 import type { CollectionSpec, Grid, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
+import { hasCallFormat } from "#api/workload/call-format.ts";
 import { packageOf } from "#workloads/core/grid/demand/index.ts";
 import { checkSpec, founderOf, historyProblem } from "#workloads/core/grid/meta/index.ts";
 import type {
@@ -298,6 +299,9 @@ export class Member {
       if (spec.objectIds === "Exact") await this.#options.dataDir.allowExactIds();
       if (spec.grid !== undefined) await host.allowExtendedFormat();
       if (spec.sites.length > 0) await this.#options.dataDir.allowSites();
+      // An older release would accept the records that a move brings, so it must refuse the store.
+      const storesCalls = spec.shardType !== "Mst" && spec.functions.length > 0;
+      if (storesCalls && hasCallFormat(spec)) await host.allowCallFormat?.();
       const key = systemKey(`applied/${spec.collection}`);
       await host.store.commit([
         { key, value: encodeSpec(spec), index: 0 },
@@ -469,6 +473,7 @@ export class Member {
       groups,
       events,
       allowExtendedFormat: () => dataDir.allowExtendedFormat(),
+      allowCallFormat: () => dataDir.allowCallFormat(),
       onChange: () => this.#changed(),
     };
     const guard = new StorageGuard({

@@ -1,11 +1,13 @@
 // What a shard that remembers invocations offers to the code that calls functions for it.
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type {
   InvocationCommand,
   InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
-import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
+import { discardLeftBehind, runInvocation } from "#workloads/core/grid/invocations/index.ts";
+import type { RecordReader, RecordWriter, SlotLedger } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -31,6 +33,30 @@ export interface InvocationProposal {
   readonly outbox?: readonly OutboxCommand[] | undefined;
 }
 
+/** Hears that a condition holds, or why it never will. Called once, possibly synchronously. */
+export type WhenCertain = (failure?: GrpcFailure) => void;
+
+/**
+ * The state on which one run of a method works, and its right to commit. It exists only in the
+ * leader's memory. Its predecessors are the object's commits that were proposed before it was taken.
+ */
+export interface ObjectLease {
+  /** Identifies the lease in {@link CallEffects}. Valid only for staged writes. */
+  readonly token: ExclusiveToken;
+  /** The object after the predecessors. Nothing read here may leave before `confirm` or a commit. */
+  readonly reader: RecordReader;
+  /** Whether a predecessor is not committed yet. */
+  readonly isProposed: boolean;
+  /** Whether `confirm` would succeed at once. */
+  readonly isConfirmed: boolean;
+  /** Waits for the predecessors. Their sync may wait briefly for the commit of this run. */
+  whenCommitted(done: WhenCertain): void;
+  /** Waits for the predecessors, and until a quorum has confirmed that this replica still leads. */
+  confirm(done: WhenCertain): void;
+  /** Ends the lease. A commit that was already passed to `run` is not affected. */
+  release(): void;
+}
+
 /** The invocations of one shard. */
 export interface ShardInvocations {
   /** What can be read now. */
@@ -39,6 +65,15 @@ export interface ShardInvocations {
   mayStoreDurable(): boolean;
   /** The same for the commands that cancel and retry calls and events. */
   maySteer(): boolean;
+  /** Whether leases and the commands and fields of call format 2 may be used. Never turns false. */
+  hasCallFormat(): boolean;
+  /**
+   * Leases an object whose turn the caller has, which makes its earlier tokens stale. `done` is
+   * called synchronously unless the leader is new, or cannot predict the state after a predecessor.
+   */
+  lease(object: string, done: (lease: ObjectLease | GrpcFailure) => void): void;
+  /** Hears the key of each new entry of a waiting index. It must not read or run anything. */
+  onQueued?: ((key: Uint8Array) => void) | undefined;
   /**
    * Runs the command where writes are decided; `done` is called once, when it is durable. Refused
    * as a write of the object would be; VERSION_MISMATCH if the effects of an end do not fit any
@@ -52,5 +87,42 @@ export function effectsOutdated(): GrpcFailure {
   return refuse(
     "VERSION_MISMATCH",
     "the object was modified while the function ran: the call's writes were discarded",
+  );
+}
+
+/** The run has lost its lease or its token, so it can commit nothing. */
+export function tokenStale(object: string): GrpcFailure {
+  return refuse("TOKEN_STALE", `a later exclusive call of "${object}" has begun`);
+}
+
+/** The refusal of records that the generation does not allow. */
+export function callFormatDeferred(partition: number): GrpcFailure {
+  const text = `partition ${partition} does not store call format ${CALL_FORMAT} yet`;
+  return refuse(
+    "SHARD_NOT_READY",
+    `${text}: finish the upgrade of its class, and do not defer the format`,
+  );
+}
+
+/**
+ * Applies a command that belongs to no single slot; returns undefined for any other. Receipts stay
+ * while slots are copied, or the target could get a receipt without its index entry.
+ */
+export function runAcrossSlots(
+  command: InvocationCommand,
+  ledger: SlotLedger,
+  writer: RecordWriter,
+  nowMs: number,
+): "done" | "moving" | undefined {
+  if (command.kind === "discard") discardLeftBehind(command, ledger, writer);
+  else if (command.kind !== "receipts") return undefined;
+  else if (isCopying(ledger)) return "moving";
+  else runInvocation(command, writer, nowMs);
+  return "done";
+}
+
+function isCopying({ incoming, outgoing }: SlotLedger): boolean {
+  return (
+    incoming.length > 0 || outgoing.some(({ state }) => state === "copying" || state === "cut-over")
   );
 }

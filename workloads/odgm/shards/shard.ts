@@ -70,7 +70,7 @@ export interface UnsyncedState {
    * As {@link Shard.issueToken}, without waiting for earlier writes of objects. Undefined if the
    * token must wait for something else, or is refused.
    */
-  issueToken(id: string): ExclusiveToken | undefined;
+  issueToken(id: string, isHeld?: () => boolean): ExclusiveToken | undefined;
   /** Whether the object has such writes. */
   has(id: string): boolean;
   /** The object after them. Nothing read here may leave the class before `whenDurable`. */
@@ -164,8 +164,15 @@ export interface Shard {
   openSession(session: string, done: (failure: GrpcFailure | undefined) => void): void;
   /** Ends a client session; one that is not open is fine. */
   closeSession(session: string, done: (failure: GrpcFailure | undefined) => void): void;
-  /** A token for an exclusive call of this object, later than all that were given out for it. */
-  issueToken(id: string, done: (result: ExclusiveToken | GrpcFailure) => void): void;
+  /**
+   * A token for an exclusive call of this object, later than all that were given out for it. A shard
+   * that remembers a bounded number of tokens keeps this one while `isHeld` returns true.
+   */
+  issueToken(
+    id: string,
+    done: (result: ExclusiveToken | GrpcFailure) => void,
+    isHeld?: () => boolean,
+  ): void;
   /** The object without the tables that `omits` selects, or undefined if it does not exist. */
   get(id: string, omits?: TableFilter): StoredObject | undefined;
   /** An entry, and the version of the object or its tombstone if there is one. */

@@ -46,6 +46,8 @@ const FORMAT_VERSION_EXACT_IDS = 3;
 const FORMAT_VERSION_EXTENDED = 4;
 /** The same layout with a generation that has sites, which a program of format 4 would ignore. */
 const FORMAT_VERSION_SITES = 5;
+/** The same layout with records of call format 2, such as holders and receipts. */
+const FORMAT_VERSION_CALLS = 6;
 /** The layout without a log; such a store is upgraded to version 2 when it is opened. */
 const FORMAT_VERSION_LMDB = 1;
 
@@ -195,6 +197,11 @@ export class DataDir {
     return this.#raiseTo(FORMAT_VERSION_SITES);
   }
 
+  /** Durably marks a formatted store as one that may hold records of call format 2. */
+  allowCallFormat(): Promise<void> {
+    return this.#raiseTo(FORMAT_VERSION_CALLS);
+  }
+
   /** Why the folder cannot be worked on while no member runs; undefined: it can. */
   async problem(): Promise<string | undefined> {
     if (!existsSync(this.#file(FORMAT_FILE))) return "the store has never been formatted";
@@ -230,9 +237,9 @@ export class DataDir {
     if (!existsSync(this.#file(FORMAT_FILE))) return this.#openWithoutFormat();
     const text = await readFile(this.#file(FORMAT_FILE), "utf8");
     const version = readVersion(text);
-    const isInRange = version >= FORMAT_VERSION_LMDB && version <= FORMAT_VERSION_SITES;
+    const isInRange = version >= FORMAT_VERSION_LMDB && version <= FORMAT_VERSION_CALLS;
     if (!Number.isInteger(version) || !isInRange) {
-      const known = `this program knows up to ${FORMAT_VERSION_SITES}`;
+      const known = `this program knows up to ${FORMAT_VERSION_CALLS}`;
       return refused(`format version ${version}; ${known}`);
     }
     const format = JSON.parse(text) as FormatRecord;

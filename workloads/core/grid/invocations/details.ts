@@ -43,6 +43,8 @@ export interface LetterTerms {
   readonly shortRequest: Uint8Array;
   /** Is appended to the request, to give a retry other fields. */
   readonly requestSuffix?: Uint8Array | undefined;
+  /** The names of steps that the letter leaves out, so that a retry runs them again. */
+  readonly forget?: readonly string[] | undefined;
 }
 
 interface Values {
@@ -113,12 +115,15 @@ const CODECS: { readonly [Name in keyof Values]: Codec<Values[Name]> } = {
       writer.varint(value.diedAtMs);
       writer.bytes(value.shortRequest);
       writer.bytes(value.requestSuffix ?? []);
+      writer.varint(value.forget?.length ?? 0);
+      for (const name of value.forget ?? []) writer.text(name);
     },
     read: (reader) => ({
       why: TEXT.read(reader),
       diedAtMs: reader.varint(),
       shortRequest: reader.bytes(reader.remaining),
       requestSuffix: reader.bytes(reader.remaining),
+      forget: Array.from({ length: reader.varint() }, () => TEXT.read(reader)),
     }),
   },
 };

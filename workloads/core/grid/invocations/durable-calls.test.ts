@@ -34,7 +34,7 @@ import {
   runInvocation,
   slotOfInvocationRecord,
   waitingInvocations,
-} from "./state-machine.ts";
+} from "./index.ts";
 import { readSteps } from "./steps.ts";
 
 const NOTHING: RecordReader = { number: 3, get: () => undefined, scan: () => [] };

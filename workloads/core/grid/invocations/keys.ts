@@ -83,3 +83,8 @@ export function finishedKey(
     `${escapeId(object)} ${timeText(TIME_MAX - endedAtMs)}${id}`,
   );
 }
+
+/** Whether a store key is that of an entry in one of the two waiting indexes. */
+export function isQueueKey(key: Uint8Array): boolean {
+  return key[4] === 0 && (key[5] === KIND.waiting || key[5] === KIND.durableWaiting);
+}

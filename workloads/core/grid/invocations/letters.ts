@@ -14,14 +14,16 @@ import { readSteps } from "./steps.ts";
 /** Stores the letter of a pending call with its steps. The call itself is left unchanged. */
 export function putLetter(
   { id, call }: StoredCall,
-  { why, diedAtMs, shortRequest, requestSuffix }: LetterTerms,
+  { why, diedAtMs, shortRequest, requestSuffix, forget }: LetterTerms,
   writer: RecordWriter,
   nowMs: number,
 ): void {
   if (call.work === undefined) return;
   const { onObject, request } = call.work;
   const work = { onObject, request: requestSuffix ? joined([request, requestSuffix]) : request };
-  const dead = { id, call: { ...call, work }, steps: readSteps(writer, id), why };
+  const forgotten = new Set(forget);
+  const steps = readSteps(writer, id).filter(({ name }) => !forgotten.has(name));
+  const dead = { id, call: { ...call, work }, steps, why };
   const { kind: _, id: letterId, ...head } = letterCommand(dead, shortRequest, diedAtMs);
   const expiresAtMs = nowMs + head.ttlMs;
   putIndexEntry(writer, KIND.expiry, expiresAtMs, { id: letterId, slot: head.slot });

@@ -18,7 +18,7 @@ import {
   runInvocation,
   slotOfInvocationRecord,
   waitingInvocations,
-} from "./state-machine.ts";
+} from "./index.ts";
 import type { InvocationResult } from "./invocation.ts";
 import { RESULT_BYTES_MAX } from "./invocation.ts";
 import { RecordLayer } from "./layer.ts";

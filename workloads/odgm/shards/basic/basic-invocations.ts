@@ -3,28 +3,33 @@ import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import {
   deleteMovedInvocation,
-  isCurrentAttempt,
+  isCallFormatCommand,
+  isQueueKey,
   queueLater,
   RecordLayer,
+  refusalOfCommit,
   runInvocation,
   storesLetter,
 } from "#workloads/core/grid/invocations/index.ts";
-import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
+import type { RecordReader, RecordWriter, SlotLedger } from "#workloads/core/grid/moves/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import type {
   LaterCall,
   ObjectWrite,
   StoreRange,
+  StoreWrite,
   WritePlan,
 } from "#workloads/core/grid/store/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-import { refuse } from "../../base/errors.ts";
-import type { InvocationProposal, ShardInvocations } from "../invocations.ts";
-import { effectsOutdated } from "../invocations.ts";
-import type { FormatGate } from "./format-gate.ts";
+import type { Committer } from "../../storage/committer.ts";
+import type { InvocationProposal, ObjectLease, ShardInvocations } from "../invocations.ts";
+import { callFormatDeferred, effectsOutdated, runAcrossSlots, tokenStale } from "../invocations.ts";
+import { stillMoving } from "../slots.ts";
+import { BasicLease } from "./basic-lease.ts";
+import type { CallFormatGate, FormatGate } from "./format-gate.ts";
 import type { WriteGate } from "./write-gate.ts";
 
 /** Commands that no running function waits for. They are refused while the gate is closed. */
@@ -37,6 +42,9 @@ const REFUSED_WHEN_CLOSED = new Set([
   "cancel",
   "hasten",
   "revive",
+  "seal",
+  "receipts",
+  "discard",
 ]);
 
 /** A record that an invocation has changed; `value` undefined removes it. */
@@ -50,7 +58,17 @@ export interface BasicInvocationHost {
   readonly gate: WriteGate;
   /** With the next commit, as one operation. */
   add(writes: readonly WrittenRecord[]): void;
-  whenDurable(done: () => void): void;
+  readonly committer: Pick<Committer, "expectWrite" | "whenDurable">;
+  readonly partition: number;
+  ledger(): SlotLedger;
+  /** Issues a token without waiting for unsynced writes of objects and calls. */
+  leaseToken(
+    object: string,
+    isHeld: () => boolean,
+    done: (token: ExclusiveToken | GrpcFailure) => void,
+  ): void;
+  /** The records with the newest state of the object; undefined if that state is durable. */
+  unsyncedState(object: string): RecordReader | undefined;
   /** Why what belongs to this object or id is not served here. */
   refusalAt(place: string): GrpcFailure | undefined;
   /** See `SlotLedger.isOnItsWay`. */
@@ -61,6 +79,7 @@ export interface BasicInvocationHost {
   /** Applies the command, with the next commit. */
   runOutbox(command: OutboxCommand): void;
   readonly format: FormatGate;
+  readonly callFormat: CallFormatGate;
   /** A record was written that may have to go with its slot. */
   recordWritten(key: Uint8Array): void;
 }
@@ -73,6 +92,11 @@ export class BasicInvocations implements ShardInvocations {
   readonly reader: RecordReader;
   readonly #host: BasicInvocationHost;
   readonly #newest: RecordLayer;
+  /** The newest lease of each object, until it is released. */
+  readonly #leases = new Map<string, BasicLease>();
+  /** The last unsynced records of the calls that each object has queued; see `queue`. */
+  readonly #unsyncedCalls = new Map<string, readonly WrittenRecord[]>();
+  onQueued: ShardInvocations["onQueued"];
 
   constructor(reader: RecordReader, host: BasicInvocationHost) {
     this.reader = reader;
@@ -83,7 +107,63 @@ export class BasicInvocations implements ShardInvocations {
   run(ask: InvocationProposal, done: (outcome: InvocationOutcome | GrpcFailure) => void): void {
     const { command } = ask;
     const isDurable = command.kind === "accept" || (command.kind === "revive" && command.isDurable);
-    this.#host.format.pass(isDurable, () => this.#commit(ask, done), done);
+    const { format, callFormat } = this.#host;
+    const isNewFormat = isCallFormatCommand(command);
+    const commit = (): void => {
+      callFormat.isUsed ||= isNewFormat;
+      this.#commit(ask, done);
+    };
+    if (isNewFormat) this.#withCallFormat(commit, done);
+    else format.pass(isDurable, commit, done);
+  }
+
+  hasCallFormat(): boolean {
+    return this.#host.callFormat.isEnabled;
+  }
+
+  lease(object: string, done: (lease: ObjectLease | GrpcFailure) => void): void {
+    // The table of tokens keeps `isHeld` long after the run, so it must not refer to the run.
+    const { isHeld, end } = newHold();
+    const onToken = (token: ExclusiveToken | GrpcFailure): void =>
+      done("code" in token ? token : this.#newLease(object, token, end));
+    this.#withCallFormat(() => this.#host.leaseToken(object, isHeld, onToken), done);
+  }
+
+  /** Tells the queue of its new entries among these durable records. */
+  announce(writes: readonly Omit<StoreWrite, "index">[]): void {
+    for (const { key, value } of writes) {
+      if (value !== undefined && isQueueKey(key)) this.onQueued?.(key);
+    }
+  }
+
+  #withCallFormat(run: () => void, fail: (failure: GrpcFailure) => void): void {
+    const { callFormat, partition } = this.#host;
+    if (callFormat.isEnabled) callFormat.pass(true, run, fail);
+    else fail(callFormatDeferred(partition));
+  }
+
+  #newLease(object: string, token: ExclusiveToken, endHold: () => void): BasicLease {
+    const host = this.#host;
+    const unsynced = host.unsyncedState(object);
+    const lease = new BasicLease({
+      token,
+      reader: unsynced ?? this.reader,
+      isProposed: unsynced !== undefined || this.#unsyncedCalls.has(object),
+      committer: host.committer,
+      refusal: () =>
+        host.refusalAt(object) ?? (host.isStale(object, token) ? tokenStale(object) : undefined),
+      release: () => {
+        endHold();
+        if (this.#leases.get(object) === lease) this.#leases.delete(object);
+      },
+    });
+    this.#leases.set(object, lease);
+    return lease;
+  }
+
+  #settle(written: readonly WrittenRecord[]): void {
+    for (const { key, value } of written) this.#newest.settled(key, value);
+    this.announce(written);
   }
 
   maySteer(): boolean {
@@ -106,10 +186,12 @@ export class BasicInvocations implements ShardInvocations {
     const written: WrittenRecord[] = [];
     const outcome = this.#run(ask, written);
     if (written.length > 0) host.add(written);
-    host.whenDurable(() => {
-      for (const { key, value } of written) this.#newest.settled(key, value);
+    // A run that has ended before the last sync is probably followed by another one that does.
+    const isPatient = ask.command.kind === "finish" && this.#leases.get(ask.place)?.isProposed;
+    host.committer.whenDurable(() => {
+      this.#settle(written);
       done(outcome);
-    });
+    }, isPatient);
   }
 
   /** Queues calls with the write that is being carried out. */
@@ -119,9 +201,11 @@ export class BasicInvocations implements ShardInvocations {
     const of = { object, slot: slotOf(xxh3, object) };
     queueLater(later, of, this.#writer(written), systemClock.nowMs());
     if (written.length > 0) host.add(written);
-    host.whenDurable(() => {
-      for (const { key, value } of written) this.#newest.settled(key, value);
-    });
+    this.#unsyncedCalls.set(object, written);
+    host.committer.whenDurable(() => {
+      if (this.#unsyncedCalls.get(object) === written) this.#unsyncedCalls.delete(object);
+      this.#settle(written);
+    }, true);
   }
 
   #writer(written: WrittenRecord[]): RecordWriter {
@@ -146,16 +230,16 @@ export class BasicInvocations implements ShardInvocations {
     const newest = this.#newest;
     const nowMs = systemClock.nowMs();
     const writer = this.#writer(written);
+    const across = runAcrossSlots(command, host.ledger(), writer, nowMs);
+    if (across !== undefined)
+      return across === "done" ? { kind: across } : stillMoving(host.partition);
     const refusal = host.refusalAt(place);
     const hasMoved = refusal?.code === "WRONG_PARTITION" && !host.isOnItsWay(place);
     if (hasMoved) deleteMovedInvocation(command, writer);
     if (refusal !== undefined) return refusal;
-    if (command.kind === "end" && !isCurrentAttempt(newest, command, nowMs)) {
-      return { kind: "superseded" };
-    }
-    if (effects !== undefined && host.isStale(place, effects.token)) {
-      return refuse("TOKEN_STALE", `a later exclusive call of "${place}" has begun`);
-    }
+    const refused = refusalOfCommit(command, effects && place, newest, nowMs);
+    if (refused !== undefined) return refused;
+    if (effects !== undefined && host.isStale(place, effects.token)) return tokenStale(place);
     for (const write of effects?.writes ?? []) {
       // Only the first has a condition, so nothing was changed before.
       if (host.write(write, effects?.depth ?? 0) !== "planned") return effectsOutdated();
@@ -163,4 +247,12 @@ export class BasicInvocations implements ShardInvocations {
     for (const one of outbox) host.runOutbox(one);
     return runInvocation(command, writer, nowMs);
   }
+}
+
+function newHold() {
+  let isHeld = true;
+  const end = (): void => {
+    isHeld = false;
+  };
+  return { isHeld: () => isHeld, end };
 }

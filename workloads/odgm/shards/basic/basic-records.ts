@@ -5,9 +5,19 @@ import type {
   ObjectReader,
   ObjectRecord,
   Store,
+  StoreWrite,
 } from "#workloads/core/grid/store/index.ts";
-import { scanFields } from "#workloads/core/net/protobuf/index.ts";
-import { shardKey } from "#workloads/core/grid/store/index.ts";
+import { scanFields, WireWriter } from "#workloads/core/net/protobuf/index.ts";
+import {
+  dueKey,
+  encodeRecord,
+  entryKey,
+  eventKey,
+  objectKey,
+  shardKey,
+} from "#workloads/core/grid/store/index.ts";
+
+const NOTHING = new Uint8Array(0);
 
 /** An object that was written and is not durable yet. */
 export interface PendingObject {
@@ -79,21 +89,57 @@ export function* changesOf(id: string, pending: PendingObject | undefined): Iter
   if (pending?.event !== undefined) yield { kind: "event", id, value: pending.event.value };
 }
 
+/** What the record of the shard holds. */
+export interface Counters {
+  readonly index: number;
+  readonly objects: number;
+  readonly term: number;
+  /** Whether the shard may have records of call format 2. */
+  readonly usesCallFormat: boolean;
+}
+
+/** Bytes of that record. */
+export function encodeCounters({ index, objects, term, usesCallFormat }: Counters): Uint8Array {
+  const writer = new WireWriter().varint(1, index).varint(2, objects);
+  if (term > 0) writer.varint(3, term);
+  if (usesCallFormat) writer.varint(4, 1);
+  return writer.finish();
+}
+
 /** What the record of the shard says; zeros if there is none. */
-export function readCounters(
-  store: Store,
-  shard: number,
-): { readonly index: number; readonly objects: number; readonly term: number } {
+export function readCounters(store: Store, shard: number): Counters {
   let index = 0;
   let objects = 0;
   let term = 0;
+  let usesCallFormat = false;
   const stored = store.get(shardKey(shard));
   if (stored !== undefined) {
     scanFields(stored.value, (number, varint) => {
       if (number === 1) index = varint;
       else if (number === 2) objects = varint;
       else if (number === 3) term = varint;
+      else if (number === 4) usesCallFormat = varint === 1;
     });
   }
-  return { index, objects, term };
+  return { index, objects, term, usesCallFormat };
+}
+
+/** The write that stores a change. */
+export function encodeChange(shard: number, change: RecordChange, index: number): StoreWrite {
+  switch (change.kind) {
+    case "record":
+      return {
+        key: objectKey(shard, change.id),
+        value: encodeRecord(change.record),
+        index,
+      };
+    case "entry":
+      return { key: entryKey(shard, change.id, change.key), value: change.value, index };
+    case "event":
+      return { key: eventKey(shard, change.id), value: change.value, index };
+    case "due": {
+      const value = change.isSet ? NOTHING : undefined;
+      return { key: dueKey(shard, change.atMs, change.id), value, index };
+    }
+  }
 }

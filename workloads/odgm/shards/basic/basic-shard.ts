@@ -16,17 +16,7 @@ import type {
   TableFilter,
   WritePlan,
 } from "#workloads/core/grid/store/index.ts";
-import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
-import {
-  dueKey,
-  encodeRecord,
-  entryKey,
-  eventKey,
-  objectKey,
-  planEnding,
-  planWrite,
-  shardKey,
-} from "#workloads/core/grid/store/index.ts";
+import { eventKey, planEnding, planWrite, shardKey } from "#workloads/core/grid/store/index.ts";
 
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
@@ -34,6 +24,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { refuse } from "../../base/errors.ts";
 import type { CommitMember, Committer } from "../../storage/committer.ts";
 import { dueBatch, timedSource } from "../expiry.ts";
+import { tokenStale } from "../invocations.ts";
 import type { EventWrite } from "../local-events.ts";
 import { LocalEvents } from "../local-events.ts";
 import type { ObjectSource } from "../objects.ts";
@@ -62,9 +53,11 @@ import type {
 import type { ChangeListener } from "../slots.ts";
 import { hasHere, refusalOfMark } from "../slots.ts";
 import { BasicInvocations } from "./basic-invocations.ts";
-import type { PendingObject, RecordChange } from "./basic-records.ts";
+import type { PendingObject } from "./basic-records.ts";
 import {
   changesOf,
+  encodeChange,
+  encodeCounters,
   forgetDurable,
   newPending,
   readCounters,
@@ -73,14 +66,12 @@ import {
 } from "./basic-records.ts";
 import { BasicSlots } from "./basic-slots.ts";
 import { ExclusiveTokens } from "./exclusive.ts";
-import { FormatGate } from "./format-gate.ts";
+import { CallFormatGate, FormatGate } from "./format-gate.ts";
 import type { DecidedOutcome, KeyedIdentity, IdempotencyRecord } from "./idempotency-records.ts";
 import { IdempotencyRecords } from "./idempotency-records.ts";
 import { WriteGate } from "./write-gate.ts";
 
 type PlannedWrite = Extract<WritePlan, { kind: "planned" }>;
-
-const NOTHING = new Uint8Array(0);
 
 /** What a Basic shard needs of the conversion to Raft that runs while it serves. */
 export interface ShardConverter {
@@ -114,6 +105,7 @@ export class BasicShard implements Shard, CommitMember {
   conversion: { readonly state: ConversionState; readonly message: string } | undefined;
   /** Set by that conversion before the shard's first write after a restart, and never reset. */
   converter: ShardConverter | undefined;
+  readonly callFormat: CallFormatGate;
   readonly slots: BasicSlots;
   readonly events: LocalEvents;
   readonly invocations: BasicInvocations;
@@ -130,6 +122,8 @@ export class BasicShard implements Shard, CommitMember {
    * a move. `issueToken` and `#add` set it. No call begins before `#durableBatch` has reached it.
    */
   #barrierBatch = 0;
+  /** The same for leases, which wait only for a new term and for the records of moves. */
+  #leaseBatch = 0;
   #durableBatch = 0;
 
   constructor(options: {
@@ -141,6 +135,8 @@ export class BasicShard implements Shard, CommitMember {
     readonly committer: Committer;
     /** See `DataDir.allowExtendedFormat`. Absent for a store without a data folder. */
     readonly allowExtendedFormat?: () => Promise<void>;
+    /** See `DataDir.allowCallFormat`. */
+    readonly allowCallFormat?: (() => Promise<void>) | undefined;
   }) {
     this.partition = options.partition;
     this.gate = new WriteGate(options.partition);
@@ -165,11 +161,19 @@ export class BasicShard implements Shard, CommitMember {
       triggersOf: (id) => this.#newestTriggers(id, this.#newestRecord(id)),
       mayDeliver: (id) => !this.slots.isOnItsWay(id),
     });
-    const format = new FormatGate(options.allowExtendedFormat ?? (() => Promise.resolve()));
+    const format = new FormatGate(options.allowExtendedFormat);
+    this.callFormat = new CallFormatGate(options.allowCallFormat);
+    this.callFormat.isUsed = counters.usesCallFormat;
     this.slots = new BasicSlots(this.#source, {
       gate: this.gate,
+      partition: this.partition,
       format,
-      add: (writes) => this.#add(writes),
+      callFormat: this.callFormat,
+      add: (writes) => {
+        this.#leaseBatch = this.#committer.openBatch;
+        this.#add(writes);
+        this.#committer.whenDurable(() => this.invocations.announce(writes));
+      },
       whenDurable: (done) => this.#committer.whenDurable(done),
       tokenTerm: () => this.#term,
       arrived: (objects, term) => this.#arrived(objects, term),
@@ -181,23 +185,36 @@ export class BasicShard implements Shard, CommitMember {
         },
       },
     });
-    this.invocations = new BasicInvocations(this.#source, {
+    this.invocations = this.#makeInvocations(format);
+    this.#reader = {
+      record: (id) => this.#newestRecord(id),
+      entry: (id, key) => this.#newestEntry(id, key),
+      keys: (id) => objectReader(this.#newestState(id)).keys(id),
+    };
+  }
+
+  #makeInvocations(format: FormatGate): BasicInvocations {
+    return new BasicInvocations(this.#source, {
       gate: this.gate,
+      partition: this.partition,
       format,
+      callFormat: this.callFormat,
+      ledger: () => this.slots.ledger,
+      leaseToken: (id, isHeld, done) => {
+        const token = this.#tokenAfter(this.#leaseBatch, id, isHeld);
+        if (token === undefined) this.issueToken(id, done, isHeld);
+        else done(token);
+      },
+      unsyncedState: (id) => (this.#pending.has(id) ? this.#newestState(id) : undefined),
       runOutbox: (command) => this.events.run(command, () => undefined),
       add: (writes) => this.#add(writes),
-      whenDurable: (done) => this.#committer.whenDurable(done),
+      committer: this.#committer,
       refusalAt: (place) => refusalOfMark(this.slots.markOf(place), this.partition),
       isOnItsWay: (place) => this.slots.isOnItsWay(place),
       isStale: (object, token) => this.#tokens.isStale(object, token),
       write: (write, depth) => this.#plan(write, depth).kind,
       recordWritten: (key) => this.slots.watcher?.recordWritten(key),
     });
-    this.#reader = {
-      record: (id) => this.#newestRecord(id),
-      entry: (id, key) => this.#newestEntry(id, key),
-      keys: (id) => objectReader(this.#newestState(id)).keys(id),
-    };
   }
 
   readonly standing: Standing = { kind: "ready" };
@@ -206,12 +223,7 @@ export class BasicShard implements Shard, CommitMember {
   readonly lead: Lead = { kind: "here" };
 
   readonly unsynced: UnsyncedState = {
-    issueToken: (id) => {
-      const isSettled =
-        this.#term === this.#tokens.term && this.#barrierBatch <= this.#durableBatch;
-      const refusal = this.gate.refusal ?? refusalOfMark(this.slots.markOf(id), this.partition);
-      return isSettled && refusal === undefined ? this.#tokens.issue(id) : undefined;
-    },
+    issueToken: (id, isHeld) => this.#tokenAfter(this.#barrierBatch, id, isHeld),
     has: (id) => this.#pending.has(id),
     view: (id) => (this.#pending.has(id) ? viewOf(this.partition, this.#newestState(id)) : this),
     whenDurable: (done) => this.#awaitWithNextWrite(done),
@@ -252,17 +264,28 @@ export class BasicShard implements Shard, CommitMember {
     done(undefined);
   }
 
-  issueToken(id: string, done: (result: ExclusiveToken | GrpcFailure) => void): void {
+  /** A token, if the term and this batch are durable and the object is served here. */
+  #tokenAfter(batch: number, id: string, isHeld?: () => boolean): ExclusiveToken | undefined {
+    const isSettled = this.#term === this.#tokens.term && batch <= this.#durableBatch;
+    const refusal = this.gate.refusal ?? refusalOfMark(this.slots.markOf(id), this.partition);
+    return isSettled && refusal === undefined ? this.#tokens.issue(id, isHeld) : undefined;
+  }
+
+  issueToken(
+    id: string,
+    done: (result: ExclusiveToken | GrpcFailure) => void,
+    isHeld?: () => boolean,
+  ): void {
     const elsewhere = this.gate.refusal ?? refusalOfMark(this.slots.markOf(id), this.partition);
     if (elsewhere !== undefined) {
       done(elsewhere);
       return;
     }
-    const token = this.#tokens.issue(id);
+    const token = this.#tokens.issue(id, isHeld);
     if (this.#term < token.term) {
       // Once durable, no later life of the shard begins with this term.
       this.#term = token.term;
-      this.#barrierBatch = this.#committer.openBatch;
+      this.#barrierBatch = this.#leaseBatch = this.#committer.openBatch;
       this.#committer.add(this, []);
     }
     this.#committer.whenDurable(() => done(token));
@@ -344,8 +367,12 @@ export class BasicShard implements Shard, CommitMember {
 
   sealBatch(batch: number): readonly StoreWrite[] {
     this.#sealed.set(batch, { index: this.#index, objects: this.#objects });
-    const writer = new WireWriter().varint(1, this.#index).varint(2, this.#objects);
-    const value = (this.#term === 0 ? writer : writer.varint(3, this.#term)).finish();
+    const value = encodeCounters({
+      index: this.#index,
+      objects: this.#objects,
+      term: this.#term,
+      usesCallFormat: this.callFormat.isUsed,
+    });
     return [{ key: shardKey(this.number), value, index: this.#index }];
   }
 
@@ -369,8 +396,7 @@ export class BasicShard implements Shard, CommitMember {
     done: (outcome: WriteOutcome) => void,
   ): void {
     if (token !== undefined && this.#tokens.isStale(write.id, token)) {
-      const failure = refuse("TOKEN_STALE", `a later exclusive call of "${write.id}" has begun`);
-      done({ kind: "refused", failure });
+      done({ kind: "refused", failure: tokenStale(write.id) });
       return;
     }
     const plan = planWrite(this.#reader, write, this.#source.nowMs);
@@ -493,7 +519,7 @@ export class BasicShard implements Shard, CommitMember {
     const pending = this.#pendingOf(id, batch);
     const changes = recordChanges(plan.changes, this.#reader);
     for (const change of changes) remember(pending, change);
-    const writes = changes.map((change) => this.#encode(change));
+    const writes = changes.map((change) => encodeChange(this.number, change, this.#index));
     for (const event of events) writes.push({ ...event, index: this.#index });
     this.#commit(writes, this.isPersistent);
     this.slots.watcher?.objectWritten(id, plan.changes);
@@ -506,26 +532,6 @@ export class BasicShard implements Shard, CommitMember {
     pending.lastBatch = batch;
     this.#pending.set(id, pending);
     return pending;
-  }
-
-  #encode(change: RecordChange): StoreWrite {
-    const index = this.#index;
-    switch (change.kind) {
-      case "record":
-        return {
-          key: objectKey(this.number, change.id),
-          value: encodeRecord(change.record),
-          index,
-        };
-      case "entry":
-        return { key: entryKey(this.number, change.id, change.key), value: change.value, index };
-      case "event":
-        return { key: eventKey(this.number, change.id), value: change.value, index };
-      case "due": {
-        const value = change.isSet ? NOTHING : undefined;
-        return { key: dueKey(this.number, change.atMs, change.id), value, index };
-      }
-    }
   }
 
   #newestRecord(id: string): ObjectRecord | undefined {

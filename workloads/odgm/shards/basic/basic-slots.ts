@@ -1,5 +1,6 @@
 import { isWaitingEvent, slotOfEvent } from "#workloads/core/grid/events/index.ts";
 import {
+  bringsCallFormat,
   bringsDurableCalls,
   isInvocationRecord,
   slotOfInvocationRecord,
@@ -19,9 +20,10 @@ import { systemClock } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
+import { callFormatDeferred } from "../invocations.ts";
 import type { LocalEvents } from "../local-events.ts";
 import type { ShardSlots, SlotWatcher } from "../slots.ts";
-import type { FormatGate } from "./format-gate.ts";
+import type { CallFormatGate, FormatGate } from "./format-gate.ts";
 import {
   isIdempotencyRecord,
   IDEMPOTENCY_TTL_MS,
@@ -40,7 +42,9 @@ export interface BasicSlotHost {
   arrived(objects: number, term: number): void;
   readonly gate: Pick<WriteGate, "refusal">;
   readonly events: Pick<LocalEvents, "noteImported" | "onMoveCommand">;
+  readonly partition: number;
   readonly format: FormatGate;
+  readonly callFormat: CallFormatGate;
 }
 
 /**
@@ -104,7 +108,15 @@ export class BasicSlots implements ShardSlots {
   }
 
   run(command: MoveCommand, done: (outcome: MoveOutcome | GrpcFailure) => void): void {
-    this.#host.format.pass(bringsDurableCalls(command), () => this.#enqueue(command, done), done);
+    const { format, callFormat, partition } = this.#host;
+    const isNewFormat = bringsCallFormat(command);
+    const enqueue = (): void => {
+      callFormat.isUsed ||= isNewFormat;
+      this.#enqueue(command, done);
+    };
+    if (!isNewFormat) format.pass(bringsDurableCalls(command), enqueue, done);
+    else if (callFormat.isEnabled) callFormat.pass(true, enqueue, done);
+    else done(callFormatDeferred(partition));
   }
 
   #enqueue(command: MoveCommand, done: (outcome: MoveOutcome | GrpcFailure) => void): void {

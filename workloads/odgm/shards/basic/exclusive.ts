@@ -7,10 +7,18 @@ import { isOlderToken } from "#workloads/core/grid/demand/index.ts";
 /** Objects whose newest token is remembered one by one; of the rest only a common bound is. */
 const OBJECTS_MAX = 10_000;
 
+/** Tokens that one `issue` looks at in order to forget them. Above one, so the table can shrink. */
+const EXAMINED_MAX = 2;
+
+interface Issued {
+  readonly sequence: number;
+  readonly isHeld: (() => boolean) | undefined;
+}
+
 /** Tokens of one shard in one term. */
 export class ExclusiveTokens {
   readonly term: number;
-  readonly #newest = new Map<string, number>();
+  readonly #newest = new Map<string, Issued>();
   readonly #objectsMax: number;
   /** The newest sequence of any object that is not remembered by itself any more. */
   #floor = 0;
@@ -22,34 +30,37 @@ export class ExclusiveTokens {
     this.#objectsMax = objectsMax;
   }
 
-  /** A token later than every one before. */
-  issue(id: string): ExclusiveToken {
+  /** A token later than every one before. It is not forgotten while `isHeld` returns true. */
+  issue(id: string, isHeld?: () => boolean): ExclusiveToken {
     this.#sequence += 1;
     this.#newest.delete(id);
-    this.#newest.set(id, this.#sequence);
+    this.#newest.set(id, { sequence: this.#sequence, isHeld });
     if (this.#newest.size > this.#objectsMax) this.#forgetOldest();
     return { term: this.term, sequence: this.#sequence };
   }
 
   /**
-   * Whether a later call of the object was given a token. An object whose token was long ago may be
-   * told so although there was none: its call writes nothing then, and is made again.
+   * Whether a later call of the object was given a token. A token that is not held and was issued
+   * long ago may count as stale although there was no such call.
    */
   isStale(id: string, token: ExclusiveToken): boolean {
-    const sequence = this.#newest.get(id) ?? this.#floor;
+    const sequence = this.#newest.get(id)?.sequence ?? this.#floor;
     return isOlderToken(token, { term: this.term, sequence });
   }
 
   /** The newest token of each object that is remembered by itself. */
   get newest(): readonly (readonly [string, ExclusiveToken])[] {
-    return [...this.#newest].map(([id, sequence]) => [id, { term: this.term, sequence }]);
+    return [...this.#newest].map(([id, { sequence }]) => [id, { term: this.term, sequence }]);
   }
 
   #forgetOldest(): void {
-    for (const [id, sequence] of this.#newest) {
+    let examined = 0;
+    for (const [id, issued] of this.#newest) {
       this.#newest.delete(id);
-      this.#floor = sequence;
-      return;
+      if (issued.isHeld?.() === true) this.#newest.set(id, issued);
+      else this.#floor = Math.max(this.#floor, issued.sequence);
+      examined += 1;
+      if (examined === EXAMINED_MAX || this.#newest.size <= this.#objectsMax) return;
     }
   }
 }

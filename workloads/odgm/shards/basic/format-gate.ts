@@ -4,18 +4,18 @@ import { toFailure } from "../../base/errors.ts";
 
 /** Holds back the first writes that older releases would misread, until the store refuses those. */
 export class FormatGate {
-  readonly #raise: () => Promise<void>;
+  readonly #raise: (() => Promise<void>) | undefined;
   /** Set by `pass` once the store's format has been raised, and never reset. */
   #isOpen = false;
 
-  /** `raise` durably raises the store's format; see `DataDir.allowExtendedFormat`. */
-  constructor(raise: () => Promise<void>) {
+  /** `raise` durably raises the store's format; a store without a data folder has none. */
+  constructor(raise: (() => Promise<void>) | undefined) {
     this.#raise = raise;
   }
 
   /** Calls `write`, after raising the format if `needsFormat`. `fail` gets a later error. */
   pass(needsFormat: boolean, write: () => void, fail: (failure: GrpcFailure) => void): void {
-    if (this.#isOpen || !needsFormat) {
+    if (this.#isOpen || !needsFormat || this.#raise === undefined) {
       write();
       return;
     }
@@ -25,5 +25,17 @@ export class FormatGate {
         write();
       })
       .catch((cause: unknown) => fail(toFailure(cause)));
+  }
+}
+
+/** The gate of call format 2. */
+export class CallFormatGate extends FormatGate {
+  /** Set by the collection once its generation allows the format, and never reset. */
+  isAllowed = false;
+  /** Set before the shard's first write in the format, stored with its counters, never reset. */
+  isUsed = false;
+
+  get isEnabled(): boolean {
+    return this.isAllowed || this.isUsed;
   }
 }

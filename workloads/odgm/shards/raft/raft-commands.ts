@@ -14,6 +14,7 @@ import {
   decodeInvocationOutcome,
   encodeInvocationCommand,
   encodeInvocationOutcome,
+  isCallFormatCommand,
   isDurableCommand,
   isSteeringCommand,
 } from "#workloads/core/grid/invocations/index.ts";
@@ -45,10 +46,23 @@ export interface WriteCommand {
   readonly token: ExclusiveToken | undefined;
 }
 
+/** The conditions of a commit under a lease. They replace the check of its token. */
+export interface LeaseFence {
+  /** The Raft term in which the lease was taken. The entry must have this term. */
+  readonly term: number;
+  /** The object's token after the predecessors. Each commit under a lease advances it. */
+  readonly after: ExclusiveToken;
+}
+
+/** An invocation command as it is logged. */
+export interface LoggedProposal extends InvocationProposal {
+  readonly fence?: LeaseFence | undefined;
+}
+
 /** What is proposed. */
 export type PartitionCommand =
   | WriteCommand
-  | ({ readonly kind: "invocation" } & InvocationProposal)
+  | ({ readonly kind: "invocation" } & LoggedProposal)
   | { readonly kind: "open-session" | "close-session"; readonly session: string }
   /** A new token for an exclusive call of this object. */
   | { readonly kind: "token"; readonly id: string }
@@ -112,8 +126,12 @@ export const CONDITIONS_LEVEL = 9;
 /** As {@link COMMAND_LEVELS}, for the commands that cancel and retry calls and events. */
 export const STEERING_LEVEL = 10;
 
+/** As {@link COMMAND_LEVELS}, for leases and the commands and records of call format 2. */
+export const CALL_FORMAT_LEVEL = 11;
+
 /** As {@link COMMAND_LEVELS}, for this proposal with its effects. */
 export function levelOfProposal({ command, effects, outbox = [] }: InvocationProposal): number {
+  if (isCallFormatCommand(command)) return CALL_FORMAT_LEVEL;
   if (isSteeringCommand(command)) return STEERING_LEVEL;
   if (isDurableCommand(command) || outbox.length > 0) return DURABLE_LEVEL;
   return Math.max(COMMAND_LEVELS.invocation, ...(effects?.writes ?? []).map(levelOf));
@@ -165,6 +183,7 @@ const HAS_CONDITIONS = 8;
 
 const HAS_EFFECTS = 1;
 const HAS_OUTBOX = 2;
+const HAS_FENCE = 4;
 
 const MUTATES = 1;
 const HAS_VERSION = 2;
@@ -318,11 +337,15 @@ function readLater(reader: ByteReader): readonly LaterCall[] {
   return later;
 }
 
-function encodeAsk(writer: ByteWriter, ask: InvocationProposal): void {
-  const { command, place, effects, outbox = [] } = ask;
+function encodeAsk(writer: ByteWriter, ask: LoggedProposal): void {
+  const { command, place, effects, fence, outbox = [] } = ask;
   writer.bytes(encodeInvocationCommand(command));
   writer.text(place);
-  writer.byte((effects === undefined ? 0 : HAS_EFFECTS) | (outbox.length === 0 ? 0 : HAS_OUTBOX));
+  writer.byte(
+    (effects === undefined ? 0 : HAS_EFFECTS) |
+      (outbox.length === 0 ? 0 : HAS_OUTBOX) |
+      (fence === undefined ? 0 : HAS_FENCE),
+  );
   if (outbox.length > 0) writer.varint(outbox.length);
   for (const one of outbox) writer.bytes(encodeOutboxCommand(one));
   if (effects === undefined) return;
@@ -336,9 +359,12 @@ function encodeAsk(writer: ByteWriter, ask: InvocationProposal): void {
     if (terms !== undefined) encodeTerms(writer, terms);
     encodeWrite(writer, { kind: "write", write, identity: undefined, token: undefined });
   }
+  if (fence === undefined) return;
+  writer.varint(fence.term);
+  encodeToken(writer, fence.after);
 }
 
-function decodeAsk(reader: ByteReader): InvocationProposal {
+function decodeAsk(reader: ByteReader): LoggedProposal {
   const command = decodeInvocationCommand(reader.bytes(reader.remaining));
   const place = readText(reader);
   const flags = reader.byte();
@@ -351,7 +377,9 @@ function decodeAsk(reader: ByteReader): InvocationProposal {
     const terms = reader.bool() ? readTerms(reader) : undefined;
     writes.push(decodeWrite(reader, terms).write);
   }
-  return { command, place, effects: { writes, token, depth }, ...outbox };
+  const fence =
+    (flags & HAS_FENCE) > 0 ? { term: reader.varint(), after: readToken(reader) } : undefined;
+  return { command, place, effects: { writes, token, depth }, fence, ...outbox };
 }
 
 function readOutbox(reader: ByteReader): readonly OutboxCommand[] {

@@ -6,8 +6,9 @@ import { isOlderToken } from "#workloads/core/grid/demand/index.ts";
 import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
 import {
   deleteMovedInvocation,
-  isCurrentAttempt,
+  isQueueKey,
   queueLater,
+  refusalOfCommit,
   runInvocation,
 } from "#workloads/core/grid/invocations/index.ts";
 import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
@@ -21,10 +22,15 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { GroupCommand, GroupMachine, GroupReader, GroupWriter } from "../../raft/group.ts";
 import { dueObjects, timedSource } from "../expiry.ts";
-import type { InvocationProposal } from "../invocations.ts";
+import { runAcrossSlots } from "../invocations.ts";
 import { failedCondition, keepChange, objectReader } from "../objects.ts";
 import type { SlotWatcher } from "../slots.ts";
-import type { PartitionCommand, PartitionOutcome, WriteCommand } from "./raft-commands.ts";
+import type {
+  LoggedProposal,
+  PartitionCommand,
+  PartitionOutcome,
+  WriteCommand,
+} from "./raft-commands.ts";
 import { decodeCommand, decodeOutcome, encodeOutcome, termsOf } from "./raft-commands.ts";
 import { MachineEvents, unwrapCommand } from "./raft-events.ts";
 import {
@@ -57,6 +63,8 @@ export class RaftMachine implements GroupMachine {
   readonly moves: SlotMoves;
   /** Hears of what is written while slots are copied away. */
   watcher: SlotWatcher | undefined;
+  /** See `ShardInvocations.onQueued`. */
+  onQueued: ((key: Uint8Array) => void) | undefined;
   readonly events = new MachineEvents((id) => !this.moves.isOnItsWay(id));
   /** See `SealedCounters.tokenFloor`. Set by `load`, and raised by slots that arrive. */
   tokenFloor = 0;
@@ -144,7 +152,7 @@ export class RaftMachine implements GroupMachine {
         return encodeOutcome(
           this.elsewhere(asked.id) ?? {
             kind: "token",
-            token: this.issue(command, asked.id, state),
+            token: this.issue(command.term, asked.id, state),
           },
         );
       case "move":
@@ -186,14 +194,31 @@ export class RaftMachine implements GroupMachine {
   /** Sessions and keys that come with a slot join those that are here. */
   private adopt(key: Uint8Array, value: Uint8Array): boolean {
     if (isWaitingEvent(key)) this.events.outbox.noteImported(key);
+    if (isQueueKey(key)) this.onQueued?.(key);
     if (!isSessionRecord(key)) return false;
     const source = { number: 0, scan: () => [{ key, value, index: 0 }] };
     this.sessions.take(readSessions(source, this.sessions.timeMs));
     return true;
   }
 
-  private issue(command: GroupCommand, id: string, state: GroupWriter): ExclusiveToken {
-    const token = issue(Math.max(command.term, this.tokenFloor + 1), id, state);
+  /**
+   * The token that follows `newest` in an entry of this term. Terms only rise, and within one the
+   * sequence does. A token that came with its slot may be of a term that the group has not reached.
+   */
+  tokenAfter(newest: ExclusiveToken, entryTerm: number): ExclusiveToken {
+    const term = Math.max(entryTerm, this.tokenFloor + 1);
+    if (newest.term < term) return { term, sequence: 1 };
+    return { term: newest.term, sequence: newest.sequence + 1 };
+  }
+
+  private issue(
+    term: number,
+    id: string,
+    state: GroupWriter,
+    newest = storedToken(id, state),
+  ): ExclusiveToken {
+    const token = this.tokenAfter(newest, term);
+    state.set(tokenKey(state.number, id), encodeTokenRecord(token));
     this.recordWritten((shard) => tokenKey(shard, id));
     return token;
   }
@@ -240,29 +265,43 @@ export class RaftMachine implements GroupMachine {
 
   /** What an exclusive call has written is there with its end, or not at all. */
   private invocation(
-    asked: InvocationProposal,
-    { index, timeMs }: Pick<GroupCommand, "index" | "timeMs">,
+    asked: LoggedProposal,
+    { index, term, timeMs }: GroupCommand,
     state: GroupWriter,
   ): PartitionOutcome {
-    const { command, place, effects, outbox = [] } = asked;
+    const { command, place, effects, fence, outbox = [] } = asked;
+    const across = runAcrossSlots(command, this.moves.ledger, state, timeMs);
+    if (across === "moving") return { kind: across };
+    if (across === "done") return { kind: "invocation", outcome: { kind: across } };
     const away = this.elsewhere(place);
     if (away?.kind === "moved") deleteMovedInvocation(command, state);
     if (away !== undefined) return away;
-    if (command.kind === "end" && !isCurrentAttempt(state, command, timeMs)) {
-      return { kind: "invocation", outcome: { kind: "superseded" } };
-    }
-    if (effects !== undefined && this.isStale(effects.token, place, state)) {
-      return { kind: "token-stale" };
-    }
+    const refused = refusalOfCommit(command, effects && place, state, timeMs);
+    if (refused !== undefined) return { kind: "invocation", outcome: refused };
+    if (this.isFencedOff(asked, term, state)) return { kind: "token-stale" };
     const at = { index, timeMs, depth: effects?.depth ?? 0 };
     for (const write of effects?.writes ?? []) {
       const written = this.write({ kind: "write", write, ...WITHOUT }, at, state);
       // Only the first has a condition, so nothing was changed before.
       if (written.kind !== "done") return written;
     }
+    if (fence !== undefined) this.issue(term, place, state, fence.after);
     for (const one of outbox) this.events.run(one, at, state);
     const outcome = runInvocation(command, this.recordWriter(state), timeMs);
     return { kind: "invocation", outcome };
+  }
+
+  /** The version does not show a failed predecessor: a direct write can produce the same number. */
+  private isFencedOff(
+    { place, effects, fence }: LoggedProposal,
+    term: number,
+    state: GroupReader,
+  ): boolean {
+    if (fence === undefined)
+      return effects !== undefined && this.isStale(effects.token, place, state);
+    if (fence.term !== term) return true;
+    const stored = storedToken(place, state);
+    return stored.term !== fence.after.term || stored.sequence !== fence.after.sequence;
   }
 
   /** Writes records that go with their slot. */
@@ -274,6 +313,7 @@ export class RaftMachine implements GroupMachine {
       set: (key, value) => {
         state.set(key, value);
         this.watcher?.recordWritten(key);
+        if (value !== undefined && isQueueKey(key)) this.onQueued?.(key);
       },
     };
   }
@@ -337,16 +377,7 @@ function newestToken(id: string, state: GroupReader): ExclusiveToken | undefined
   return stored === undefined ? undefined : decodeTokenRecord(stored.value);
 }
 
-/**
- * Later than all before: terms only rise, and within one the sequence does. A token that came with
- * its slot may be of a term that this group has not reached yet.
- */
-function issue(term: number, id: string, state: GroupWriter): ExclusiveToken {
-  const newest = newestToken(id, state);
-  const isNew = newest === undefined || newest.term < term;
-  const token = isNew
-    ? { term, sequence: 1 }
-    : { term: newest.term, sequence: newest.sequence + 1 };
-  state.set(tokenKey(state.number, id), encodeTokenRecord(token));
-  return token;
+/** The object's newest token; zeros if it has none. */
+export function storedToken(id: string, state: GroupReader): ExclusiveToken {
+  return newestToken(id, state) ?? { term: 0, sequence: 0 };
 }

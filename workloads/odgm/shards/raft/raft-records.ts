@@ -8,7 +8,7 @@
 //   7 token     | object id |  ->  | term varint | sequence varint |
 //   8 slots     the ledger of workloads/core/grid/moves
 //   9 to 12     workloads/core/grid/events
-//   16 to 20    workloads/core/grid/invocations
+//   16 to 23    workloads/core/grid/invocations
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import { EVENT_RECORD, slotOfEvent } from "#workloads/core/grid/events/index.ts";

@@ -71,3 +71,11 @@ export function refusalOf(kind: keyof typeof REASONS): GrpcFailure {
   const [reason, message] = REASONS[kind];
   return refuse(reason, message);
 }
+
+/** The refusal of something that needs a higher feature level. */
+export function notUpgraded(partition: number, what: string): GrpcFailure {
+  return refuse(
+    "SHARD_NOT_READY",
+    `partition ${partition}: ${what} until all replicas are upgraded`,
+  );
+}

@@ -2,6 +2,7 @@
 import type { Hasher } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { hasCallFormat } from "#api/workload/call-format.ts";
 import { historyAt } from "#api/workload/grid.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
@@ -48,6 +49,8 @@ export function raftSettings(
     wanted: lacking.length === 0 ? wanted : { ...wanted, lastResort: lacking as MemberId[] },
     founders: founders as MemberId[],
     leaseReads: spec.options[RAFT_OPTIONS.leaseReads] === "true",
+    hasCallFormat: hasCallFormat(spec),
+    hasFunctions: spec.functions.length > 0,
     logEntriesMax: entries > 0 ? entries : DEFAULT_GROUP_SETTINGS.logEntriesMax,
     logBytesMax: bytes > 0 ? bytes : DEFAULT_GROUP_SETTINGS.logBytesMax,
   };

@@ -4,7 +4,8 @@ import { assertNever, utf8Encode } from "#api/base/index.ts";
 import type { Scheduler } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
 import { changesPlaces, replacesObject } from "#workloads/core/grid/moves/index.ts";
-import { bringsDurableCalls, storesLetter } from "#workloads/core/grid/invocations/index.ts";
+import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
+import { bringsCallFormat, bringsDurableCalls } from "#workloads/core/grid/invocations/index.ts";
 import type { LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectItem, ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
@@ -19,7 +20,6 @@ import type {
   WantedGroup,
 } from "../../raft/group.ts";
 import { dueBatch, timedSource } from "../expiry.ts";
-import type { ShardInvocations } from "../invocations.ts";
 import { effectsOutdated } from "../invocations.ts";
 import type { ObjectSource } from "../objects.ts";
 import { listObjects, listValues, mayGrow, readMerged, readObject, readValue } from "../objects.ts";
@@ -40,20 +40,21 @@ import { hasHere, refusalOfMark, stillMoving, withListener } from "../slots.ts";
 import { damageReportingReader, reportingDamage } from "./damage-reports.ts";
 import type { PartitionOutcome } from "./raft-commands.ts";
 import {
+  CALL_FORMAT_LEVEL,
   COMMAND_LEVELS,
   decodeOutcome,
   DURABLE_LEVEL,
   encodeCommand,
   IN_PLACE_LEVEL,
   levelOf,
-  levelOfProposal,
   REPLACE_LEVEL,
-  STEERING_LEVEL,
 } from "./raft-commands.ts";
 import { RaftEvents } from "./raft-events.ts";
+import { RaftInvocations } from "./raft-invocations.ts";
+import { isLeaseToken } from "./raft-leases.ts";
 import { RaftMachine } from "./raft-machine.ts";
 import { slotOfRecord } from "./raft-records.ts";
-import { refusalOf, refusalOfCommand } from "./raft-refusals.ts";
+import { notUpgraded, refusalOf, refusalOfCommand } from "./raft-refusals.ts";
 import { StartFence } from "./start-fence.ts";
 
 /** What the class and the operator say about it. */
@@ -61,6 +62,9 @@ export interface RaftShardSettings {
   readonly wanted: WantedGroup;
   /** Reads trust the leader's clock, within its lease. */
   readonly leaseReads: boolean;
+  /** Whether the generation allows call format 2. */
+  readonly hasCallFormat?: boolean;
+  readonly hasFunctions?: boolean;
 }
 
 /** What a shard is made of. */
@@ -103,11 +107,13 @@ export class RaftShard implements Shard {
   private readonly behind = new Set<Behind>();
   private slotWatcher: SlotWatcher | undefined;
   private listener: ChangeListener | undefined;
+  /** False while the constructor opens the group, which can call back. */
+  private readonly isOpen: boolean = false;
   private isSweeping = false;
   private leaseReads: boolean;
   readonly slots: ShardSlots;
   readonly events: RaftEvents;
-  readonly invocations: ShardInvocations;
+  readonly invocations: RaftInvocations;
 
   constructor(options: RaftShardOptions) {
     this.options = options;
@@ -118,7 +124,10 @@ export class RaftShard implements Shard {
       machine: this.machine,
       wanted: options.settings.wanted,
       onApplied: (index) => this.caughtUp(index),
-      onChange: options.onChange,
+      onChange: () => {
+        if (this.isOpen) this.invocations.leases.noteChange();
+        options.onChange();
+      },
     });
     this.source = timedSource(this.group, this.machine);
     this.starts = new StartFence(this.group, this.machine.moves, this.partition);
@@ -126,42 +135,31 @@ export class RaftShard implements Shard {
     this.events = new RaftEvents(this.group, this.machine.events, options.timers, (outcome) =>
       refusalOfCommand(outcome, this.at),
     );
-    this.invocations = this.makeInvocations();
+    const { partition, group, machine, events, starts } = this;
+    this.invocations = new RaftInvocations({
+      partition,
+      group,
+      machine,
+      events,
+      starts,
+      timers: options.timers,
+      decode: (outcome) => this.invocationOutcome(outcome),
+    });
+    this.isOpen = true;
+    this.allowCallFormat(options.settings);
   }
 
-  private makeInvocations(): ShardInvocations {
-    const { group } = this;
-    return {
-      reader: damageReportingReader(group),
-      mayStoreDurable: () => group.reaches(DURABLE_LEVEL),
-      maySteer: () => group.reaches(STEERING_LEVEL),
-      run: (ask, done) => {
-        if (!group.reaches(levelOfProposal(ask))) {
-          done(this.releaseBefore("such calls are rejected"));
-          return;
-        }
-        const isNew = ask.command.kind === "open" || ask.command.kind === "accept";
-        if (!this.hasRoom && isNew && !storesLetter(ask.command)) {
-          done(
-            refuse("STORAGE_FULL", "the disk of this partition is full: only deletes are accepted"),
-          );
-          return;
-        }
-        const data = encodeCommand({ kind: "invocation", ...ask });
-        const onOutcome = (outcome: CommandOutcome): void => {
-          this.events.noteTrace(ask.effects?.writes[0], outcome);
-          const decided = this.decided(outcome);
-          if ("code" in decided) done(decided);
-          else if (decided.kind === "invocation") done(decided.outcome);
-          else done(this.refusalOfEffects(decided));
-        };
-        if (ask.command.kind !== "start") this.events.propose(data, 0, onOutcome);
-        else this.starts.pass(ask.place, () => group.propose(data, onOutcome), done);
-      },
-    };
+  /** A class with functions raises its level at once, while all its replicas are likely to be up. */
+  private allowCallFormat({ hasCallFormat, hasFunctions }: RaftShardSettings): void {
+    if (hasCallFormat !== true) return;
+    this.invocations.isCallFormatAllowed = true;
+    if (hasFunctions === true) this.group.reaches(CALL_FORMAT_LEVEL);
   }
 
-  private refusalOfEffects(decided: PartitionOutcome): GrpcFailure {
+  private invocationOutcome(logged: CommandOutcome): InvocationOutcome | GrpcFailure {
+    const decided = this.decided(logged);
+    if ("code" in decided) return decided;
+    if (decided.kind === "invocation") return decided.outcome;
     const outcome = this.writeOutcome(decided, { id: "", view: false });
     return outcome.kind === "refused" ? outcome.failure : effectsOutdated();
   }
@@ -184,15 +182,22 @@ export class RaftShard implements Shard {
       markOf: (id) => machine.moves.markOf(id),
       run: (command, done) => {
         if (group.level < COMMAND_LEVELS.move) {
-          done(this.releaseBefore("slots move"));
+          done(notUpgraded(this.partition, "slots move"));
+          return;
+        }
+        const refusal = bringsCallFormat(command)
+          ? this.invocations.refusalOfCallFormat()
+          : undefined;
+        if (refusal !== undefined) {
+          done(refusal);
           return;
         }
         if (bringsDurableCalls(command) && !group.reaches(DURABLE_LEVEL)) {
-          done(this.releaseBefore("durable calls are rejected"));
+          done(notUpgraded(this.partition, "durable calls are rejected"));
           return;
         }
         if (replacesObject(command) && !group.reaches(IN_PLACE_LEVEL)) {
-          done(this.releaseBefore("large objects are rejected"));
+          done(notUpgraded(this.partition, "large objects are rejected"));
           return;
         }
         const release = command.kind === "cut-over" ? this.starts.hold(command.id) : undefined;
@@ -218,15 +223,11 @@ export class RaftShard implements Shard {
     this.machine.watcher = withListener(this.slotWatcher, listener);
   }
 
-  private releaseBefore(what: string): GrpcFailure {
-    const text = `partition ${this.partition}: ${what} until all replicas are upgraded`;
-    return refuse("SHARD_NOT_READY", text);
-  }
-
   /** Serves by this generation from now on. */
   configure(settings: RaftShardSettings): void {
     this.leaseReads = settings.leaseReads;
     this.group.setWanted(settings.wanted);
+    this.allowCallFormat(settings);
   }
 
   /** False at the leader where writes that could make the data larger are refused. */
@@ -360,6 +361,7 @@ export class RaftShard implements Shard {
 
   private caughtUp(index: LogIndex): void {
     this.events.releaseHeldWrites();
+    if (this.group.level >= CALL_FORMAT_LEVEL) this.invocations.endLevelWaits();
     for (const behind of this.behind) {
       if (behind.index > index) continue;
       this.behind.delete(behind);
@@ -375,10 +377,14 @@ export class RaftShard implements Shard {
       return;
     }
     if (!this.group.reaches(levelOf(write))) {
-      done({ kind: "refused", failure: this.releaseBefore("such writes are rejected") });
+      done({ kind: "refused", failure: notUpgraded(this.partition, "such writes are rejected") });
       return;
     }
     const { identity, token, depth } = options;
+    if (token !== undefined && (isLeaseToken(token) || this.invocations.leases.has(write.id))) {
+      done({ kind: "refused", failure: refusalOf("token-stale") });
+      return;
+    }
     const command = encodeCommand({ kind: "write", write, identity, token });
     this.events.proposeWrite(write, command, depth ?? 0, (outcome) => {
       const decided = this.decided(outcome);
@@ -450,6 +456,7 @@ export class RaftShard implements Shard {
   }
 
   issueToken(id: string, done: (result: ExclusiveToken | GrpcFailure) => void): void {
+    this.invocations.leases.revoke(id);
     this.group.propose(encodeCommand({ kind: "token", id }), (outcome) => {
       const decided = this.decided(outcome);
       if ("code" in decided) done(decided);
@@ -524,6 +531,8 @@ export class RaftShard implements Shard {
 
   private failBehind(): void {
     this.events.close();
+    this.invocations.leases.noteChange();
+    this.invocations.endLevelWaits();
     for (const { stop, done } of this.behind) {
       stop();
       done(refuse("SHUTTING_DOWN", `partition ${this.partition} is being closed here`));

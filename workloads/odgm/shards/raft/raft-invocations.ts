@@ -1,0 +1,171 @@
+import type { Scheduler } from "#api/base/index.ts";
+import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
+import { storesLetter } from "#workloads/core/grid/invocations/index.ts";
+import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
+
+import { refuse, toFailure } from "../../base/errors.ts";
+import type { CommandOutcome, Group } from "../../raft/group.ts";
+import type {
+  CallEffects,
+  InvocationProposal,
+  ObjectLease,
+  ShardInvocations,
+} from "../invocations.ts";
+import { callFormatDeferred, tokenStale } from "../invocations.ts";
+import { mayGrow } from "../objects.ts";
+import { damageReportingReader } from "./damage-reports.ts";
+import type { LeaseFence } from "./raft-commands.ts";
+import {
+  CALL_FORMAT_LEVEL,
+  DURABLE_LEVEL,
+  encodeCommand,
+  levelOfProposal,
+  STEERING_LEVEL,
+} from "./raft-commands.ts";
+import type { RaftEvents } from "./raft-events.ts";
+import { isLeaseToken, RaftLeases } from "./raft-leases.ts";
+import type { RaftMachine } from "./raft-machine.ts";
+import { notUpgraded } from "./raft-refusals.ts";
+import type { StartFence } from "./start-fence.ts";
+
+/** How long a call waits for a new or upgraded group to log the level of call format 2. */
+const LEVEL_WAIT_MS = 1_000;
+const LEVEL_WAITERS_MAX = 10_000;
+
+type Done = (outcome: InvocationOutcome | GrpcFailure) => void;
+
+/** The shard, as far as its invocations need it. */
+export interface RaftInvocationHost {
+  readonly partition: number;
+  readonly group: Group;
+  readonly machine: RaftMachine;
+  readonly events: RaftEvents;
+  readonly starts: StartFence;
+  readonly timers: Scheduler;
+  readonly decode: (outcome: CommandOutcome) => InvocationOutcome | GrpcFailure;
+}
+
+/** The invocations of a Raft shard: proposed by the leader, and decided when they are applied. */
+export class RaftInvocations implements ShardInvocations {
+  readonly reader: RecordReader;
+  readonly leases: RaftLeases;
+  onQueued: ShardInvocations["onQueued"];
+  /** Set by the shard once its generation allows call format 2, and never reset. */
+  isCallFormatAllowed = false;
+  readonly #host: RaftInvocationHost;
+  /** Added by `#withCallFormat`. Each removes itself when `endLevelWaits` or its timer calls it. */
+  readonly #levelWaiters = new Set<() => void>();
+
+  constructor(host: RaftInvocationHost) {
+    this.#host = host;
+    this.reader = damageReportingReader(host.group);
+    this.leases = new RaftLeases({ ...host, reader: this.reader });
+    host.machine.onQueued = (key) => this.onQueued?.(key);
+  }
+
+  mayStoreDurable(): boolean {
+    return this.#host.group.reaches(DURABLE_LEVEL);
+  }
+
+  maySteer(): boolean {
+    return this.#host.group.reaches(STEERING_LEVEL);
+  }
+
+  hasCallFormat(): boolean {
+    return this.isCallFormatAllowed || this.#host.group.level >= CALL_FORMAT_LEVEL;
+  }
+
+  /** Why records of call format 2 cannot be proposed now. Asking raises the level if it may rise. */
+  refusalOfCallFormat(): GrpcFailure | undefined {
+    const { group, partition } = this.#host;
+    if (!this.hasCallFormat()) return callFormatDeferred(partition);
+    if (group.reaches(CALL_FORMAT_LEVEL)) return undefined;
+    return notUpgraded(partition, "such calls are rejected");
+  }
+
+  /** Continues the calls that wait for the level, or refuses them if it has not been reached. */
+  endLevelWaits(): void {
+    if (this.#levelWaiters.size > 0) for (const resume of [...this.#levelWaiters]) resume();
+  }
+
+  lease(object: string, done: (lease: ObjectLease | GrpcFailure) => void): void {
+    this.#withCallFormat(() => this.leases.take(object, done), done);
+  }
+
+  run(ask: InvocationProposal, done: Done): void {
+    const { group, partition } = this.#host;
+    const level = levelOfProposal(ask);
+    if (level === CALL_FORMAT_LEVEL) this.#withCallFormat(() => this.#admit(ask, done), done);
+    else if (group.reaches(level)) this.#admit(ask, done);
+    else done(notUpgraded(partition, "such calls are rejected"));
+  }
+
+  #withCallFormat(run: () => void, fail: (failure: GrpcFailure) => void): void {
+    const refusal = this.refusalOfCallFormat();
+    if (refusal === undefined) run();
+    else if (!this.hasCallFormat() || this.#levelWaiters.size >= LEVEL_WAITERS_MAX) fail(refusal);
+    else {
+      const resume = (): void => {
+        this.#levelWaiters.delete(resume);
+        stop();
+        if (this.#host.group.level >= CALL_FORMAT_LEVEL) run();
+        else fail(refusal);
+      };
+      const stop = this.#host.timers.schedule(LEVEL_WAIT_MS, resume);
+      this.#levelWaiters.add(resume);
+    }
+  }
+
+  #admit(ask: InvocationProposal, done: Done): void {
+    const { effects } = ask;
+    if (!this.#host.group.hasRoom && needsRoom(ask)) {
+      done(refuse("STORAGE_FULL", "the disk of this partition is full: only deletes are accepted"));
+    } else if (effects !== undefined && isLeaseToken(effects.token))
+      this.#commitLease(ask, effects, done);
+    else this.#propose(ask, undefined, done);
+  }
+
+  #commitLease(ask: InvocationProposal, { token, writes }: CallEffects, done: Done): void {
+    const { command, place, outbox = [] } = ask;
+    const lease = this.leases.find(place, token);
+    if (lease === undefined) {
+      done(tokenStale(place));
+      return;
+    }
+    if (command.kind === "finish" && !command.keyed && writes.length + outbox.length === 0) {
+      lease.confirm((failure) => done(failure ?? { kind: "done" }));
+      return;
+    }
+    let settle: (hasSucceeded: boolean) => void;
+    try {
+      settle = this.leases.propose(lease, writes);
+    } catch (cause: unknown) {
+      done(toFailure(cause));
+      return;
+    }
+    this.#propose(ask, lease.fence, (outcome) => {
+      settle(!("code" in outcome) && outcome.kind === "done");
+      done(outcome);
+    });
+  }
+
+  #propose(ask: InvocationProposal, fence: LeaseFence | undefined, done: Done): void {
+    const { group, events, starts, decode } = this.#host;
+    const { command, place, effects, outbox } = ask;
+    const data = encodeCommand({ kind: "invocation", command, place, effects, outbox, fence });
+    const onOutcome = (outcome: CommandOutcome): void => {
+      events.noteTrace(effects?.writes[0], outcome);
+      done(decode(outcome));
+    };
+    if (command.kind !== "start") events.propose(data, 0, onOutcome);
+    else starts.pass(place, () => group.propose(data, onOutcome), done);
+  }
+}
+
+/** Whether a full partition refuses the command. It lets the calls that it has stored end. */
+function needsRoom({ command, effects }: InvocationProposal): boolean {
+  if (command.kind === "finish")
+    return command.keyed !== undefined || effects?.writes.some(mayGrow) === true;
+  return command.kind === "accept" || (command.kind === "open" && !storesLetter(command));
+}

@@ -1,0 +1,208 @@
+import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
+import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
+
+import { refuse, toFailure } from "../../base/errors.ts";
+import type { Group } from "../../raft/group.ts";
+import type { ObjectLease, WhenCertain } from "../invocations.ts";
+import { refusalOfMark } from "../slots.ts";
+import type { ProposedCommit } from "./proposed-object.ts";
+import { ProposedObject } from "./proposed-object.ts";
+import type { LeaseFence } from "./raft-commands.ts";
+import type { RaftMachine } from "./raft-machine.ts";
+import { storedToken } from "./raft-machine.ts";
+
+/** The sequences of leases begin here, far above those of logged tokens. */
+const FIRST_SEQUENCE = 2 ** 51;
+/** Each partition has its own sequences, because a run can outlive the move of its object. */
+const PARTITION_SEQUENCES = 2 ** 36;
+
+/** The shard, as far as its leases need it. */
+export interface LeaseHost {
+  readonly partition: number;
+  readonly group: Pick<Group, "isLeading" | "read" | "view">;
+  readonly machine: Pick<RaftMachine, "moves" | "tokenAfter">;
+  readonly reader: RecordReader;
+}
+
+/** Whether the token is that of a lease of a Raft partition. */
+export function isLeaseToken({ sequence }: ExclusiveToken): boolean {
+  return sequence >= FIRST_SEQUENCE;
+}
+
+/**
+ * The leases of a Raft leader. Taking one costs no log entry: the state machine checks its
+ * {@link LeaseFence} when the run commits.
+ */
+export class RaftLeases {
+  readonly #host: LeaseHost;
+  /** The newest lease of each object, until it is released or has proposed its commit. */
+  readonly #leases = new Map<string, RaftLease>();
+  /** The objects that have commits without an outcome. */
+  readonly #proposed = new Map<string, ProposedObject>();
+  /** The term in which this replica leads and has applied all earlier entries; see `take`. */
+  #term: number | undefined;
+  #sequence: number;
+
+  constructor(host: LeaseHost) {
+    this.#host = host;
+    this.#sequence = FIRST_SEQUENCE + host.partition * PARTITION_SEQUENCES;
+  }
+
+  /** Must be called when the replica's role or term may have changed. */
+  noteChange(): void {
+    this.#term = undefined;
+  }
+
+  /** See `ShardInvocations.lease`. */
+  take(object: string, done: (lease: ObjectLease | GrpcFailure) => void): void {
+    const { group } = this.#host;
+    const proposed = this.#proposed.get(object);
+    if (this.#term === undefined) {
+      const { term } = group.view();
+      confirmLeadership(this.#host, term, (failure) => {
+        if (failure !== undefined) {
+          done(failure);
+          return;
+        }
+        this.#term = term;
+        this.take(object, done);
+      });
+    } else if (proposed?.isUsable === false) {
+      proposed.commits[0]?.waiters.push(() => this.take(object, done));
+    } else done(refusalAt(this.#host, object) ?? this.#issue(object, this.#term, proposed));
+  }
+
+  /** Whether a run has leased the object, which makes its logged tokens stale. */
+  has(object: string): boolean {
+    return this.#leases.has(object);
+  }
+
+  /** Must be called before a logged token of the object is proposed. */
+  revoke(object: string): void {
+    this.#leases.delete(object);
+    const proposed = this.#proposed.get(object);
+    if (proposed !== undefined) proposed.isUncertain = true;
+  }
+
+  /** The lease with this token, if it may still commit. */
+  find(object: string, { term, sequence }: ExclusiveToken): RaftLease | undefined {
+    const lease = this.#leases.get(object);
+    const isSame = lease?.token.term === term && lease.token.sequence === sequence;
+    return isSame && lease.predecessor?.hasSucceeded !== false ? lease : undefined;
+  }
+
+  /**
+   * Uses up a lease for a commit, whose writes the next lease sees. The returned function must be
+   * called with the outcome.
+   */
+  propose(lease: RaftLease, writes: readonly ObjectWrite[]): (hasSucceeded: boolean) => void {
+    const { machine, reader } = this.#host;
+    const { object, fence } = lease;
+    const proposed = this.#proposed.get(object) ?? new ProposedObject(reader);
+    const commit = proposed.add(writes, machine.tokenAfter(fence.after, fence.term));
+    this.#proposed.set(object, proposed);
+    lease.release();
+    return (hasSucceeded) => {
+      proposed.settle(commit, hasSucceeded);
+      if (proposed.commits.length === 0) this.#proposed.delete(object);
+      for (const waiter of commit.waiters) waiter();
+    };
+  }
+
+  #issue(
+    object: string,
+    term: number,
+    proposed: ProposedObject | undefined,
+  ): RaftLease | GrpcFailure {
+    const { reader } = this.#host;
+    const predecessor = proposed?.commits.at(-1);
+    this.#sequence += 1;
+    try {
+      const lease = new RaftLease(this.#host, this.#leases, {
+        object,
+        predecessor,
+        token: { term, sequence: this.#sequence },
+        reader: proposed?.state ?? reader,
+        fence: { term, after: predecessor?.token ?? storedToken(object, reader) },
+      });
+      this.#leases.set(object, lease);
+      return lease;
+    } catch (cause: unknown) {
+      return toFailure(cause);
+    }
+  }
+}
+
+/** One lease of {@link RaftLeases}. */
+class RaftLease implements ObjectLease {
+  readonly object: string;
+  readonly token: ExclusiveToken;
+  readonly reader: RecordReader;
+  readonly fence: LeaseFence;
+  /** The last of the predecessors. It fails if any earlier one does. */
+  readonly predecessor: ProposedCommit | undefined;
+  /** Set by the first successful `confirm`, and never reset. */
+  isConfirmed = false;
+  readonly #host: LeaseHost;
+  readonly #all: Map<string, RaftLease>;
+
+  constructor(
+    host: LeaseHost,
+    all: Map<string, RaftLease>,
+    parts: Pick<RaftLease, "fence" | "object" | "predecessor" | "reader" | "token">,
+  ) {
+    this.#host = host;
+    this.#all = all;
+    this.object = parts.object;
+    this.token = parts.token;
+    this.reader = parts.reader;
+    this.fence = parts.fence;
+    this.predecessor = parts.predecessor;
+  }
+
+  get isProposed(): boolean {
+    return this.predecessor !== undefined && this.predecessor.hasSucceeded !== true;
+  }
+
+  whenCommitted(done: WhenCertain): void {
+    const { predecessor, object } = this;
+    if (predecessor === undefined || predecessor.hasSucceeded === true) done();
+    else if (predecessor.hasSucceeded === undefined)
+      predecessor.waiters.push(() => this.whenCommitted(done));
+    else done(refuse("TOKEN_STALE", `the previous call of "${object}" was not committed`));
+  }
+
+  confirm(done: WhenCertain): void {
+    if (this.isConfirmed) {
+      done();
+      return;
+    }
+    confirmLeadership(this.#host, this.fence.term, (deposed) => {
+      this.whenCommitted((lost) => {
+        const failure = deposed ?? refusalAt(this.#host, this.object) ?? lost;
+        if (failure === undefined) this.isConfirmed = true;
+        done(failure);
+      });
+    });
+  }
+
+  release(): void {
+    if (this.#all.get(this.object) === this) this.#all.delete(this.object);
+  }
+}
+
+/** Succeeds once a quorum has confirmed this replica as the leader of the term. */
+function confirmLeadership({ group, partition }: LeaseHost, term: number, done: WhenCertain): void {
+  group.read("quorum", (ready) => {
+    if (ready.kind === "ready" && group.isLeading && group.view().term === term) done();
+    else if (ready.kind === "refused" && ready.reason === "overloaded") {
+      done(refuse("OVERLOADED", `partition ${partition}: too many reads wait`));
+    } else done(refuse("NO_LEADER", `partition ${partition} is changing its leader`));
+  });
+}
+
+function refusalAt({ machine, partition }: LeaseHost, object: string): GrpcFailure | undefined {
+  return refusalOfMark(machine.moves.markOf(object), partition);
+}
