@@ -73,3 +73,10 @@ export {
 export type { DeadCall } from "./dead-calls.ts";
 export { slotOfInvocation } from "./invocation.ts";
 export { TIME_DIGITS, timeText } from "./time-keys.ts";
+export {
+  firstSend,
+  lastSendPosition,
+  orderedName,
+  sendQueueOf,
+  sendQueuePrefix,
+} from "./send-order.ts";
