@@ -4,6 +4,7 @@ import { basename, extname } from "node:path";
 
 import type { OPackageClass } from "#api/oaas/v1alpha1/index.ts";
 
+import { command } from "./command.ts";
 import { Problem } from "./problem.ts";
 
 const GENERATED = /^_|_default$|\d$/;
@@ -36,6 +37,31 @@ export function renamingWarning(id: string, isStored: (id: string) => boolean): 
   const old = `_${id.slice(at)}`;
   if (!isStored(id.slice(0, at) + old)) return undefined;
   return `${id} does not see the objects stored under ${old}; ${keepingAdvice(old)}`;
+}
+
+/** The warning of `oaas dev` for a class ("package.Class") that has data but no file. */
+export function leftBehindWarning(id: string): string {
+  return (
+    `${id} has stored objects or calls, but no class of this folder has its name\n` +
+    `  a renamed class starts without them; ${keepingAdvice(id.slice(id.lastIndexOf(".") + 1))}\n` +
+    `  its calls do not run; to see what you can cancel: ${command(`calls list ${id}`)}`
+  );
+}
+
+/** A warning for each class that a deploy removes while it adds another, as a rename does. */
+export function renameWarnings(
+  before: readonly OPackageClass[],
+  after: readonly OPackageClass[],
+): readonly string[] {
+  const withCode = (classes: readonly OPackageClass[]): readonly string[] =>
+    classes.filter(({ code }) => code !== undefined).map(({ name }) => name);
+  const added = withCode(lacking(before, after));
+  if (added.length === 0) return [];
+  return withCode(lacking(after, before)).map(
+    (old) =>
+      `if ${old} was renamed to ${added.join(" or ")}, its objects and pending calls do not ` +
+      `follow it; ${keepingAdvice(old)}`,
+  );
 }
 
 function keepingAdvice(old: string): string {

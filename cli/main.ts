@@ -1,5 +1,8 @@
 // The program `oaas`, also as `kubectl oaas`: what an author of classes does, from the first file
 // to calls in a cluster. Each command loads what it needs and no more.
+import { readFileSync } from "node:fs";
+import { findPackageJSON } from "node:module";
+
 import { Command, InvalidArgumentError } from "commander";
 
 import { addCallCommands } from "./calls/commands.ts";
@@ -33,9 +36,17 @@ function say(lines: readonly string[]): void {
   process.stdout.write(lines.map((line) => `${line}\n`).join(""));
 }
 
+/** The version in the nearest package.json above this file, in a clone and in the npm package. */
+function ownVersion(): string {
+  const path = findPackageJSON(import.meta.url);
+  if (path === undefined) throw new Problem("oaas has no package.json", "install it again");
+  return (JSON.parse(readFileSync(path, "utf8")) as { readonly version: string }).version;
+}
+
 function commands(programOf: ProgramOf): Command {
   const program = new Command("oaas")
     .description("Classes in TypeScript whose fields are durable state.")
+    .version(ownVersion(), "--version", "print the version")
     .showHelpAfterError("(--help lists the commands and options)");
   program
     .command("init <name>")

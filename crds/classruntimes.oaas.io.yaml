@@ -400,6 +400,15 @@ spec:
                     maxLength: 128
                   maxItems: 64
                   x-kubernetes-list-type: set
+                durableCalls:
+                  description: "Hold: from its first step or nested call, a durable call keeps its object until it
+                    ends. Interleave: other calls can change the object between its attempts. A
+                    method overrides this with `durable: { hold }`. Default Interleave, with a
+                    SpecWarning if there are durable methods."
+                  type: string
+                  enum:
+                    - Hold
+                    - Interleave
                 enforcement:
                   description: Whether the operator acts on missed goals.
                   type: object
@@ -3674,8 +3683,17 @@ spec:
                     description: A method of the class's code.
                     type: object
                     properties:
+                      attempts:
+                        description: Most attempts of a durable call, if the method sets a limit.
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
                       durable:
                         description: Its calls are stored before they start, and retried until they end.
+                        type: boolean
+                      hold:
+                        description: "Overrides spec.durableCalls: true is Hold, false is Interleave."
                         type: boolean
                       name:
                         description: Its name.

@@ -84,6 +84,15 @@ spec:
                       - owners
                   maxItems: 4096
                   x-kubernetes-list-type: atomic
+                callFormat:
+                  description: "The format of stored calls that the data takes once all data pods support it. Format 2
+                    adds holds and ordered sends; releases without this field cannot read it. Data
+                    never returns to a lower format. Default: new data takes format 2, and existing
+                    data keeps its format."
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 2
                 collection:
                   description: Wire name of the collection. Immutable.
                   type: string
@@ -1088,6 +1097,13 @@ spec:
                         format: int32
                         minimum: 0
                         maximum: 2592000
+                      attempts:
+                        description: "Most attempts of a durable call. Needs call format 2. Default: as many as fit into a
+                          day."
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 1000000
                       builtin:
                         description: Operation that the data pods carry out; replaces an address.
                         type: string
@@ -1111,6 +1127,9 @@ spec:
                         description: The address is not a workload of the class. If the class has rules, the function is
                           told who calls, but gets no credential with which it could call as the
                           class. Default false.
+                        type: boolean
+                      hold:
+                        description: A durable call keeps its object between attempts. Needs call format 2. Default false.
                         type: boolean
                       latencyGoalMs:
                         description: "Time within which 95 of 100 calls shall end. Gateways count the calls that take
@@ -1493,6 +1512,12 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                callFormat:
+                  description: The format in which the data pods store calls.
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
                 classes:
                   description: "For a grid: the classes whose data it holds, including removed ones."
                   type: array

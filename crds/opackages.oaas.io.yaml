@@ -1560,6 +1560,15 @@ spec:
                   description: Free text; not interpreted.
                   type: string
                   maxLength: 1024
+                durableCalls:
+                  description: "Hold: from its first step or nested call, a durable call keeps its object until it
+                    ends. Interleave: other calls can change the object between its attempts. A
+                    method overrides this with `durable: { hold }`. Default Interleave, with a
+                    SpecWarning if there are durable methods."
+                  type: string
+                  enum:
+                    - Hold
+                    - Interleave
                 functions:
                   description: The functions.
                   type: array

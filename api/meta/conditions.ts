@@ -29,6 +29,8 @@ export const SPEC_WARNING = "SpecWarning";
  * is absent otherwise, and does not affect Ready.
  */
 export const CALLS_FAILING = "CallsFailing";
+/** OPackage and ClassRuntime, only while true: calls are stored in a former release's format. */
+export const UPGRADE_PENDING = "UpgradePending";
 
 /** ClassRuntime: every function has its pods. */
 export const FUNCTIONS_READY = "FunctionsReady";

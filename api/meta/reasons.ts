@@ -93,6 +93,9 @@ export const REASONS = {
   NoEffect: "NoEffect",
   DifferentSites: "DifferentSites",
   ImplicitShardType: "ImplicitShardType",
+  ImplicitDurableCalls: "ImplicitDurableCalls",
+  // Upgrades.
+  Deferred: "Deferred",
   // Measurements.
   NoData: "NoData",
   NoCollector: "NoCollector",

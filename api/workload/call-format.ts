@@ -5,6 +5,9 @@
 /** The newest format, which this release's members and runners support. */
 export const CALL_FORMAT = 2;
 
+/** The format that every release reads. Generations and reports state it as 0, or not at all. */
+export const FIRST_CALL_FORMAT = 1;
+
 /** Whether a generation allows {@link CALL_FORMAT}, or a member or runner supports it. */
 export function hasCallFormat(of: { readonly callFormat?: number | undefined }): boolean {
   return (of.callFormat ?? 0) >= CALL_FORMAT;

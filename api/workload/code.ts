@@ -56,22 +56,38 @@ export interface CodeReport {
   readonly hasTables?: boolean;
   /** The length of the class's list of migrations; absent if that is 0. */
   readonly migrations?: number;
+  /** The highest format of stored calls that the runner supports; absent for the first one. */
+  readonly callFormat?: number;
 }
 
 const NAME = /^[A-Za-z_][A-Za-z0-9_]{0,127}$/;
 
 /**
  * Writes a report: a word `NAME:FLAGS:TIMEOUT:CLASS` per method, without empty parts at its end.
- * The flags are `s` (stateless), `r` (readonly) and `d` (durable). Only the first word has the last
- * part, with `t` (tables) and `mN` (migrations). Older operators ignore what they do not know.
+ * The flags are `s` (stateless), `r` (readonly), `d` (durable), `h` (hold), `i` (interleave) and
+ * `aN` (attempts). Only the first word has the last part, with `t` (tables), `mN` (migrations) and
+ * `fN` (call format). Older operators ignore what they do not know.
  */
-export function encodeCodeReport({ methods, hasTables, migrations = 0 }: CodeReport): string {
-  const ofClass = `${hasTables === true ? "t" : ""}${migrations > 0 ? `m${migrations}` : ""}`;
-  const words = methods.map(({ name, stateless, readonly, durable, timeoutMs }, at) => {
-    const flags = `${stateless ? "s" : ""}${readonly ? "r" : ""}${durable === true ? "d" : ""}`;
+export function encodeCodeReport(report: CodeReport): string {
+  const ofClass = encodeFlags({ t: report.hasTables, m: report.migrations, f: report.callFormat });
+  const words = report.methods.map((method, at) => {
+    const { name, stateless: s, readonly: r, durable: d, hold, attempts, timeoutMs } = method;
+    const flags = encodeFlags({ s, r, d, h: hold, i: hold === false, a: attempts });
     return `${name}:${flags}:${timeoutMs ?? ""}:${at === 0 ? ofClass : ""}`.replace(/:+$/, "");
   });
   return `methods ${words.join(" ")}`;
+}
+
+/** The letter of each true value, and letter and digits of each number above 0. */
+function encodeFlags(flags: Readonly<Record<string, boolean | number | undefined>>): string {
+  return Object.entries(flags)
+    .filter(([, value]) => Number(value) > 0)
+    .map(([letter, value]) => (value === true ? letter : `${letter}${value}`))
+    .join("");
+}
+
+function parseCount(flags: string, letter: string): number {
+  return Number(new RegExp(`${letter}(\\d{1,9})`).exec(flags)?.[1] ?? 0);
 }
 
 /** Reads a termination message; undefined if it is no report. */
@@ -81,22 +97,27 @@ export function parseCodeReport(text: string): CodeReport | undefined {
   const methods = words.map(parseMethod);
   if (!methods.every(({ name }) => NAME.test(name))) return undefined;
   const ofClass = words[0]?.split(":")[3] ?? "";
-  const migrations = Number(/m(\d{1,9})/.exec(ofClass)?.[1] ?? 0);
+  const migrations = parseCount(ofClass, "m");
+  const callFormat = parseCount(ofClass, "f");
   return {
     methods,
     ...(ofClass.includes("t") ? { hasTables: true } : {}),
     ...(migrations > 0 ? { migrations } : {}),
+    ...(callFormat > 0 ? { callFormat } : {}),
   };
 }
 
 function parseMethod(word: string): CodeMethod {
   const [name = "", flags = "", timeout = ""] = word.split(":");
   const timeoutMs = Math.min(Number(timeout), METHOD_TIMEOUT_MS_MAX);
+  const attempts = Math.min(parseCount(flags, "a"), ATTEMPTS_MAX);
   return {
     name,
     stateless: flags.includes("s"),
     readonly: flags.includes("r"),
     ...(flags.includes("d") ? { durable: true } : {}),
+    ...(/[hi]/.test(flags) ? { hold: flags.includes("h") } : {}),
+    ...(attempts > 0 ? { attempts } : {}),
     ...(/^[1-9]\d*$/.test(timeout) ? { timeoutMs } : {}),
   };
 }

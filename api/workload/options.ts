@@ -22,9 +22,13 @@ interface KnownOption {
 const FLAG: Values = { accepts: (value) => /^(true|false)$/.test(value), text: "true or false" };
 const NUMBER: Values = { accepts: (value) => !Number.isNaN(Number(value)), text: "a number" };
 const POSITIVE: Values = { accepts: (value) => Number(value) > 0, text: "a number above 0" };
+const BUDGET: Values = {
+  accepts: (value) => Number(value) >= 64 && Number(value) <= 100_000,
+  text: "a number from 64 to 100000",
+};
 const LOCAL: Values = { accepts: (value) => value === "Local", text: "Local" };
 
-/** The option for the most stored calls that one data pod runs at once for a class. */
+/** The most stored calls that a data pod runs at once. The highest value of its classes counts. */
 export const STORED_CALLS_OPTION = "storedCallsRunningMax";
 
 /** The options that data pods read. */
@@ -38,7 +42,7 @@ const KNOWN_OPTIONS: ReadonlyMap<string, KnownOption> = new Map<string, KnownOpt
   ["offload_max_pool_size", { values: NUMBER }],
   ["pool_max_idle_lifetime", { values: NUMBER }],
   ["pool_max_lifetime", { values: NUMBER }],
-  [STORED_CALLS_OPTION, { values: POSITIVE, shardTypes: ["Basic", "Raft"], isUnlisted: true }],
+  [STORED_CALLS_OPTION, { values: BUDGET, shardTypes: ["Basic", "Raft"], isUnlisted: true }],
 ]);
 
 /** Upstream's options that data pods do not read, with the reason. */

@@ -78,8 +78,23 @@ export interface Credential {
   readonly isRequested?: boolean;
 }
 
+/** A request that the gateway or a method has refused. Its advice is for a cluster. */
+export class Refused extends Problem {
+  readonly #refusal: Refusal;
+
+  constructor(refusal: Refusal) {
+    super(printableLines(refusal.message) || `status ${refusal.status}`, adviceOn(refusal, false));
+    this.#refusal = refusal;
+  }
+
+  /** The same problem with advice for `oaas dev`, which has neither pods nor kubectl. */
+  underDev(): Problem {
+    return new Problem(this.message, adviceOn(this.#refusal, true), { cause: this });
+  }
+}
+
 /** The gateway does not serve the class in the namespace that was asked for; nothing was done. */
-export class NoClass extends Problem {
+export class NoClass extends Refused {
   /** Namespaces that have the class, as far as the gateway's message lists them. */
   get namespaces(): readonly string[] {
     return this.message.match(/(?<=\/api\/namespaces\/)[^/]+/g) ?? [];
@@ -87,7 +102,7 @@ export class NoClass extends Problem {
 }
 
 /** The object has more rows in its tables than one read returns. */
-export class TooManyRows extends Problem {}
+export class TooManyRows extends Refused {}
 
 /** A gateway at an address. */
 export class GatewayClient {
@@ -232,11 +247,8 @@ function problemOf(answer: GatewayAnswer): Problem {
 
 /** The problem of a request that the gateway or a method has refused. */
 export function refusalOf(refusal: Refusal): Problem {
-  const { status, code } = refusal;
-  const message = printableLines(refusal.message);
-  if (code === "NO_CLASS") return new NoClass(message, adviceOn(refusal));
-  if (code === "TOO_MANY_ROWS") return new TooManyRows(message, adviceOn(refusal));
-  return new Problem(message === "" ? `status ${status}` : message, adviceOn(refusal));
+  if (refusal.code === "NO_CLASS") return new NoClass(refusal);
+  return refusal.code === "TOO_MANY_ROWS" ? new TooManyRows(refusal) : new Refused(refusal);
 }
 
 /**
@@ -258,7 +270,13 @@ function faultOf(text: string): { readonly code: string; readonly message: strin
   }
 }
 
-function adviceOn({ status, code, retryAfter = "1", cls = "CLASS" }: Refusal): string {
+function adviceOn(
+  { status, code, retryAfter = "1", cls = "CLASS" }: Refusal,
+  isDev: boolean,
+): string {
+  const devOutput = `read the output of "${command("dev")}"`;
+  if (isDev && ["NO_CLASS", "SHARD_NOT_READY", "ISSUER_UNAVAILABLE"].includes(code))
+    return devOutput;
   if (code === "UNAUTHENTICATED") {
     return `send a valid token or API key with --token-file or ${TOKEN_ENV}`;
   }
@@ -287,6 +305,7 @@ function adviceOn({ status, code, retryAfter = "1", cls = "CLASS" }: Refusal): s
   if (status === 422) return "the method refused the call; nothing was changed";
   if (status === TIMED_OUT)
     return "the request may still take effect; read the object before you retry";
-  if (status >= 500) return `read the log of the class: ${command(`logs ${cls}`)}`;
+  if (status >= 500)
+    return isDev ? devOutput : `read the log of the class: ${command(`logs ${cls}`)}`;
   return "correct the request and send it again";
 }

@@ -5,7 +5,7 @@ import { runningDev } from "../dev/state.ts";
 import { Problem } from "../problem.ts";
 import type { CredentialOptions } from "./credential.ts";
 import { chosenToken } from "./credential.ts";
-import { GatewayClient, NoClass } from "./gateway.ts";
+import { GatewayClient, NoClass, Refused } from "./gateway.ts";
 
 const REMOTE_PLAINTEXT = /^http:\/\/(?!(localhost|127(\.\d+){3}|\[::1\])([:/]|$))/i;
 
@@ -37,7 +37,9 @@ export async function withGateway(
     return;
   }
   warnOfPlaintext(url, token);
-  await use.run(new GatewayClient(url, options.namespace, { token }));
+  await use.run(new GatewayClient(url, options.namespace, { token })).catch((cause: unknown) => {
+    throw options.gateway === undefined && cause instanceof Refused ? cause.underDev() : cause;
+  });
 }
 
 /** The address of the folder's `oaas dev`, if it runs and no option chooses a cluster. */

@@ -11,6 +11,11 @@ import { Problem } from "../problem.ts";
 import type { ClassFile, Project } from "../project.ts";
 import type { PackagedClass } from "./deploy.ts";
 
+const READS_ENVIRONMENT = /\bprocess\??\.env\b|["'](node:)?process["']/;
+const PLACEHOLDER_HINT =
+  "\n  deploy loads the class here to find its methods; if that needs a variable, set it in the " +
+  "environment or in .env: a placeholder is enough, because the value is not sent to the cluster";
+
 type Packaged =
   | { readonly kind: "packaged"; readonly cls: ClassFile & PackagedClass }
   | { readonly kind: "refused"; readonly problem: string };
@@ -52,7 +57,10 @@ async function packageClass(
   const built = await buildClass(folder, file, new Inputs());
   if (built.kind === "refused") return built;
   const named = await nameClass(built.module, { folder, file: file.file, program });
-  if (named.kind === "refused") return named;
+  if (named.kind === "refused") {
+    const hint = READS_ENVIRONMENT.test(built.module) ? PLACEHOLDER_HINT : "";
+    return { kind: "refused", problem: named.problem + hint };
+  }
   const { name, methods, migrations } = named;
   const cls = { ...file, name, methods, migrations };
   if (built.kind === "source") return { kind: "packaged", cls };

@@ -38,7 +38,7 @@ async function deployFolder(options: DeployFlags, programOf: ProgramOf): Promise
     { readRules },
     { gridWarnings, readSettings },
     { packagedClasses },
-    { afterDeploy, checkEntries, deploy, openWarning, packageOf, packageText },
+    { afterDeploy, checkEntries, deploy, interleaveWarning, openWarning, packageOf, packageText },
   ] = await Promise.all([
     import("../rules/file.ts"),
     import("../settings/file.ts"),
@@ -55,6 +55,7 @@ async function deployFolder(options: DeployFlags, programOf: ProgramOf): Promise
   const document = packageOf(packageName, namespace, classes, rules, settings);
   if (target === undefined) {
     process.stdout.write(packageText(document, classes));
+    warn(interleaveWarning(document, classes));
     warn(openWarning(document));
     return;
   }
@@ -69,6 +70,7 @@ async function deployFolder(options: DeployFlags, programOf: ProgramOf): Promise
   });
   const ids = names.map((name) => `${packageName}.${name}`);
   for (const line of afterDeploy(ids, options)) say(line);
+  warn(interleaveWarning(served, classes));
   warn(openWarning(served));
 }
 

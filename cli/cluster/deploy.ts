@@ -14,6 +14,7 @@ import { stringify } from "yaml";
 
 import { ANNOTATIONS, LABELS, labelValue } from "#api/meta/index.ts";
 import type { ClassStatus, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
+import { durableCallsWarning } from "#api/oaas/v1alpha1/index.ts";
 import type { BundlePartConfigMap } from "#api/workload/bundle.ts";
 import type { CodeMethod } from "#api/workload/code.ts";
 import { CHECK_CONTAINER } from "#controllers/class-runtime/plan/reports.ts";
@@ -21,11 +22,12 @@ import { codeFunctionName } from "#controllers/opackage/plan/code.ts";
 
 import type { PackedBundle } from "../bundle/parts.ts";
 import { command } from "../command.ts";
-import { refuseRenaming } from "../generated-names.ts";
+import { refuseRenaming, renameWarnings } from "../generated-names.ts";
 import { Problem } from "../problem.ts";
 import { entryProblems, entryWarnings } from "../rules/entries.ts";
 import { RULES_FILE, RULES_GUIDE, rulesOf } from "../rules/file.ts";
 import type { ProjectRules } from "../rules/parse.ts";
+import { SETTINGS_FILE } from "../settings/file.ts";
 import { mergeSpec } from "../settings/merge.ts";
 import type { Settings } from "../settings/parse.ts";
 import { applyParts, FIELD_MANAGER, placedParts, removeUnusedParts } from "./bundle-parts.ts";
@@ -100,6 +102,14 @@ export function openWarning(found: PackageObject): string | undefined {
     `package ${found.metadata?.name} is open: everyone who reaches the gateway can call it and ` +
     `read, write and delete its objects; to close it, add ${RULES_FILE} (${RULES_GUIDE})`
   );
+}
+
+/** The warning for durable methods of a package without `durableCalls`; undefined if none. */
+export function interleaveWarning(
+  { spec }: PackageObject,
+  classes: readonly PackagedClass[],
+): string | undefined {
+  return durableCallsWarning(classes, spec?.durableCalls, SETTINGS_FILE);
 }
 
 function hasRules({ spec }: PackageObject): boolean {
@@ -217,7 +227,8 @@ async function applyPackage(
   refuseRuleChanges(document, { before, preview }, options);
   if (!force) refuseRenaming(before?.spec?.classes ?? [], preview.spec?.classes ?? []);
   if (!force) refuseRemovedMigrations(before?.status?.classes ?? [], options.classes);
-  for (const warning of removalWarnings(before, preview)) warn?.(warning);
+  const renames = renameWarnings(before?.spec?.classes ?? [], preview.spec?.classes ?? []);
+  for (const warning of [...removalWarnings(before, preview), ...renames]) warn?.(warning);
   const parts = partsOf(options.classes);
   await applyParts(api, parts, before ?? document);
   const applied = await apply();

@@ -4,7 +4,8 @@ import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionFunctionSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
-import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/index.ts";
+import type { DurableCalls } from "#api/oaas/v1alpha1/index.ts";
+import { DEFAULT_FUNCTION_TIMEOUT_MS, effectiveHold } from "#api/oaas/v1alpha1/index.ts";
 import { callTimeoutOf } from "#api/workload/code.ts";
 import type { CodeMethod } from "#api/workload/code.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
@@ -25,6 +26,7 @@ export interface ServedClass {
 export function collectionOf(
   { name, url, methods }: ServedClass,
   objectIds: ObjectIds,
+  durableCalls?: DurableCalls,
 ): CollectionSpec {
   return create(CollectionSpecSchema, {
     collection: name,
@@ -47,7 +49,7 @@ export function collectionOf(
         stateless: binding.stateless ?? false,
         immutable: binding.immutable ?? false,
         durable: method?.durable ?? false,
-        hold: method?.hold ?? false,
+        hold: method !== undefined && effectiveHold(method, durableCalls),
         attempts: method?.attempts ?? 0,
         access: "Public",
         timeoutMs: callTimeoutOf(method?.timeoutMs, DEFAULT_FUNCTION_TIMEOUT_MS),

@@ -5,6 +5,8 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { errorMessage, errorReasons } from "#api/base/index.ts";
+import type { OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
+import { durableCallsWarning } from "#api/oaas/v1alpha1/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
@@ -13,14 +15,15 @@ import { findClasses } from "../class-files.ts";
 import type { ProgramOf } from "../command.ts";
 import { command } from "../command.ts";
 import { EnvFile } from "../env-file.ts";
-import { renamingWarning } from "../generated-names.ts";
+import { leftBehindWarning, renamingWarning } from "../generated-names.ts";
 import type { Project } from "../project.ts";
-import { settingsNotes, writtenClasses } from "../settings/file.ts";
+import { settingsNotes, SETTINGS_FILE, writtenSpec } from "../settings/file.ts";
 import type { ClassHostOptions } from "./class-process.ts";
 import { startHost } from "./class-process.ts";
 import { FolderWatch } from "./folder-watch.ts";
 import { shownLine } from "./output.ts";
 import type { FolderState } from "./package-view.ts";
+import type { Platform } from "./platform.ts";
 import { startPlatform } from "./platform.ts";
 import { loadRules, RulesWatch } from "./rules-watch.ts";
 import type { FileHost } from "./served-file.ts";
@@ -70,12 +73,8 @@ export async function runDev(project: Project, options: DevOptions): Promise<voi
   });
   const rules = new RulesWatch(folder, (read) => platform.enforce(read), tell);
   const named = new Set<string>();
-  const declareFiles = async (): Promise<void> => {
-    const classes = await writtenClasses(project);
-    if (classes !== undefined) await platform.declareFiles(classes);
-  };
   const files = new Files(options.inspectPort, hosts, rules, {
-    declareFiles,
+    platform,
     folder,
     packageName,
     takeHost: () => hosts.take(),
@@ -179,8 +178,7 @@ class SpareHost {
 }
 
 interface ProjectHost extends FileHost {
-  /** Applies the File keys that the settings declare now. */
-  readonly declareFiles: () => Promise<void>;
+  readonly platform: Pick<Platform, "configure" | "retireUnserved">;
 }
 
 /** The files of the project by name, with what was last seen in them. */
@@ -195,6 +193,7 @@ class Files {
   readonly #watch = new FolderWatch(() => this.look());
   #warnings: readonly string[] = [];
   #ruleWarnings: readonly string[] = [];
+  #classWarnings: readonly string[] = [];
   #settingsNotes: readonly string[] = [];
   #timer: NodeJS.Timeout | undefined;
   #count = 0;
@@ -250,7 +249,8 @@ class Files {
     const isComplete = (): boolean =>
       files.every(({ file }) => this.#served.get(file)?.name !== undefined);
     await this.#rules.update(isComplete());
-    await this.#host.declareFiles();
+    const settings = await writtenSpec(this.#host);
+    if (settings !== undefined) await this.#host.platform.configure(settings);
     const names = await this.#env.load();
     if (names !== undefined) {
       tell(`.env: ${names.length === 0 ? "no variables" : names.join(", ")}`);
@@ -277,6 +277,7 @@ class Files {
     this.#ruleWarnings = tellNew(this.#rules.warnings(), this.#ruleWarnings);
     this.#listener?.(this.#state());
     await this.#checkSettings(isComplete());
+    if (isComplete()) await this.#checkClasses(settings);
     // An imported file may have been saved during the build, or before its folder was watched.
     if (this.#follow(folders) || (await this.#staleFiles()).length > 0) this.look();
   }
@@ -317,6 +318,15 @@ class Files {
     const notes = await settingsNotes(this.#host, isComplete ? classes : undefined);
     for (const note of notes) if (!this.#settingsNotes.includes(note)) tell(note);
     this.#settingsNotes = notes;
+  }
+
+  /** `settings` is undefined while their file has a fault. */
+  async #checkClasses(settings: OPackageSpec | undefined): Promise<void> {
+    const classes = [...this.#served.values()].map(({ name = "", methods }) => ({ name, methods }));
+    const unset = settings && durableCallsWarning(classes, settings.durableCalls, SETTINGS_FILE);
+    const warnings = (await this.#host.platform.retireUnserved()).map(leftBehindWarning);
+    if (unset !== undefined) warnings.push(unset);
+    this.#classWarnings = tellNew(warnings, this.#classWarnings);
   }
 
   #servedFile(file: string): ServedFile {

@@ -24,3 +24,15 @@ it("shows an error with the frames of the project, and no others", () => {
     "error: function failed\n  Error: broken\n  at Cart.add (cart.ts:6:28)",
   );
 });
+
+it("shows the causes of an error", () => {
+  const cause = { stack: "Error: refused\n    at post (/shop/mail.ts:2:3)", cause: "port 25" };
+  const error = { stack: "Error: no mail", cause };
+  const line = JSON.stringify({ level: "error", message: "failed", error });
+  expect(shownLine(line, "/shop").split("\n  ").slice(1)).toEqual([
+    "Error: no mail",
+    "caused by Error: refused",
+    "at post (mail.ts:2:3)",
+    "caused by port 25",
+  ]);
+});

@@ -32,13 +32,15 @@ function parsed(line: string): Readonly<Record<string, unknown>> | undefined {
 
 function errorLines(error: unknown, folder: string): readonly string[] {
   if (error === undefined) return [];
-  const { stack } = error as { readonly stack?: unknown };
+  const { stack, cause } = (error ?? {}) as { readonly stack?: unknown; readonly cause?: unknown };
   if (typeof stack !== "string") return [typeof error === "string" ? error : JSON.stringify(error)];
   const lines = stack.split("\n").map((text) => text.trim());
   const prefix = folder + (folder.includes("\\") ? "\\" : "/");
-  return lines
+  const [reason, ...below] = errorLines(cause, folder);
+  const own = lines
     .filter((text) => !text.startsWith("at ") || isOwnFrame(text, prefix))
     .map((text) => text.replace(prefix, ""));
+  return reason === undefined ? own : [...own, `caused by ${reason}`, ...below];
 }
 
 function isOwnFrame(text: string, prefix: string): boolean {

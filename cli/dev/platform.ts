@@ -6,7 +6,7 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
-import type { OPackageClass } from "#api/oaas/v1alpha1/index.ts";
+import type { DurableCalls, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 import { GATEWAY_ENV, GATEWAY_ENV_PREFIX, parseGatewayEnv } from "#api/workload/gateway.ts";
 import { ODGM_ENV, parseOdgmEnv } from "#api/workload/odgm.ts";
 import type { Embedding, Gateway } from "#workloads/gateway/program.ts";
@@ -44,8 +44,10 @@ export interface Platform {
   isStored(name: string): boolean;
   /** Applies these rules to all classes from now on. */
   enforce(rules: DevRules): Promise<void>;
-  /** Serves the File keys of these classes from now on, and no others. */
-  declareFiles(classes: readonly OPackageClass[]): Promise<void>;
+  /** Applies the File keys and `durableCalls` of these settings from now on. */
+  configure(settings: OPackageSpec): Promise<void>;
+  /** Disables the stored classes that no file serves, and returns those that have data. */
+  retireUnserved(): Promise<readonly string[]>;
   /** To be run in this order. */
   readonly shutdown: readonly ShutdownStep[];
 }
@@ -106,7 +108,11 @@ export async function startPlatform(options: {
     },
     isStored: (name) => odgm.objectIdsOf(name) !== undefined,
     enforce: (rules) => routes.enforce(rules),
-    declareFiles: (classes) => routes.declareFiles(() => files.declare(classes)),
+    configure: async ({ classes = [], durableCalls }) => {
+      await routes.declareFiles(() => files.declare(classes));
+      await routes.setDurableCalls(durableCalls);
+    },
+    retireUnserved: () => routes.retireUnserved(),
     shutdown: [
       { name: "gateway", run: () => gateway.close(GRACE_MS) },
       ...odgm.shutdown,
@@ -138,6 +144,9 @@ class Routes {
   #rules: DevRules = "invalid";
   /** By the name of the class without its package. */
   #files: ReadonlyMap<string, ClassFiles> = new Map();
+  #durableCalls: DurableCalls | undefined;
+  /** The last version of each class that this process has served. */
+  readonly #served = new Map<string, ServedClass>();
 
   constructor(odgm: RunningOdgm, table: RouteTable) {
     this.#odgm = odgm;
@@ -149,10 +158,26 @@ class Routes {
   }
 
   serve(served: ServedClass): Promise<void> {
+    return this.#changes.run(() => this.#serve(served));
+  }
+
+  setDurableCalls(durableCalls: DurableCalls | undefined): Promise<void> {
     return this.#changes.run(async () => {
-      // As in a cluster: stored data keeps its rule, and a new class has Exact ids.
-      await this.#apply(collectionOf(served, this.#odgm.objectIdsOf(served.name) ?? "Exact"));
-      this.#publish();
+      if (durableCalls === this.#durableCalls) return;
+      this.#durableCalls = durableCalls;
+      for (const served of this.#served.values()) await this.#serve(served);
+    });
+  }
+
+  retireUnserved(): Promise<readonly string[]> {
+    return this.#changes.run(async () => {
+      for (const { collection: name, disabled } of this.#odgm.collections()) {
+        if (!disabled && !this.#served.has(name)) await this.#serve({ name, url: "", methods: [] });
+      }
+      return this.#odgm
+        .collections()
+        .filter(({ collection, disabled }) => disabled && this.#odgm.hasData(collection))
+        .map(({ collection }) => collection);
     });
   }
 
@@ -170,6 +195,14 @@ class Routes {
       this.#files = await declare();
       if (had + this.#files.size > 0) await this.#applyChanged();
     });
+  }
+
+  async #serve(served: ServedClass): Promise<void> {
+    // As in a cluster: stored data keeps its rule, and a new class has Exact ids.
+    const objectIds = this.#odgm.objectIdsOf(served.name) ?? "Exact";
+    await this.#apply(collectionOf(served, objectIds, this.#durableCalls));
+    this.#served.set(served.name, served);
+    this.#publish();
   }
 
   async #applyChanged(): Promise<void> {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { isSeq, parseDocument } from "yaml";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { OPackageClass, OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
+import type { OPackageDeployment, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
 import { withCode } from "#controllers/opackage/plan/code.ts";
 
 import { Problem } from "../problem.ts";
@@ -27,6 +27,9 @@ const TEMPLATE = `\
 # data pods. The name and the grid of a deployment cannot be changed once it is deployed.
 apiVersion: oaas.io/v1alpha1
 kind: OPackage
+spec:
+  # A durable call keeps its object until it ends.
+  durableCalls: Hold
 `;
 
 let schema: Promise<Schema> | undefined;
@@ -64,12 +67,10 @@ export function gridWarnings(
     );
 }
 
-/** The classes that the file has settings of; undefined for a fault, which the notes report. */
-export async function writtenClasses(
-  project: Project,
-): Promise<readonly OPackageClass[] | undefined> {
+/** The spec in the file; undefined for a fault, which the notes report. */
+export async function writtenSpec(project: Project): Promise<OPackageSpec | undefined> {
   try {
-    return (await readSettings(project, undefined))?.spec?.classes ?? [];
+    return (await readSettings(project, undefined))?.spec ?? {};
   } catch (cause: unknown) {
     if (cause instanceof Problem) return undefined;
     throw cause;
@@ -86,7 +87,11 @@ export async function settingsNotes(
     if (settings === undefined) return [];
     const warnings = gridWarnings(settings, classes ?? []).map((text) => `warning: ${text}`);
     const keys = settings.spec?.classes?.flatMap((cls) => cls.keys ?? []) ?? [];
-    const but = keys.some(({ type }) => type === "File") ? ", except for its File keys" : "";
+    const local = [
+      ...(keys.some(({ type }) => type === "File") ? ["its File keys"] : []),
+      ...(settings.spec?.durableCalls === undefined ? [] : ["durableCalls"]),
+    ];
+    const but = local.length === 0 ? "" : `, except for ${local.join(" and ")}`;
     return [`${SETTINGS_FILE}: valid; its settings apply only in a cluster${but}`, ...warnings];
   } catch (cause: unknown) {
     if (!(cause instanceof Problem)) throw cause;

@@ -8,6 +8,7 @@ kind: OPackage
 metadata:
   name: shop
 spec:
+  durableCalls: Hold
   classes:
     - name: Cart
       code:

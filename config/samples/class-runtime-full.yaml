@@ -5,6 +5,7 @@ kind: ClassRuntime
 metadata:
   name: sample-full
 spec:
+  durableCalls: Hold
   class: sample.Account
   environment: default
   templateHint: Edge

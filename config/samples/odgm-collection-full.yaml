@@ -4,6 +4,7 @@ kind: OdgmCollection
 metadata:
   name: sample-full
 spec:
+  callFormat: 2
   collection: sample.Orders
   partitions: 2
   replicas: 2
@@ -63,6 +64,7 @@ spec:
       protocol: Grpc
       stateless: false
       durable: false
+      hold: false
       standby: true
       activeGroup: [1, 3]
       timeoutMs: 30000

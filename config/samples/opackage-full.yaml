@@ -6,6 +6,7 @@ metadata:
   annotations:
     oaas.io/correlation-id: sample-full-1
 spec:
+  durableCalls: Hold
   version: "1.0"
   description: Videos that are transcoded and indexed.
   author: Media team

@@ -9,6 +9,7 @@ kind: OPackage
 metadata:
   name: rare
 spec:
+  durableCalls: Hold
   classes:
     - name: Visits
       functions:

@@ -8,6 +8,7 @@ kind: OPackage
 metadata:
   name: bank
 spec:
+  durableCalls: Hold
   origins: ["https://bank.example.com"]
   rateLimit: { perSecond: 50, burst: 100 }
   classes:

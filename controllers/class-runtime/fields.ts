@@ -47,6 +47,7 @@ export const CLASS_RUNTIME_SERVED: readonly string[] = [
   "constraints.maxReplicas",
   "deletionPolicy",
   "disabledFunctions",
+  "durableCalls",
   "enforcement",
   "environment",
   ...servedFunctionFields("functions[]"),

@@ -68,6 +68,8 @@ export interface ClassRuntimeDefaults {
   readonly imagePullSecrets?: readonly string[] | undefined;
   /** Where pods export their spans; undefined: nowhere. */
   readonly collector?: Collector | undefined;
+  /** Classes keep the format of stored calls that the former release can read. */
+  readonly deferNewFormats?: boolean | undefined;
   /** Namespace of the gateway, the only caller from outside of the runtime's namespace. */
   readonly systemNamespace: string;
 }

@@ -153,7 +153,7 @@ export function classRuntimeController(
       for (const call of calls) await bundles.call(call, signal);
     },
     computeStatus: (observed, decided, outcome) => {
-      const status = computeStatus(observed, decided, outcome);
+      const status = computeStatus(observed, decided, outcome, defaults.deferNewFormats);
       return withTelemetry(status, observed.runtime.spec.telemetry, defaults.collector);
     },
     requeueAfterMs: (_observed, decided) => recheckMsOf(decided),

@@ -6,16 +6,23 @@ import type {
   CollectionShape,
   ContainerParts,
   FunctionRoute,
+  MethodStatus,
   OdgmCollectionSpec,
   ResolvedClass,
 } from "#api/oaas/v1alpha1/index.ts";
-import { builtinOf, effectiveBinding, effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
+import {
+  builtinOf,
+  effectiveBinding,
+  effectiveClassRuntime,
+  effectiveHold,
+} from "#api/oaas/v1alpha1/index.ts";
 import { apiVersionOf, LABELS, labelValue, REASONS } from "#api/meta/index.ts";
 import { ODGM_COLLECTION, requiredVariablesOf } from "#api/oaas/v1alpha1/index.ts";
 import { callTimeoutOf } from "#api/workload/code.ts";
 import { renderFunctionEnv } from "#api/workload/function.ts";
 import { dataServiceAddress } from "#api/workload/odgm-names.ts";
 import { OTEL_ENV, renderTracingEnv } from "#api/workload/tracing.ts";
+import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/call-format.ts";
 import type { Rendered, RenderedHalt, RenderResult } from "#controllers/objects/index.ts";
 import {
   haltAt,
@@ -36,6 +43,7 @@ import type {
   RuntimePlan,
 } from "./plan.ts";
 import { drainTimeoutOf, routeTimeouts } from "./plan/methods.ts";
+import { hasOlderRunner } from "./plan/reports.ts";
 import { sourceOf } from "./plan/source.ts";
 import { codeParts, runnerEnv } from "./render/code.ts";
 import { functionPort } from "./render/container.ts";
@@ -82,7 +90,9 @@ export function render(
     return [...own, ...renderKnativeFunction(observed, plan, fn, defaults).filter(isNew)];
   });
   const data =
-    plan.collection === undefined ? [] : [renderCollection(observed, plan, plan.collection)];
+    plan.collection === undefined
+      ? []
+      : [renderCollection(observed, plan, plan.collection, defaults)];
   return sortObjects([...withTrust(functions, observed, defaults.systemNamespace), ...data]);
 }
 
@@ -241,9 +251,10 @@ interface RenderedCollection extends Rendered {
 }
 
 function renderCollection(
-  { runtime, sources }: ObservedRuntime,
+  { runtime, sources, pods }: ObservedRuntime,
   plan: RuntimePlan,
   data: CollectionPlan,
+  { deferNewFormats = false }: ClassRuntimeDefaults,
 ): RenderedCollection {
   const { spec } = runtime;
   const hasCode = (spec.functions ?? []).some((fn) => fn.provision?.code !== undefined);
@@ -258,6 +269,7 @@ function renderCollection(
     }),
     spec: present({
       ...shapeOf(runtime, plan, data),
+      callFormat: deferNewFormats || hasOlderRunner(pods) ? FIRST_CALL_FORMAT : CALL_FORMAT,
       collection: spec.class,
       defaultObjectIds: hasCode ? ("Exact" as const) : undefined,
       deletionPolicy: effectiveClassRuntime(spec).deletionPolicy,
@@ -331,7 +343,7 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
       {
         name: binding.name,
         stateless: binding.stateless,
-        ...(isDurable ? { durable: true } : {}),
+        ...(isDurable ? durableRouteOf(runtime, method) : {}),
         ...routeTimeouts(runtime, target, method),
         ...way,
         ...(target.protocol === "Grpc" ? {} : { protocol: target.protocol }),
@@ -344,6 +356,14 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
       },
     ];
   });
+}
+
+function durableRouteOf(
+  { spec }: ClassRuntime,
+  method: MethodStatus,
+): Pick<FunctionRoute, "durable" | "hold" | "attempts"> {
+  const hold = effectiveHold(method, spec.durableCalls) || undefined;
+  return present({ durable: true, hold, attempts: method.attempts });
 }
 
 /** An address, or what the data pods do by themselves; undefined: it cannot be called. */

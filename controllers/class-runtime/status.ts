@@ -36,6 +36,7 @@ import { judgeKnativeService } from "./status/knative.ts";
 import { protectionStatus } from "./status/protection.ts";
 import { migrationCountsOf, withRemovedMigrations } from "./status/migrations.ts";
 import { asleepSummary, healthInSleep, sleepMessage } from "./status/sleep.ts";
+import { upgradeConditions } from "./status/upgrade.ts";
 import { runtimeWarning } from "./status/warning.ts";
 import { judgeWorkload } from "./status/workload.ts";
 import type { WorkloadHealth } from "./status/workload.ts";
@@ -65,6 +66,7 @@ export function computeStatus(
   observed: ObservedRuntime,
   plan: RuntimePlan,
   outcome: PassOutcome,
+  deferNewFormats = false,
 ): ClassRuntimeStatusDraft {
   const functions = plan.functions.map((fn) =>
     withRemovedMigrations(judgeFunction(observed, fn), observed),
@@ -109,7 +111,8 @@ export function computeStatus(
       dataReady,
       ...goals.conditions,
       ...(rules === undefined ? [] : [rules.condition, ...rules.warnings]),
-      ...runtimeWarning(observed.runtime.spec),
+      ...runtimeWarning(observed.runtime.spec, plan.methods),
+      ...upgradeConditions(observed, deferNewFormats),
       ...calls.conditions,
     ],
     events: [...goalsEvents(observed, plan), ...calls.events],

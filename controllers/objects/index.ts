@@ -6,7 +6,7 @@ export type { FieldOrigin, FieldRefusal } from "./field-origins.ts";
 export { classIdIn, NEEDS_COLLECTION, outputProblems, referenceProblems } from "./class-model.ts";
 export { groupProblems, memoryProblem } from "./group-problems.ts";
 export { lastWords, oneLine } from "./one-line.ts";
-export { optionWarnings, specWarning } from "./options.ts";
+export { durableCallsWarnings, optionWarnings, specWarning } from "./options.ts";
 export { lastingCrash, podTrouble, refusedPods } from "./pod-trouble.ts";
 export type { PodTrouble } from "./pod-trouble.ts";
 export { container, mergeEnv, podTemplate, pullPolicyOf } from "./pods.ts";

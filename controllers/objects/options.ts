@@ -1,8 +1,9 @@
-// The condition SpecWarning, which lists the options of data pods that have no effect.
+// The condition SpecWarning, which lists options without effect and risky defaults.
 
 import type { ConditionDraft, FieldProblem, NamedValue } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { ShardType } from "#api/oaas/v1alpha1/index.ts";
+import { durableCallsWarning } from "#api/oaas/v1alpha1/index.ts";
 import { idleOptionWarning, unknownOptionWarning } from "#api/workload/options.ts";
 
 import { describeProblems } from "./problems.ts";
@@ -24,6 +25,15 @@ export function optionWarnings(
     const message = idleOptionWarning(option, shardType);
     return message === undefined ? [] : [{ reason: REASONS.NoEffect, path: at, message }];
   });
+}
+
+/** The warning of {@link durableCallsWarning}, at the path of its field. */
+export function durableCallsWarnings(
+  ...given: Parameters<typeof durableCallsWarning>
+): readonly FieldProblem[] {
+  const message = durableCallsWarning(...given);
+  if (message === undefined) return [];
+  return [{ reason: REASONS.ImplicitDurableCalls, path: "spec.durableCalls", message }];
 }
 
 /** The condition SpecWarning, or nothing if there are no warnings. */

@@ -339,6 +339,7 @@ const honoured = [
             withBundle(
               runtimeWithLinks({
                 ...document<ClassRuntime>("class-runtime/testdata/full.yaml").spec,
+                durableCalls: "Hold",
                 telemetry: TELEMETRY,
               }),
             ),
@@ -360,6 +361,7 @@ const honoured = [
       ["addons", "Odgm is the default; another test has []"],
       ["collection.storage.provider", "Volume is the default; another test has Memory"],
       ["constraints.jurisdiction", "allows; another test refuses"],
+      ["durableCalls", "needs a pod that reports a durable method: see the tests of methods"],
       ["enforcement.cooldownSeconds", "paces changes; see the tests of goals"],
       ["enforcement.dimensions", "FunctionReplicas is the default"],
       ["enforcement.maxDeltaPercent", "paces changes; see the tests of goals"],

@@ -9,6 +9,7 @@ import { parse } from "yaml";
 
 import { MemberStatusSchema, StoreState } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import { explainField, findUnsupported } from "#controllers/runtime/index.ts";
 
 import { served, unserved } from "./fields.ts";
@@ -133,6 +134,7 @@ function readyMember(ordinal: number): MemberSeen {
       storeState: StoreState.READY,
       objectIds: "Folded",
       servesReferences: true,
+      callFormat: CALL_FORMAT,
       identity: "u",
       incarnation: `i${ordinal}`,
       ordinal,
@@ -187,7 +189,7 @@ const FILES = {
 
 describe("every served field", () => {
   const resolvedClass = { ...full.spec.resolvedClass, files: FILES };
-  const fullSpec = { ...full.spec, resolvedClass, telemetry: TELEMETRY };
+  const fullSpec = { ...full.spec, resolvedClass, telemetry: TELEMETRY, callFormat: 1 };
   const whole = effect(fullSpec);
   const changes = withoutEachLeaf(fullSpec);
   /** A field that is required cannot be taken away without breaking something: that shows too. */
@@ -217,7 +219,8 @@ describe("every served field", () => {
       .filter((leaf) => !leaf.startsWith("group."))
       .filter((leaf) => !present.some((p) => p === leaf || p.startsWith(`${leaf}.`)));
     // These exclude other fields or the pods: plan/grid/grid.test.ts and render.test.ts have them.
-    expect(missing).toEqual(["grid", "gridOf", "private"]);
+    // The document is of Mst shards; a test below has the options of durable routes.
+    expect(missing).toEqual(["grid", "gridOf", "private", "routes[].attempts", "routes[].hold"]);
   });
 
   it.each(changes.filter(({ path }) => !silent.has(path)))(
@@ -233,4 +236,12 @@ it("a durable route reaches the members' generation, but is refused on Mst shard
   const spec = { collection: "shop.Order", routes };
   expect(effect(spec)).toContain('"durable":true');
   expect(effect({ ...spec, shardType: "Mst" })).toMatch(/"refused".*Mst shards record no calls/);
+});
+
+it("hold and attempts reach the members only with call format 2, and need a durable route", () => {
+  const route = { name: "pay", url: "http://pay:80", hold: true, attempts: 5 };
+  const spec = { collection: "shop.Order", routes: [{ ...route, durable: true }] };
+  expect(effect(spec)).toContain('"hold":true,"attempts":5');
+  expect(effect({ ...spec, callFormat: 1 })).toContain('"hold":false,"attempts":0');
+  expect(effect({ ...spec, routes: [route] })).toMatch(/"refused".*pay is not durable/);
 });

@@ -3,6 +3,7 @@ import { servedClassFields } from "#controllers/objects/index.ts";
 
 /** Paths below `spec`; anything else that is set is refused as Unsupported. */
 export const served: readonly string[] = [
+  "callFormat",
   "collection",
   "defaultObjectIds",
   "deletionPolicy",
@@ -30,10 +31,12 @@ export const served: readonly string[] = [
   "resources",
   "routes[].activeGroup",
   "routes[].asyncResultTtlSeconds",
+  "routes[].attempts",
   "routes[].builtin",
   "routes[].disabled",
   "routes[].durable",
   "routes[].external",
+  "routes[].hold",
   "routes[].latencyGoalMs",
   "routes[].macro",
   "routes[].maxConcurrency",

@@ -7,6 +7,7 @@ import type { OdgmCollectionStatus } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/odgm-names.ts";
 import { SITE_ORDINALS } from "#api/workload/odgm-sites.ts";
+import { CALL_FORMAT, FIRST_CALL_FORMAT, hasCallFormat } from "#api/workload/call-format.ts";
 import type { FieldRefusal } from "#controllers/objects/index.ts";
 import {
   present,
@@ -244,7 +245,7 @@ function drafts(
     rebalancing(plan, summary),
     ...conversionConditions(observed, plan),
     ...protectionConditions(observed, plan),
-    ...collectionWarning(observed),
+    ...collectionWarning(observed, callFormatOf(observed, plan)),
     ...callsConditions(observed, summary.serving === summary.total),
     ...(told === undefined
       ? []
@@ -285,6 +286,13 @@ function newestGeneration({ collection }: Observed, plan: CollectionPlan): numbe
   return Number(plan.committed.generation);
 }
 
+/** Undefined before the first generation, and for a grid, whose classes each have their own. */
+function callFormatOf({ collection }: Observed, { committed }: CollectionPlan): number | undefined {
+  if (collection.spec.gridOf !== undefined) return undefined;
+  if (committed === undefined) return collection.status?.callFormat;
+  return hasCallFormat(committed) ? CALL_FORMAT : FIRST_CALL_FORMAT;
+}
+
 /** The image cannot be had, or pods have been refused for as long as a rollout may take. */
 function isWaitingInVain({ refusal }: Observed, reason: string, now: Date | undefined): boolean {
   if (reason === REASONS.ImagePullFailed || reason === REASONS.Unsupported) return true;
@@ -318,6 +326,7 @@ export function computeStatus(
       ...present({ problems: statusProblems(refusedFields(outcome?.refusal)) }),
       nodeCount: observed.pods.length,
       ...recorded(plan),
+      ...present({ callFormat: callFormatOf(observed, plan) }),
       ...siteFields(observed),
       ...conversionFields(observed, plan),
       ...(rests ? {} : { copies: `${summary.copies}/${replicas}` }),

@@ -53,6 +53,7 @@ export const OPACKAGE_SERVED: readonly string[] = [
   "deployments[].shardType",
   "deployments[].telemetry",
   "description",
+  "durableCalls",
   ...servedFunctionFields("functions[]"),
   "origins",
   "rateLimit",

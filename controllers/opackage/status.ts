@@ -30,7 +30,7 @@ import { asRunning } from "./status/running.ts";
 import type { JudgedRuntime, Trouble } from "./status/runtime.ts";
 import { isPassing, runningCondition } from "./status/runtime.ts";
 import { judgeSites } from "./status/sites.ts";
-import { packageWarning } from "./status/warning.ts";
+import { packageWarning, pendingUpgrade } from "./status/warning.ts";
 
 /** Status fields besides conditions and observedGeneration. */
 export type OPackageFields = Omit<OPackageStatus, "observedGeneration" | "conditions">;
@@ -102,7 +102,8 @@ export function computeStatus(
       deployed,
       ...protection,
       ...telemetryConditions(observed),
-      ...packageWarning(plan),
+      ...packageWarning(plan, observed.package.spec.durableCalls),
+      ...pendingUpgrade(plan),
       ...calls.conditions,
     ],
     events: calls.events,

@@ -1,6 +1,7 @@
 apiVersion: oaas.io/v1alpha1
 kind: OPackage
 spec:
+  durableCalls: Hold
   classes:
     - name: Agent
       code:

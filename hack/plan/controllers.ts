@@ -27,6 +27,7 @@ import type { Collector } from "#api/workload/tracing.ts";
 export interface PlanSettings {
   readonly odgmImage: string;
   readonly runnerImage: string;
+  readonly deferNewFormats?: boolean | undefined;
   readonly ostImage: string;
   readonly s3Image: string;
   readonly clusterUid: string;
@@ -78,7 +79,13 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
     }),
     opackageController(settings.sites === true ? sites : undefined),
     classRuntimeController(
-      { systemNamespace, runnerImage, imagePullSecrets, collector },
+      {
+        systemNamespace,
+        runnerImage,
+        imagePullSecrets,
+        collector,
+        deferNewFormats: settings.deferNewFormats,
+      },
       undefined,
       offlineRules(clusterUid),
     ),

@@ -45,6 +45,7 @@ export async function readSettings(
     s3Image: told("s3-image") ?? beside(RAWSTOR, "s3") ?? DEFAULT_S3_IMAGE,
     imagePullSecrets: told("image-pull-secrets")?.split(",") ?? [],
     sites: args.includes("--sites"),
+    deferNewFormats: args.includes("--defer-new-formats") || undefined,
     storageClass: told("storage-class"),
     collector: collectorOf(variables, args.includes("--trace-all-classes")),
     allowedPathPrefixes: (told("allowed-path-prefixes") ?? DEFAULT_PREFIX).split(","),

@@ -77,7 +77,12 @@ const OPERATOR_VERSION = "0.1.0";
 /** What the controllers need of the options, with images found. */
 export interface ControllerSettings extends Pick<
   OperatorOptions,
-  "namespace" | "runnerImage" | "imagePullSecrets" | "storageClass" | "collector"
+  | "namespace"
+  | "runnerImage"
+  | "imagePullSecrets"
+  | "storageClass"
+  | "collector"
+  | "deferNewFormats"
 > {
   readonly odgmImage: string;
   readonly version: string;
@@ -273,14 +278,14 @@ export function controllersOf(
   },
 ): readonly AnyController[] {
   const { namespace: systemNamespace, imagePullSecrets, runnerImage, storageClass } = settings;
-  const { collector, hub, client = NO_SOURCES } = settings;
+  const { collector, deferNewFormats, hub, client = NO_SOURCES } = settings;
   const backups = { image: settings.odgmImage, clusterUid: settings.clusterUid, imagePullSecrets };
   const controllers = [
     environmentController({ operatorVersion: settings.version }, settings.hub),
     issuerController(issuers),
     opackageController(hub && { clusterUid: settings.clusterUid, remotes: hub.remotes, client }),
     classRuntimeController(
-      { systemNamespace, runnerImage, imagePullSecrets, collector },
+      { systemNamespace, runnerImage, imagePullSecrets, collector, deferNewFormats },
       goals,
       settings.rules,
       settings.bundles,

@@ -40,6 +40,8 @@ export interface OperatorOptions extends CommonOptions {
   readonly collector?: Collector | undefined;
   /** Whether the preview of several sites is served. */
   readonly sites: boolean;
+  /** Classes keep the format of stored calls that the former release can read. */
+  readonly deferNewFormats?: boolean | undefined;
   /** host:port of oprc.RoutingService. */
   readonly routingListen: string;
   readonly leafLifetimeMs: number;
@@ -57,6 +59,7 @@ interface Flags extends OperatorFlags {
   readonly prometheusUrl?: string;
   readonly traceAllClasses?: boolean;
   readonly sites?: boolean;
+  readonly deferNewFormats?: boolean;
   readonly routingListen: ListenAddress;
   readonly certificateLifetimeHours: number;
   readonly authorityLifetimeHours: number;
@@ -109,6 +112,7 @@ function command(env: Environment): Command {
       "default of telemetry.enabled; needs OTEL_EXPORTER_OTLP_ENDPOINT",
     )
     .option("--sites", "preview: serve classes in several environments and clusters")
+    .option("--defer-new-formats", "keep stored calls readable for the former release")
     .option("--routing-listen <host:port>", "routes, mTLS", parseListen, parseListen(":8083"))
     .option(
       "--certificate-lifetime-hours <n>",
@@ -172,6 +176,7 @@ export function parseOptions(
       prometheusUrl: flags.prometheusUrl,
       collector: collectorOf(env, flags.traceAllClasses === true),
       sites: flags.sites === true,
+      deferNewFormats: flags.deferNewFormats,
       cluster: clusterConfigOf(flags, env),
       health: flags.healthListen,
       routingListen: formatHostPort(flags.routingListen),

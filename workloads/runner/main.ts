@@ -10,6 +10,7 @@ import { Command } from "commander";
 import { errorMessage } from "#api/base/index.ts";
 import { encodeCodeReport, mstProblemOf, REPORT_BYTES_MAX } from "#api/workload/code.ts";
 import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 
 import { checkBundle, checkSource, SourceError } from "./check.ts";
 import { serveClass } from "./serve.ts";
@@ -38,7 +39,7 @@ async function check(
         : await checkBundle({ folder: source, parts: Number(parts), sha256: bundle }, path);
     const problem = process.env[RUNNER_ENV.shardType] === "Mst" ? mstProblemOf(report) : undefined;
     if (problem !== undefined) throw new SourceError(problem);
-    tell(encodeCodeReport(report));
+    tell(encodeCodeReport({ ...report, callFormat: CALL_FORMAT }));
     // The module may have started something that goes on.
     process.exit(0);
   } catch (cause: unknown) {

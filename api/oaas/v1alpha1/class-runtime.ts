@@ -15,6 +15,7 @@ import type {
 
 import type { BindingName, ObjectIds, ResolvedClass } from "./class-spec.ts";
 import type { CollectionShape, ShardType } from "./collection-spec.ts";
+import type { DurableCalls } from "./durable-calls.ts";
 import type { FunctionName, FunctionSpec } from "./function-spec.ts";
 import type { DeploymentCondition, EnabledState } from "./opackage.ts";
 import type { FunctionProtocol } from "./pod-parts.ts";
@@ -135,6 +136,12 @@ export interface ClassRuntimeSpec {
    * @x-kubernetes-list-type set
    */
   readonly addons?: readonly Addon[];
+  /**
+   * Hold: from its first step or nested call, a durable call keeps its object until it ends.
+   * Interleave: other calls can change the object between its attempts. A method overrides this
+   * with `durable: { hold }`. Default Interleave, with a SpecWarning if there are durable methods.
+   */
+  readonly durableCalls?: DurableCalls;
   /** Disabled: not served, data stays. Default Enabled. */
   readonly state?: EnabledState;
   /**
@@ -260,6 +267,10 @@ export interface MethodStatus {
   readonly readonly?: boolean;
   /** Its calls are stored before they start, and retried until they end. */
   readonly durable?: boolean;
+  /** Overrides spec.durableCalls: true is Hold, false is Interleave. */
+  readonly hold?: boolean;
+  /** Most attempts of a durable call, if the method sets a limit. */
+  readonly attempts?: Int32;
   /** Timeout that the method sets for itself. */
   readonly timeoutMs?: Int32;
 }

@@ -26,3 +26,4 @@ export * from "./odgm-group.funcs.ts";
 export * from "./opackage.funcs.ts";
 export * from "./requirements.funcs.ts";
 export * from "./schedule.ts";
+export * from "./durable-calls.ts";

@@ -169,6 +169,15 @@ export interface OdgmCollectionSpec extends CollectionShape {
    */
   readonly defaultObjectIds?: ObjectIds;
   /**
+   * The format of stored calls that the data takes once all data pods support it. Format 2 adds
+   * holds and ordered sends; releases without this field cannot read it. Data never returns to a
+   * lower format. Default: new data takes format 2, and existing data keeps its format.
+   *
+   * @minimum 1
+   * @maximum 2
+   */
+  readonly callFormat?: Int32;
+  /**
    * Where the functions of its objects are called.
    *
    * @maxItems 64
@@ -245,6 +254,15 @@ export interface FunctionRoute {
    * immutable function. Default false.
    */
   readonly durable?: boolean;
+  /** A durable call keeps its object between attempts. Needs call format 2. Default false. */
+  readonly hold?: boolean;
+  /**
+   * Most attempts of a durable call. Needs call format 2. Default: as many as fit into a day.
+   *
+   * @minimum 1
+   * @maximum 1000000
+   */
+  readonly attempts?: Int32;
   /**
    * Only the first available replica of a partition calls the function. Exclusive and durable calls
    * are still made by the leader. Default false.
@@ -352,6 +370,8 @@ export interface OdgmCollectionStatus extends StatusBase {
   readonly leadersBalanced?: boolean;
   /** Generation of the assignment that the pods serve by. */
   readonly assignmentGeneration?: Int64;
+  /** The format in which the data pods store calls. */
+  readonly callFormat?: Int32;
   /** Bytes of live data, over all partitions, one replica each. Absent if they are not counted. */
   readonly bytes?: Int64;
   /** Objects, over all partitions. */

@@ -13,6 +13,7 @@ import type {
 import type { CallerSettings } from "./callers.ts";
 import type { ClassBody, KeyName } from "./class-spec.ts";
 import type { ShardAssignment, ShardType, SiteNumber } from "./collection-spec.ts";
+import type { DurableCalls } from "./durable-calls.ts";
 import type { HostPort } from "./environment.ts";
 import type { ClassRef, FunctionName, FunctionSpec } from "./function-spec.ts";
 import type { GroupSiteState, SiteLoss } from "./odgm-group.ts";
@@ -98,6 +99,12 @@ export interface OPackageSpec extends CallerSettings {
    * @x-kubernetes-list-map-keys ["name"]
    */
   readonly dependencies?: readonly PackageDependency[];
+  /**
+   * Hold: from its first step or nested call, a durable call keeps its object until it ends.
+   * Interleave: other calls can change the object between its attempts. A method overrides this
+   * with `durable: { hold }`. Default Interleave, with a SpecWarning if there are durable methods.
+   */
+  readonly durableCalls?: DurableCalls;
   /** Disabled: nothing is served, data stays. Default Enabled. */
   readonly state?: EnabledState;
   /** Pauses reconciliation; pods keep running. */

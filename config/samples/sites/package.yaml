@@ -7,6 +7,7 @@ kind: OPackage
 metadata:
   name: sites
 spec:
+  durableCalls: Hold
   classes:
     - name: Mailbox
       consistency: Strong

@@ -8,6 +8,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { ClassRuntime, FunctionBinding, MethodStatus } from "#api/oaas/v1alpha1/index.ts";
+import type { CodeMethod } from "#api/workload/code.ts";
 import { callTimeoutOf, METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
 import { podTrouble, present } from "#controllers/objects/index.ts";
 
@@ -33,17 +34,31 @@ export function methodsOf(runtime: ClassRuntime, pods: readonly Pod[]): readonly
     .filter(({ name }) => others.every((report) => report.some((method) => method.name === name)))
     .map(({ name }) => {
       const versions = reports.flat().filter((one) => one.name === name);
-      const isDurable = durable.some((one) => one.name === name);
+      const asDurable = durable.filter((one) => one.name === name);
+      const isDurable = asDurable.length > 0;
       return present({
         name,
         stateless: (!isDurable && versions.every((one) => one.stateless)) || undefined,
         readonly: (!isDurable && versions.every((one) => one.readonly)) || undefined,
         durable: isDurable || undefined,
+        ...(isDurable ? durableOptionsOf(asDurable) : {}),
         // During a rollout the longest one counts; each pod enforces its own.
         timeoutMs: Math.max(...versions.map((one) => one.timeoutMs ?? 0)) || undefined,
       });
     })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** While versions of a method differ, a hold and the higher limit of attempts win. */
+function durableOptionsOf(
+  versions: readonly CodeMethod[],
+): Pick<MethodStatus, "hold" | "attempts"> {
+  const holds = versions.map(({ hold }) => hold);
+  const attempts = Math.max(...versions.map((one) => one.attempts ?? Infinity));
+  return present({
+    hold: holds.includes(true) || (holds.includes(undefined) ? undefined : false),
+    attempts: attempts === Infinity ? undefined : attempts,
+  });
 }
 
 /** The bindings as written, and one for each method that none of them names. */

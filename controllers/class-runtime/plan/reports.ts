@@ -3,6 +3,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 
 import type { CodeReport } from "#api/workload/code.ts";
 import { parseCodeReport } from "#api/workload/code.ts";
+import { hasCallFormat } from "#api/workload/call-format.ts";
 
 /** Name of the init container that reports. */
 export const CHECK_CONTAINER = "check";
@@ -18,4 +19,10 @@ export function reportsOf(pods: readonly Pod[]): readonly CodeReport[] {
 /** The highest number of migrations that one of these pods has reported, ready or not. */
 export function migrationsOf(pods: readonly Pod[]): number {
   return Math.max(0, ...reportsOf(pods).map(({ migrations = 0 }) => migrations));
+}
+
+/** Whether a pod that may still get calls has a runner without the newest call format. */
+export function hasOlderRunner(pods: readonly Pod[]): boolean {
+  const alive = pods.filter(({ status }) => !["Failed", "Succeeded"].includes(status?.phase ?? ""));
+  return !reportsOf(alive).every(hasCallFormat);
 }

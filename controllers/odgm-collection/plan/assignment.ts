@@ -17,6 +17,7 @@ import {
 } from "#api/gen/oaas-admin_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
 
+import { withinCallFormat } from "./call-format.ts";
 import type { ConversionStep } from "./conversion.ts";
 import { hasBegunConversion, withConversionMarks } from "./conversion.ts";
 import type { RoutedFunction } from "./functions.ts";
@@ -42,6 +43,8 @@ export interface WantedCollection {
   readonly partitioning: "Hashed" | "Explicit";
   /** Default Folded. */
   readonly objectIds?: "Exact" | "Folded";
+  /** Default: that of the current generation. */
+  readonly callFormat?: number;
   readonly partitions: number;
   readonly shardType: "Basic" | "Mst" | "Raft";
   /** The next step while Basic data is converted to Raft. Default: wait. */
@@ -231,13 +234,14 @@ export function nextGeneration(
     wanted.shardType === "Basic" ? withConversionMarks(placed, members, wanted.conversion) : placed;
   const areStaying = partitions.every(({ retiring }) => retiring.length === 0);
   const { slots, moves } = nextSlots(current, wanted, areStaying);
-  const spec = create(CollectionSpecSchema, {
+  const whole = create(CollectionSpecSchema, {
     collection: wanted.collection,
     package: wanted.package,
     generation: current?.generation ?? 0n,
     partitioning: wanted.partitioning,
     hashVersion: wanted.partitioning === "Hashed" ? ODGM_SLOTS.hashVersion : 0,
     objectIds: wanted.objectIds === "Exact" ? "Exact" : "",
+    callFormat: wanted.callFormat ?? current?.callFormat ?? 0,
     members: [...members],
     partitions: partitions.map((entry) =>
       create(PartitionAssignmentSchema, {
@@ -260,6 +264,7 @@ export function nextGeneration(
     resolvedClassJson: wanted.resolvedClassJson,
     ...wanted.sites?.fieldsFor(members),
   });
+  const spec = withinCallFormat(whole);
   if (current !== undefined && equals(CollectionSpecSchema, spec, current)) {
     return { kind: "current", spec: current };
   }

@@ -28,6 +28,10 @@ export interface RoutedFunction {
   readonly stateless: boolean;
   /** Every call is stored before it starts, and retried until it ends. */
   readonly durable: boolean;
+  /** A durable call keeps its object between attempts. */
+  readonly hold: boolean;
+  /** Most attempts of a durable call; 0 = no limit. */
+  readonly attempts: number;
   /** One replica of a partition calls it at a time. */
   readonly standby: boolean;
   /** Ordinals of the members that call it before the others. */
@@ -86,6 +90,8 @@ export function routedFunctions({
       external: given.external ?? false,
       stateless: stateless && !isHeard && !standby && !isInner && !creates,
       durable: given.durable ?? false,
+      hold: given.hold ?? false,
+      attempts: given.attempts ?? 0,
       standby,
       activeOrdinals: standby ? (given.activeGroup ?? []).map((number) => number - 1) : [],
       disabled,
@@ -107,9 +113,16 @@ export function routedFunctions({
 
 /** The durable routes that the members cannot serve. */
 export function durableProblems(spec: OdgmCollectionSpec): readonly Problem[] {
-  return (spec.routes ?? []).flatMap(({ name, durable, stateless }, at): readonly Problem[] => {
-    if (durable !== true) return [];
+  return (spec.routes ?? []).flatMap((route, at): readonly Problem[] => {
+    const { name, durable, stateless, hold, attempts } = route;
     const path = `spec.routes[${at}]`;
+    if (durable !== true) {
+      if (hold !== true && attempts === undefined) return [];
+      const field = hold === true ? "hold" : "attempts";
+      return [
+        invalid(`${path}.${field}`, `${name} is not durable: set durable, or remove ${field}`),
+      ];
+    }
     if (spec.shardType === "Mst") {
       const fix = "remove durable, or deploy a new class with shardType Basic or Raft";
       return [unsupported(path, `${name} is durable, but Mst shards record no calls: ${fix}`)];

@@ -2,18 +2,32 @@
 import type { ConditionDraft, FieldProblem } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/call-format.ts";
 import { optionWarnings, specWarning } from "#controllers/objects/index.ts";
 
 import type { Observed } from "../plan/observed.ts";
 
 /** The condition, if the spec has options without effect or a rule that a member ignores. */
-export function collectionWarning(observed: Observed): readonly ConditionDraft[] {
+export function collectionWarning(
+  observed: Observed,
+  callFormat?: number,
+): readonly ConditionDraft[] {
   const { spec } = observed.collection;
   const { shardType } = effectiveOdgmCollection(spec);
   return specWarning([
     ...uncheckedVariables(observed),
+    ...(callFormat === FIRST_CALL_FORMAT ? idleDurableOptions(observed) : []),
     ...optionWarnings(spec.options, "spec.options", shardType),
   ]);
+}
+
+function idleDurableOptions({ collection }: Observed): readonly FieldProblem[] {
+  const { routes = [] } = collection.spec;
+  const at = routes.findIndex(({ hold, attempts }) => hold === true || attempts !== undefined);
+  const message =
+    `hold and attempts have no effect until spec.callFormat is ${CALL_FORMAT} ` +
+    "and all data pods are upgraded";
+  return at < 0 ? [] : [{ reason: REASONS.NoEffect, path: `spec.routes[${at}]`, message }];
 }
 
 function uncheckedVariables({ collection, members }: Observed): readonly FieldProblem[] {

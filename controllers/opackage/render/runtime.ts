@@ -65,6 +65,7 @@ function specOf(owner: OPackage, plan: DeploymentPlan, target: RuntimeTarget): C
     constraints: constraintsOf(deployment.constraints),
     deletionPolicy: effectiveDeploymentDeletionPolicy(deployment),
     disabledFunctions: nonEmpty(target.member?.disabledFunctions),
+    durableCalls: owner.spec.durableCalls,
     enforcement: enforcementOf(deployment.enforcement),
     environment: target.place.name,
     functions: nonEmpty(plan.functions.map((fn) => fn.spec)),

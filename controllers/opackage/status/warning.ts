@@ -1,17 +1,27 @@
-// The condition SpecWarning of a package.
+// The conditions SpecWarning and UpgradePending of a package.
 import type { ConditionDraft, FieldProblem } from "#api/meta/index.ts";
-import { REASONS } from "#api/meta/index.ts";
-import { optionWarnings, specWarning } from "#controllers/objects/index.ts";
+import { conditions, REASONS } from "#api/meta/index.ts";
+import type { ClassRuntime, DurableCalls } from "#api/oaas/v1alpha1/index.ts";
+import { durableCallsWarnings, optionWarnings, specWarning } from "#controllers/objects/index.ts";
 
 import type { PackagePlan } from "../plan.ts";
 import type { DeploymentPlan } from "../plan/deployments.ts";
 
 /**
  * The condition, if deployments have options without effect on their planned shard type, if
- * classes cannot call each other in every cluster, or if sites hide the type of the data.
+ * classes cannot call each other in every cluster, if sites hide the type of the data, or if
+ * durable methods lack `durableCalls`.
  */
-export function packageWarning({ deployments }: PackagePlan): readonly ConditionDraft[] {
+export function packageWarning(
+  { deployments }: PackagePlan,
+  durableCalls?: DurableCalls,
+): readonly ConditionDraft[] {
+  const classes = runtimesOf(deployments).map(({ spec, status }) => ({
+    name: spec.class,
+    methods: status?.methods ?? [],
+  }));
   return specWarning([
+    ...durableCallsWarnings(classes, durableCalls, "the OPackage or oaas.yaml"),
     ...deployments.flatMap(({ deployment, path, data }) =>
       data === undefined
         ? []
@@ -20,6 +30,21 @@ export function packageWarning({ deployments }: PackagePlan): readonly Condition
     ...deployments.flatMap((plan) => missingSiteWarning(plan, deployments)),
     ...deployments.flatMap(implicitTypeWarning),
   ]);
+}
+
+/** The condition UpgradePending of the first runtime that has it, with the number of others. */
+export function pendingUpgrade({ deployments }: PackagePlan): readonly ConditionDraft[] {
+  const [first, ...others] = runtimesOf(deployments)
+    .flatMap(({ status }) => status?.conditions ?? [])
+    .filter(({ type }) => type === conditions.UPGRADE_PENDING);
+  if (first === undefined) return [];
+  const { type, status, reason, message } = first;
+  const more = others.length === 0 ? "" : `; and ${others.length} more`;
+  return [{ type, status, reason, message: message + more }];
+}
+
+function runtimesOf(deployments: readonly DeploymentPlan[]): readonly ClassRuntime[] {
+  return deployments.flatMap(({ runtimes }) => runtimes).flatMap(({ existing }) => existing ?? []);
 }
 
 /** A package that is created again does not know the type of its retained data. */

@@ -9,6 +9,7 @@ metadata:
   annotations:
     oaas.io/correlation-id: order-17
 spec:
+  durableCalls: Hold
   version: "2.1"
   description: A shop.
   author: Team A

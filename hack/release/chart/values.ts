@@ -51,6 +51,12 @@ export function valuesOf(source: ImageSource, config: readonly Manifest[]): Grou
       { type: ["boolean", "null"] },
       null,
     ),
+    deferNewFormats: value(
+      "True keeps stored calls readable for the former release, so that you can roll back.\n" +
+        "Meanwhile durable calls do not hold their objects, and sends are not ordered.",
+      SWITCH,
+      false,
+    ),
     networkPolicy: networkPolicy(),
     rawstor: group("Rawstor storage: targets on disks of nodes, and volumes on them.", {
       enabled: value("Whether it is installed.", SWITCH, true),

@@ -44,6 +44,7 @@ const SWITCHES: Readonly<Record<string, readonly (readonly [flag: string, value:
   "oaas-operator": [
     ["trace-all-classes", "($.Values.tracing).allClasses"],
     ["sites", "($.Values.sites).enabled"],
+    ["defer-new-formats", "$.Values.deferNewFormats"],
   ],
   "rawstor-operator": [["s3", "($.Values.s3).enabled"]],
   "rawstor-mds": [["admit=rawstor-csi/csi-node,rawstor-s3/s3-gateway", "($.Values.s3).enabled"]],

@@ -292,6 +292,9 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
       resolvedClass: RELATED,
       routes: [{ name: "make", url: "http://make:80" }],
     }),
+    base("payments", sample("sample-minimal", "OdgmCollection"), {
+      routes: [{ name: "pay", url: "http://pay:80", durable: true }],
+    }),
     base("pages", document("odgm-collection/testdata/memory.yaml")),
     base("filed", sample("sample-minimal", "OdgmCollection"), { resolvedClass: FILED }),
     base("private", sample("sample-private", "OdgmCollection")),

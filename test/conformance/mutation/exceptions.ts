@@ -102,6 +102,7 @@ export const SILENT: ByProperty<string> = {
     version: FOR_PEOPLE,
   },
   ClassRuntime: {
+    durableCalls: "counts once a pod reports a durable method",
     "enforcement.cooldownSeconds": PACE,
     "enforcement.maxDeltaPercent": PACE,
     "enforcement.stabilitySeconds": PACE,
@@ -153,6 +154,7 @@ export const CHOSEN_ONCE: ByProperty<string> = {
     "deployments[].requirements.locality.zones": "what is placed stays where it is",
   },
   OdgmCollection: {
+    callFormat: "data never returns to a lower format",
     defaultObjectIds: "only new data takes it",
   },
   Environment: {

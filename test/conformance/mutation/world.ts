@@ -34,6 +34,7 @@ import { KINDS, Manager } from "#controllers/runtime/index.ts";
 import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import { FakeClock } from "#controllers/runtime/testing/fake-clock.ts";
 import type { LogLine } from "#controllers/runtime/testing/memory-logger.ts";
 import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";
@@ -198,6 +199,7 @@ class Members implements CollectionPort {
         objectIds: "Folded",
         isGrid: true,
         servesReferences: true,
+        callFormat: CALL_FORMAT,
       });
     }
     const { identity, incarnation, spec, committed } = store;
@@ -215,6 +217,7 @@ class Members implements CollectionPort {
       generation: spec?.generation ?? 0n,
       objectIds: objectIdsOf(spec?.objectIds),
       servesReferences: true,
+      callFormat: CALL_FORMAT,
       // Only a grid reads this.
       isGrid: true,
       // Who is to go has handed over at once.

@@ -6,6 +6,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmConfig, OdgmRole } from "#api/workload/odgm.ts";
 import { ODGM_ENV } from "#api/workload/odgm.ts";
 import type { ObjectIds } from "#api/workload/object-ids.ts";
+import { CALL_FORMAT, hasCallFormat } from "#api/workload/call-format.ts";
 import { FunctionPool } from "#workloads/platform/functions/index.ts";
 import type { ShutdownStep } from "#workloads/platform/index.ts";
 import { exposeExpiry } from "#workloads/platform/tls/index.ts";
@@ -25,6 +26,7 @@ import { Member, STANDALONE_OWNER } from "../member/member.ts";
 import { withNodeNames } from "../member/node-names.ts";
 import { Peers } from "../member/peers.ts";
 import { ordinalOf } from "../meta/fixed-layout.ts";
+import { hasData } from "../inspect/has-data.ts";
 import { contentDigest, withGeneration } from "../meta/spec.ts";
 import { SlotMover } from "../moves/slot-mover.ts";
 import { Calls } from "../serve/calls.ts";
@@ -80,6 +82,8 @@ export interface RunningOdgm {
   collections(): readonly CollectionSpec[];
   /** The id rule of a stored collection; undefined if the store has none of this name. */
   objectIdsOf(cls: string): ObjectIds | undefined;
+  /** Whether this member stores objects, pending calls or dead letters of the collection. */
+  hasData(cls: string): boolean;
   /** To be run in this order. */
   readonly shutdown: readonly ShutdownStep[];
 }
@@ -135,6 +139,8 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
     serve: (wanted) => serveAnew(member, wanted),
     collections: () => member.collections.map(({ spec }) => spec),
     objectIdsOf: (cls) => member.collections.find(({ name }) => name === cls)?.objectIds,
+    hasData: (cls) =>
+      member.collections.some((one) => one.name === cls && one.ownShards.some(hasData)),
     shutdown: [
       { name: "greetings", run: () => fixed?.member.close() },
       { name: "moves", run: () => mover.close() },
@@ -237,11 +243,19 @@ async function prepareStandalone(
   }
   if (member.storeView.kind !== "ready" || wanted === undefined) return;
   if (member.collections.length === 0) {
-    await member.adopt(wanted);
+    await member.adopt(
+      wanted.map((spec) => ({ ...spec, callFormat: spec.callFormat || CALL_FORMAT })),
+    );
     return;
   }
-  const kept = member.collections.map(({ digest }) => digest).join();
-  if (kept !== wanted.map(contentDigest).join()) {
+  for (const { spec } of member.collections) {
+    const isAsked = wanted.some((one) => one.collection === spec.collection && hasCallFormat(one));
+    if (isAsked && !hasCallFormat(spec))
+      await serveAnew(member, { ...spec, callFormat: CALL_FORMAT });
+  }
+  const digestOf = (spec: CollectionSpec): string => contentDigest({ ...spec, callFormat: 0 });
+  const kept = member.collections.map(({ spec }) => digestOf(spec)).join();
+  if (kept !== wanted.map(digestOf).join()) {
     log.warn("the stored collections differ from the given ones; the stored ones are used", {
       collections: member.collections.map(({ name }) => name),
     });

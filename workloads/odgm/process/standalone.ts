@@ -11,6 +11,7 @@ import {
 import type { Logger } from "#api/base/index.ts";
 import { nearestName, PlatformError } from "#api/base/index.ts";
 import { idleOptionWarning, unknownOptionWarning } from "#api/workload/options.ts";
+import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/call-format.ts";
 import { PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 
 import type { FixedNode, PlacedCollection } from "../meta/fixed-layout.ts";
@@ -29,11 +30,11 @@ const SHARD_TYPES: ReadonlyMap<string, "Basic" | "Mst" | "Raft"> = new Map([
   ["raft", "Raft"],
 ]);
 
-/** Fields of upstream's messages, and our `protocol`; null stands for an absent one. */
+/** Fields of upstream's messages, and our `protocol` and `call_format`; null means absent. */
 const FIELDS = {
   collection: [
     ...["name", "partition_count", "replica_count", "shard_assignments", "shard_type"],
-    ...["options", "invocations"],
+    ...["options", "invocations", "call_format"],
   ],
   assignment: ["primary", "replica", "shard_ids"],
   invocations: ["fn_routes", "disabled_fn"],
@@ -154,6 +155,7 @@ function parseRequest(value: unknown, path: string): CollectionRequest {
     partitioning: "Explicit",
     shardType,
     persistent: true,
+    callFormat: asCallFormat(item["call_format"] ?? 0, `${path}.call_format`),
     options: parseOptions(item["options"], `${path}.options`),
     functions: parseFunctions(item["invocations"], `${path}.invocations`),
   });
@@ -275,6 +277,12 @@ function asProtocol(value: unknown, path: string): string {
   if (value === "Grpc") return "";
   if (value === "Http") return value;
   throw new CollectionsError(`${path}: must be "Grpc" or "Http"`);
+}
+
+/** 0 stands for an absent one. */
+function asCallFormat(value: unknown, path: string): number {
+  if (value === 0 || value === FIRST_CALL_FORMAT || value === CALL_FORMAT) return value;
+  throw new CollectionsError(`${path}: must be ${FIRST_CALL_FORMAT} or ${CALL_FORMAT}`);
 }
 
 function asFlag(value: unknown, path: string): boolean {

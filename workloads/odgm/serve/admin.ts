@@ -16,6 +16,7 @@ import {
   ShardStatusSchema,
   StoreState,
 } from "#api/gen/oaas-admin_pb.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import type { GrpcServices } from "#workloads/platform/index.ts";
 import { addService } from "#workloads/platform/index.ts";
 
@@ -132,6 +133,7 @@ export function statusOf(member: Member, { version, census }: Program): MemberSt
     enforcesRules: true,
     convertsBasic: true,
     servesReferences: true,
+    callFormat: CALL_FORMAT,
     checksVariables: true,
     ...sitesOf(member),
     ...(member.committed === undefined ? {} : { committed: member.committed }),

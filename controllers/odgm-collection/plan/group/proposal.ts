@@ -5,6 +5,7 @@ import { effectiveOdgmGroup } from "#api/oaas/v1alpha1/index.ts";
 
 import type { NextGeneration, WantedCollection, WantedSites } from "../assignment.ts";
 import { nextGeneration } from "../assignment.ts";
+import { planCallFormat } from "../call-format.ts";
 import type { ConversionPlan } from "../conversion.ts";
 import { planConversion, unaskedConversionRefusal } from "../conversion.ts";
 import { isWhole } from "../groups.ts";
@@ -55,6 +56,9 @@ export function nextGroupGeneration(input: ProposalInput): NextGeneration {
     return able.filter(({ ordinal }) => !leaving.has(ordinal)).length >= nodes;
   });
   const placed = current?.partitions.length ?? partitions;
+  const formats = sites
+    .filter((site) => isActive(site) || site.roster.members.length > 0)
+    .map((site) => collectionOf(site)?.spec.callFormat);
   const dot = collection.lastIndexOf(".");
   const wanted: WantedCollection = {
     ...definition,
@@ -67,6 +71,7 @@ export function nextGroupGeneration(input: ProposalInput): NextGeneration {
     replicas,
     inMemory: false,
     functions: [],
+    callFormat: planCallFormat(current, formats, observed.members),
     members,
     leaving,
     settled: new Set(groups.filter(({ settled }) => settled).map(({ partition }) => partition)),

@@ -19,6 +19,7 @@ import {
   StoreState,
 } from "#api/gen/oaas-admin_pb.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import { checkSpec, checkTransition, PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 
 /** How a store was formatted. */
@@ -107,6 +108,7 @@ export class MemberStore {
       classes: isGrid ? classes : [],
       convertsBasic: true,
       servesReferences: true,
+      callFormat: CALL_FORMAT,
       checksVariables: true,
       resigned,
       ...(committed === undefined ? {} : { committed: clone(CollectionSpecSchema, committed) }),

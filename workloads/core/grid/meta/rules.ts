@@ -3,6 +3,7 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
 import { siteOf } from "#api/workload/odgm-sites.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import { makeSlotTable } from "#workloads/core/grid/slots/index.ts";
 
 import { checkGrid, checkGridTransition } from "./grid-rules.ts";
@@ -31,6 +32,7 @@ export function checkSpec(spec: CollectionSpec): SpecProblem | undefined {
   if (spec.objectIds !== "" && spec.objectIds !== "Exact") {
     return unsupported(`object ids "${spec.objectIds}"`);
   }
+  if (spec.callFormat > CALL_FORMAT) return unsupported(`call format ${spec.callFormat}`);
   if (count === 0 || count > PARTITIONS_MAX) return invalid(`${count} partitions`);
   return (
     checkMembers(spec) ??

@@ -1,0 +1,48 @@
+// Whether a durable call keeps its object between attempts: a setting of the package, which each
+// method can override.
+
+/** Hold: other writing calls wait until a durable call ends. Interleave: they run between attempts. */
+export type DurableCalls = "Hold" | "Interleave";
+
+/** What a method says about its calls. */
+interface MethodOptions {
+  readonly name: string;
+  readonly durable?: boolean;
+  readonly hold?: boolean;
+}
+
+/** A warning names at most this many methods. */
+const NAMED_MAX = 3;
+
+/** Whether calls of this method keep their object. An unset `durableCalls` means Interleave. */
+export function effectiveHold(
+  { durable, hold }: MethodOptions,
+  durableCalls: DurableCalls | undefined,
+): boolean {
+  return durable === true && (hold ?? durableCalls === "Hold");
+}
+
+/**
+ * The warning for durable methods that interleave although nobody has chosen it; undefined if there
+ * are none. `document` names where the setting belongs.
+ */
+export function durableCallsWarning(
+  classes: readonly { readonly name: string; readonly methods: readonly MethodOptions[] }[],
+  durableCalls: DurableCalls | undefined,
+  document: string,
+): string | undefined {
+  const undecided = classes.flatMap(({ name, methods }) =>
+    methods
+      .filter(({ durable, hold }) => durable === true && (hold ?? durableCalls) === undefined)
+      .map((method) => `${name}.${method.name}`),
+  );
+  const names = [...new Set(undecided)].sort();
+  if (names.length === 0) return undefined;
+  const more = names.length > NAMED_MAX ? ` and ${names.length - NAMED_MAX} more` : "";
+  return (
+    `other calls can change an object between the attempts of ` +
+    `${names.slice(0, NAMED_MAX).join(", ")}${more}, so a payment can be made twice or left ` +
+    `half done; add "durableCalls: Hold" under spec in ${document}, or "durableCalls: ` +
+    `Interleave" if a durable method waits for another call of its object`
+  );
+}

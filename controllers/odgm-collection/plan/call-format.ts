@@ -1,0 +1,43 @@
+// When the data of a collection takes the newest format of stored calls. The step ends rollback, so
+// existing data takes it only if its spec asks for it and every member confirms its support.
+import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { CALL_FORMAT, hasCallFormat } from "#api/workload/call-format.ts";
+
+import type { MemberSeen } from "./observed.ts";
+
+/**
+ * The `callFormat` of the next generation. `asked` has the `spec.callFormat` of every site, with
+ * undefined where it is unset or unknown.
+ */
+export function planCallFormat(
+  current: CollectionSpec | undefined,
+  asked: readonly (number | undefined)[],
+  members: ReadonlyMap<number, MemberSeen>,
+): number {
+  if (current !== undefined && hasCallFormat(current)) return current.callFormat;
+  const isAsked = asked.every((callFormat) =>
+    callFormat === undefined ? current === undefined : hasCallFormat({ callFormat }),
+  );
+  const isHeard = (current?.members ?? []).every(
+    ({ ordinal }) => members.get(ordinal)?.kind === "known",
+  );
+  const isSupported = [...members.values()].every(
+    (seen) => seen.kind !== "known" || hasCallFormat(seen.status),
+  );
+  return isAsked && isHeard && isSupported ? CALL_FORMAT : 0;
+}
+
+/**
+ * The generation without the fields that its call format lacks. An older meta group would take a
+ * proposal that differs only in them for its current generation, and never commit it.
+ */
+export function withinCallFormat(spec: CollectionSpec): CollectionSpec {
+  if (hasCallFormat(spec)) return spec;
+  const plain = (fn: CollectionFunction): CollectionFunction => ({
+    ...fn,
+    hold: false,
+    attempts: 0,
+  });
+  const sites = spec.sites.map((site) => ({ ...site, functions: site.functions.map(plain) }));
+  return { ...spec, functions: spec.functions.map(plain), sites };
+}
