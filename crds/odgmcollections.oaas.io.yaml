@@ -1245,6 +1245,10 @@ spec:
                         format: int32
                         minimum: 0
                         maximum: 2147483647
+                      method:
+                        description: The function is a method of a class, and the address is that of its runner. Default
+                          false.
+                        type: boolean
                       name:
                         description: Binding name.
                         type: string

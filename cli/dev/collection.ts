@@ -51,6 +51,7 @@ export function collectionOf(
         durable: method?.durable ?? false,
         hold: method !== undefined && effectiveHold(method, durableCalls),
         attempts: method?.attempts ?? 0,
+        method: true,
         access: "Public",
         timeoutMs: callTimeoutOf(method?.timeoutMs, DEFAULT_FUNCTION_TIMEOUT_MS),
         concurrency: binding.concurrency ?? "Shared",

@@ -65,6 +65,7 @@ spec:
       stateless: false
       durable: false
       hold: false
+      method: false
       standby: true
       activeGroup: [1, 3]
       timeoutMs: 30000

@@ -334,7 +334,7 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
     const way = wayOf(target);
     if (!target.served || way === undefined) return [{ name: binding.name, disabled: true }];
     const method = plan.methods.find(({ name }) => name === binding.name);
-    const isDurable = method?.durable === true && target.spec.provision?.code !== undefined;
+    const isMethod = method !== undefined && target.spec.provision?.code !== undefined;
     const { maxConcurrency } = target;
     const { asyncResultTtlSeconds } = target.spec;
     const latencyGoalMs = latencyGoalOf(target.spec, runtime.spec.requirements);
@@ -343,7 +343,7 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
       {
         name: binding.name,
         stateless: binding.stateless,
-        ...(isDurable ? durableRouteOf(runtime, method) : {}),
+        ...(isMethod ? methodRouteOf(runtime, method) : {}),
         ...routeTimeouts(runtime, target, method),
         ...way,
         ...(target.protocol === "Grpc" ? {} : { protocol: target.protocol }),
@@ -358,12 +358,12 @@ function routesOf(runtime: ClassRuntime, plan: RuntimePlan): readonly FunctionRo
   });
 }
 
-function durableRouteOf(
+function methodRouteOf(
   { spec }: ClassRuntime,
   method: MethodStatus,
-): Pick<FunctionRoute, "durable" | "hold" | "attempts"> {
+): Pick<FunctionRoute, "method" | "durable" | "hold" | "attempts"> {
   const hold = effectiveHold(method, spec.durableCalls) || undefined;
-  return present({ durable: true, hold, attempts: method.attempts });
+  return present({ method: true, durable: method.durable, hold, attempts: method.attempts });
 }
 
 /** An address, or what the data pods do by themselves; undefined: it cannot be called. */

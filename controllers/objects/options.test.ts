@@ -2,11 +2,17 @@ import { create } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 
 import { MemberStatusSchema } from "#api/gen/oaas-admin_pb.ts";
-import type { OdgmCollectionSpec, OPackage, ShardType } from "#api/oaas/v1alpha1/index.ts";
+import type {
+  ClassRuntime,
+  OdgmCollectionSpec,
+  OPackage,
+  ShardType,
+} from "#api/oaas/v1alpha1/index.ts";
 import { runtimeWarning } from "#controllers/class-runtime/status/warning.ts";
 import type { Observed } from "#controllers/odgm-collection/plan/observed.ts";
 import { collectionWarning } from "#controllers/odgm-collection/status/warning.ts";
 import { plan } from "#controllers/opackage/plan.ts";
+import { render } from "#controllers/opackage/render.ts";
 import { computeStatus } from "#controllers/opackage/status.ts";
 
 import { optionWarnings } from "./options.ts";
@@ -66,6 +72,28 @@ describe("SpecWarning", () => {
     const { conditions } = computeStatus(seen, planned, { kind: "applied" });
     expect(planned.halt).toBeUndefined();
     expect(conditions.filter(({ type }) => type === "SpecWarning")).toEqual(want);
+  });
+
+  it("of a package names durable methods without durableCalls, beside a pending upgrade", () => {
+    const document: OPackage = {
+      apiVersion: "oaas.io/v1alpha1",
+      kind: "OPackage",
+      metadata: { name: "p", namespace: "ns" },
+      spec: { classes: [{ name: "A" }], deployments: [{ name: "a", class: "A" }] },
+    };
+    const fresh = { package: document, packages: new Map(), environments: new Map(), runtimes: [] };
+    const pending = { type: "UpgradePending", status: "True", reason: "Deferred", message: "m" };
+    const status = { methods: [{ name: "pay", durable: true }], conditions: [pending] };
+    const children = render(fresh, plan(fresh)) as readonly object[];
+    const seen = {
+      ...fresh,
+      runtimes: children.map((one) => ({ ...one, status }) as unknown as ClassRuntime),
+    };
+    const { conditions } = computeStatus(seen, plan(seen), { kind: "applied" });
+    expect(conditions).toContainEqual(pending);
+    expect(conditions.find(({ type }) => type === "SpecWarning")?.message).toMatch(
+      /^spec.durableCalls: .* p.A.pay, .* add "durableCalls: Hold"/,
+    );
   });
 
   it("of a runtime has its path", () => {

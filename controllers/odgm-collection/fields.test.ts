@@ -219,8 +219,15 @@ describe("every served field", () => {
       .filter((leaf) => !leaf.startsWith("group."))
       .filter((leaf) => !present.some((p) => p === leaf || p.startsWith(`${leaf}.`)));
     // These exclude other fields or the pods: plan/grid/grid.test.ts and render.test.ts have them.
-    // The document is of Mst shards; a test below has the options of durable routes.
-    expect(missing).toEqual(["grid", "gridOf", "private", "routes[].attempts", "routes[].hold"]);
+    // A test below has the fields of routes that need call format 2.
+    expect(missing).toEqual([
+      "grid",
+      "gridOf",
+      "private",
+      "routes[].attempts",
+      "routes[].hold",
+      "routes[].method",
+    ]);
   });
 
   it.each(changes.filter(({ path }) => !silent.has(path)))(
@@ -239,9 +246,9 @@ it("a durable route reaches the members' generation, but is refused on Mst shard
 });
 
 it("hold and attempts reach the members only with call format 2, and need a durable route", () => {
-  const route = { name: "pay", url: "http://pay:80", hold: true, attempts: 5 };
+  const route = { name: "pay", url: "http://pay:80", hold: true, attempts: 5, method: true };
   const spec = { collection: "shop.Order", routes: [{ ...route, durable: true }] };
-  expect(effect(spec)).toContain('"hold":true,"attempts":5');
-  expect(effect({ ...spec, callFormat: 1 })).toContain('"hold":false,"attempts":0');
+  expect(effect(spec)).toContain('"hold":true,"attempts":5,"method":true');
+  expect(effect({ ...spec, callFormat: 1 })).toContain('"hold":false,"attempts":0,"method":false');
   expect(effect({ ...spec, routes: [route] })).toMatch(/"refused".*pay is not durable/);
 });

@@ -40,6 +40,7 @@ export const served: readonly string[] = [
   "routes[].latencyGoalMs",
   "routes[].macro",
   "routes[].maxConcurrency",
+  "routes[].method",
   "routes[].name",
   "routes[].protocol",
   "routes[].requiredVariables",

@@ -246,6 +246,8 @@ export interface FunctionRoute {
    * calls, but gets no credential with which it could call as the class. Default false.
    */
   readonly external?: boolean;
+  /** The function is a method of a class, and the address is that of its runner. Default false. */
+  readonly method?: boolean;
   /** It needs no object. Default false. */
   readonly stateless?: boolean;
   /**

@@ -6,6 +6,7 @@ import type { ClassRuntime, MethodStatus, OdgmCollection } from "#api/oaas/v1alp
 import type { ObservedRuntime } from "../plan.ts";
 import { bindingsOf, plan } from "../plan.ts";
 import { render } from "../render.ts";
+import { computeStatus } from "../status.ts";
 import { methodsOf, withMethods } from "./methods.ts";
 
 function runtime(methods?: readonly MethodStatus[]): ClassRuntime {
@@ -123,15 +124,7 @@ describe("during a rollout", () => {
 
 describe("the children of a class with code", () => {
   function children(spec: Partial<ClassRuntime["spec"]>): string {
-    const observed: ObservedRuntime = {
-      runtime: { ...runtime(), spec: { ...runtime().spec, ...spec } },
-      environment: { kind: "implied" },
-      claimedBy: undefined,
-      deployments: new Map(),
-      pods: [pod("methods pay:d list:r")],
-      autoscaled: new Set(),
-      collection: undefined,
-    };
+    const observed = observedWith([pod("methods pay:d list:r")], spec);
     return JSON.stringify(
       render(observed, plan(observed), { systemNamespace: "s", runnerImage: "r" }),
     );
@@ -154,5 +147,81 @@ describe("the children of a class with code", () => {
     const variable = JSON.stringify({ name: "OAAS_SHARD_TYPE", value: "Mst" });
     expect(children({ collection: { shardType: "Mst" } })).toContain(variable);
     expect(children({ collection: { shardType: "Raft" } })).not.toContain("OAAS_SHARD_TYPE");
+  });
+});
+
+function observedWith(
+  pods: readonly Pod[],
+  spec: Partial<ClassRuntime["spec"]> = {},
+): ObservedRuntime {
+  return {
+    runtime: { ...runtime(), spec: { ...runtime().spec, ...spec } },
+    environment: { kind: "implied" },
+    claimedBy: undefined,
+    deployments: new Map(),
+    pods,
+    autoscaled: new Set(),
+    collection: undefined,
+  };
+}
+
+function collectionOf(observed: ObservedRuntime, deferNewFormats = false): OdgmCollection {
+  const defaults = { systemNamespace: "s", runnerImage: "r", deferNewFormats };
+  const children = render(observed, plan(observed), defaults) as readonly unknown[];
+  return (children as OdgmCollection[]).find(
+    ({ kind }) => kind === "OdgmCollection",
+  ) as OdgmCollection;
+}
+
+function conditionOf(observed: ObservedRuntime, type: string, isDeferred = false) {
+  const { conditions } = computeStatus(observed, plan(observed), { kind: "applied" }, isDeferred);
+  return conditions.find((one) => one.type === type);
+}
+
+describe("durableCalls", () => {
+  const pods = [pod("methods add:::f2 keep:dh pay:da5 poll:di")];
+
+  it.each([
+    [{ durableCalls: "Hold" }, ["keep", "pay"], undefined],
+    [{ durableCalls: "Interleave" }, ["keep"], undefined],
+    [{}, ["keep"], expect.stringMatching(/of shop.Cart.pay, so .* add "durableCalls: Hold"/)],
+  ] as const)("%j lets %j hold", (spec, holding, warning) => {
+    const observed = observedWith(pods, spec);
+    const { routes = [] } = collectionOf(observed).spec;
+    expect(routes.filter(({ hold }) => hold).map(({ name }) => name)).toEqual(holding);
+    expect(routes.map(({ attempts }) => attempts)).toEqual([undefined, undefined, 5, undefined]);
+    expect(conditionOf(observed, "SpecWarning")?.message).toEqual(warning);
+  });
+
+  it.each([
+    ["dha3", "dia7", { hold: true, attempts: 7 }],
+    ["d", "dia7", {}],
+    ["", "dia7", { hold: false, attempts: 7 }],
+  ])("a rollout from flags %j to %j has the options %j", (from, to, want) => {
+    const versions = [pod(`methods pay:${from}`), pod(`methods pay:${to}`)];
+    expect(methodsOf(runtime(), versions)).toEqual([{ name: "pay", durable: true, ...want }]);
+  });
+});
+
+describe("the call format", () => {
+  const [older, newer] = [pod("methods pay:d", "False"), pod("methods pay:d::f2")];
+  const evicted = { ...older, status: { ...older.status, phase: "Failed" } };
+
+  it.each([
+    ["upgraded runners", [newer], false, 2, "all its data pods"],
+    ["no runners", [], false, 2, "all its data pods"],
+    ["an evicted older runner", [evicted, newer], false, 2, "all its data pods"],
+    ["an older runner that drains", [older, newer], false, 1, "all pods of its code"],
+    ["a deferred upgrade", [newer], true, 1, "deferNewFormats"],
+  ])("with %s", (_name, pods, isDeferred, asked, awaited) => {
+    const observed = observedWith(pods);
+    const collection = collectionOf(observed, isDeferred);
+    expect(collection.spec.callFormat).toBe(asked);
+    const pendingAt = (callFormat: number) => {
+      const seen = { ...observed, collection: { ...collection, status: { callFormat } } };
+      return conditionOf(seen, "UpgradePending", isDeferred);
+    };
+    expect(pendingAt(1)?.message).toContain(`until ${awaited}`);
+    expect(pendingAt(2)).toBeUndefined();
   });
 });

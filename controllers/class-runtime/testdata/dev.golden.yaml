@@ -219,6 +219,7 @@ spec:
   partitioning: Hashed
   placement:
     spread: Soft
+  callFormat: 2
   collection: hello.World
   deletionPolicy: Retain
   routes:

@@ -492,6 +492,7 @@ spec:
   partitioning: Hashed
   placement:
     spread: Hard
+  callFormat: 2
   collection: quickstart.Counter
   deletionPolicy: Delete
   resolvedClass:

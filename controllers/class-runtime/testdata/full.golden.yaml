@@ -1467,6 +1467,7 @@ spec:
         tolerationSeconds: 30
     spreadBy: topology.kubernetes.io/zone
     spread: Soft
+  callFormat: 2
   collection: shop.Cart
   defaultObjectIds: Exact
   deletionPolicy: Delete

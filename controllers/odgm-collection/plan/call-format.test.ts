@@ -38,7 +38,7 @@ it("a generation of the first format has no field that older members do not know
     const functions = [{ name: "pay", durable: true, ...options }];
     return create(CollectionSpecSchema, { functions, sites: [{ functions }] });
   };
-  const holding = specOf({ hold: true, attempts: 3 });
+  const holding = specOf({ method: true, hold: true, attempts: 3 });
   expect(withinCallFormat(holding)).toEqual(specOf({}));
   expect(withinCallFormat({ ...holding, callFormat: 2 }).sites).toEqual(holding.sites);
 });

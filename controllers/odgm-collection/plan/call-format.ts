@@ -35,6 +35,7 @@ export function withinCallFormat(spec: CollectionSpec): CollectionSpec {
   if (hasCallFormat(spec)) return spec;
   const plain = (fn: CollectionFunction): CollectionFunction => ({
     ...fn,
+    method: false,
     hold: false,
     attempts: 0,
   });

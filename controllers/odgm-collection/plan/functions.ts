@@ -24,6 +24,8 @@ export interface RoutedFunction {
   readonly protocol: string;
   /** It never gets the credential of a protected class. */
   readonly external: boolean;
+  /** A method of a class, which its runner serves. */
+  readonly method: boolean;
   /** The gateway calls it by itself. */
   readonly stateless: boolean;
   /** Every call is stored before it starts, and retried until it ends. */
@@ -87,6 +89,7 @@ export function routedFunctions({
       builtin,
       outputClass: outputClass ?? "",
       protocol: routedProtocol(route.protocol),
+      method: given.method ?? false,
       external: given.external ?? false,
       stateless: stateless && !isHeard && !standby && !isInner && !creates,
       durable: given.durable ?? false,

@@ -19,6 +19,7 @@ spec:
     replicas: 1
     shardType: Basic
   deletionPolicy: Retain
+  durableCalls: Hold
   environment: default
   functions:
     - name: Basket.code
@@ -124,6 +125,7 @@ spec:
   deletionPolicy: Delete
   disabledFunctions:
     - describe-cart
+  durableCalls: Hold
   enforcement:
     mode: Enforce
     dimensions:
@@ -310,6 +312,7 @@ spec:
     replicas: 1
     shardType: Basic
   deletionPolicy: Retain
+  durableCalls: Hold
   environment: edge-1
   functions:
     - name: base.owner
@@ -342,6 +345,7 @@ spec:
     replicas: 1
     shardType: Basic
   deletionPolicy: Retain
+  durableCalls: Hold
   environment: edge-1
   functions:
     - name: cart.add
