@@ -7,6 +7,8 @@ import { errorMessage, joined } from "#api/base/index.ts";
 import { InvocationStatusSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { EFFECT_TOO_LARGE, LATER_MAX } from "#api/workload/write-limits.ts";
+import { lateMessagePrefix } from "#workloads/core/grid/turns/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, responseStatus } from "#workloads/core/net/rest/index.ts";
@@ -31,6 +33,8 @@ const NOTHING = new Uint8Array(0);
 const HIDDEN = "the call has failed; the gateway's log has the details";
 /** System errors whose text names nothing but the class. */
 const SHOWN_REASONS: ReadonlySet<string> = new Set(["RULES_PENDING", "CLASS_DISABLED"]);
+/** The limits of a call, which its caller can avoid. These texts are the same for every call. */
+const LIMITS = [EFFECT_TOO_LARGE, `one write queues at most ${LATER_MAX} calls`];
 const OWN_STATUSES: ReadonlySet<number | undefined> = new Set([
   ResponseStatus.OKAY,
   ResponseStatus.INVALID_REQUEST,
@@ -43,8 +47,15 @@ export function shownMessage(fault: CallFault, call: AuditedCall, audit: Audit):
   if (SHOWN_REASONS.has(reason) || outcomeOfFault(fault) !== "system_error") return message;
   // This text names only the class and what it lacks.
   if (reason === "UNSUPPORTED" && isInspection(call.method)) return message;
+  const isLate = reason === "DEADLINE_EXCEEDED";
+  if (isLate && message.startsWith(lateMessagePrefix(call.object))) return message;
   audit.hidden(call, reason, message);
-  return HIDDEN;
+  return replacementOf(message);
+}
+
+/** What replaces the text of a system error: the limit that it mentions, and nothing around it. */
+function replacementOf(message: string): string {
+  return LIMITS.find((limit) => message.includes(limit)) ?? HIDDEN;
 }
 
 /** Filters the answers of one call on their way to the edge. */
@@ -95,11 +106,12 @@ export class OutsideSink implements CallSink {
   #withoutSystemError(response: Uint8Array): Uint8Array {
     const { status, payload, invocationId } = fromBinary(InvocationResponseSchema, response);
     if (OWN_STATUSES.has(status)) return response;
-    this.#audit.hidden(this.#call, "SYSTEM_ERROR", Buffer.from(payload ?? NOTHING).toString());
+    const message = Buffer.from(payload ?? NOTHING).toString();
+    this.#audit.hidden(this.#call, "SYSTEM_ERROR", message);
     const bare = create(InvocationResponseSchema, {
       status,
       invocationId,
-      payload: Buffer.from(HIDDEN),
+      payload: Buffer.from(replacementOf(message)),
       headers: { "content-type": "text/plain; charset=utf-8" },
     });
     return toBinary(InvocationResponseSchema, bare);

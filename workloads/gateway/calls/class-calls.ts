@@ -33,7 +33,7 @@ export function asClassCall(call: GatewayCall): GatewayCall {
 
 /** The headers that go on with a call, to a member or a function. */
 export function passedHeaders(
-  { headers }: GatewayCall,
+  { headers }: Pick<GatewayCall, "headers">,
   isClass: boolean,
 ): Readonly<Record<string, string>> | undefined {
   const { trace, retriedBy, ofClass } = headers ?? {};

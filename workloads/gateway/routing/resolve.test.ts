@@ -145,3 +145,24 @@ describe("resolveCall", () => {
     expect(found).toMatchObject({ kind: "fault", fault: { reason: "NO_ROUTES" } });
   });
 });
+
+describe("the requests of classes", () => {
+  const question = { method: Method.ASK_LEADER, object: "" };
+  const seal = { method: Method.INVOKE_OBJ, object: high, invocation: "key", isSeal: true };
+
+  it.each<[string, Partial<CallSubject>, string]>([
+    ["a question for partition 0", { ...question, partition: 0 }, "m0:8081/0"],
+    ["a question for partition 1", { ...question, partition: 1 }, "m1:8081/1"],
+    [
+      "a question for a moved object",
+      { ...question, partition: 7, object: low },
+      "m0:8081/0 or any",
+    ],
+    ["the seal of a missing function", { ...seal, fn: "gone" }, "m1:8081/1 or any"],
+    ["the seal of a disabled function", { ...seal, fn: "off" }, "m1:8081/1 or any"],
+    ["the seal of a stateless function", { ...seal, fn: "echo" }, "m1:8081/1 or any"],
+    ["the seal of another class's private function", { ...seal, fn: "own" }, "ACCESS_DENIED"],
+  ])("%s", (_, subject, want) => {
+    expect(resolve(subject)).toBe(want);
+  });
+});

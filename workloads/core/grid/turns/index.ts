@@ -3,6 +3,7 @@ export { givingWayMessage, parseConflict, renderConflict } from "./conflict.ts";
 export type { Conflict, Release } from "./conflict.ts";
 export { findVictims, turnsAwaitedBy } from "./cycles.ts";
 export type { Victim, Waiter } from "./cycles.ts";
+export { lateMessagePrefix } from "./late.ts";
 export { Line } from "./line.ts";
 export { isNested, parentOf, withoutParent, withParent } from "./parent.ts";
 export type { Parent } from "./parent.ts";

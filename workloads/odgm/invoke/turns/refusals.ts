@@ -1,6 +1,6 @@
 // The failures of calls that leave the queue of an object without a turn.
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
-import { renderConflict } from "#workloads/core/grid/turns/index.ts";
+import { lateMessagePrefix, renderConflict } from "#workloads/core/grid/turns/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
@@ -39,10 +39,8 @@ export function lateRefusal(
   const busy = running === undefined ? "other calls came first" : `"${running}" is running on it`;
   const command = `oaas calls list ${collection.name}/${object}`;
   const why =
-    holder === undefined
-      ? busy
-      : `the durable call "${holder.id}" of "${holder.fn}" holds it; see ${command}`;
-  const text = `the call has waited for "${object}" until its deadline: ${why}`;
+    holder === undefined ? busy : `a durable call of "${holder.fn}" holds it; see ${command}`;
+  const text = lateMessagePrefix(object) + why;
   return new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text);
 }
 

@@ -1,0 +1,32 @@
+import { expect, it } from "@jest/globals";
+
+import { assert } from "#api/base/index.ts";
+import { readCallHeaders, renderSeal, sealOf } from "#workloads/core/grid/demand/index.ts";
+
+import { passedHeaders } from "./class-calls.ts";
+
+const GIVEN = {
+  tracestate: "oaas-parent=t:l:a:0:0:n:p.C,vendor=1",
+  "x-oprc-owner": "send/n/p.C/0/o/id/1",
+  "x-oprc-origin": "send",
+  "x-oprc-seal": renderSeal({ reason: "CALL_CYCLE", message: '"ü" waits \ud800' }),
+};
+
+function passed(given: Readonly<Record<string, string>>, isClass: boolean) {
+  const read = readCallHeaders((name) => given[name]);
+  assert(read.kind === "ok", "the headers are valid");
+  return passedHeaders(read, isClass) ?? {};
+}
+
+it("a class keeps parent, owner, origin and seal", () => {
+  expect(passed(GIVEN, true)).toEqual(GIVEN);
+  expect(sealOf(GIVEN)).toEqual({ reason: "CALL_CYCLE", message: '"ü" waits \ufffd' });
+});
+
+it("a client loses them", () => {
+  expect(passed(GIVEN, false)).toEqual({ tracestate: "vendor=1" });
+});
+
+it.each(["x-oprc-owner", "x-oprc-origin", "x-oprc-seal"])("a malformed %s is dropped", (name) => {
+  expect(passed({ ...GIVEN, [name]: "CALL_CYCLE %" }, true)).not.toHaveProperty(name);
+});
