@@ -4,6 +4,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { EffectiveEvents } from "#api/oaas/v1alpha1/index.ts";
+import { ORIGIN_HEADER } from "#api/workload/owners.ts";
 import {
   ASYNC_IF_DURABLE,
   CALLER_HEADER,
@@ -110,6 +111,7 @@ export function deliver(
     ...withPrincipal(eventTrace(id, depth, xxh3), principal),
     ...(traceparent === undefined ? {} : { traceparent }),
     [IDEMPOTENCY_HEADER]: id,
+    [ORIGIN_HEADER]: "event",
     ...(credential === undefined ? {} : { [CALLER_HEADER]: credential }),
   };
   const { timeoutMs } = policy;

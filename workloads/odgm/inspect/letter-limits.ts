@@ -1,9 +1,15 @@
-// Keeps the dead letters of a partition's calls within their limits.
+// Keeps the dead letters of a partition's calls within their limits. A letter that is the only
+// trace of a failure is never deleted to make room: further calls stay pending instead. The letters
+// of clients' queued calls have the same limits to themselves, and displace only each other.
+import { assert } from "#api/base/index.ts";
+import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import {
   DEAD_PREFIX,
+  deadCallOf,
   findInvocation,
   isLetterRecord,
   parseLetterId,
+  SEND_FUNCTION,
   slotOfInvocation,
 } from "#workloads/core/grid/invocations/index.ts";
 import { parseKey } from "#workloads/core/grid/store/index.ts";
@@ -16,7 +22,7 @@ import { prefixRange } from "./sections.ts";
 /** Bytes of the letters that a partition keeps. */
 export const LETTERS_BYTES_MAX = 16 * 1024 * 1024;
 /** One pass reads at most this multiple of the limits. */
-const READ_FACTOR = 2;
+const READ_FACTOR = 4;
 
 /** The result of a pass. */
 export interface TrimmedLetters {
@@ -26,29 +32,80 @@ export interface TrimmedLetters {
   readonly work: number;
 }
 
+/** A partition, as far as its letters are concerned. */
+type Letters = Pick<LedPartition, "shard" | "invocations">;
+
+interface Tally {
+  count: number;
+  bytes: number;
+}
+
+/** The letters that are never displaced. Each pass sets it, and `mustStayPending` adds to it. */
+const tallies = new WeakMap<Letters["shard"], Tally>();
+
+/** Whether the partition has no room for another letter. Room that is freed counts after a pass. */
+export function areLettersFull(at: Letters): boolean {
+  const { count, bytes } = tallyOf(at);
+  return count >= DEAD_LETTERS_MAX || bytes >= LETTERS_BYTES_MAX;
+}
+
 /**
- * Deletes the oldest letters beyond the limits, and the copies of those whose slot has moved away.
- * The next pass repeats a deletion that fails.
+ * Whether a call that has failed for good must stay pending for lack of room. Otherwise its letter
+ * is counted. Only sends, alarms and durable calls stay, because another attempt repeats no effect.
  */
-export function trimLetters(at: LedPartition): TrimmedLetters {
+export function mustStayPending(at: Letters, call: Invocation): boolean {
+  if (isDisplaceable(call)) return false;
+  const isRepeatable = call.fn === SEND_FUNCTION || call.durable !== undefined;
+  if (isRepeatable && areLettersFull(at)) return true;
+  add(tallyOf(at), call.work?.request.byteLength ?? 0);
+  return false;
+}
+
+/**
+ * Deletes the oldest displaceable letters beyond the limits, and the copies of those whose slot has
+ * moved away. The next pass repeats a deletion that fails.
+ */
+export function trimLetters(at: Letters): TrimmedLetters {
   const letters = readLetters(at).sort((a, b) => b.diedAtMs - a.diedAtMs);
   const ledger = at.shard.slots?.ledger;
   const kept: string[] = [];
-  let keptBytes = 0;
+  const lasting = { count: 0, bytes: 0 };
+  const displaceable = { count: 0, bytes: 0 };
   let hasDeleted = false;
   for (const { id, slot, bytes } of letters) {
     if (ledger?.isOnItsWay(slot) === true) continue;
     const hasMoved = ledger?.markOf(slot).kind === "gone";
-    if (!hasMoved) keptBytes += bytes;
-    if (hasMoved || kept.length === DEAD_LETTERS_MAX || keptBytes > LETTERS_BYTES_MAX) {
+    const call = deadCallOf(findInvocation(at.invocations.reader, id, 0))?.call;
+    const tally = call !== undefined && isDisplaceable(call) ? displaceable : lasting;
+    if (!hasMoved) add(tally, bytes);
+    const isBeyond = tally.count > DEAD_LETTERS_MAX || tally.bytes > LETTERS_BYTES_MAX;
+    if (hasMoved || (tally === displaceable && isBeyond)) {
       deleteLetter(at, id, hasMoved);
       hasDeleted = true;
     } else kept.push(id);
   }
+  tallies.set(at.shard, lasting);
   return { kept, hasDeleted, work: letters.reduce((sum, one) => sum + workOfBytes(one.bytes), 0) };
 }
 
-function readLetters({ invocations: { reader } }: LedPartition) {
+/** A client's queued call of an ordinary function. The client can read the failure as its result. */
+function isDisplaceable({ fn, durable, origin = "client" }: Invocation): boolean {
+  return fn !== SEND_FUNCTION && durable === undefined && origin === "client";
+}
+
+function tallyOf(at: Letters): Tally {
+  if (!tallies.has(at.shard)) trimLetters(at);
+  const tally = tallies.get(at.shard);
+  assert(tally !== undefined, "a pass counts the letters");
+  return tally;
+}
+
+function add(tally: Tally, bytes: number): void {
+  tally.count += 1;
+  tally.bytes += bytes;
+}
+
+function readLetters({ invocations: { reader } }: Letters) {
   const letters = [];
   let readBytes = 0;
   for (const { key, value } of reader.scan(prefixRange(reader.number, DEAD_PREFIX))) {
@@ -67,7 +124,7 @@ function readLetters({ invocations: { reader } }: LedPartition) {
   return letters;
 }
 
-function deleteLetter({ invocations }: LedPartition, id: string, hasMoved: boolean): void {
+function deleteLetter({ invocations }: Letters, id: string, hasMoved: boolean): void {
   const letter = findInvocation(invocations.reader, id, 0);
   if (letter === undefined) return;
   const { object, attempt, atMs } = letter;

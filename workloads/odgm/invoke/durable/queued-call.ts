@@ -67,7 +67,8 @@ export function prepareQueued(
     timeLimitMs: timeLimitMsOf(fn, settings),
     refusal,
     // A retry after an unknown outcome is safe for an immutable function, and for an exclusive
-    // one, whose writes are staged until it ends. Any other function might take effect twice.
-    failsOnUnknownOutcome: !fn.immutable && !needsObjectLock(fn),
+    // one, whose writes are staged until it ends. Any other function might take effect twice,
+    // which only a send accepts: it has no caller that could decide.
+    failsOnUnknownOutcome: !fn.immutable && !needsObjectLock(fn) && invocation.origin !== "send",
   };
 }

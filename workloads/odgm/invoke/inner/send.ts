@@ -4,45 +4,49 @@ import { toBinary } from "@bufbuild/protobuf";
 
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
+import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/owners.ts";
 import { reasonRow } from "#api/workload/reasons.ts";
 import { ALARM_OPTION } from "#api/workload/write-limits.ts";
+import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 import { mayBeInOtherSite, statusName } from "../../events/deliver.ts";
+import type { OwnInvocation, OwnOutcome } from "../../events/invoker.ts";
 import type { CallEnded } from "../function-call.ts";
+import { UNFINISHED_HEADER } from "../sends/call-origin.ts";
 import type { InnerHost, InnerJob } from "./inner-job.ts";
 import { callerHeaders } from "./inner-job.ts";
 
 /** Option of the request that has its idempotency key. */
 export const KEY_OPTION = "oaas-key";
+/** Attempts for which a missing method of the sender's package is awaited: about ten minutes. */
+export const ROLLOUT_ATTEMPTS = 27;
 
-/** Calls the target, of whatever class. A durable target only has to store the call. */
+/** The target has committed nothing, for a reason that lies outside the call. */
+const PASSING_REASONS: ReadonlySet<string> = new Set([
+  "STORAGE_FULL",
+  "VERSION_MISMATCH",
+  "TOKEN_STALE",
+  "LOCK_CONFLICT",
+]);
+
+/** Calls the target, of whatever class, until it acknowledges; see ../sends/acknowledgements.ts. */
 export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => void {
   const { routes, log } = host;
-  const { clsId: cls, partitionId: partition, objectId, fnId: fn, payload, options } = job.request;
-  const { [KEY_OPTION]: id = crypto.randomUUID(), ...others } = options;
+  const call = invocationOf(host, job);
+  const { cls, fn, object } = call;
   const invoker = routes.serves(cls, job.spec.collection) ? routes.local : routes.gateway;
-  const trace = traceFields(job.call.headers["traceparent"]);
-  const target = { cls, function: fn, object: objectId, ...trace };
+  const target = { cls, function: fn, object, ...traceFields(job.call.headers["traceparent"]) };
   if (invoker === undefined) {
     log.error("a sent call was refused: no gateway is known", target);
     done(refuse("NO_CLASS", `class ${cls} is not served here, and no gateway is known`), "decided");
     return () => undefined;
   }
-  // An alarm needs no long-lived result: its object skips one that has already run.
-  const retried = ALARM_OPTION in others ? {} : { [RETRIED_BY_HEADER]: "send" };
-  const headers = { ...callerHeaders(host, job), ...retried };
-  const object = objectId === "" ? undefined : objectId;
-  const timeoutMs = Math.min(job.call.timeoutMs, job.timeLimitMs);
-  const what = { cls, partition, object, fn, payload, options: others, id, timeoutMs, headers };
-  invoker.invoke({ ...what, isWanted: job.call.isWanted, isAsyncIfDurable: true }, (outcome) => {
+  const onOutcome = (outcome: OwnOutcome): void => {
     if (outcome.kind === "failed") {
       const { failure } = outcome;
-      const isTransient =
-        outcome.isTransient ||
-        mayBeTakenLater(failure.code) ||
-        mayBeInOtherSite(host.specOf(job.spec.collection), failure);
+      const isTransient = outcome.isTransient || mayPass(host, job, failure);
       if (!isTransient) {
         log.error("a sent call was refused", { ...target, reason: failure.message });
       }
@@ -50,20 +54,49 @@ export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => voi
       return;
     }
     const { response } = outcome;
+    // The answer of a function has an invocation id, so a function cannot imitate this one.
+    if (UNFINISHED_HEADER in response.headers && response.invocationId === "") {
+      if (job.sending?.mayAwait() === true) invoker.invoke(call, onOutcome);
+      else done(refuse("FUNCTION_BUSY", `the durable call of "${fn}" has not ended yet`), "undone");
+      return;
+    }
     if (response.status !== ResponseStatus.OKAY) {
       const text = Buffer.from(response.payload ?? []).toString();
       const reason = `${statusName(response.status)}: ${text}`;
       log.warn("a sent call has failed", { ...target, reason });
     }
     done(toBinary(InvocationResponseSchema, response), "decided");
-  });
+  };
+  invoker.invoke(call, onOutcome);
   return () => undefined;
 }
 
-/**
- * Whether the refusal ends when a person or the operator acts, as with a disabled function or a
- * full disk.
- */
-function mayBeTakenLater(reason: string): boolean {
-  return reasonRow(reason)?.later === true || reason === "STORAGE_FULL";
+/** A target of an older release ignores owner and origin, and acknowledges what it has stored. */
+function invocationOf(host: InnerHost, job: InnerJob): OwnInvocation {
+  const { request, call, sending } = job;
+  const { clsId: cls, partitionId: partition, objectId, fnId: fn, payload } = request;
+  const { [KEY_OPTION]: id = crypto.randomUUID(), ...options } = request.options;
+  // An alarm needs no long-lived result: its object skips one that has already run.
+  const retried = ALARM_OPTION in options ? {} : { [RETRIED_BY_HEADER]: "send" };
+  const owned = sending && { [OWNER_HEADER]: sending.owner, [ORIGIN_HEADER]: sending.delivery };
+  const headers = { ...callerHeaders(host, job), ...retried, ...owned };
+  const object = objectId === "" ? undefined : objectId;
+  const timeoutMs = Math.min(call.timeoutMs, job.timeLimitMs);
+  const what = { cls, partition, object, fn, payload, options, id, timeoutMs, headers };
+  return { ...what, isWanted: call.isWanted, isAsyncIfDurable: true };
+}
+
+/** Whether the refusal ends by itself, or when a person or the operator acts. */
+function mayPass(host: InnerHost, job: InnerJob, failure: GrpcFailure): boolean {
+  const { code } = failure;
+  if (reasonRow(code)?.later === true || PASSING_REASONS.has(code)) return true;
+  if (code === "NO_FUNCTION") return mayBeRollingOut(job);
+  return mayBeInOtherSite(host.specOf(job.spec.collection), failure);
+}
+
+/** The first pod with new code can send to a new method, whose route waits for the last pod. */
+function mayBeRollingOut({ sending, request, spec }: InnerJob): boolean {
+  if (sending === undefined || sending.attempts >= ROLLOUT_ATTEMPTS) return false;
+  const packageOf = (cls: string): string => cls.slice(0, cls.lastIndexOf("."));
+  return sending.delivery !== "send" && packageOf(request.clsId) === packageOf(spec.collection);
 }

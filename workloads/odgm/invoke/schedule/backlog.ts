@@ -1,0 +1,186 @@
+import type { CancelTimer } from "#api/base/index.ts";
+import type { ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
+import { findPendingCall, INVOCATION_KINDS } from "#workloads/core/grid/invocations/index.ts";
+import { firstSend, sendQueueOf } from "#workloads/core/grid/invocations/send-order.ts";
+
+import type { Time } from "../../base/timers.ts";
+import type { DamageGuard } from "../../storage/damage-guard.ts";
+import type { AttemptKind } from "./budget.ts";
+import type { FindClass, LedPartition, Standing } from "./due-call.ts";
+import { standingOf } from "./due-call.ts";
+import { DueIndex } from "./due-index.ts";
+import { WaitingLine } from "./waiting-line.ts";
+
+/** Calls in memory that wait in one lane. */
+const LANE_MAX = 512;
+/** Calls in memory of one partition and kind that wait only for a place. */
+const READY_MAX = 2_048;
+
+/** A due call. A queue of sends has only one: its first send. */
+export interface DueCall extends ListedInvocation, Standing {
+  readonly backlog: Backlog;
+  /** The queue of a send, or else the id. */
+  readonly name: string;
+  /** Set when its attempt starts. Only the end of that attempt, or `close`, removes it then. */
+  isRunning: boolean;
+}
+
+/** What the backlogs of one member share. */
+export interface BacklogHost {
+  readonly time: Time;
+  readonly guard: DamageGuard;
+  /** The lanes with calls. Only the first call of a lane is ready, held or running. */
+  readonly lanes: Map<string, WaitingLine<DueCall>>;
+  readonly findClass: FindClass;
+  readonly isRunning: (at: LedPartition, id: string) => boolean;
+  readonly wake: () => void;
+}
+
+interface Pause {
+  readonly id: string;
+  /** On the monotonic clock. */
+  readonly untilMs: number;
+  readonly cancel: CancelTimer;
+}
+
+/** The due calls of one partition, for as long as this member leads it. It caches the store. */
+export class Backlog {
+  readonly at: LedPartition;
+  readonly indexes: readonly [ordinary: DueIndex, durable: DueIndex];
+  readonly #host: BacklogHost;
+  /** By name. A name is here or in `#pauses`, never in both. */
+  readonly #calls = new Map<string, DueCall>();
+  /** The calls that wait after a failed attempt. A new leader retries them at once. */
+  readonly #pauses = new Map<string, Pause>();
+  readonly #ready = new Map<AttemptKind, WaitingLine<DueCall>>();
+  #isClosed = false;
+
+  constructor(at: LedPartition, host: BacklogHost) {
+    this.at = at;
+    this.#host = host;
+    const indexOf = (kind: number): DueIndex =>
+      new DueIndex(at.invocations.reader, kind, (listed, isWritten) => {
+        if (isWritten) this.#dropReplaced(listed.id);
+        this.offer(listed);
+      });
+    this.indexes = [indexOf(INVOCATION_KINDS.waiting), indexOf(INVOCATION_KINDS.durableWaiting)];
+    at.invocations.onQueued = (key) => {
+      for (const index of this.indexes) index.note(key);
+      host.wake();
+    };
+  }
+
+  /** The calls of a kind that need only a place. */
+  ready(kind: AttemptKind): WaitingLine<DueCall> {
+    const line = this.#ready.get(kind) ?? new WaitingLine<DueCall>(READY_MAX);
+    this.#ready.set(kind, line);
+    return line;
+  }
+
+  /** Whether the call has been neither removed nor replaced. */
+  has(call: DueCall): boolean {
+    return this.#calls.get(call.name) === call;
+  }
+
+  /** Takes in the call with this id, or the first send of its queue, if that is due and idle. */
+  offer(listed: ListedInvocation): void {
+    const name = sendQueueOf(listed) ?? listed.id;
+    if (this.#isClosed || this.#calls.has(name) || this.#pauses.has(name)) return;
+    if (this.#host.isRunning(this.at, listed.id)) return;
+    this.#host.guard.run(() => this.#admit(name, listed.id));
+  }
+
+  /** Reads the due call that has this name now. */
+  find({ name, id }: Pick<DueCall, "name" | "id">) {
+    const { reader } = this.at.invocations;
+    const nowMs = this.#host.time.clock.nowMs();
+    if (name !== id) return firstSend(reader, name, nowMs);
+    const call = findPendingCall(reader, id);
+    return call !== undefined && call.atMs <= nowMs ? { id, call } : undefined;
+  }
+
+  /** Forgets the call, and makes the next one of its lane ready. */
+  remove(call: DueCall): void {
+    if (!this.has(call)) return;
+    const { lanes } = this.#host;
+    const { name, kind, lane = "" } = call;
+    this.#calls.delete(name);
+    this.ready(kind).delete(call);
+    const line = lanes.get(lane);
+    const wasFirst = line?.first === call;
+    line?.delete(call, () => lanes.get(lane));
+    const next = line?.first;
+    if (next === undefined) lanes.delete(lane);
+    else if (wasFirst) next.backlog.ready(next.kind).add(next);
+  }
+
+  /** Removes the call and offers it again after `delayMs`. The sends behind it wait too. */
+  pause(call: DueCall, delayMs: number): void {
+    const { clock, timers } = this.#host.time;
+    this.remove(call);
+    if (this.#isClosed) return;
+    const cancel = timers.schedule(delayMs, () => {
+      this.#pauses.delete(call.name);
+      this.offer(call);
+      this.#host.wake();
+    });
+    this.#pauses.set(call.name, { id: call.id, untilMs: clock.monotonicMs() + delayMs, cancel });
+  }
+
+  /** Ends the pause of a call, or of its queue. */
+  endPause(id: string): void {
+    const listed = { id, atMs: Number.POSITIVE_INFINITY };
+    for (const name of [id, sendQueueOf(listed) ?? id]) this.#dropPause(name);
+    this.offer(listed);
+  }
+
+  /** Milliseconds until the pause of a call ends; 0 if there is none. */
+  pauseMsOf(id: string): number {
+    const queue = sendQueueOf({ id, atMs: Number.POSITIVE_INFINITY });
+    const pause = this.#pauses.get(id) ?? this.#pauses.get(queue ?? id);
+    if (pause?.id !== id) return 0;
+    return Math.max(0, Math.ceil(pause.untilMs - this.#host.time.clock.monotonicMs()));
+  }
+
+  /** Gives up the lanes and timers. Running attempts continue. */
+  close(): void {
+    this.#isClosed = true;
+    this.at.invocations.onQueued = undefined;
+    for (const call of this.#calls.values()) this.remove(call);
+    for (const name of this.#pauses.keys()) this.#dropPause(name);
+  }
+
+  #admit(name: string, id: string): void {
+    const { lanes, findClass } = this.#host;
+    const found = this.find({ name, id });
+    if (found === undefined) return;
+    const listed = { id: found.id, atMs: found.call.atMs };
+    const standing = standingOf(this.at, listed, found.call, findClass);
+    const { kind, lane } = standing;
+    const busy = lanes.get(lane ?? "");
+    const line = busy ?? this.ready(kind);
+    if (line.isFull) {
+      line.turnAway(this.indexes[found.call.durable === undefined ? 0 : 1], listed);
+      return;
+    }
+    const call = { ...listed, ...standing, name, backlog: this, isRunning: false };
+    this.#calls.set(name, call);
+    line.add(call);
+    if (lane === undefined || busy !== undefined) return;
+    const opened = new WaitingLine<DueCall>(LANE_MAX);
+    opened.add(call);
+    lanes.set(lane, opened);
+  }
+
+  /** A call that was written again has another due time, and may have become a holder. */
+  #dropReplaced(id: string): void {
+    const call = this.#calls.get(id);
+    if (call?.isRunning === false) this.remove(call);
+    this.#dropPause(id);
+  }
+
+  #dropPause(name: string): void {
+    this.#pauses.get(name)?.cancel();
+    this.#pauses.delete(name);
+  }
+}

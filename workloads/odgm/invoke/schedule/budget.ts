@@ -1,0 +1,118 @@
+// How many attempts of stored calls one member runs at once. One number sets the budget. It is
+// divided, because calls of one kind wait for those of another and must leave room for them.
+import type { Clock } from "#api/base/index.ts";
+
+/** The budget of a member whose classes configure none. */
+export const BUDGET_DEFAULT = 6_400;
+/** Bytes of the requests of all attempts. They are divided like the places. */
+export const BUDGET_BYTES = 256 * 1024 * 1024;
+
+/** The part of the budget for each kind of attempt. */
+const SHARES = {
+  /** An alarm on its way to its object. */
+  alarm: 1 / 16,
+  /** A durable call that an alarm has stored. It takes a place of `durable` while one is free. */
+  timed: 1 / 32,
+  /** The retry of a call that holds its object. It takes a place of `durable` likewise. */
+  resumed: 1 / 32,
+  /** A send, or a queued call of a function that is not durable. */
+  ordinary: 1 / 8,
+  durable: 1 / 2,
+  /** A send that waits for the end of its durable target. */
+  awaiting: 1 / 4,
+} as const;
+/** The smallest congestion window of a class. */
+const WINDOW_MIN = 64;
+/** An attempt that lasts longer narrows the window. */
+const QUICK_MS = 2_000;
+
+/** What an attempt is charged to. */
+export type AttemptKind = keyof typeof SHARES;
+
+/** Gives a place back. Further calls do nothing. */
+export type Release = () => void;
+
+interface Use {
+  count: number;
+  bytes: number;
+}
+
+interface Pool extends Use {
+  /** An entry exists while its class has an attempt here. */
+  readonly classes: Map<string, Use & { window: number }>;
+}
+
+/**
+ * Counts running attempts. A class may use all of a share while it is free, and always its equal
+ * part of it, so that one class cannot stop the others. The total is at most twice the budget.
+ *
+ * Ordinary calls and alarms can fail for good by timing out behind each other. So a class reaches
+ * their share through a congestion window, which widens only while attempts end quickly.
+ */
+export class Budget {
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  readonly #pools = new Map<AttemptKind, Pool>();
+  #limit = BUDGET_DEFAULT;
+  #classCount = 1;
+
+  constructor(clock: Pick<Clock, "monotonicMs">) {
+    this.#clock = clock;
+  }
+
+  /** Takes the setting of each served class, NaN if it has none. The largest counts. */
+  configure(settings: readonly number[]): void {
+    const given = settings.filter((one) => one > 0);
+    this.#limit = given.length === 0 ? BUDGET_DEFAULT : Math.max(...given);
+    this.#classCount = Math.max(1, settings.length);
+  }
+
+  /** Whether the class may start another attempt of this kind. */
+  hasRoom(kind: AttemptKind, cls: string): boolean {
+    return this.#isFree(this.#charged(kind, cls), cls);
+  }
+
+  /** Counts an attempt, also beyond the budget. */
+  take(kind: AttemptKind, cls: string, bytes: number): Release {
+    const pool = this.#pool(this.#charged(kind, cls));
+    const own = pool.classes.get(cls) ?? { count: 0, bytes: 0, window: WINDOW_MIN };
+    pool.classes.set(cls, own);
+    const add = (sign: number): void => {
+      for (const use of [pool, own]) {
+        use.count += sign;
+        use.bytes += sign * bytes;
+      }
+    };
+    add(1);
+    const takenAtMs = this.#clock.monotonicMs();
+    let isReleased = false;
+    return () => {
+      if (isReleased) return;
+      isReleased = true;
+      const isQuick = this.#clock.monotonicMs() - takenAtMs < QUICK_MS;
+      own.window = Math.max(WINDOW_MIN, Math.min(own.window + (isQuick ? 1 : -1), 2 * own.count));
+      add(-1);
+      if (own.count === 0) pool.classes.delete(cls);
+    };
+  }
+
+  #charged(kind: AttemptKind, cls: string): AttemptKind {
+    const isReserve = kind === "timed" || kind === "resumed";
+    return isReserve && this.#isFree("durable", cls) ? "durable" : kind;
+  }
+
+  #isFree(kind: AttemptKind, cls: string): boolean {
+    const pool = this.#pool(kind);
+    const own = pool.classes.get(cls);
+    if (own === undefined) return true;
+    if ((kind === "ordinary" || kind === "alarm") && own.count >= own.window) return false;
+    const fits = ({ count, bytes }: Use, share: number): boolean =>
+      count < this.#limit * share && bytes < BUDGET_BYTES * share;
+    return fits(pool, SHARES[kind]) || fits(own, SHARES[kind] / this.#classCount);
+  }
+
+  #pool(kind: AttemptKind): Pool {
+    const pool: Pool = this.#pools.get(kind) ?? { count: 0, bytes: 0, classes: new Map() };
+    this.#pools.set(kind, pool);
+    return pool;
+  }
+}

@@ -1,0 +1,107 @@
+import type { ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
+import { parseIndexKey, timeText } from "#workloads/core/grid/invocations/index.ts";
+import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
+import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
+
+/** Entries that one cursor reads in one event-loop turn. */
+export const PAGE_MAX = 256;
+const START: ListedInvocation = { id: "", atMs: 0 };
+
+/** Reads entries again that found no room, until `stopsAt` says that the room has run out again. */
+interface Refill {
+  readonly from: ListedInvocation;
+  readonly stopsAt: (next: ListedInvocation) => boolean;
+}
+
+/**
+ * Finds the due entries in one index of a partition's pending calls. Calls stay in their index
+ * while they run or wait, so it is never read from its start for a new one. An entry is offered
+ * when it is written or becomes due, and again whenever the slow patrol passes it.
+ */
+export class DueIndex {
+  readonly #reader: RecordReader;
+  readonly #kind: number;
+  readonly #offer: (listed: ListedInvocation, isWritten: boolean) => void;
+  /** Entries that were written since the last `read`. */
+  readonly #written: ListedInvocation[] = [];
+  /** Follows the clock. The entries before it were offered. */
+  #front = START;
+  /** Circles over the due entries, for calls whose attempt ended without writing anything. */
+  #patrol = START;
+  readonly #refills = new Set<Refill>();
+  #nextDueMs = 0;
+
+  constructor(
+    reader: RecordReader,
+    kind: number,
+    offer: (listed: ListedInvocation, isWritten: boolean) => void,
+  ) {
+    this.#reader = reader;
+    this.#kind = kind;
+    this.#offer = offer;
+  }
+
+  /** When `read` has something to do. */
+  get nextDueMs(): number {
+    return this.#refills.size > 0 || this.#written.length > 0 ? 0 : this.#nextDueMs;
+  }
+
+  /** Notes an entry that was written. Ignores the keys of other indexes. */
+  note(key: Uint8Array): void {
+    if (key[5] === this.#kind) this.#written.push(parseIndexKey(key));
+  }
+
+  /** Offers the entries from this one on again. */
+  refill(from: ListedInvocation, stopsAt: (next: ListedInvocation) => boolean): void {
+    this.#refills.add({ from, stopsAt });
+  }
+
+  /** Offers the written entries, and a page of those that have become due. */
+  read(nowMs: number): void {
+    const [refill] = this.#refills;
+    if (refill !== undefined) {
+      this.#refills.delete(refill);
+      const { next, nextDueMs } = this.#page(refill.from, nowMs);
+      if (nextDueMs <= nowMs && !refill.stopsAt(next)) this.refill(next, refill.stopsAt);
+    }
+    for (const listed of this.#written.splice(0)) {
+      this.#offer(listed, true);
+      if (listed.atMs <= nowMs) continue;
+      this.#nextDueMs = Math.min(this.#nextDueMs, listed.atMs);
+      // The clock was set back.
+      if (listed.atMs <= this.#front.atMs) this.#front = { id: "", atMs: listed.atMs };
+    }
+    if (this.#nextDueMs > nowMs) return;
+    // If the page is damaged, the next patrol tries again.
+    this.#nextDueMs = Number.POSITIVE_INFINITY;
+    ({ next: this.#front, nextDueMs: this.#nextDueMs } = this.#page(this.#front, nowMs));
+  }
+
+  /** Offers one page again, a later one each time. */
+  patrol(nowMs: number): void {
+    this.#nextDueMs = 0;
+    const { next, nextDueMs } = this.#page(this.#patrol, nowMs);
+    this.#patrol = nextDueMs <= nowMs ? next : START;
+  }
+
+  #page(from: ListedInvocation, nowMs: number) {
+    const { number } = this.#reader;
+    const start = recordKeyOf(number, this.#kind, `${timeText(from.atMs)}${from.id}`);
+    const page: ListedInvocation[] = [];
+    let nextDueMs = Number.POSITIVE_INFINITY;
+    for (const { key } of this.#reader.scan({
+      start,
+      end: recordKeyOf(number, this.#kind + 1, ""),
+    })) {
+      const listed = parseIndexKey(key);
+      if (listed.atMs > nowMs || page.length === PAGE_MAX) {
+        nextDueMs = listed.atMs;
+        break;
+      }
+      page.push(listed);
+    }
+    for (const listed of page) this.#offer(listed, false);
+    const last = page.at(-1);
+    return { next: last ? { id: `${last.id}\0`, atMs: last.atMs } : from, nextDueMs };
+  }
+}

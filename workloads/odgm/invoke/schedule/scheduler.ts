@@ -1,0 +1,251 @@
+import type { CancelTimer } from "#api/base/index.ts";
+import { parseId } from "#api/workload/object-ids.ts";
+import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
+import { holderOf } from "#workloads/core/grid/invocations/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
+
+import type { BacklogHost, DueCall } from "./backlog.ts";
+import { Backlog } from "./backlog.ts";
+import type { AttemptKind, Budget } from "./budget.ts";
+import type { LedPartition } from "./due-call.ts";
+
+/** Interval of the patrol, and the pause of a call that cannot start. */
+export const POLL_MS = 1_000;
+/** In the order in which they are started. */
+const KINDS = ["alarm", "timed", "resumed", "ordinary", "durable"] as const;
+/** Calls of one kind that are looked at in one event-loop turn. */
+const TURN_MAX = 64;
+/** At most `count` attempts of a kind are younger than `ms`, so that no burst delays an alarm. */
+const RAMP = { count: 128, ms: 250 };
+/** Held objects that are looked at in one poll, in rotation. */
+const HELD_MAX = 1_024;
+
+/** What an attempt reports to the scheduler. */
+export interface AttemptEvents {
+  /** See `Sending.mayAwait`. */
+  readonly mayAwait: () => boolean;
+  /** Called once. With `pauseMs`, the call is still pending and must wait that long. */
+  readonly end: (pauseMs?: number) => void;
+}
+
+/** The parts of the member that the {@link Scheduler} depends on. */
+export interface SchedulerHost extends Omit<BacklogHost, "lanes" | "wake"> {
+  readonly budget: Budget;
+  /** The partitions whose calls may start now. */
+  readonly led: () => readonly LedPartition[];
+  readonly attempt: (
+    at: LedPartition & { readonly id: string },
+    call: Invocation,
+    events: AttemptEvents,
+  ) => void;
+}
+
+/**
+ * Decides which stored calls start next. Partitions take turns, an object takes one place at a
+ * time, and the calls of a held object wait without a place.
+ */
+export class Scheduler {
+  readonly #host: SchedulerHost;
+  readonly #shared: BacklogHost;
+  /** A backlog goes to the end when it starts a call. */
+  readonly #backlogs = new Map<LedPartition["invocations"], Backlog>();
+  /** The first calls of the lanes of held objects, by `heldName`. */
+  readonly #held = new Map<string, Set<DueCall>>();
+  /** The running attempts that are younger than `RAMP.ms`, with their start, oldest first. */
+  readonly #young = new Map<AttemptKind, Map<DueCall, number>>(
+    KINDS.map((kind) => [kind, new Map()]),
+  );
+  #stopTimer: CancelTimer | undefined;
+  /** True from `wake` until its turn starts, so that wake-ups are coalesced. */
+  #isScheduled = false;
+
+  constructor(host: SchedulerHost) {
+    this.#host = host;
+    this.#shared = { ...host, lanes: new Map(), wake: () => this.wake() };
+  }
+
+  /** Starts what is due at the end of the current event-loop turn. */
+  wake(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#host.time.timers.endOfTurn(() => {
+      this.#isScheduled = false;
+      this.turn();
+    });
+  }
+
+  /** Finds, with bounded work, the calls that no event has announced. */
+  poll(): void {
+    const { guard, time } = this.#host;
+    this.#followLeadership();
+    for (const { indexes } of this.#backlogs.values()) {
+      for (const index of indexes) guard.run(() => index.patrol(time.clock.nowMs()));
+    }
+    let count = 0;
+    for (const name of this.#held.keys()) {
+      if (count++ === HELD_MAX) break;
+      this.#unhold(name);
+    }
+    this.turn();
+  }
+
+  /** Called when the hold of an object may have ended. */
+  released(cls: string, object: string): void {
+    this.#unhold(heldName(cls, object));
+    this.wake();
+  }
+
+  /** Undefined unless this member leads the shard. */
+  backlogOf({ invocations }: LedPartition["shard"]): Backlog | undefined {
+    return invocations && this.#backlogs.get(invocations);
+  }
+
+  /** Starts what is due, and arranges the next turn. */
+  turn(): void {
+    const { guard, time } = this.#host;
+    this.#followLeadership();
+    const nowMs = time.clock.nowMs();
+    const indexes = [...this.#backlogs.values()].flatMap((backlog) => backlog.indexes);
+    for (const index of indexes) guard.run(() => index.read(nowMs));
+    const startsInMs = Math.min(...KINDS.map((kind) => this.#startReady(kind)));
+    const waitMs = indexes.reduce((ms, one) => Math.min(ms, one.nextDueMs - nowMs), startsInMs);
+    this.#stopTimer?.();
+    this.#stopTimer = undefined;
+    if (waitMs <= 0) this.wake();
+    else if (waitMs < POLL_MS) this.#stopTimer = time.timers.schedule(waitMs, () => this.turn());
+  }
+
+  #followLeadership(): void {
+    const led = new Map(this.#host.led().map((at) => [at.invocations, at]));
+    for (const [invocations, backlog] of this.#backlogs) {
+      if (led.delete(invocations)) continue;
+      backlog.close();
+      this.#backlogs.delete(invocations);
+    }
+    for (const at of led.values())
+      this.#backlogs.set(at.invocations, new Backlog(at, this.#shared));
+  }
+
+  /** Returns the time after which more calls can start even if none ends. */
+  #startReady(kind: AttemptKind): number {
+    const { budget, guard } = this.#host;
+    let count = 0;
+    for (const backlog of this.#backlogs.values()) {
+      const { collection, invocations } = backlog.at;
+      const call = backlog.ready(kind).first;
+      if (call === undefined || !budget.hasRoom(kind, collection.name)) continue;
+      const rampMs = this.#rampMs(kind);
+      if (rampMs > 0 || count++ === TURN_MAX) return rampMs;
+      // This loop reaches it again, after all the others.
+      this.#backlogs.delete(invocations);
+      this.#backlogs.set(invocations, backlog);
+      backlog.ready(kind).delete(call);
+      if (guard.run(() => this.#start(call)) === true) continue;
+      backlog.pause(call, POLL_MS);
+      this.wake();
+    }
+    return Number.POSITIVE_INFINITY;
+  }
+
+  #rampMs(kind: AttemptKind): number {
+    const young = this.#young.get(kind);
+    const nowMs = this.#host.time.clock.monotonicMs();
+    for (const [call, startedAtMs] of young ?? []) {
+      const leftMs = Math.ceil(startedAtMs + RAMP.ms - nowMs);
+      if (leftMs > 0) return young?.size === RAMP.count ? leftMs : 0;
+      young?.delete(call);
+    }
+    return 0;
+  }
+
+  /** Starts the call, or puts it where it belongs now. Returns false if its slot is moving. */
+  #start(due: DueCall): boolean {
+    const { backlog, id } = due;
+    const found = backlog.find(due);
+    if (found?.id !== id || this.#host.isRunning(backlog.at, id)) {
+      backlog.remove(due);
+      backlog.offer(due);
+      this.wake();
+      return true;
+    }
+    if (isMoving(backlog.at, found.call.object || id)) return false;
+    const held = this.#heldTarget(due);
+    if (held === undefined) this.#run(due, found.call);
+    else this.#held.set(held, (this.#held.get(held) ?? new Set()).add(due));
+    return true;
+  }
+
+  #run(due: DueCall, call: Invocation): void {
+    const { budget, time, guard } = this.#host;
+    const { backlog, kind, id } = due;
+    const cls = backlog.at.collection.name;
+    const bytes = call.work?.request.byteLength ?? 0;
+    let release = budget.take(kind, cls, bytes);
+    due.isRunning = true;
+    this.#young.get(kind)?.set(due, time.clock.monotonicMs());
+    const mayAwait = (): boolean => {
+      release();
+      this.wake();
+      if (backlog.at.shard.lead.kind !== "here" || !backlog.has(due)) return false;
+      if (!budget.hasRoom("awaiting", cls)) return false;
+      release = budget.take("awaiting", cls, bytes);
+      return true;
+    };
+    const end = (pauseMs?: number): void => {
+      release();
+      this.#young.get(kind)?.delete(due);
+      if (pauseMs !== undefined) backlog.pause(due, pauseMs);
+      backlog.remove(due);
+      backlog.offer(due);
+      this.released(cls, call.object);
+    };
+    const hasStarted = guard.run(() => {
+      this.#host.attempt({ ...backlog.at, id }, call, { mayAwait, end });
+      return true;
+    });
+    if (hasStarted !== true) end(POLL_MS);
+  }
+
+  /** The `heldName` of the call's target, if this member leads it and another call holds it. */
+  #heldTarget({ target, id }: DueCall): string | undefined {
+    const collection = target && this.#host.findClass(target.cls);
+    if (target === undefined || collection === undefined) return undefined;
+    const parsed = parseId(collection.objectIds, target.object);
+    if (parsed.kind !== "ok") return undefined;
+    const shard = ledShardOf(collection, parsed.id, target.partition);
+    const holder = shard?.invocations && holderOf(shard.invocations.reader, parsed.id);
+    return holder === undefined || holder.id === id ? undefined : heldName(target.cls, parsed.id);
+  }
+
+  #unhold(name: string): void {
+    for (const call of this.#held.get(name) ?? []) {
+      if (call.backlog.has(call)) call.backlog.ready(call.kind).add(call);
+    }
+    this.#held.delete(name);
+  }
+}
+
+function heldName(cls: string, object: string): string {
+  return `${cls}/${object}`;
+}
+
+function ledShardOf(collection: LedPartition["collection"], object: string, given: number) {
+  try {
+    const owner = collection.ownerOf(collection.partitionOf(object, given));
+    return owner.kind === "local" && owner.shard.lead.kind === "here" ? owner.shard : undefined;
+  } catch (cause: unknown) {
+    // The call names a wrong partition, which its attempt reports.
+    if (cause instanceof GrpcFailure) return undefined;
+    throw cause;
+  }
+}
+
+/** A slot that is arriving may have only a part of a queue. One that has left is cleared away. */
+function isMoving({ collection, shard }: LedPartition, place: string): boolean {
+  if (shard.slots?.ledger.isOnItsWay(slotOf(xxh3, place)) === true) return true;
+  return (
+    shard.slots?.markOf(place).kind !== "gone" && collection.refusalAt(shard, place) !== undefined
+  );
+}

@@ -1,0 +1,52 @@
+import type { ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
+
+import type { DueIndex } from "./due-index.ts";
+
+/**
+ * A bounded first-in, first-out list of due calls. A call that finds it full stays only in the
+ * store, and so do later ones, which must not overtake it. They are read again once the list is
+ * empty.
+ */
+export class WaitingLine<Call> {
+  readonly #calls = new Set<Call>();
+  readonly #limit: number;
+  /** The earliest due time that was turned away, by index. `delete` clears it with the last call. */
+  readonly #missed = new Map<DueIndex, number>();
+
+  constructor(limit: number) {
+    this.#limit = limit;
+  }
+
+  get first(): Call | undefined {
+    const [first] = this.#calls;
+    return first;
+  }
+
+  get isFull(): boolean {
+    return this.#missed.size > 0 || this.#calls.size >= this.#limit;
+  }
+
+  /** Remembers where to read on. */
+  turnAway(index: DueIndex, { atMs }: ListedInvocation): void {
+    this.#missed.set(index, Math.min(atMs, this.#missed.get(index) ?? atMs));
+  }
+
+  add(call: Call): void {
+    this.#calls.add(call);
+  }
+
+  /** `current` finds the line that takes the place of this one, if its owner drops empty lines. */
+  delete(call: Call, current: () => WaitingLine<Call> | undefined = () => this): void {
+    this.#calls.delete(call);
+    if (this.#calls.size > 0) return;
+    for (const [index, atMs] of this.#missed) {
+      index.refill({ id: "", atMs }, (next) => {
+        const line = current();
+        if (line?.isFull !== true) return false;
+        line.turnAway(index, next);
+        return true;
+      });
+    }
+    this.#missed.clear();
+  }
+}

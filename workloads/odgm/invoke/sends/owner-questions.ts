@@ -1,0 +1,73 @@
+// Asks the leader of an owner's object whether the owner can still repeat its calls. A question has
+// one owner header per line, all of one object. The answer has one byte per owner.
+import type { CallOwner } from "#api/workload/owners.ts";
+import { parseOwner, renderOwner } from "#api/workload/owners.ts";
+import { demandOf } from "#workloads/core/grid/demand/index.ts";
+import { findPendingCall, hasLetter } from "#workloads/core/grid/invocations/index.ts";
+import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
+
+import { refuse } from "../../base/errors.ts";
+import type { Time } from "../../base/timers.ts";
+import { whenReadable } from "../../serve/readable.ts";
+import type { Leaders } from "../turns/leaders.ts";
+import { stampOf } from "./call-origin.ts";
+
+/** Owners in one question. Their headers fit into its 256 KiB. */
+export const OWNERS_MAX = 60;
+const TIMEOUT_MS = 5_000;
+const ANSWERS = ["pending", "dead", "finished"] as const;
+
+/**
+ * What is known of an owner. An `unreachable` one may answer later. An `unknown` one cannot be
+ * asked from here: its class is gone, or the way to it leads through an older release.
+ */
+export type OwnerState = (typeof ANSWERS)[number] | "unreachable" | "unknown";
+
+/** Asks on behalf of the class `from` about owners of one object. The states have their order. */
+export type AskOwners = (
+  from: string,
+  owners: readonly [CallOwner, ...CallOwner[]],
+  done: (states: readonly OwnerState[]) => void,
+) => void;
+
+/** Returns the function that asks through these leaders. */
+export function ownerAsker(leaders: Pick<Leaders, "ask">): AskOwners {
+  return (from, owners, done) => {
+    const [{ namespace, cls, partition, object }] = owners;
+    const to = { namespace, cls, partition, object };
+    const body = Buffer.from(owners.map(renderOwner).join("\n"));
+    leaders.ask({ from, to, topic: "owners", body, timeoutMs: TIMEOUT_MS }, (answer) => {
+      if (answer.kind === "answered") {
+        done(owners.map((_, at) => ANSWERS[answer.body[at] ?? -1] ?? "unreachable"));
+        return;
+      }
+      const isUnknown = answer.kind === "unsupported" || answer.failure.code === "NO_CLASS";
+      done(owners.map(() => (isUnknown ? "unknown" : "unreachable")));
+    });
+  };
+}
+
+/** Answers from a strong read. A partition that is being restored, or lacks the slot, refuses. */
+export function serveOwners(leaders: Pick<Leaders, "serve">, { clock }: Time): void {
+  leaders.serve("owners", ({ collection, shard, object = "", body, timeoutMs }, respond) => {
+    const wish = { ...demandOf("Strong", undefined), waitMs: timeoutMs };
+    whenReadable(shard, wish, respond, () => {
+      const elsewhere = collection.refusalAt(shard, object);
+      if (elsewhere !== undefined) throw elsewhere;
+      const reader = shard.standing.kind === "ready" ? shard.invocations?.reader : undefined;
+      if (reader === undefined) throw refuse("SHARD_NOT_READY", "the owner cannot be read yet");
+      const lines = Buffer.from(body).toString().split("\n", OWNERS_MAX);
+      const states = lines.map(parseOwner).map((owner) => {
+        if (owner?.object === object) return stateOfOwner(reader, owner, clock.nowMs());
+        throw refuse("INVALID_REQUEST", `every line must name an owner of object "${object}"`);
+      });
+      return [Uint8Array.from(states, (state) => ANSWERS.indexOf(state))];
+    });
+  });
+}
+
+function stateOfOwner(reader: RecordReader, owner: CallOwner, nowMs: number) {
+  const call = findPendingCall(reader, owner.id);
+  if (call !== undefined && stampOf(call) === owner.stamp) return "pending";
+  return hasLetter(reader, owner, nowMs) ? "dead" : "finished";
+}

@@ -1,0 +1,140 @@
+import type { CallOwner } from "#api/workload/owners.ts";
+import { OWNER_HEADER, parseOwner } from "#api/workload/owners.ts";
+import { dueReceipts, findInvocation } from "#workloads/core/grid/invocations/index.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
+
+import { refuse } from "../../base/errors.ts";
+import type { Time } from "../../base/timers.ts";
+import type { Shard } from "../../shards/shard.ts";
+import type { DamageGuard } from "../../storage/damage-guard.ts";
+import type { DurableCall } from "../durable/durable-run.ts";
+import type { LedPartition } from "../schedule/due-call.ts";
+import { originOf } from "./call-origin.ts";
+import type { AskOwners, OwnerState } from "./owner-questions.ts";
+import { OWNERS_MAX } from "./owner-questions.ts";
+
+/** A receipt whose owner may still exist is looked at again after this time. */
+const KEPT_MS = 3_600_000;
+/** Age at which an `unknown` owner counts as finished: its retries and its letter have run out. */
+const ORPHAN_MS = 45 * 24 * 3_600_000;
+
+type Receipt = ReturnType<typeof dueReceipts>[number];
+
+/**
+ * Makes an owned call take effect once, whatever the clocks say. Its result is deleted only after
+ * its owner has finished, and without a result it runs only while its owner is pending. So a late
+ * duplicate meets either the result or a finished owner.
+ */
+export class Receipts {
+  readonly #ask: AskOwners;
+  readonly #time: Time;
+  readonly #guard: DamageGuard;
+  /** The partitions with a batch between its questions and its commit. */
+  readonly #sweeping = new WeakSet<Shard>();
+  /** Unanswered checks by owner. Such an answer may be older than that of a sweep. */
+  readonly #checks = new Map<string, number>();
+
+  constructor(ask: AskOwners, time: Time, guard: DamageGuard) {
+    this.#ask = ask;
+    this.#time = time;
+    this.#guard = guard;
+  }
+
+  /** Decides whether a call without a stored result may run. The failure is not its result. */
+  check(
+    {
+      collection,
+      invocations,
+      headers,
+    }: Pick<DurableCall, "collection" | "invocations" | "headers">,
+    done: (failure?: GrpcFailure) => void,
+  ): void {
+    const text = headers[OWNER_HEADER] ?? "";
+    const owner = parseOwner(text);
+    // An ordinary method may return before its nested calls arrive, and an object skips an alarm
+    // that has run. So of the calls that a send owns, only the send itself is checked.
+    const isChecked = owner?.kind === "durable" || originOf(headers) === "send";
+    if (owner === undefined || !isChecked || !invocations.hasCallFormat()) {
+      done();
+      return;
+    }
+    this.#countCheck(text, 1);
+    this.#ask(collection.name, [owner], ([state]) => {
+      this.#countCheck(text, -1);
+      done(refusalFor(owner, state));
+    });
+  }
+
+  /** Deletes the expired receipts whose owners have finished, one batch at a time. */
+  sweep(at: LedPartition): void {
+    if (this.#sweeping.has(at.shard)) return;
+    const due = dueReceipts(at.invocations.reader, this.#time.clock.nowMs(), OWNERS_MAX);
+    if (due.length === 0) return;
+    this.#sweeping.add(at.shard);
+    this.#askAll(at.collection.name, due, (states) => {
+      const untilMs = this.#time.clock.nowMs() + KEPT_MS;
+      const receipts = due.map((receipt) => {
+        const { id, atMs, owner } = receipt;
+        return this.#mayDelete(at, receipt, states.get(owner))
+          ? { id, atMs }
+          : { id, atMs, untilMs };
+      });
+      at.invocations.run({ command: { kind: "receipts", receipts }, place: "" }, (outcome) => {
+        this.#sweeping.delete(at.shard);
+        // The next poll repeats a batch that has failed.
+        if (outcome instanceof GrpcFailure || due.length < OWNERS_MAX) return;
+        this.#time.timers.endOfTurn(() => this.#guard.run(() => this.sweep(at)));
+      });
+    });
+  }
+
+  #mayDelete(at: LedPartition, { id, owner }: Receipt, state: OwnerState = "unknown"): boolean {
+    if (this.#checks.has(owner)) return false;
+    if (state !== "unknown") return state === "finished";
+    const call = this.#guard.run(() => findInvocation(at.invocations.reader, id, 0));
+    return (call?.atMs ?? 0) + ORPHAN_MS <= this.#time.clock.nowMs();
+  }
+
+  /** Asks once per object. */
+  #askAll(
+    from: string,
+    receipts: readonly Receipt[],
+    done: (states: ReadonlyMap<string, OwnerState | undefined>) => void,
+  ): void {
+    const groups = new Map<string, [NamedOwner, ...NamedOwner[]]>();
+    for (const text of new Set(receipts.map(({ owner }) => owner))) {
+      const owner = parseOwner(text);
+      if (owner === undefined) continue;
+      const name = [owner.namespace, owner.cls, owner.partition, owner.object].join("/");
+      groups.set(name, [{ ...owner, text }, ...(groups.get(name) ?? [])]);
+    }
+    const states = new Map<string, OwnerState | undefined>();
+    let open = groups.size;
+    if (open === 0) done(states);
+    for (const owners of groups.values()) {
+      this.#ask(from, owners, (answers) => {
+        owners.forEach(({ text }, index) => states.set(text, answers[index]));
+        open -= 1;
+        if (open === 0) done(states);
+      });
+    }
+  }
+
+  #countCheck(owner: string, change: number): void {
+    const count = (this.#checks.get(owner) ?? 0) + change;
+    if (count === 0) this.#checks.delete(owner);
+    else this.#checks.set(owner, count);
+  }
+}
+
+interface NamedOwner extends CallOwner {
+  readonly text: string;
+}
+
+function refusalFor(owner: CallOwner, state: OwnerState | undefined): GrpcFailure | undefined {
+  if (state === "pending" || state === "unknown") return undefined;
+  const name = `the call of ${owner.cls} "${owner.object}" that made this call`;
+  return state === "dead" || state === "finished"
+    ? refuse("CALL_CANCELLED", `${name} has ended`)
+    : refuse("SHARD_NOT_READY", `${name} cannot be reached to confirm that it is pending`);
+}
