@@ -1,7 +1,8 @@
 // Keeps the dead letters of a partition's calls within their limits. A letter that is the only
 // trace of a failure is never deleted to make room: further calls stay pending instead. The letters
-// of clients' queued calls have the same limits to themselves, and displace only each other.
+// that clients can cause have the same limits to themselves, and displace only each other.
 import { assert } from "#api/base/index.ts";
+import { ANONYMOUS } from "#api/workload/principal.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import {
   DEAD_PREFIX,
@@ -9,6 +10,7 @@ import {
   findInvocation,
   isLetterRecord,
   parseLetterId,
+  queuedRequestOf,
   SEND_FUNCTION,
   slotOfInvocation,
 } from "#workloads/core/grid/invocations/index.ts";
@@ -88,8 +90,13 @@ export function trimLetters(at: Letters): TrimmedLetters {
   return { kept, hasDeleted, work: letters.reduce((sum, one) => sum + workOfBytes(one.bytes), 0) };
 }
 
-/** A client's queued call of an ordinary function. The client can read the failure as its result. */
-function isDisplaceable({ fn, durable, origin = "client" }: Invocation): boolean {
+/**
+ * Letters that clients can cause at will: a queued call of an ordinary function, whose failure is
+ * also its result, and an anonymous event, whose trigger any client may have stored in an object.
+ */
+function isDisplaceable(call: Invocation): boolean {
+  const { fn, durable, origin = "client" } = call;
+  if (origin === "event") return queuedRequestOf(call)?.principal === ANONYMOUS;
   return fn !== SEND_FUNCTION && durable === undefined && origin === "client";
 }
 

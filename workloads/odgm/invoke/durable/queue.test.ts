@@ -1,54 +1,288 @@
-import { expect, it } from "@jest/globals";
+// The queue over the real state machine. The test ends the attempts.
+import { create, toBinary } from "@bufbuild/protobuf";
+import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
-import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
-import { queueLater, RecordLayer } from "#workloads/core/grid/invocations/index.ts";
+import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
+import { STORED_CALLS_OPTION } from "#api/workload/options.ts";
+import type { Invocation, InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
+import { queueLater, runInvocation } from "#workloads/core/grid/invocations/index.ts";
+import type {
+  LaterCall,
+  ObjectWrite,
+  ScanOrder,
+  StoreRange,
+} from "#workloads/core/grid/store/index.ts";
+import { byteText, textBytes } from "#workloads/core/grid/store/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { refuse } from "../../base/errors.ts";
-import type { DurableCall, DurableEnd } from "./durable-run.ts";
-import { FailedAttempts } from "./failed-attempts.ts";
+import { nodeTimers } from "../../base/timers.ts";
+import { PAGE_MAX } from "../schedule/due-index.ts";
+import type { DurableEnd } from "./durable-run.ts";
 import type { QueueHost } from "./queue.ts";
 import { InvocationQueue } from "./queue.ts";
+import { storedRequestOf } from "./stored-request.ts";
 
-const NOW_MS = 1_000;
+const NOTHING = new Uint8Array(0);
+
+/** A shard with its records, which counts what is read. */
+class Partition {
+  readonly number = 0;
+  readonly partition = 0;
+  readonly standing = { kind: "ready" };
+  readonly invocations = this;
+  readonly reader = this;
+  lead = { kind: "here" };
+  onQueued: ((key: Uint8Array) => void) | undefined;
+  reads = 0;
+  readonly #values = new Map<string, Uint8Array>();
+  readonly #keys: string[] = [];
+
+  get(key: Uint8Array) {
+    this.reads += 1;
+    const value = this.#values.get(byteText(key));
+    return value && { value, index: 0 };
+  }
+
+  *scan({ start, end }: StoreRange, order: ScanOrder = {}) {
+    const keys = this.#keys.slice(this.#rank(start), this.#rank(end));
+    for (const text of order.reverse === true ? keys.reverse() : keys) {
+      this.reads += 1;
+      yield { key: textBytes(text), value: this.#values.get(text) ?? NOTHING, index: 0 };
+    }
+  }
+
+  set(key: Uint8Array, value: Uint8Array | undefined): void {
+    const text = byteText(key);
+    this.#keys.splice(this.#rank(key), this.#values.delete(text) ? 1 : 0, ...(value ? [text] : []));
+    if (value === undefined) return;
+    this.#values.set(text, value);
+    this.onQueued?.(key);
+  }
+
+  run({ command }: { command: InvocationCommand }) {
+    return runInvocation(command, this, Date.now());
+  }
+
+  #rank(key: Uint8Array): number {
+    const text = byteText(key);
+    let [low, high] = [0, this.#keys.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((this.#keys[middle] ?? "") < text) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+interface Started {
+  readonly id: string;
+  readonly label: string;
+  readonly shard: Partition;
+}
+
+/** A member with one class. A call is known by its label, which it carries as its function. */
+class Bed {
+  readonly shards = [new Partition(), new Partition()] as const;
+  readonly started: string[] = [];
+  readonly running = new Map<string, Started & { attempt: number; onEnd: DurableEnd }>();
+  readonly options: Record<string, string> = {};
+  queue = this.#open();
+
+  restart(): void {
+    this.queue.close();
+    this.running.clear();
+    this.queue = this.#open();
+  }
+
+  send(from: string, to: string, label: string, afterMs = 0): void {
+    const key = crypto.randomUUID();
+    const later = [{ name: `send ${key}`, afterMs, request: requestOf(to, label, key) }];
+    const write = { kind: "mutate", id: from, terms: { later } } as unknown as ObjectWrite;
+    const ordered = this.queue.ordered(write, this.shards[0] as never);
+    this.#store(from, ordered.kind === "mutate" ? ordered.terms?.later : []);
+  }
+
+  alarm(object: string, afterMs = 0): void {
+    this.#store(object, [
+      { name: "alarm a", afterMs, request: requestOf(object, `alarm ${object}`) },
+    ]);
+  }
+
+  accept(object: string, id: string, more = {}, shard: Partition = this.shards[0]): void {
+    const work = { onObject: true, request: requestOf(object, id) };
+    const head = { id, object, work, fingerprint: "", slot: 0, fn: "f", ttlMs: 1_000, depth: 0 };
+    shard.run({ command: { kind: "accept", ...head, begins: false, origin: "client", ...more } });
+  }
+
+  /** Ends the running attempts with this label, or all. A durable retry is due in a minute. */
+  end(how: "done" | "failed" | "retry", only?: string): void {
+    for (const { id, label, shard, attempt, onEnd } of [...this.running.values()]) {
+      if (label !== (only ?? label)) continue;
+      const result = { kind: "answered", response: NOTHING } as const;
+      if (how === "done") shard.run({ command: { kind: "end", id, attempt, result } });
+      if (how === "retry")
+        shard.run({ command: { kind: "retry", id, attempt, dueMs: Date.now() + 60_000 } });
+      this.running.delete(id);
+      onEnd(how === "done" ? NOTHING : refuse("FUNCTION_DISABLED", "no"), false);
+    }
+    pass(5);
+  }
+
+  drain(): void {
+    while (this.running.size > 0) this.end("done");
+  }
+
+  #store(object: string, later: readonly LaterCall[] = []): void {
+    queueLater(later, { object, slot: 0 }, this.shards[0], Date.now());
+  }
+
+  #open(): InvocationQueue {
+    const collection = {
+      name: "shop.Cart",
+      spec: { options: this.options },
+      ownShards: this.shards,
+      objectIds: "Folded",
+      functions: { find: () => ({ concurrency: "Exclusive" }) },
+      refusalAt: () => undefined,
+      partitionOf: () => 0,
+      ownerOf: () => ({ kind: "local", shard: this.shards[0] }),
+    };
+    const start = (call: Started, command: InvocationCommand, onEnd: DurableEnd): boolean => {
+      const outcome = call.shard.run({ command });
+      if (outcome.kind !== "begun") throw new Error(`${call.label} is ${outcome.kind}`);
+      this.started.push(call.label);
+      this.running.set(call.id, { ...call, attempt: outcome.attempt, onEnd });
+      return true;
+    };
+    const clock = { nowMs: () => Date.now(), monotonicMs: () => performance.now() };
+    const host = {
+      member: { collections: [collection] },
+      durable: { start, runningFingerprint: ({ id }: Started) => this.running.get(id)?.id },
+      methods: { start },
+      leaders: { serve: () => undefined },
+      time: { clock, timers: nodeTimers },
+      log: silentLogger,
+      failures: { note: () => undefined },
+      prepare: (_at: unknown, call: Invocation) => ({ label: storedRequestOf(call).fnId, fn: {} }),
+    };
+    const queue = new InvocationQueue(host as unknown as QueueHost);
+    queue.wake();
+    return queue;
+  }
+}
+
+function requestOf(objectId: string, fnId: string, key = ""): Uint8Array {
+  const fields = { clsId: "shop.Cart", objectId, fnId, options: { "oaas-key": key } };
+  return toBinary(ObjectInvocationRequestSchema, create(ObjectInvocationRequestSchema, fields));
+}
+
+const pass = (ms: number): void => jest.advanceTimersByTime(ms);
+const labels = (count: number, prefix = ""): string[] =>
+  Array.from({ length: count }, (_, at) => prefix + String(at).padStart(5, "0"));
+
+let bed: Bed;
+beforeEach(() => {
+  jest.useFakeTimers();
+  bed = new Bed();
+});
+afterEach(() => void jest.useRealTimers());
+
+it("keeps the order of sends through a retry, a restart and a clock that is set back", () => {
+  for (const label of "1234") bed.send("a", "b", label);
+  pass(5);
+  bed.end("failed");
+  pass(1_000);
+  bed.restart();
+  jest.setSystemTime(Date.now() - 3_600_000);
+  for (const label of "56") bed.send("a", "B", label);
+  pass(5);
+  bed.drain();
+  expect(bed.started.join("")).toBe("11123456");
+});
+
+it("lets a delayed send join the order when it is due", () => {
+  bed.send("a", "b", "late", 60_000);
+  for (const label of "34") bed.send("a", "b", label, 100);
+  for (const label of "12") bed.send("a", "b", label);
+  pass(200);
+  bed.send("a", "b", "5");
+  bed.drain();
+  expect(bed.started.join("")).toBe("12345");
+  pass(60_000);
+  expect(bed.started.at(-1)).toBe("late");
+});
+
+it("gives one place to a target with many senders, and reaches them all", () => {
+  for (const label of labels(1_200)) bed.send(label, "slow", label);
+  bed.alarm("other", 100);
+  pass(105);
+  expect(bed.started).toEqual(["00000", "alarm other"]);
+  bed.drain();
+  expect(bed.started.toSorted()).toEqual([...labels(1_200), "alarm other"]);
+});
 
 it("starts a due call behind many that wait for their retry, and none that is not due", () => {
-  const reader = new RecordLayer({ number: 0, get: () => undefined, scan: () => [] });
-  const queueFor = (object: string, atMs: number): void => {
-    const later = { name: "alarm", afterMs: atMs, request: Uint8Array.of(1) };
-    queueLater([later], { object, slot: 0 }, reader, 0);
-  };
-  for (let at = 0; at < 600; at += 1) queueFor(`disabled-${at}`, at);
-  queueFor("due", NOW_MS);
-  queueFor("later", NOW_MS + 1);
+  for (const object of labels(600)) bed.alarm(object);
+  bed.alarm("due", 1);
+  bed.alarm("later", 60_000);
+  for (let round = 0; round < 20; round += 1) bed.end("failed");
+  expect([bed.started.length, bed.started.at(-1)]).toEqual([601, "alarm due"]);
+});
 
-  const shard = { lead: { kind: "here" }, standing: { kind: "ready" }, invocations: { reader } };
-  const collection = { name: "shop.Cart", spec: {}, ownShards: [shard] };
-  const started: (string | undefined)[] = [];
-  const running: DurableEnd[] = [];
-  const polls: (() => void)[] = [];
-  const host = {
-    member: { collections: [collection] },
-    durable: {
-      start: ({ object }: DurableCall, _first: unknown, onEnd: DurableEnd): boolean => {
-        if (started.includes(object)) return false;
-        started.push(object);
-        running.push(onEnd);
-        return true;
-      },
-    },
-    time: {
-      clock: { nowMs: () => NOW_MS, monotonicMs: () => 0 },
-      timers: { every: (_ms: number, poll: () => void) => polls.push(poll), endOfTurn: () => {} },
-    },
-    log: silentLogger,
-    failures: new FailedAttempts(() => undefined),
-    prepare: (_at: unknown, { object }: Invocation) => ({ collection, object, fn: {} }),
-  };
-  new InvocationQueue(host as unknown as QueueHost);
-  for (let scan = 0; scan < 20; scan += 1) {
-    for (const poll of polls) poll();
-    for (const end of running.splice(0)) end(refuse("FUNCTION_DISABLED", "no"), false);
-  }
-  expect([started.length, started.at(-1)]).toEqual([601, "due"]);
+it("runs thousands of durable calls, without rereading them or delaying alarms", () => {
+  const [shard] = bed.shards;
+  for (const id of labels(6_000)) bed.accept(id, id);
+  pass(10_100);
+  expect(bed.running.size).toBe(3_200);
+  shard.reads = 0;
+  bed.alarm("plain");
+  bed.accept("durable", "timed", { origin: "alarm" });
+  pass(5);
+  bed.end("done", "00000");
+  expect(bed.started.slice(3_200)).toEqual(["alarm plain", "timed", "03200"]);
+  expect(shard.reads).toBeLessThan(PAGE_MAX);
+  bed.drain();
+  expect(new Set(bed.started).size).toBe(6_002);
+});
+
+it("shares a configured budget between partitions and direct attempts", () => {
+  bed.options[STORED_CALLS_OPTION] = "10";
+  pass(5);
+  const direct = { collection: { name: "shop.Cart" }, request: NOTHING, headers: {} } as never;
+  const release = bed.queue.take(direct);
+  for (const id of labels(9, "a")) bed.accept(id, id);
+  for (const id of labels(9, "b")) bed.accept(id, id, {}, bed.shards[1]);
+  pass(5);
+  expect(bed.started.map(([letter]) => letter).join("")).toBe("abab");
+  expect(bed.queue.take(direct)).toBeUndefined();
+  release?.();
+  pass(5);
+  expect(bed.started).toHaveLength(5);
+});
+
+it("starts nothing on a held object but the retry of its holder", () => {
+  bed.accept("a", "holder", { hold: true });
+  pass(5);
+  bed.end("retry");
+  for (const id of labels(600)) bed.accept("a", id);
+  bed.alarm("a");
+  bed.send("b", "A", "send");
+  pass(60_000);
+  expect(bed.started).toEqual(["holder", "holder"]);
+  bed.end("done");
+  expect(bed.started.slice(2)).toEqual(["alarm a", "send", "00000"]);
+});
+
+it("starts nothing after it has lost the lead, and goes on when it has it again", () => {
+  for (const label of "12") bed.send("a", "b", label);
+  pass(5);
+  bed.shards[0].lead = { kind: "elsewhere" };
+  bed.end("done");
+  pass(2_000);
+  expect(bed.started).toEqual(["1"]);
+  bed.shards[0].lead = { kind: "here" };
+  pass(1_000);
+  expect(bed.started).toEqual(["1", "2"]);
 });

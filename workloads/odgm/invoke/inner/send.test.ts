@@ -13,7 +13,7 @@ import { nodeTime } from "../../base/timers.ts";
 import { Invoker } from "../../events/invoker.ts";
 import type { InnerHost, InnerJob } from "./inner-job.ts";
 import { callerHeaders } from "./inner-job.ts";
-import { send } from "./send.ts";
+import { ROLLOUT_ATTEMPTS, send } from "./send.ts";
 
 const job: InnerJob = {
   request: create(ObjectInvocationRequestSchema, { clsId: "shop.Mail", objectId: "a", fnId: "f" }),
@@ -31,6 +31,9 @@ it.each([
   ["MEMBER_UNREACHABLE", "undone"],
   ["STORE_SUSPECT", "undone"],
   ["STORAGE_FULL", "undone"],
+  ["VERSION_MISMATCH", "undone"],
+  ["TOKEN_STALE", "undone"],
+  ["LOCK_CONFLICT", "undone"],
   ["NO_FUNCTION", "decided"],
   ["ACCESS_DENIED", "decided"],
   ["CONDITION_FALSE", "decided"],
@@ -61,6 +64,20 @@ it.each([
   const host = hostOf(({ headers }) => void said.push(headers[RETRIED_BY_HEADER]));
   send(host, { ...job, request: { ...job.request, options } }, () => undefined);
   expect(said).toEqual([want]);
+});
+
+it.each([
+  ["shop.Mail", 0, "undone"],
+  ["shop.Mail", ROLLOUT_ATTEMPTS, "decided"],
+  ["other.Mail", 0, "decided"],
+])("a send to a missing method of %s after %d attempts is %s", (clsId, attempts, want) => {
+  const host = hostOf((_call, respond) => void respond.fail(refuse("NO_FUNCTION", "no")));
+  const sending = { delivery: "ordered", owner: "", attempts, mayAwait: () => true } as const;
+  const fates: string[] = [];
+  send(host, { ...job, sending, request: { ...job.request, clsId } }, (_, fate) =>
+    fates.push(fate),
+  );
+  expect(fates).toEqual([want]);
 });
 
 const TRACE_PARENT = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
