@@ -42,7 +42,7 @@ export default class Job extends OaaSObject {
   async repeat(name: string, dueMs?: number) {
     if (dueMs) await ask("/late/" + (Date.now() - dueMs));
     const at = Date.now() + 500;
-    await this.setAlarm(name, at, { at });
+    this.setAlarm(name, { at }, at);
   }
 }
 `;

@@ -177,7 +177,7 @@ describe("one member", () => {
     sent.answer();
     await whenStored(shop, "done", []);
 
-    JUMP;
+    shop.bed.grid.pod(0).odgm.kill("SIGUSR2");
     const isDeleted = () =>
       shop.status("gone", sent.id).then(
         () => false,

@@ -12,7 +12,7 @@ import { areLettersFull } from "../../inspect/letter-limits.ts";
 import type { DurableInvocations, NewDurableCall } from "../durable/durable-invocations.ts";
 import { runKey } from "../durable/durable-invocations.ts";
 import { needsObjectLock } from "../function-call.ts";
-import { originOf, UNFINISHED_HEADER } from "./call-origin.ts";
+import { isSend, UNFINISHED_HEADER } from "./call-origin.ts";
 import type { Receipts } from "./receipts.ts";
 
 /** How long a request waits for the end. The first is short, since it has a place at its sender. */
@@ -47,7 +47,7 @@ export class Acknowledgements {
 
   /** Returns false and does nothing unless the call is a send that its target stores. */
   take(call: NewDurableCall, timeoutMs: number, respond: Responder): boolean {
-    if (originOf(call.headers) !== "send") return false;
+    if (!isSend(call.headers)) return false;
     const isOrdered = call.headers[ORIGIN_HEADER] === "ordered";
     const stored = this.#find(call);
     const isKept = stored?.work !== undefined || (isOrdered && isStoredWithoutTurn(call, stored));

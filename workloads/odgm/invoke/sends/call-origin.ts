@@ -1,6 +1,7 @@
 // Reads and builds the headers of api/workload/owners.ts.
 import { hash } from "node:crypto";
 
+import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import type { CallOwner, Delivery } from "#api/workload/owners.ts";
 import {
   ORIGIN_HEADER,
@@ -43,8 +44,15 @@ export function ownerOf(headers: DataCall["headers"]): string | undefined {
 
 /** The origin to store with a call. Only the result of a `client` call has a reader. */
 export function originOf(headers: DataCall["headers"]): "client" | "send" | "alarm" | "event" {
-  const delivery = parseDelivery(headers[ORIGIN_HEADER]) ?? "client";
-  return delivery === "ordered" ? "send" : delivery;
+  const delivery = parseDelivery(headers[ORIGIN_HEADER]);
+  if (delivery !== undefined) return delivery === "ordered" ? "send" : delivery;
+  const isOlderSend = headers[RETRIED_BY_HEADER] === "send" && !(OWNER_HEADER in headers);
+  return isOlderSend ? "send" : "client";
+}
+
+/** Whether the call is certainly a send. Older releases mark a send and its nested calls alike. */
+export function isSend(headers: DataCall["headers"]): boolean {
+  return ORIGIN_HEADER in headers && originOf(headers) === "send";
 }
 
 /** The owner of the calls that a durable call makes. */

@@ -9,7 +9,7 @@ import type { Shard } from "../../shards/shard.ts";
 import type { DamageGuard } from "../../storage/damage-guard.ts";
 import type { DurableCall } from "../durable/durable-run.ts";
 import type { LedPartition } from "../schedule/due-call.ts";
-import { originOf } from "./call-origin.ts";
+import { isSend } from "./call-origin.ts";
 import type { AskOwners, OwnerState } from "./owner-questions.ts";
 import { OWNERS_MAX } from "./owner-questions.ts";
 
@@ -53,7 +53,7 @@ export class Receipts {
     const owner = parseOwner(text);
     // An ordinary method may return before its nested calls arrive, and an object skips an alarm
     // that has run. So of the calls that a send owns, only the send itself is checked.
-    const isChecked = owner?.kind === "durable" || originOf(headers) === "send";
+    const isChecked = owner?.kind === "durable" || isSend(headers);
     if (owner === undefined || !isChecked || !invocations.hasCallFormat()) {
       done();
       return;
