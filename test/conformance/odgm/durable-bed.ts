@@ -36,7 +36,7 @@ export const JUMPING = {
   nodeArgs: ["--import", `data:text/javascript,${encodeURIComponent(JUMPING_CLOCK)}`],
 };
 
-/** The class has the durable functions `pay` and `brief`, and the ordinary function `plain`. */
+/** The class has the durable functions `pay`, `hold` and `brief`, and `plain` and `shared`. */
 export class DurableBed {
   readonly bed: BackupBed;
   readonly fn: DurableFunction;
@@ -51,7 +51,9 @@ export class DurableBed {
     await fn.start();
     const plain = { name: "plain", url: fn.url, concurrency: "Exclusive" };
     const pay = { ...plain, name: "pay", durable: true, timeoutMs: 600_000 };
-    const functions = [plain, pay, { ...pay, name: "brief", timeoutMs: 1_000 }];
+    const hold = { ...pay, name: "hold", hold: true };
+    const shared = { name: "shared", url: fn.url };
+    const functions = [plain, shared, pay, hold, { ...pay, name: "brief", timeoutMs: 1_000 }];
     return new DurableBed(await BackupBed.start({ ...shape, functions }, program), fn);
   }
 

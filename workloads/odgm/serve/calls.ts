@@ -278,8 +278,8 @@ export class Calls {
     checkFileWrite(collection, shard, write);
     this.#member.requireRoom();
     const identity = identityOf(call, write);
-    // The identity leaves the trace out, because a retry has another span.
-    const traced = withWriteTrace(write, call.headers);
+    // The identity leaves out the trace and the places of sends, which differ in a retry.
+    const traced = withWriteTrace(this.#invocations.queue.ordered(write, shard), call.headers);
     const staging = stagingToken(call, collection.name, write.id);
     if (staging !== undefined) {
       const asked = { kind: "write" as const, write: traced, options: { identity, view } };

@@ -57,12 +57,12 @@ export interface FunctionPoolLimits {
   readonly callsMax: number;
 }
 
-/** 256 connections, a minute, five minutes, 4,096 calls. */
+/** 256 connections, a minute, five minutes, 65,536 calls. */
 export const FUNCTION_POOL_LIMITS: FunctionPoolLimits = {
   connectionsMax: 256,
   ageMaxMs: 60_000,
   idleMaxMs: 300_000,
-  callsMax: 4096,
+  callsMax: 65_536,
 };
 
 interface Place {

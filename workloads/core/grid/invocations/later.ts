@@ -7,7 +7,7 @@ import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import type { LaterCall } from "#workloads/core/grid/store/index.ts";
 
 import type { InvocationHead } from "./invocation.ts";
-import { deleteQueued, putQueued } from "./state-machine.ts";
+import { deleteQueued, putQueued } from "./records.ts";
 import { PRINCIPAL_MARK_MS } from "./stored-principal.ts";
 
 /** Name of the function that hands such a call to its target; no binding can have it. */

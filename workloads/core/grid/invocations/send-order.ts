@@ -13,8 +13,9 @@ import { parseKey } from "#workloads/core/grid/store/index.ts";
 
 import type { Invocation } from "./invocation.ts";
 import { laterId } from "./later.ts";
-import type { ListedInvocation } from "./state-machine.ts";
-import { findPendingCall, INVOCATION_KINDS } from "./state-machine.ts";
+import type { ListedInvocation } from "./keys.ts";
+import { INVOCATION_KINDS } from "./keys.ts";
+import { findPendingCall } from "./records.ts";
 import { timeText } from "./time-keys.ts";
 
 const ORDERED_ID = /^(later \S+ send [0-9a-f]{16} )(?:now |at ([0-9a-f]{12}))([0-9a-f]{12}) /;

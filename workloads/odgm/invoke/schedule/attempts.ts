@@ -10,8 +10,8 @@ import {
   isAlarm,
   keyOfId,
   SEND_FUNCTION,
+  sendQueueOf,
 } from "#workloads/core/grid/invocations/index.ts";
-import { sendQueueOf } from "#workloads/core/grid/invocations/send-order.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse, toFailure } from "../../base/errors.ts";

@@ -1,7 +1,11 @@
 import type { CancelTimer } from "#api/base/index.ts";
 import type { ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
-import { findPendingCall, INVOCATION_KINDS } from "#workloads/core/grid/invocations/index.ts";
-import { firstSend, sendQueueOf } from "#workloads/core/grid/invocations/send-order.ts";
+import {
+  findPendingCall,
+  firstSend,
+  INVOCATION_KINDS,
+  sendQueueOf,
+} from "#workloads/core/grid/invocations/index.ts";
 
 import type { Time } from "../../base/timers.ts";
 import type { DamageGuard } from "../../storage/damage-guard.ts";

@@ -5,8 +5,8 @@ import {
   isAlarm,
   queuedRequestOf,
   SEND_FUNCTION,
+  sendQueueOf,
 } from "#workloads/core/grid/invocations/index.ts";
-import { sendQueueOf } from "#workloads/core/grid/invocations/send-order.ts";
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
 
 import type { DurableCall } from "../durable/durable-run.ts";

@@ -1,11 +1,11 @@
 import { hash } from "node:crypto";
 
-import { splitStoredPrincipal } from "#workloads/core/grid/invocations/index.ts";
 import {
   lastSendPosition,
   orderedName,
   sendQueuePrefix,
-} from "#workloads/core/grid/invocations/send-order.ts";
+  splitStoredPrincipal,
+} from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import type { LaterCall, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
