@@ -33,6 +33,7 @@ import type { Member } from "../member/member.ts";
 import { principalIn, withPrincipal } from "../meta/principals.ts";
 import type { Pipeline, RunnerHost } from "./runner-call.ts";
 import { RunnerCallAttempt } from "./runner-call.ts";
+import type { Sending } from "./sends/call-origin.ts";
 import { startFunctionSpan } from "./function-span.ts";
 
 /** What calls of functions run on. */
@@ -85,6 +86,8 @@ export interface Job {
   readonly durable?: DurableAttempt | undefined;
   /** Present if the call has begun without waiting for the sync of earlier writes. */
   readonly pipeline?: Pipeline | undefined;
+  /** Present in an attempt of a send or an alarm. */
+  readonly sending?: Sending | undefined;
 }
 
 /** Whether the object travels with the call. An external function never gets it. */

@@ -74,7 +74,7 @@ export class Invocations {
   readonly queue: InvocationQueue;
 
   constructor(
-    host: CallingHost & Pick<QueueHost, "failures" | "isHeld">,
+    host: CallingHost & Pick<QueueHost, "failures" | "isHeld" | "leaders">,
     settings: InvokeSettings,
     log: Logger,
   ) {
@@ -84,7 +84,7 @@ export class Invocations {
       ...host,
       locks: this.#locks,
       log,
-      wakeQueue: (afterMs) => (afterMs === undefined ? this.wake() : this.queue.wakeAfter(afterMs)),
+      wakeQueue: () => this.wake(),
     });
     this.#methods = new DurableMethods({
       durable: this.durable,
@@ -97,6 +97,8 @@ export class Invocations {
       methods: this.#methods,
       failures: host.failures,
       isHeld: host.isHeld,
+      leaders: host.leaders,
+      callers: host.callers,
       time: nodeTime,
       log,
       prepare: (at, invocation) => prepareQueued(host, settings, at, invocation),
