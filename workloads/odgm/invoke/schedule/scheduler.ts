@@ -18,7 +18,7 @@ const KINDS = ["alarm", "timed", "resumed", "ordinary", "durable"] as const;
 /** Calls of one kind that are looked at in one event-loop turn. */
 const TURN_MAX = 64;
 /** At most `count` attempts of a kind are younger than `ms`, so that no burst delays an alarm. */
-const RAMP = { count: 128, ms: 250 };
+const RAMP = { count: 64, ms: 250 };
 /** Held objects that are looked at in one poll, in rotation. */
 const HELD_MAX = 1_024;
 
