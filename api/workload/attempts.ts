@@ -32,13 +32,17 @@ export interface AttemptTerms {
    * False while an older runner may repeat the call, and for a call that one has begun.
    */
   readonly hasScopedKeys: boolean;
+  /** Another method waits for the call, so its error may carry causes and all fields. */
+  readonly isNested?: boolean | undefined;
   /** The timeout of a method that sets none, if the request's deadline leaves time for steps. */
   readonly methodMs?: number | undefined;
 }
 
 /** The value of {@link TERMS_HEADER}. */
-export function renderAttemptTerms({ holds, hasScopedKeys, methodMs }: AttemptTerms): string {
-  return `${holds ? "h" : ""}${hasScopedKeys ? "k" : ""}:${Math.ceil(methodMs ?? 0)}`;
+export function renderAttemptTerms(terms: AttemptTerms): string {
+  const { holds, hasScopedKeys, isNested = false, methodMs = 0 } = terms;
+  const flags = `${holds ? "h" : ""}${hasScopedKeys ? "k" : ""}${isNested ? "n" : ""}`;
+  return `${flags}:${Math.ceil(methodMs)}`;
 }
 
 /** Reads {@link TERMS_HEADER}; undefined if absent or malformed. Ignores unknown flags. */
@@ -46,7 +50,12 @@ export function parseAttemptTerms(text: string | undefined): AttemptTerms | unde
   const [, flags, ms] = /^([a-z]*):(\d{1,10})\b/.exec(text ?? "") ?? [];
   if (flags === undefined) return undefined;
   const methodMs = Number(ms) === 0 ? undefined : Number(ms);
-  return { holds: flags.includes("h"), hasScopedKeys: flags.includes("k"), methodMs };
+  return {
+    holds: flags.includes("h"),
+    hasScopedKeys: flags.includes("k"),
+    isNested: flags.includes("n"),
+    methodMs,
+  };
 }
 
 /** An error as it is shown to people. */

@@ -4,14 +4,13 @@
 // AsyncLocalStorage carries it through all work that the handler starts, so that authors need not
 // pass it themselves.
 import { AsyncLocalStorage } from "node:async_hooks";
-import { createHash, randomUUID } from "node:crypto";
+import { createHash } from "node:crypto";
 
 import { assert } from "#api/base/index.ts";
 import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { OWNER_HEADER } from "#api/workload/owners.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import { CALLER_HEADER, chainOf, EXCLUSIVE_HEADER } from "#workloads/core/grid/demand/index.ts";
-import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 import { activeTraceParent } from "#workloads/platform/tracing/spans.ts";
 
 import type { Caller } from "./caller.ts";
@@ -29,14 +28,11 @@ const HANDED_ON_WITH_RULES = [...HANDED_ON, PRINCIPAL_HEADER] as const;
 /** What a running handler was given, and what it has made of it. */
 interface Given {
   readonly headers: Readonly<Record<string, string>>;
-  /** The id of a call that the data service remembers. */
-  readonly id: string | undefined;
   /** As of Date.now(); infinite without one. */
   readonly deadlineAtMs: number;
   readonly caller: Caller | undefined;
   /** Set by `currentCaller`, and never reset. */
   wasCallerRead: boolean;
-  calls: number;
   /** Set by `holdRequests`, and never reset. */
   hold: (() => Promise<void>) | undefined;
 }
@@ -48,7 +44,6 @@ export interface CallContext {
 }
 
 const current = new AsyncLocalStorage<Given>();
-const ID_LENGTH_MAX = 100;
 
 /**
  * Runs the handler of a call. `admitted` is given only for a protected class, after the credential
@@ -64,13 +59,9 @@ export function runFor<T>(
     const value = call.header(name);
     if (value !== undefined) headers[name] = value;
   }
-  const id = call.header(INVOCATION_HEADER);
   const { deadlineAtMs } = call;
   const caller = admitted?.caller;
-  return current.run(
-    { headers, id, deadlineAtMs, caller, wasCallerRead: false, calls: 0, hold: undefined },
-    run,
-  );
+  return current.run({ headers, deadlineAtMs, caller, wasCallerRead: false, hold: undefined }, run);
 }
 
 /**
@@ -106,11 +97,14 @@ export function timeLeftMs(): number | undefined {
   return Number.isFinite(deadlineAtMs) ? deadlineAtMs - Date.now() : undefined;
 }
 
-/** Of a call that has its object to itself: its chain and the object stay when it runs again. */
-function heldId(headers: Readonly<Record<string, string>>): string | undefined {
+/** Names a running call that has its object to itself: its chain and object stay in a rerun. */
+export function heldId(): string | undefined {
+  const headers = current.getStore()?.headers ?? {};
   const [, object] = headers[EXCLUSIVE_HEADER]?.split("@") ?? [];
   const chain = chainOf(headers);
-  return object === undefined || chain === undefined ? undefined : `${chain}.${digest(object)}`;
+  return object === undefined || chain === undefined
+    ? undefined
+    : `${chain}.${shortDigest(object)}`;
 }
 
 /**
@@ -123,19 +117,7 @@ export function handedOn(): Readonly<Record<string, string>> {
   return traceparent === undefined ? headers : { ...headers, traceparent };
 }
 
-/**
- * An idempotency key for the next call that the running function makes: the same one if the
- * function runs again for the same call and then makes the same call.
- */
-export function nextKey(call: string): string {
-  const given = current.getStore();
-  const own = given && (given.id ?? heldId(given.headers));
-  if (given === undefined || own === undefined) return randomUUID();
-  given.calls += 1;
-  const id = own.length > ID_LENGTH_MAX ? digest(own) : own;
-  return `${id}.${given.calls}.${digest(call)}`;
-}
-
-function digest(text: string): string {
+/** 22 characters that identify a text. */
+export function shortDigest(text: string): string {
   return createHash("sha256").update(text).digest("base64url").slice(0, 22);
 }

@@ -1,5 +1,5 @@
 // What can go wrong in a function, and how it reaches the caller.
-import { PlatformError } from "#api/base/index.ts";
+import { errorMessage, PlatformError } from "#api/base/index.ts";
 import { OTHER_VERSION_MESSAGE, STATE_AWAY_MESSAGE } from "#api/workload/function.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
@@ -27,6 +27,13 @@ export class FunctionError extends PlatformError {
     super(message, { cause });
     this.code = code;
     this.answer = answer;
+  }
+}
+
+/** Adds headers to the answer for an unexpected error, which is its `cause`. */
+export class MethodFailure extends FunctionError {
+  constructor(cause: unknown, answer: ErrorAnswer) {
+    super("SYSTEM_ERROR", errorMessage(cause), cause, answer);
   }
 }
 
@@ -60,7 +67,7 @@ export class ObjectError extends PlatformError {
 
 /**
  * Whether a function cannot tell how its call ends, so that it ends with this error instead of an
- * answer: an older call holds an object that it needs, or a function or its state cannot be
+ * answer: it gives way in a cycle of calls, or a function or its state cannot be
  * reached. With a key the call is run again.
  */
 export function isUndecided(cause: unknown): cause is GrpcFailure {
@@ -99,8 +106,8 @@ const AWAY: Reason = "FUNCTION_UNAVAILABLE";
 const FULL: Reason = "STORAGE_FULL";
 
 /**
- * Whether a call was refused because an older one holds its object. A function that holds an object
- * itself ends with this error, so that it can be run again.
+ * Whether a call was refused because calls wait for each other. A function gives way by ending with
+ * this error, and is then run again.
  */
 export function isLockConflict(cause: unknown): cause is GrpcFailure {
   return cause instanceof GrpcFailure && cause.code === "LOCK_CONFLICT";

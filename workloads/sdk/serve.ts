@@ -40,7 +40,7 @@ import { inSpan, isTracing, statusError } from "#workloads/platform/tracing/inde
 import type { Admit, ClassTrust } from "./admission.ts";
 import { Admission } from "./admission.ts";
 import type { Caller } from "./caller.ts";
-import { FunctionError, isUndecided, needsRollout, StorageFull } from "./errors.ts";
+import { FunctionError, isUndecided, MethodFailure, needsRollout, StorageFull } from "./errors.ts";
 import { Carried } from "./carried.ts";
 import { runFor } from "./call-context.ts";
 import type { FunctionResponse } from "./wire.ts";
@@ -153,7 +153,8 @@ function failed(call: Invocation, cause: unknown, log: Logger): FunctionResponse
   const message = errorMessage(cause);
   const known = cause instanceof FunctionError;
   if (!known || cause.code === "SYSTEM_ERROR") {
-    log.error("function failed", { function: call.function, object: call.object, error: cause });
+    const error = cause instanceof MethodFailure ? cause.cause : cause;
+    log.error("function failed", { function: call.function, object: call.object, error });
   }
   const { payload = message, headers } = known ? cause.answer : {};
   return {

@@ -8,6 +8,7 @@ import { ALARM_OPTION } from "../state/alarms.ts";
 import { OaaSError } from "../errors.ts";
 import type { ObjectRef } from "./object-ref.ts";
 import { encodeArgument } from "../state/payloads.ts";
+import { isPlainObject } from "../state/values.ts";
 import type { World } from "./world.ts";
 
 /** When a call is to be made: so many milliseconds from now, or at a time. */
@@ -29,6 +30,8 @@ export class Later {
   readonly #targets: Target[] = [];
   #isDestroyed = false;
   #isClosed = false;
+  /** Read at the first `at`, so that calls for one time get one delay and keep their order. */
+  #nowMs: number | undefined;
 
   /** `alarms`: those that the object has when the method begins. */
   constructor(ref: ObjectRef, world: Pick<World, "warn">, alarms: Alarms = new Map()) {
@@ -114,15 +117,28 @@ export class Later {
   }
 
   #put(name: string, when: When | undefined, call: LaterCall["call"]): void {
-    const afterMs = when === undefined ? 0 : delayOf(when);
+    const afterMs = when === undefined ? 0 : this.#delayOf(when);
     // The last one of a name counts, at its place.
     this.#calls.delete(name);
     this.#calls.set(name, { name, afterMs, call });
   }
+
+  /** The source of a class is compiled without a type check, and a time often comes from JSON. */
+  #delayOf(when: When): number {
+    if (typeof when !== "object" || when === null || !("after" in when || "at" in when)) {
+      throw new OaaSError(`${shown(when)} is not a time: give { after } or { at }`);
+    }
+    const ms = "after" in when ? when.after : Number(when.at) - (this.#nowMs ??= Date.now());
+    if (ms > LATER_MS_MAX) throw new OaaSError(`${shown(when)} is not a time within ten years`);
+    if (Number.isFinite(ms)) return Math.max(0, ms);
+    throw new OaaSError(
+      "after" in when
+        ? `after must be a number of milliseconds, and is ${shown(when.after)}`
+        : `at must be a Date or a number, and is ${shown(when.at)}: convert a text with new Date()`,
+    );
+  }
 }
 
-function delayOf(when: When): number {
-  const ms = "after" in when ? when.after : Number(when.at) - Date.now();
-  if (Number.isFinite(ms) && ms <= LATER_MS_MAX) return Math.max(0, ms);
-  throw new OaaSError(`${JSON.stringify(when)} is not a time within ten years: give after or at`);
+function shown(value: unknown): string {
+  return typeof value === "string" || isPlainObject(value) ? JSON.stringify(value) : String(value);
 }

@@ -2,6 +2,7 @@
 import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 
 import type { Caller } from "../../caller.ts";
+import type { Key } from "../errors.ts";
 import { OaaSError } from "../errors.ts";
 import type { Files } from "./files.ts";
 import { filesOf } from "./files.ts";
@@ -9,7 +10,7 @@ import type { Later, When } from "./later.ts";
 import { ObjectRef } from "./object-ref.ts";
 import { readFields, readKeys } from "./proxy-reads.ts";
 import { parseEntry, setOf } from "../state/state.ts";
-import type { Step } from "../host/steps.ts";
+import type { Step } from "./step.ts";
 import { encodeValue } from "../state/values.ts";
 import type { LogLevel, World } from "./world.ts";
 
@@ -45,9 +46,6 @@ function laterOf(object: object, action: string): Later {
   if (later !== undefined) return later;
   throw new Error(`${action} is written with the state, and a stateless method has none`);
 }
-
-/** A name as a pattern, because an index signature takes no literal. */
-type Key<Name extends string> = `${Name}${string}` & `${string}${Name}`;
 
 /**
  * Defines a member that a subclass may replace with its own. It is undefined in the constructor,
@@ -88,7 +86,7 @@ export class OaaSObject {
   readonly [name: Key<"caller">]: [this] extends [unknown] ? any : Caller | undefined;
 
   /**
-   * `this.step(name, fn)`, in a durable method: runs `fn` and stores its result or OaaSError, so
+   * `this.step(name, fn, options)` of a durable method stores the result or OaaSError of `fn`, so
    * that a retry of the call gets the same without running it. A crash can come between the effect
    * and its record, so `fn` gets an idempotency key that is the same in every attempt. Each step of
    * a call needs its own name. A subclass may have its own `step`, as with `caller`.

@@ -1,4 +1,6 @@
 // What an object reaches beyond itself. The grid implements it in the cluster, memory in tests.
+import type { Seal } from "#workloads/core/grid/demand/index.ts";
+
 import type { Batch, EntryPage, EntryRange, EntryState, ObjectState } from "../../object-client.ts";
 import type { ObjectRef } from "./object-ref.ts";
 import type { Upload, UploadWish } from "./upload.ts";
@@ -27,12 +29,25 @@ export interface World {
   write(ref: ObjectRef, batch: Batch): Promise<void>;
   delete(ref: ObjectRef, expectedVersion?: bigint): Promise<void>;
   /**
-   * Calls a method and resolves to its result. Throws OaaSError if the method did, and FailedCall
-   * for its other failures. `key` replaces the idempotency key that the world would choose.
+   * Calls a method and resolves to its result. Throws OaaSError if the method did, FailedCall for
+   * its other failures, and GrpcFailure if there is no answer of the method. The host gives the
+   * idempotency key, and a signal that ends the retries.
    */
-  invoke(ref: ObjectRef, method: string, payload: unknown, key?: string): Promise<unknown>;
+  invoke(
+    ref: ObjectRef,
+    method: string,
+    payload: unknown,
+    key?: string,
+    signal?: AbortSignal,
+  ): Promise<unknown>;
   /** Sees to it that a method is called, and does not wait for it. */
-  send(ref: ObjectRef, method: string, payload: unknown): Promise<void>;
+  send(
+    ref: ObjectRef,
+    method: string,
+    payload: unknown,
+    key?: string,
+    signal?: AbortSignal,
+  ): Promise<void>;
   /**
    * Why a call of this method would be refused; undefined if no reason is known. Calls nothing.
    * Without a method only the id is checked.
@@ -60,6 +75,30 @@ export interface HostWorld extends World {
   awaitSync?(ref: ObjectRef): Promise<void>;
   /** The steps that earlier attempts of a durable call have recorded, by name. */
   listSteps(ref: ObjectRef, callId: string): Promise<ReadonlyMap<string, Uint8Array>>;
-  /** Resolves when the step is durable. */
-  recordStep(ref: ObjectRef, callId: string, name: string, result: Uint8Array): Promise<void>;
+  /** Resolves when the step is durable, and says whether its call is being cancelled. */
+  recordStep(
+    ref: ObjectRef,
+    callId: string,
+    name: string,
+    result: Uint8Array,
+    signal?: AbortSignal,
+  ): Promise<{ readonly isCancelled: boolean }>;
+  /** Resolves when the running call is being cancelled. Absent where no call can be. */
+  awaitCancel?(ref: ObjectRef, callId: string, signal: AbortSignal): Promise<void>;
+  /** Stores the refusal of a call as the result of its key. */
+  seal(
+    ref: ObjectRef,
+    method: string,
+    payload: unknown,
+    key: string,
+    seal: Seal,
+    signal?: AbortSignal,
+  ): Promise<Sealed>;
 }
+
+/**
+ * - sealed: no call with the key has committed or ever will.
+ * - taken: the key has another result, or its call is running.
+ * - unsupported: the target cannot store a seal.
+ */
+export type Sealed = "sealed" | "taken" | "unsupported";

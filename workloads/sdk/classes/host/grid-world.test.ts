@@ -9,8 +9,13 @@ import {
   ValueResponseSchema,
 } from "#api/gen/oprc-data_pb.ts";
 import { InvocationResponseSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { RETRIED_BY_HEADER, stillRunningMessage } from "#api/workload/durable.ts";
-import { CONSISTENCY_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
+import { reasonRow } from "#api/workload/reasons.ts";
+import {
+  CONSISTENCY_HEADER,
+  IDEMPOTENCY_HEADER,
+  SEAL_HEADER,
+} from "#workloads/core/grid/demand/index.ts";
 import {
   addService,
   GrpcFailure,
@@ -44,21 +49,16 @@ it("a method waits for its object while no data pod answers", async () => {
   await server.close(0);
 });
 
-it.each([
-  { timeouts: 2, attempts: 3, want: "7" },
-  { timeouts: 9, attempts: 3, want: "no answer in time" },
-  { timeouts: 5, attempts: 6, want: "7", message: stillRunningMessage("key") },
-])("a call that times out $timeouts times is sent $attempts times, under one key", async (row) => {
-  const keys: unknown[] = [];
+/** Uses a world whose gateway fails with these reasons in turn, and then answers 7. */
+async function against(reasons: readonly string[], use: (world: GridWorld) => Promise<unknown>) {
+  const requests: { key: unknown; seal: unknown }[] = [];
   const invokeObj = (_request: unknown, call: { header(name: string): unknown }) => {
-    keys.push(call.header(IDEMPOTENCY_HEADER));
-    const late = new GrpcFailure(
-      status.DEADLINE_EXCEEDED,
-      "DEADLINE_EXCEEDED",
-      row.message ?? "no answer in time",
-    );
+    const reason = reasons[requests.length];
+    requests.push({ key: call.header(IDEMPOTENCY_HEADER), seal: call.header(SEAL_HEADER) });
     const answer = create(InvocationResponseSchema, { payload: Buffer.from("7") });
-    return keys.length > row.timeouts ? Promise.resolve(answer) : Promise.reject(late);
+    if (reason === undefined) return Promise.resolve(answer);
+    const code = reasonRow(reason)?.code ?? status.DEADLINE_EXCEEDED;
+    return Promise.reject(new GrpcFailure(code, reason, "no"));
   };
   const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
     addService(server, OprcFunction, { invokeObj } as never),
@@ -66,13 +66,37 @@ it.each([
   const address = `127.0.0.1:${server.port}`;
   const options = { dataService: address, class: "shop.Cart", gateway: address };
   const world = new GridWorld({ ...options, log: silentLogger });
-  const called = world.invoke(ObjectRef.from("shop.Bill", 0, "anna"), "add", undefined);
-  const outcome = await called.then(String, (cause) => cause.message);
+  const outcome = await use(world).then(String, (cause) => cause.code);
   world.close();
   await server.close(0);
-  expect(outcome).toBe(row.want);
-  expect(keys).toEqual(Array(row.attempts).fill(expect.any(String)));
-  expect(new Set(keys).size).toBe(1);
+  return { outcome, requests };
+}
+
+const BILL = ObjectRef.from("shop.Bill", 0, "anna");
+
+it.each([
+  { reasons: ["DEADLINE_EXCEEDED", "DEADLINE_EXCEEDED", "DEADLINE_EXCEEDED"], want: "7" },
+  { reasons: ["OVERLOADED", "FUNCTION_BUSY", "RATE_LIMITED"], want: "7" },
+  { reasons: ["OUTCOME_UNKNOWN", "TOKEN_STALE"], want: "7" },
+  { reasons: ["OVERLOADED", "ACCESS_DENIED"], want: "ACCESS_DENIED" },
+  { reasons: ["LINK_LOST", "ACCESS_DENIED"], want: "OUTCOME_UNKNOWN" },
+])("a call that meets $reasons is repeated under one key: $want", async ({ reasons, want }) => {
+  const { outcome, requests } = await against(reasons, (world) => world.invoke(BILL, "add", 1));
+  expect(outcome).toBe(want);
+  expect([...new Set(requests.map(({ key }) => key))]).toEqual([expect.any(String)]);
+});
+
+it.each([
+  { reasons: ["CALL_CYCLE"], want: "sealed" },
+  { reasons: [], want: "taken" },
+  { reasons: ["LOCK_CONFLICT"], want: "taken" },
+  { reasons: ["UNSUPPORTED"], want: "unsupported" },
+])("a seal that meets $reasons is $want", async ({ reasons, want }) => {
+  const seal = { reason: "CALL_CYCLE" as const, message: "no" };
+  expect(await against(reasons, (world) => world.seal(BILL, "add", 1, "k", seal))).toEqual({
+    outcome: want,
+    requests: [{ key: "k", seal: "CALL_CYCLE no" }],
+  });
 });
 
 it.each([

@@ -1,5 +1,6 @@
 // The objects of the cluster: those of the own class at its data service, all others through the
 // gateway. A call of another method carries an idempotency key, so that it can be sent again.
+import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 
 import { create } from "@bufbuild/protobuf";
@@ -12,17 +13,21 @@ import {
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
-import { stillRunningMessage } from "#api/workload/durable.ts";
+import { CANCEL_POLL_MS } from "#api/workload/attempts.ts";
+import { GrpcCode, isNotDone } from "#api/workload/reasons.ts";
+import type { Seal } from "#workloads/core/grid/demand/index.ts";
 import {
   CONSISTENCY_HEADER,
   IDEMPOTENCY_HEADER,
   PREFER_HEADER,
+  renderSeal,
+  SEAL_HEADER,
 } from "#workloads/core/grid/demand/index.ts";
 import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { ObjectError } from "../../errors.ts";
-import { handedOn, nextKey, requestHold, timeLeftMs } from "../../call-context.ts";
+import { handedOn, requestHold, timeLeftMs } from "../../call-context.ts";
 import { ObjectClient, throwAsObjectError } from "../../object-client.ts";
 import type {
   Batch,
@@ -32,7 +37,8 @@ import type {
   EntryState,
   ObjectState,
 } from "../../object-client.ts";
-import { FailedCall, OaaSError } from "../errors.ts";
+import { errorOfAnswer } from "./error-codec.ts";
+import { outcomeOf, sealFor } from "./nested/outcomes.ts";
 import { GridFiles } from "./grid-files.ts";
 import type { ObjectRef } from "../api/object-ref.ts";
 import { decodePayload, encodeArgument } from "../state/payloads.ts";
@@ -40,22 +46,23 @@ import { TargetProbe } from "./target-probe.ts";
 import type { Upload, UploadWish } from "../api/upload.ts";
 import { isPlainObject } from "../state/values.ts";
 import { Warnings } from "./warnings.ts";
-import type { HostWorld, LogLevel, ReadOptions } from "../api/world.ts";
+import type { HostWorld, LogLevel, ReadOptions, Sealed } from "../api/world.ts";
 
 const CALL_MS = 30_000;
 const PAUSE_MS = 50;
 const PAUSE_MS_MAX = 500;
-/**
- * Timeouts after which a call is sent again. The timeout of the called method includes the wait for
- * pods and for its object, so a call may time out without having run; one that hangs is given up.
- */
-const TIMEOUTS_MAX = 2;
 /** For what went wrong to reach the caller before its deadline. */
 const ANSWER_MS = 100;
 /** Read to find out whether a class accepts an id; it need not exist. */
 const PROBED_ENTRY = "$probe";
 const NO_SUCH_VERSION = BigInt(Number.MAX_SAFE_INTEGER);
 const NEWEST = { [CONSISTENCY_HEADER]: "Strong" };
+
+interface Sending {
+  readonly key: string | undefined;
+  readonly signal: AbortSignal | undefined;
+  readonly headers?: Readonly<Record<string, string>>;
+}
 
 /** Where the objects are. */
 export interface GridWorldOptions {
@@ -130,12 +137,25 @@ export class GridWorld implements HostWorld {
     callId: string,
     name: string,
     result: Uint8Array,
-  ): Promise<void> {
+    signal?: AbortSignal,
+  ): Promise<{ readonly isCancelled: boolean }> {
     const step = { name, result };
     const request = create(RecordStepRequestSchema, { ...callScope(ref, callId), step });
-    await withRetries(() =>
-      this.#steps.recordStep(request, ownOptions()).catch(throwAsObjectError),
-    );
+    const { cancelled } = await withRetries(() => {
+      signal?.throwIfAborted();
+      return this.#steps.recordStep(request, ownOptions()).catch(throwAsObjectError);
+    });
+    return { isCancelled: cancelled };
+  }
+
+  async awaitCancel(ref: ObjectRef, callId: string, signal: AbortSignal): Promise<void> {
+    const request = create(ListStepsRequestSchema, {
+      ...callScope(ref, callId),
+      awaitCancel: true,
+    });
+    const options = { headers: handedOn(), timeoutMs: CANCEL_POLL_MS + CALL_MS, signal };
+    const poll = () => this.#steps.listSteps(request, options).catch(throwAsObjectError);
+    while (!(await withRetries(poll)).cancelled) await delay(PAUSE_MS_MAX, undefined, { signal });
   }
 
   signUpload(ref: ObjectRef, key: string, wish: UploadWish): Promise<Upload> {
@@ -170,12 +190,46 @@ export class GridWorld implements HostWorld {
     await this.#of(ref).delete(scope(ref), { ...inTime(), ...expected });
   }
 
-  async invoke(ref: ObjectRef, method: string, payload: unknown, key?: string): Promise<unknown> {
-    return answerOf(await this.#call(ref, method, payload, {}, key));
+  async invoke(
+    ref: ObjectRef,
+    method: string,
+    payload: unknown,
+    key?: string,
+    signal?: AbortSignal,
+  ): Promise<unknown> {
+    return answerOf(await this.#call(ref, method, payload, { key, signal }));
   }
 
-  async send(ref: ObjectRef, method: string, payload: unknown): Promise<void> {
-    await this.#call(ref, method, payload, { [PREFER_HEADER]: "respond-async" });
+  async send(
+    ref: ObjectRef,
+    method: string,
+    payload: unknown,
+    key?: string,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    const headers = { [PREFER_HEADER]: "respond-async" };
+    await this.#call(ref, method, payload, { key, signal, headers });
+  }
+
+  async seal(
+    ref: ObjectRef,
+    method: string,
+    payload: unknown,
+    key: string,
+    seal: Seal,
+    signal?: AbortSignal,
+  ): Promise<Sealed> {
+    try {
+      const headers = { [SEAL_HEADER]: renderSeal(seal) };
+      await this.#call(ref, method, payload, { key, signal, headers });
+      return "taken";
+    } catch (cause: unknown) {
+      if (!(cause instanceof GrpcFailure)) throw cause;
+      if (cause.code === "LOCK_CONFLICT") return "taken";
+      if (sealFor(cause) !== undefined || outcomeOf(cause) === "failed") return "sealed";
+      if (outcomeOf(cause) === "refused") return "unsupported";
+      throw cause;
+    }
   }
 
   async refusalOf(ref: ObjectRef, method: string | undefined): Promise<string | undefined> {
@@ -183,12 +237,12 @@ export class GridWorld implements HostWorld {
     return await this.#probe.refusalOf(ref, method);
   }
 
+  /** Repeats the request under its key until it has a definite answer, or the time is over. */
   async #call(
     ref: ObjectRef,
     method: string,
     payload: unknown,
-    more: Readonly<Record<string, string>>,
-    key?: string,
+    { key = randomUUID(), signal, headers: more = {} }: Sending,
   ): Promise<InvocationResponse> {
     const argument = encodeArgument(payload, method, (message) => this.warn(message, ref));
     const request = create(ObjectInvocationRequestSchema, {
@@ -199,33 +253,34 @@ export class GridWorld implements HostWorld {
       ...argument,
     });
     const plain = { ...handedOn(), ...this.#options.headers, ...more };
-    let headers: Readonly<Record<string, string>> = {
-      ...plain,
-      [IDEMPOTENCY_HEADER]: key ?? nextKey(`${ref} ${method} ${argument.payload.toString()}`),
-    };
+    let headers: Readonly<Record<string, string>> = { ...plain, [IDEMPOTENCY_HEADER]: key };
     await requestHold();
     const { callMs = Math.max(CALL_MS, timeLeftMs() ?? 0) } = this.#options;
     const endMs = performance.now() + callMs;
-    for (let timeouts = 0; ;) {
+    const aborting = signal === undefined ? {} : { signal };
+    let mayHaveRun = false;
+    for (let pauseMs = PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+      signal?.throwIfAborted();
       const timeoutMs = Math.max(1, endMs - performance.now());
       try {
-        return await this.#functions.invokeObj(request, { headers, timeoutMs });
+        return await this.#functions.invokeObj(request, { headers, timeoutMs, ...aborting });
       } catch (cause: unknown) {
         if (!(cause instanceof GrpcFailure) || headers === plain) throw cause;
         if (cause.code === "UNSUPPORTED") {
+          if (SEAL_HEADER in more) throw cause;
           // The class remembers no calls and has done nothing: without a key, and only once.
           headers = plain;
           continue;
         }
-        const isOver = performance.now() + PAUSE_MS > endMs;
-        // The key makes it safe to ask again what came of it.
-        const isLate =
-          cause.code === "DEADLINE_EXCEEDED" &&
-          (isStillRunning(cause) || (timeouts += 1) <= TIMEOUTS_MAX);
-        const isDecided =
-          cause.retry.kind === "never" && cause.code !== "OUTCOME_UNKNOWN" && !isLate;
-        if (isDecided || isOver) throw cause;
-        await delay(PAUSE_MS);
+        const outcome = outcomeOf(cause);
+        if (outcome === "refused" && mayHaveRun && sealFor(cause) === undefined) {
+          const text = `${method} on ${ref} may have run before it was refused: ${cause.message}`;
+          throw new GrpcFailure(GrpcCode.unknown, "OUTCOME_UNKNOWN", text, { cause });
+        }
+        const isRepeated = outcome === "passing" || outcome === "overloaded";
+        if (!isRepeated || performance.now() + pauseMs > endMs) throw cause;
+        mayHaveRun ||= outcome === "passing" && !isNotDone(cause.code);
+        await delay(pauseMs);
       }
     }
   }
@@ -250,12 +305,6 @@ export class GridWorld implements HostWorld {
   #of(ref: ObjectRef): ObjectClient {
     return ref.cls === this.#options.class ? this.#own : this.#others;
   }
-}
-
-/** Whether a timeout is that of a durable call, which goes on and is worth waiting for. */
-function isStillRunning({ message }: GrpcFailure): boolean {
-  const id = /"(.*)"/.exec(message)?.[1];
-  return id !== undefined && message === stillRunningMessage(id);
 }
 
 /** Waits, as long as the method has time, for a data pod that is being replaced. */
@@ -294,10 +343,15 @@ function scope(ref: ObjectRef): { class: string; partition: number; object: stri
 function answerOf(response: InvocationResponse): unknown {
   const text = Buffer.from(response.payload ?? new Uint8Array(0)).toString();
   if (response.status === ResponseStatus.OKAY) return decodePayload(text, response.headers);
-  if (response.status === ResponseStatus.APP_ERROR) throw new OaaSError(text);
+  if (response.status === ResponseStatus.APP_ERROR)
+    throw errorOfAnswer(true, text, response.headers);
   const isJson = response.headers["content-type"] === "application/json";
   const message = (isJson ? errorIn(text) : undefined) ?? text;
-  throw new FailedCall(message === "" ? "the called method failed" : message);
+  throw errorOfAnswer(
+    false,
+    message === "" ? "the called method failed" : message,
+    response.headers,
+  );
 }
 
 /** The summary in the answer to an argument that violates its schema. */

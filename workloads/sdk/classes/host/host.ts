@@ -4,13 +4,7 @@ import { WATCH_OPTION } from "#api/workload/watch.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import type { Carried } from "../../carried.ts";
-import {
-  FunctionError,
-  needsRollout,
-  ObjectError,
-  stateAway,
-  throwCommitFailure,
-} from "../../errors.ts";
+import { FunctionError, ObjectError, stateAway, throwCommitFailure } from "../../errors.ts";
 import type { Answer, FunctionHandler, FunctionHandlers } from "../../serve.ts";
 import type { Alarms } from "../state/alarms.ts";
 import { ALARM_OPTION } from "../state/alarms.ts";
@@ -19,8 +13,10 @@ import { CallState, openEmptyTables } from "./call-state.ts";
 import { callableMethods, durableOf } from "../api/decorators.ts";
 import type { MethodOptions } from "../api/decorators.ts";
 import { Later } from "../api/later.ts";
-import type { HostedClass, MethodCall, ObjectClass, Trace } from "./method-call.ts";
-import { newTrace, runMethod } from "./method-call.ts";
+import type { HostedClass, MethodCall, ObjectClass } from "./method-call.ts";
+import { completedAnswer, completedFailure } from "./answers.ts";
+import { Attempt } from "./attempt.ts";
+import { parseInput } from "./input.ts";
 import type { Own } from "./method-world.ts";
 import { methodWorld } from "./method-world.ts";
 import { assertKnownMigrations, migrationsOf } from "../state/migrations.ts";
@@ -29,8 +25,8 @@ import { ObjectRef } from "../api/object-ref.ts";
 import { decodeArgument, encodeResult } from "../state/payloads.ts";
 import { isRowKey } from "../state/row-keys.ts";
 import { copyInitialValues, largeFields } from "../state/state.ts";
-import type { Step } from "./steps.ts";
-import { refusingStep, Steps } from "./steps.ts";
+import { Reruns } from "./nested/reruns.ts";
+import type { Run } from "./run.ts";
 import type { Commit } from "./storage.ts";
 import { commitOutcome, entrySourceOf, loadObject, planDeletion } from "./storage.ts";
 import { runUnsynced } from "./unsynced.ts";
@@ -57,7 +53,15 @@ export function classHandlers(
   const handlers = Object.create(null) as Record<string, FunctionHandler>;
   const methods = callableMethods(target);
   const migrations = migrationsOf(target);
-  const hosted: HostedClass = { target, methods, migrations, world, commit, told: new Set() };
+  const hosted: HostedClass = {
+    target,
+    methods,
+    migrations,
+    world,
+    commit,
+    told: new Set(),
+    reruns: new Reruns(),
+  };
   for (const [name, options] of methods) handlers[name] = handlerOf(hosted, name, options);
   return handlers;
 }
@@ -78,15 +82,13 @@ function handlerOf(hosted: HostedClass, name: string, options: MethodOptions): F
     }
     const ref = ObjectRef.from(call.class, call.partition, call.object ?? "none");
     const what: MethodCall = { ...hosted, name, options, ref, call, endMs };
-    const run = options.stateless === true ? callStateless : callWithRetries;
-    return await (call.carried?.isUnsynced === true
-      ? runUnsynced(what, () => run(what))
-      : run(what));
+    const run = (): Promise<Answer> => callWithRetries(what);
+    return await (call.carried?.isUnsynced === true ? runUnsynced(what, run) : run());
   };
 }
 
-async function callStateless(what: MethodCall): Promise<Answer> {
-  const { name, ref, world, call } = what;
+async function callStateless(what: MethodCall, attempt: Attempt): Promise<Answer> {
+  const { ref, world, call } = what;
   const argument = decodeArgument(call);
   if (ALARM_OPTION in call.options) {
     const reading = { newest: true, withoutRows: true, isWriter: false };
@@ -94,26 +96,47 @@ async function callStateless(what: MethodCall): Promise<Answer> {
     if (isCancelledAlarm(what, system.alarms)) return answerOf(what, null);
   }
   const object = newObject(what);
-  const step = refusingStep(name);
-  bind(object, { ref, world, later: undefined, caller: () => call.caller, callId: call.id, step });
+  bindOwn(what, object, attempt, undefined);
   copyInitialValues(object);
   openEmptyTables(object);
-  return answerOf(what, await runMethod(what, object, argument));
+  return answerOf(
+    what,
+    await attempt.perform(() => runMethod(what, attempt.run, object, argument)),
+  );
 }
 
 async function callWithRetries(what: MethodCall): Promise<Answer> {
+  const isStateless = what.options.stateless === true;
   for (let tries = 1; ; tries += 1) {
-    const trace = newTrace();
+    const attempt = new Attempt(what);
     try {
-      const run = callOnObject(what, trace, tries === 1 ? what.call.carried : undefined);
-      return await (WATCH_OPTION in what.call.options ? withWatchHeaders(run, trace) : run);
-    } catch (thrown: unknown) {
-      const cause = trace.failure ?? thrown;
-      if (cause instanceof ObjectError && isPassing(what, cause)) throw stateAway(cause);
-      const isRace = cause instanceof ObjectError && cause.code === "VERSION_MISMATCH";
-      if (!isRace || !isRepeatable(what, trace) || tries === TRIES) throw cause;
+      const answering = isStateless
+        ? callStateless(what, attempt)
+        : callOnObject(what, attempt, tries === 1 ? what.call.carried : undefined);
+      const isWatch = !isStateless && WATCH_OPTION in what.call.options;
+      const answer = await (isWatch ? withWatchHeaders(answering, attempt.run) : answering);
+      return completedAnswer(what, attempt, answer);
+    } catch (cause: unknown) {
+      const isOfState = !isStateless && cause instanceof ObjectError;
+      if (isOfState && isPassing(what, cause)) throw stateAway(cause);
+      const isRace = isOfState && cause.code === "VERSION_MISMATCH";
+      if (isRace && isRepeatable(what, attempt.run) && tries < TRIES) continue;
+      throw completedFailure(what, attempt, cause);
     }
   }
+}
+
+/** Checks the argument and calls the method, each within the time limit. */
+async function runMethod(
+  { name, options: { input } }: MethodCall,
+  run: Run,
+  object: object,
+  argument: unknown,
+): Promise<unknown> {
+  const body = (object as Record<string, (argument: unknown) => unknown>)[name];
+  const parsed =
+    input === undefined ? argument : await run.within(() => parseInput(input, argument));
+  return await run.within(() => body?.call(object, parsed));
 }
 
 /** A request that has timed out may have taken effect, except in a readonly method. */
@@ -123,18 +146,19 @@ function isPassing({ options }: MethodCall, { retry, code, cause }: ObjectError)
 }
 
 /** The data service retries a durable call, and only its next attempt loads the steps. */
-function isRepeatable({ options }: MethodCall, trace: Trace): boolean {
-  return !trace.hasEffects && durableOf(options) === undefined;
+function isRepeatable({ options }: MethodCall, run: Run): boolean {
+  return !run.hasEffects && durableOf(options) === undefined;
 }
 
 async function callOnObject(
   what: MethodCall,
-  trace: Trace,
+  attempt: Attempt,
   carried: Carried | undefined,
 ): Promise<Answer> {
   const { name, options, ref, call, world, migrations } = what;
   const argument = decodeArgument(call);
-  const steps = durableOf(options) !== undefined ? await openSteps(what, trace) : undefined;
+  const { run } = attempt;
+  if (durableOf(options) !== undefined) await attempt.openSteps();
   const object = newObject(what);
   const isAlarm = ALARM_OPTION in call.options;
   const { stored, system, version } = await loadObject(world, ref, {
@@ -144,40 +168,50 @@ async function callOnObject(
     isWriter: options.readonly !== true,
     carried,
   });
-  trace.version = version;
+  run.version = version;
   if (performance.now() >= what.endMs) {
     // The method has not run, so the call stays open for a retry.
     throw stateAway(new ObjectError("DEADLINE_EXCEEDED", "reading it took all of the time", {}));
   }
-  if (isCancelledAlarm(what, system.alarms)) return answerOf(what, null);
+  const isCancelled = isCancelledAlarm(what, system.alarms);
+  // An alarm that has had effects finishes, unless that would bring a deleted object back.
+  if (isCancelled && !(attempt.hasBegun && stored !== undefined)) return answerOf(what, null);
   assertKnownMigrations(system, migrations.length);
   const alarms = new Map(system.alarms);
-  if (isAlarm) alarms.delete(name);
-  const own: Own = { stored, later: new Later(ref, world, alarms), steps };
-  bindOwn(what, object, own, trace);
+  if (isAlarm && !isCancelled) alarms.delete(name);
+  const own: Own = { stored, later: new Later(ref, world, alarms), isWritten: false };
+  bindOwn(what, object, attempt, own);
   const warn = (message: string): void => world.warn(message, ref);
-  const entries = entrySourceOf(world, ref, trace.waits);
+  const entries = entrySourceOf(world, ref, run.waits);
   const state = new CallState(object, { stored, system, migrations, entries, warn });
-  const result = await runMethod(what, object, argument, trace.waits).finally(() => {
+  const close = (): void => {
     own.later.close();
-    steps?.close();
     state.close();
     Object.freeze(object);
-  });
-  if (trace.failure !== undefined) throw trace.failure;
-  const changes = own.later.isDestroyed ? undefined : state.changes();
-  // A result that cannot be sent fails the call before anything is written.
-  const answer = answerOf(what, result);
+  };
+  const { changes, answer } = await attempt
+    .perform(async () => {
+      const result = await runMethod(what, run, object, argument);
+      // What happens while the host awaits the losers of a race is not part of the outcome.
+      close();
+      const changes = own.later.isDestroyed ? undefined : state.changes();
+      // A result that cannot be sent fails the call before anything is written.
+      return { changes, answer: answerOf(what, result) };
+    })
+    .catch((cause: unknown) => {
+      close();
+      throw cause;
+    });
   if (options.readonly === true) assertUnchanged(name, changes?.changed ?? [], own.later);
-  else await store(what, own, { state, changes, trace }).catch(throwCommitFailure);
+  else await store(what, own, { state, changes, run }).catch(throwCommitFailure);
   return answer;
 }
 
 /** `changes` is undefined if the method has destroyed its object. */
 async function store(
   what: MethodCall,
-  { stored, later }: Own,
-  { state, changes, trace }: { state: CallState; changes: Changes | undefined; trace: Trace },
+  { stored, later, isWritten }: Own,
+  { state, changes, run }: { state: CallState; changes: Changes | undefined; run: Run },
 ): Promise<void> {
   const { world, ref, commit } = what;
   await assertTargets(what, later);
@@ -186,21 +220,16 @@ async function store(
     return;
   }
   const batch = await state.planWrite(changes, later);
-  if (
-    batch !== undefined &&
-    what.call.carried?.takeWrite(batch, isRepeatable(what, trace)) !== true
-  ) {
-    await commit(world, ref, { kind: "write", batch });
+  const carried = isWritten ? undefined : what.call.carried;
+  if (batch !== undefined && carried?.takeWrite(batch, isRepeatable(what, run)) !== true) {
+    await commit(world, ref, { kind: "write", batch }).catch((cause: unknown) => {
+      if (!isWritten || !(cause instanceof ObjectError) || cause.code !== "VERSION_MISMATCH")
+        throw cause;
+      const text = `${what.name} has called set on its own object, so its changes cannot be stored`;
+      throw new Error(`${text}: assign the field instead`, { cause });
+    });
   }
   for (const line of largeFields(changes.fields, what.told)) world.log("warn", line, ref);
-}
-
-async function openSteps({ name, ref, call, world }: MethodCall, trace: Trace): Promise<Steps> {
-  const { id, durable } = call;
-  if (id === undefined || durable === undefined) {
-    throw needsRollout(`${name} is durable, but the data pod does not know that yet`);
-  }
-  return await Steps.open({ ...durable, world, ref, id, trace });
 }
 
 /** A new object that takes no further fields: a misspelt one would be lost in silence. */
@@ -208,19 +237,18 @@ function newObject({ target }: MethodCall): object {
   return Object.preventExtensions(new target());
 }
 
-function bindOwn(what: MethodCall, object: object, own: Own, trace: Trace): void {
-  const { name, ref, call } = what;
-  const { later, steps } = own;
+function bindOwn(what: MethodCall, object: object, attempt: Attempt, own: Own | undefined): void {
+  const { ref, call } = what;
   bind(object, {
     ref,
-    world: methodWorld(what, own, trace),
-    later,
+    world: methodWorld(what, attempt, own),
+    later: own?.later,
     caller: () => {
-      trace.dependsOnCaller = true;
+      attempt.run.dependsOnCaller = true;
       return call.caller;
     },
     callId: call.id,
-    step: steps === undefined ? refusingStep(name) : (steps.step.bind(steps) as Step),
+    step: attempt.step,
   });
 }
 

@@ -5,20 +5,20 @@ import { READ_VERSION_HEADER, SHAREABLE_HEADER } from "#api/workload/watch.ts";
 import { wasCallerRead } from "../../call-context.ts";
 import { FunctionError } from "../../errors.ts";
 import type { Answer } from "../../serve.ts";
-import type { Trace } from "./method-call.ts";
+import type { Run } from "./run.ts";
 
 /** The answer or application error of a run, with the headers of api/workload/watch.ts. */
-export async function withWatchHeaders(run: Promise<Answer>, trace: Trace): Promise<Answer> {
+export async function withWatchHeaders(answering: Promise<Answer>, run: Run): Promise<Answer> {
   try {
-    const answer = await run;
-    return { ...answer, headers: { ...answer.headers, ...headersOf(trace) } };
+    const answer = await answering;
+    return { ...answer, headers: { ...answer.headers, ...headersOf(run) } };
   } catch (cause: unknown) {
     if (!(cause instanceof FunctionError) || cause.code !== "APP_ERROR") throw cause;
-    throw new FunctionError(cause.code, cause.message, cause.cause, { headers: headersOf(trace) });
+    throw new FunctionError(cause.code, cause.message, cause.cause, { headers: headersOf(run) });
   }
 }
 
-function headersOf({ version, dependsOnCaller }: Trace): Readonly<Record<string, string>> {
+function headersOf({ version, dependsOnCaller }: Run): Readonly<Record<string, string>> {
   const isShareable = !dependsOnCaller && !wasCallerRead();
   return { [READ_VERSION_HEADER]: String(version), [SHAREABLE_HEADER]: String(isShareable) };
 }

@@ -42,7 +42,7 @@ import { decodePayload, encodeArgument } from "../state/payloads.ts";
 import { withShiftedDate } from "./shifted-date.ts";
 import type { Upload, UploadWish } from "../api/upload.ts";
 import { classWarnings, Warnings } from "../host/warnings.ts";
-import type { HostWorld, LogLevel, ReadOptions, World } from "../api/world.ts";
+import type { HostWorld, LogLevel, ReadOptions, Sealed, World } from "../api/world.ts";
 
 /** Objects whose calls wait for the one that runs. */
 const holding = new AsyncLocalStorage<ReadonlySet<string>>();
@@ -176,9 +176,18 @@ export class TestWorld implements HostWorld {
     return Promise.resolve(new Map(this.#durable.get(callId)?.steps));
   }
 
-  recordStep(_ref: ObjectRef, callId: string, name: string, result: Uint8Array): Promise<void> {
+  recordStep(
+    _ref: ObjectRef,
+    callId: string,
+    name: string,
+    result: Uint8Array,
+  ): Promise<{ readonly isCancelled: boolean }> {
     this.#durable.get(callId)?.steps.set(name, result);
-    return Promise.resolve();
+    return Promise.resolve({ isCancelled: false });
+  }
+
+  seal(): Promise<Sealed> {
+    return Promise.resolve("unsupported");
   }
 
   signUpload(ref: ObjectRef, key: string, wish: UploadWish): Promise<Upload> {

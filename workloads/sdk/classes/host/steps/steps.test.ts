@@ -4,13 +4,13 @@ import { expect, it, jest } from "@jest/globals";
 
 import { DURABLE_RETRY_MS, STEPS_MAX } from "#api/workload/durable.ts";
 
-import { ObjectError } from "../../errors.ts";
-import type { Invocation } from "../../serve.ts";
-import { classHandlers } from "./host.ts";
-import type { Step } from "../index.ts";
-import { OaaSError, OaaSObject, TestWorld } from "../index.ts";
-import { expose } from "../testing/expose.ts";
-import { callHandler } from "../testing/invocation.ts";
+import { ObjectError } from "../../../errors.ts";
+import type { Invocation } from "../../../serve.ts";
+import { classHandlers } from "../host.ts";
+import type { Step } from "../../index.ts";
+import { OaaSError, OaaSObject, TestWorld } from "../../index.ts";
+import { expose } from "../../testing/expose.ts";
+import { callHandler } from "../../testing/invocation.ts";
 
 type Body = (step: Step, job: Job) => unknown;
 let body: Body;

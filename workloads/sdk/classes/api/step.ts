@@ -1,0 +1,30 @@
+// `this.step` as authors see it.
+
+/** Settings of one step. */
+export interface StepOptions {
+  /**
+   * Milliseconds that the step may run, at most 15 minutes. Default: five minutes, or the method's
+   * timeout if that is longer.
+   */
+  readonly timeout?: number;
+  /**
+   * From 1 to 100. The step is retried without the method seeing its failures, and the last failure
+   * is thrown and final. By default every failure is thrown.
+   */
+  readonly attempts?: number;
+  /** Milliseconds between a failure of the step and its retry, at most a day. Default: backoff. */
+  readonly delay?: number;
+}
+
+/** What the function of a step gets beside its key. */
+export interface StepContext {
+  /** Aborted when the step times out or its call is cancelled. */
+  readonly signal: AbortSignal;
+}
+
+/** Runs `run` unless an earlier attempt has; `key` is an idempotency key for a provider. */
+export type Step = <T>(
+  name: string,
+  run: (key: string, context: StepContext) => T,
+  options?: StepOptions,
+) => Promise<Awaited<T>>;

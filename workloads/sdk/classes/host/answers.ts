@@ -1,0 +1,49 @@
+// The headers that the host adds to an answer: the report of a durable attempt for the member, and
+// the description of an error for the caller.
+import { renderAttemptReport, REPORT_HEADER } from "#api/workload/attempts.ts";
+
+import { FunctionError, isUndecided, MethodFailure, StorageFull } from "../../errors.ts";
+import type { Answer } from "../../serve.ts";
+import { isOaaSError } from "../errors.ts";
+import type { Attempt } from "./attempt.ts";
+import { encodeError, encodePublicError, ERROR_HEADER } from "./error-codec.ts";
+import type { MethodCall } from "./method-call.ts";
+
+type Headers = Readonly<Record<string, string>>;
+
+/** The answer of a run with its headers. */
+export function completedAnswer(what: MethodCall, attempt: Attempt, answer: Answer): Answer {
+  const report = reportHeaders(what, attempt);
+  return report === undefined ? answer : { ...answer, headers: { ...answer.headers, ...report } };
+}
+
+/** What a handler throws for the failure of a run. */
+export function completedFailure(what: MethodCall, attempt: Attempt, thrown: unknown): unknown {
+  if (isUndecided(thrown) || thrown instanceof StorageFull) return thrown;
+  const known = thrown instanceof FunctionError ? thrown : undefined;
+  const error = known?.code === "APP_ERROR" && isOaaSError(known.cause) ? known.cause : thrown;
+  const added = { ...reportHeaders(what, attempt, { error }), ...errorHeaders(what, error) };
+  if (Object.keys(added).length === 0) return thrown;
+  if (known === undefined) return new MethodFailure(thrown, { headers: added });
+  const headers = { ...known.answer.headers, ...added };
+  return new FunctionError(known.code, known.message, known.cause, { ...known.answer, headers });
+}
+
+/** An older member would pass the report on to the caller. */
+function reportHeaders(
+  { call }: MethodCall,
+  attempt: Attempt,
+  thrown?: { readonly error: unknown },
+): Headers | undefined {
+  if (call.durable === undefined) return undefined;
+  const report = attempt.report(thrown);
+  return call.terms && { [REPORT_HEADER]: renderAttemptReport(report) };
+}
+
+/** Causes and other fields can hold secrets, so only a calling method gets them. */
+function errorHeaders({ call, world, ref }: MethodCall, error: unknown): Headers | undefined {
+  const warn = (message: string): void => world.warn(message, ref);
+  if (call.terms?.isNested === true) return { [ERROR_HEADER]: encodeError(error, warn) };
+  const text = isOaaSError(error) ? encodePublicError(error, warn) : undefined;
+  return text === undefined ? undefined : { [ERROR_HEADER]: text };
+}

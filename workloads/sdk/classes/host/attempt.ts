@@ -1,0 +1,182 @@
+// One run of a method with its requests: passes them through its steps or straight to its nested
+// calls, and decides after the method what the outcome of the run is.
+import type { AttemptReport } from "#api/workload/attempts.ts";
+import { GrpcCode } from "#api/workload/reasons.ts";
+import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+
+import { FunctionError, isLockConflict, notNow } from "../../errors.ts";
+import type { ObjectRef } from "../api/object-ref.ts";
+import type { Step } from "../api/step.ts";
+import { isOaaSError } from "../errors.ts";
+import { failureOf } from "./failure.ts";
+import type { MethodCall } from "./method-call.ts";
+import { NestedCalls } from "./nested/nested-calls.ts";
+import { Halt, Run, shielded } from "./run.ts";
+import { refusingStep } from "./steps/options.ts";
+import { Steps } from "./steps/steps.ts";
+
+/** Unreached steps that a report names. */
+const UNREACHED_MAX = 10;
+
+/** What a method has thrown, which may be any value. */
+interface Thrown {
+  readonly error: unknown;
+}
+
+/** One run of a method, and the requests that it makes. */
+export class Attempt {
+  readonly run: Run;
+  readonly #what: MethodCall;
+  /** Made on first use, because most methods make no request. */
+  #nestedCalls: NestedCalls | undefined;
+  /** Set by `openSteps`, only for a durable method. */
+  #steps: Steps | undefined;
+
+  constructor(what: MethodCall) {
+    this.#what = what;
+    this.run = new Run(what);
+    if (!what.reruns.isEmpty) this.#nestedCalls = new NestedCalls(what, this.run);
+  }
+
+  /** Before the method: whether an earlier run of this call is known to have had effects. */
+  get hasBegun(): boolean {
+    return this.#steps?.journal.isEmpty === false || this.#nestedCalls?.isBehind === true;
+  }
+
+  /** The method's `this.step`. */
+  get step(): Step {
+    const steps = this.#steps;
+    if (steps === undefined) return refusingStep(this.#what.name);
+    return ((name, body, options) => shielded(steps.step(name, body, options))) as Step;
+  }
+
+  get #nested(): NestedCalls {
+    return (this.#nestedCalls ??= new NestedCalls(this.#what, this.run));
+  }
+
+  async openSteps(): Promise<void> {
+    this.#steps = await Steps.open(this.#what, this.run, this.#nested);
+  }
+
+  /** A request without an effect. */
+  read<T>(request: () => Promise<T>): Promise<T> {
+    const read = async (): Promise<T> => {
+      (this.#steps ?? this.run).assertAlive();
+      return await this.run.waits.track(request());
+    };
+    return shielded(read());
+  }
+
+  /** A direct change of another object. */
+  write<T>(label: string, request: () => Promise<T>): Promise<T> {
+    return shielded(this.#steps?.write(label, request) ?? this.#effect(label, request));
+  }
+
+  invoke(target: ObjectRef, method: string, payload: unknown): Promise<unknown> {
+    const callee = this.#nested.calleeOf(target, method, payload);
+    if (this.#steps !== undefined) return shielded(this.#steps.invoke(callee));
+    const key = this.#nested.keyOf(callee);
+    return shielded(this.#effect(key, () => this.#nested.call({ ...callee, key, name: key })));
+  }
+
+  /** The send of a stateless method, which leaves at once. */
+  send(target: ObjectRef, method: string, payload: unknown): Promise<void> {
+    const callee = this.#nested.calleeOf(target, method, payload);
+    const key = this.#nested.keyOf(callee);
+    const { world } = this.#what;
+    return this.write(key, () => world.send(target, method, callee.payload, key, this.run.signal));
+  }
+
+  /**
+   * Runs the method and awaits what it has left running. Returns its result if that stands. An
+   * OaaSError becomes APP_ERROR, and a run that gives way throws LOCK_CONFLICT.
+   */
+  async perform<T>(method: () => Promise<T>): Promise<T> {
+    const { run } = this;
+    const stopWatching = this.#steps && this.#watchMember();
+    let end: { readonly result: T } | Thrown;
+    try {
+      end = { result: await method() };
+    } catch (error: unknown) {
+      end = { error };
+    }
+    run.hasEnded = true;
+    if (this.#nestedCalls !== undefined) {
+      await run.drain(this.#settle("error" in end ? end : undefined)).catch((cause: unknown) => {
+        if (!(cause instanceof Halt)) run.abandon(cause);
+      });
+    }
+    stopWatching?.();
+    this.#steps?.close();
+    if (run.abandonment !== undefined) {
+      const { error } = run.abandonment;
+      run.abort(error);
+      throw isLockConflict(error) ? this.#nested.giveWay() : error;
+    }
+    if ("result" in end) return end.result;
+    const { error } = end;
+    if (isOaaSError(error)) throw new FunctionError("APP_ERROR", error.message, error);
+    throw standing(error);
+  }
+
+  /** Describes the attempt of a durable call, and warns of the steps that it has not reached. */
+  report(thrown?: Thrown): AttemptReport {
+    const { world, ref, name, call } = this.#what;
+    const steps = this.#steps;
+    const isFinal = thrown === undefined || isFinalError(thrown.error);
+    const unreached = (isFinal ? steps?.journal.unreached().slice(0, UNREACHED_MAX) : []) ?? [];
+    if (unreached.length > 0) {
+      const names = unreached.map((one) => JSON.stringify(one)).join(", ");
+      const hint = "a step was renamed, an argument has changed, or the method took another path";
+      world.log("warn", `${name} ended without reaching its recorded steps ${names}: ${hint}`, ref);
+    }
+    const hasRecords = steps === undefined ? call.durable?.attempt !== 1 : !steps.journal.isEmpty;
+    const hadEffects = this.run.hasEffects || hasRecords;
+    const isFatal = this.run.abandonment?.kind === "fatal";
+    const report = { hadEffects, isFatal, unreached, forget: [] };
+    if (thrown === undefined) return report;
+    const failed = steps?.failures.reportOf(thrown.error) ?? { failure: failureOf(thrown.error) };
+    return { ...report, ...failed };
+  }
+
+  async #effect<T>(name: string, request: () => Promise<T>): Promise<T> {
+    this.run.assertAlive();
+    this.#nested.begin(name);
+    const admitted = this.#nested.admit(name);
+    if (admitted !== undefined) await admitted;
+    this.run.assertAlive();
+    return await request();
+  }
+
+  async #settle(thrown: Thrown | undefined): Promise<void> {
+    const steps = this.#steps;
+    await steps?.drain();
+    const isRetried = steps !== undefined && thrown !== undefined && !isFinalError(thrown.error);
+    await this.#nested.settle(thrown, isRetried);
+    if (!isRetried || this.run.abandonment !== undefined) return;
+    const holds = this.#what.call.terms?.holds === true;
+    if (await steps.failures.escape(thrown.error, holds)) {
+      this.run.abandon(standing(thrown.error), "fatal");
+    }
+  }
+
+  /** Without its member the attempt can record nothing, and would overlap with the next one. */
+  #watchMember(): () => void {
+    const { signal } = this.#what.call;
+    const abort = (): void => this.run.abort(notNow("the data pod has ended the attempt"));
+    if (signal.aborted) abort();
+    signal.addEventListener("abort", abort);
+    return () => signal.removeEventListener("abort", abort);
+  }
+}
+
+function isFinalError(error: unknown): boolean {
+  return isOaaSError(error) || (error instanceof FunctionError && error.code !== "SYSTEM_ERROR");
+}
+
+/** A sealed conflict is an ordinary failure. As LOCK_CONFLICT it would make the call run again. */
+function standing(error: unknown): unknown {
+  if (!isLockConflict(error)) return error;
+  const text = "a nested call was refused because objects were waiting for each other";
+  return new GrpcFailure(GrpcCode.failedPrecondition, "CALL_CYCLE", text, { cause: error });
+}

@@ -1,0 +1,46 @@
+// Describes an error for people: its causes, and the line of the author's code that has thrown it.
+import { cutUtf8 } from "#api/base/index.ts";
+import type { Failure } from "#api/workload/attempts.ts";
+import { CAUSES_MAX, FAILURE_TEXT_BYTES_MAX } from "#api/workload/attempts.ts";
+import { fieldsOf, textOf } from "#api/workload/json-fields.ts";
+
+import { messageOf } from "./error-codec.ts";
+
+const FRAME = /^\s+at (?:.*? \(|async )?(.+):(\d+):\d+\)?$/gm;
+const LIBRARY = /^node:|node_modules[/\\]/;
+
+/** The failure of what was thrown. `site` gives the source line if the error names none. */
+export function failureOf(thrown: unknown, site?: Error): Failure {
+  const chain = causeChainOf(thrown);
+  const [message = "", ...causes] = chain.map((one) =>
+    cutUtf8(messageOf(one), FAILURE_TEXT_BYTES_MAX),
+  );
+  const name = textOf(fieldsOf(thrown)?.["name"]) ?? "Error";
+  return { name, message, causes, source: sourceOf([...chain, site]) };
+}
+
+/** What was thrown, followed by its causes. */
+export function causeChainOf(thrown: unknown): readonly unknown[] {
+  const chain = [thrown];
+  while (chain.length <= CAUSES_MAX) {
+    const cause = fieldsOf(chain.at(-1))?.["cause"];
+    if (cause === undefined || chain.includes(cause)) break;
+    chain.push(cause);
+  }
+  return chain;
+}
+
+function sourceOf(errors: readonly unknown[]): string | undefined {
+  // The platform is either a tree of sources or a folder of bundles.
+  const own = framesOf(new Error("own frame"))[0]?.file ?? "";
+  const platform = own.replace(/(?:sdk.classes.host.)?[^/\\]+$/, "");
+  const frame = errors
+    .flatMap(framesOf)
+    .find(({ file }) => !LIBRARY.test(file) && !file.startsWith(platform));
+  return frame && `${frame.file.replace(/^.*[/\\]/, "")}:${frame.line}`;
+}
+
+function framesOf(error: unknown): readonly { readonly file: string; readonly line: string }[] {
+  const stack = textOf(fieldsOf(error)?.["stack"]) ?? "";
+  return [...stack.matchAll(FRAME)].map(([, file = "", line = ""]) => ({ file, line }));
+}

@@ -1,0 +1,49 @@
+// Idempotency keys for the nested calls of an ordinary method. A rerun that makes the same calls
+// gets the same keys.
+import { createHash, randomUUID } from "node:crypto";
+
+import { heldId, shortDigest } from "../../../call-context.ts";
+import type { ObjectRef } from "../../api/object-ref.ts";
+import type { MethodCall } from "../method-call.ts";
+
+const ID_LENGTH_MAX = 100;
+
+/** 16 bytes that identify these parts. */
+export function digestOf(parts: readonly (string | number)[]): Buffer {
+  return createHash("sha256").update(JSON.stringify(parts)).digest().subarray(0, 16);
+}
+
+/**
+ * Names a call across its runs; undefined if it cannot run again. Partitions are left out here and
+ * in keys, because that of a Hashed object changes when its slot moves.
+ */
+export function identityOf({ world, ref, name, call }: MethodCall): string | undefined {
+  const id = call.id ?? heldId();
+  if (id === undefined) return undefined;
+  return digestOf([world.namespace, ref.cls, ref.id, name, id]).toString("base64url");
+}
+
+/** Returns the source of the keys of one run. */
+export function keysOf(
+  what: MethodCall,
+): (target: ObjectRef, method: string, json: string) => string {
+  const id = what.call.id ?? heldId();
+  if (id === undefined) return () => randomUUID();
+  const counts = new Map<string, number>();
+  const count = (name: string): number => {
+    const next = (counts.get(name) ?? 0) + 1;
+    counts.set(name, next);
+    return next;
+  };
+  if (what.call.terms?.hasScopedKeys !== true) {
+    // An older runner may run the same call, so these are its keys.
+    const head = id.length > ID_LENGTH_MAX ? shortDigest(id) : id;
+    return (target, method, json) =>
+      `${head}.${count("")}.${shortDigest(`${target} ${method} ${json}`)}`;
+  }
+  const identity = identityOf(what);
+  return (target, method, json) => {
+    const call = digestOf([target.cls, target.id, method, json]).toString("base64url");
+    return `${identity}.${call}.${count(call)}`;
+  };
+}

@@ -1,0 +1,239 @@
+// The nested calls of one run, and what follows from their refusals (docs/guides/contract.md, rules
+// 3 and 6). A refusal leaves its key unused, so a rerun could succeed where this run has already
+// compensated. Therefore the run either gives way, or seals the key before its next effect.
+import { GrpcCode } from "#api/workload/reasons.ts";
+import type { Seal } from "#workloads/core/grid/demand/index.ts";
+import { givingWayMessage, parseConflict } from "#workloads/core/grid/turns/index.ts";
+import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+
+import { isLockConflict, notNow } from "../../../errors.ts";
+import type { ObjectRef } from "../../api/object-ref.ts";
+import { isOaaSError } from "../../errors.ts";
+import { decodePayload, encodeArgument } from "../../state/payloads.ts";
+import type { MethodCall } from "../method-call.ts";
+import type { Run } from "../run.ts";
+import { Halt } from "../run.ts";
+import { identityOf, keysOf } from "./keys.ts";
+import { outcomeOf, sealFor } from "./outcomes.ts";
+import { RunLog } from "./reruns.ts";
+
+/** A call with a copy of its argument, which the method may change while the call waits. */
+export interface Callee {
+  readonly target: ObjectRef;
+  readonly method: string;
+  readonly payload: unknown;
+  readonly json: string;
+}
+
+/** One nested call. */
+export interface NestedCall extends Callee {
+  readonly key: string;
+  /** Its name in every run of the method. */
+  readonly name: string;
+  /** The top-level step around it. */
+  readonly within?: string | undefined;
+  /** Called when a seal has used the key up. */
+  readonly onSealed?: (refusal: GrpcFailure) => Promise<void>;
+}
+
+interface Refusal {
+  readonly call: NestedCall;
+  readonly error: GrpcFailure;
+  readonly seal: Seal;
+  /** The top-level step whose code can act on it. `lift` unsets it. */
+  within: string | undefined;
+  /** Set by the first effect that follows it. */
+  sealing: Promise<void> | undefined;
+}
+
+/** The nested calls of one run. Its methods throw {@link Halt} where the run is abandoned. */
+export class NestedCalls {
+  readonly #what: MethodCall;
+  readonly #run: Run;
+  readonly #log: RunLog;
+  readonly #open = new Set<Promise<unknown>>();
+  /** The refusals that are not sealed yet. */
+  readonly #refusals = new Set<Refusal>();
+  /** The steps, writes and nested calls that the run has begun, without the refused ones. */
+  #effects = 0;
+  #keys: ReturnType<typeof keysOf> | undefined;
+
+  constructor(what: MethodCall, run: Run) {
+    this.#what = what;
+    this.#run = run;
+    const identity = what.reruns.isEmpty ? undefined : identityOf(what);
+    this.#log = new RunLog(identity === undefined ? undefined : what.reruns.find(identity));
+  }
+
+  /** Whether an earlier run has made calls that this one has yet to repeat. */
+  get isBehind(): boolean {
+    return this.#log.missing !== undefined;
+  }
+
+  /** Throws for an argument that cannot be sent. */
+  calleeOf(target: ObjectRef, method: string, argument: unknown): Callee {
+    const warn = (message: string): void => this.#what.world.warn(message, target);
+    const { payload, options } = encodeArgument(argument, method, warn);
+    const json = payload.toString();
+    return { target, method, json, payload: decodePayload(json, options) };
+  }
+
+  /** The key of the next call of an ordinary method. */
+  keyOf({ target, method, json }: Callee): string {
+    return (this.#keys ??= keysOf(this.#what))(target, method, json);
+  }
+
+  /** Notes that the method has asked for an effect, also for one that is replayed. */
+  begin(name: string, within?: string): void {
+    // The run may still give way, which an effect after the refusal would forbid.
+    if (this.#run.hasEnded && within === undefined && this.#conflicts().length > 0)
+      throw new Halt();
+    this.#run.hasEffects = true;
+    this.#effects += 1;
+    this.#log.begin(name);
+  }
+
+  /** What must happen before an effect starts; undefined if nothing. */
+  admit(name: string, within?: string): Promise<void> | undefined {
+    if (within !== undefined || !this.#log.isAhead(name)) return this.seal(within);
+    return this.#log.catchUp().then(() => {
+      this.#assertRepeated();
+      return this.seal(within);
+    });
+  }
+
+  /** Seals the refusals that the code of this step, or of the method itself, may have seen. */
+  seal(within: string | undefined): Promise<void> | undefined {
+    const seen = [...this.#refusals].filter((one) => one.within === within);
+    return seen.length === 0 ? undefined : this.#sealAll(seen);
+  }
+
+  /** A top-level step has failed, so the method itself may act on the refusals inside it. */
+  lift(step: string): void {
+    for (const one of this.#refusals) if (one.within === step) one.within = undefined;
+  }
+
+  /** Makes an admitted call. It throws only a failure after which the target commits nothing. */
+  async call(call: NestedCall): Promise<unknown> {
+    const called = this.#call(call);
+    this.#open.add(called);
+    try {
+      return await called;
+    } finally {
+      this.#open.delete(called);
+    }
+  }
+
+  /**
+   * Decides after the method whether its outcome stands. `failure` is what it has thrown.
+   * `isRetried` says that the call runs again anyway.
+   */
+  async settle(
+    failure: { readonly error: unknown } | undefined,
+    isRetried: boolean,
+  ): Promise<void> {
+    while (this.#conflicts().length > 0 && this.#open.size > 0) {
+      await Promise.allSettled(this.#open);
+    }
+    await Promise.allSettled([...this.#refusals].flatMap(({ sealing }) => sealing ?? []));
+    const conflicts = this.#conflicts();
+    const { abandonment } = this.#run;
+    if (abandonment !== undefined) return;
+    const hasEscaped = conflicts.some((one) => one === failure?.error);
+    if (conflicts.length > 0 && (this.#effects === 0 || hasEscaped || isRetried)) {
+      throw this.#run.abandon(conflicts[0]);
+    }
+    if (isRetried) return;
+    if (failure === undefined || isOaaSError(failure.error)) this.#assertRepeated();
+    await this.#sealAll([...this.#refusals]);
+    this.#forget();
+  }
+
+  /** The failure with which a run that was abandoned for a conflict ends. */
+  giveWay(): GrpcFailure {
+    const { world, ref, name, reruns } = this.#what;
+    const identity = identityOf(this.#what);
+    const earlier = this.#log.close();
+    const [title] = earlier.made.values();
+    if (title !== undefined) {
+      if (identity !== undefined) reruns.keep(identity, earlier);
+      const text = `${name} gives way in a cycle of calls after its call of ${title}`;
+      world.log("warn", `${text}, and runs again: use send for objects that call each other`, ref);
+    }
+    const messages = this.#conflicts().map(({ message }) => message);
+    const message = givingWayMessage(messages, this.#effects > 0);
+    return new GrpcFailure(GrpcCode.aborted, "LOCK_CONFLICT", message);
+  }
+
+  async #call(call: NestedCall): Promise<unknown> {
+    const { target, method, payload, key, within } = call;
+    try {
+      const result = await this.#what.world.invoke(target, method, payload, key, this.#run.signal);
+      this.#made(call);
+      return result;
+    } catch (error: unknown) {
+      if (this.#run.signal.aborted) throw new Halt();
+      if (!(error instanceof GrpcFailure) || outcomeOf(error) === "failed") throw error;
+      if (outcomeOf(error) !== "refused") {
+        throw this.#run.abandon(error, error.code === "RESULT_NOT_KEPT" ? "fatal" : "failed");
+      }
+      const { hasEffects, releases } = parseConflict(error.message);
+      if (error.code === "LOCK_CONFLICT" && hasEffects && releases.length > 0) this.#made(call);
+      else this.#effects -= 1;
+      const seal = sealFor(error);
+      if (seal !== undefined) this.#refusals.add({ call, error, seal, within, sealing: undefined });
+      throw error;
+    }
+  }
+
+  #made({ name, within, method, target }: NestedCall): void {
+    if (within === undefined) this.#log.made(name, `${method} on ${target}`);
+  }
+
+  #conflicts(): readonly GrpcFailure[] {
+    return [...this.#refusals].map(({ error }) => error).filter(isLockConflict);
+  }
+
+  async #sealAll(refusals: readonly Refusal[]): Promise<void> {
+    await Promise.all(refusals.map((one) => (one.sealing ??= this.#sealOne(one))));
+  }
+
+  /** A conflict that cannot be sealed makes the run give way, since nothing has followed it. */
+  async #sealOne(refusal: Refusal): Promise<void> {
+    const { call, error, seal } = refusal;
+    const { target, method, payload, key } = call;
+    const run = this.#run;
+    const isConflict = error.code === "LOCK_CONFLICT";
+    run.assertAlive(true);
+    // An older member refuses without a cycle, and expects the whole chain to restart.
+    if (isConflict && parseConflict(error.message).releases.length === 0) throw run.abandon(error);
+    const sealed = await this.#what.world
+      .seal(target, method, payload, key, seal, run.signal)
+      .catch((cause: unknown) => Promise.reject(run.abandon(cause)));
+    if (sealed === "taken") this.#made(call);
+    if (isConflict && sealed !== "sealed") throw run.abandon(error);
+    if (sealed === "taken") {
+      const text = `the refused call of ${method} on ${target} has run after all`;
+      throw run.abandon(notNow(text, error));
+    }
+    if (sealed === "sealed") await call.onSealed?.(error);
+    this.#refusals.delete(refusal);
+  }
+
+  #assertRepeated(): void {
+    const { missing } = this.#log;
+    if (missing === undefined) return;
+    this.#forget();
+    const text = `${this.#what.name} ran again after a cycle of calls, and did not repeat its call`;
+    const fix = "give the call the same argument in every run, or use send";
+    throw this.#run.abandon(
+      new Error(`${text} of ${missing}, which has taken effect: ${fix}`),
+      "fatal",
+    );
+  }
+
+  #forget(): void {
+    const identity = this.#what.reruns.isEmpty ? undefined : identityOf(this.#what);
+    if (identity !== undefined) this.#what.reruns.forget(identity);
+  }
+}

@@ -1,0 +1,63 @@
+// What the failure of a nested call says about its target. `invoke` may throw only a failure after
+// which the target has committed nothing, so every reason that is not listed counts as unknown.
+import { GrpcCode } from "#api/workload/reasons.ts";
+import type { Seal } from "#workloads/core/grid/demand/index.ts";
+import { parseConflict } from "#workloads/core/grid/turns/index.ts";
+import type { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+
+const SEALS: ReadonlyMap<string, Seal["reason"]> = new Map([
+  ["LOCK_CONFLICT", "CALL_CYCLE"],
+  ["CALL_CYCLE", "CALL_CYCLE"],
+  ["NO_FUNCTION", "NO_FUNCTION"],
+  ["FUNCTION_DISABLED", "FUNCTION_DISABLED"],
+]);
+const RESULTS: ReadonlySet<string> = new Set(["FUNCTION_STATUS", "CALL_CANCELLED"]);
+const REFUSALS: ReadonlySet<string> = new Set([
+  "CONDITION_FALSE",
+  "KEY_REUSED",
+  "WRONG_PARTITION",
+  "FUNCTION_URL",
+]);
+const REFUSING_STATUSES: ReadonlySet<number> = new Set([
+  GrpcCode.invalidArgument,
+  GrpcCode.notFound,
+  GrpcCode.permissionDenied,
+  GrpcCode.unauthenticated,
+  GrpcCode.unimplemented,
+]);
+const PASSING: ReadonlySet<string> = new Set([
+  "OUTCOME_UNKNOWN",
+  "DEADLINE_EXCEEDED",
+  "VERSION_MISMATCH",
+  "TOKEN_STALE",
+]);
+const OVERLOADS: ReadonlySet<string> = new Set([
+  "OVERLOADED",
+  "WINDOW_FULL",
+  "LINK_BUSY",
+  "FUNCTION_BUSY",
+  "RATE_LIMITED",
+]);
+
+/**
+ * - failed: the failure is the result that is stored under the key.
+ * - refused: this request has done nothing, and the key is unused.
+ * - overloaded: the same, and the request is worth repeating.
+ * - passing: a repetition under the key finds out what has happened.
+ * - unknown: the target may have committed, and asking again does not help.
+ */
+export type CallOutcome = "failed" | "refused" | "overloaded" | "passing" | "unknown";
+
+/** Classifies the failure of one request. */
+export function outcomeOf({ code, status, retry }: GrpcFailure): CallOutcome {
+  if (RESULTS.has(code)) return "failed";
+  if (SEALS.has(code) || REFUSALS.has(code) || REFUSING_STATUSES.has(status)) return "refused";
+  if (OVERLOADS.has(code)) return "overloaded";
+  return retry.kind !== "never" || PASSING.has(code) ? "passing" : "unknown";
+}
+
+/** What makes a refusal the result of its key; undefined if the request cannot reach a target. */
+export function sealFor({ code, message }: GrpcFailure): Seal | undefined {
+  const reason = SEALS.get(code);
+  return reason && { reason, message: parseConflict(message).text };
+}

@@ -1,0 +1,171 @@
+// One run of a method: its time limit, and how the host ends it against the method's will.
+//
+// JavaScript cannot stop a running function. So the requests of an abandoned run never settle: its
+// code neither goes on nor compensates for something that may have happened.
+import { setMaxListeners } from "node:events";
+
+import { FunctionError, ObjectError } from "../../errors.ts";
+import { timeoutOf } from "../api/decorators.ts";
+import { messageOf } from "./error-codec.ts";
+import type { MethodCall } from "./method-call.ts";
+import { Waits } from "./waits.ts";
+
+/** Unwinds a request whose outcome the method must not see. {@link shielded} absorbs it. */
+export class Halt extends Error {}
+
+/** Why the host has ended a run. */
+export interface Abandonment {
+  readonly error: Error;
+  /**
+   * - failed: the call fails, and a durable one is retried.
+   * - fatal: a retry cannot help, so a durable call becomes a dead letter.
+   * - step-retry: a step has attempts left. Other running steps may still make requests.
+   */
+  readonly kind: "failed" | "fatal" | "step-retry";
+}
+
+/** A request as the method sees it: it never settles if it is halted. */
+export function shielded<T>(request: Promise<T>): Promise<T> {
+  return request.catch((cause: unknown) => {
+    if (cause instanceof Halt) return new Promise<never>(() => undefined);
+    throw cause;
+  });
+}
+
+/** One run of a method. Its parts set the public fields, and nothing resets them. */
+export class Run {
+  /** The version of the object that the run began with; 0 until it is read. */
+  version = 0n;
+  /** It has begun a step, or has changed or called another object. */
+  hasEffects = false;
+  /** It has read its caller, or used another object with that caller's rights. */
+  dependsOnCaller = false;
+  /** The method has returned or thrown. */
+  hasEnded = false;
+  /** Its open reads and, in a watch, its open nested calls. */
+  readonly waits = new Waits();
+  readonly #what: MethodCall;
+  #abandonment: Abandonment | undefined;
+  /** Made on first use, because most methods make no request. */
+  #controller: AbortController | undefined;
+  #limitMs = 0;
+  /** When the method's time is over, as of performance.now(). Each pause moves it. */
+  #dueMs = 0;
+  /** The running steps, and since when there has been one. */
+  #pauses = 0;
+  #pausedAtMs = 0;
+  /** Both are set only during `#wait`. */
+  #timer: NodeJS.Timeout | undefined;
+  #waiter: { readonly isDraining: boolean; readonly reject: (error: Error) => void } | undefined;
+
+  constructor(what: MethodCall) {
+    this.#what = what;
+  }
+
+  /** Replaces the outcome of the method, even if that has caught every error. */
+  get abandonment(): Abandonment | undefined {
+    return this.#abandonment;
+  }
+
+  /** Aborted when the host stops waiting for the run's open requests and steps. */
+  get signal(): AbortSignal {
+    return (this.#controller ??= newController()).signal;
+  }
+
+  /** Ends the run. Its running steps are still awaited. The first reason counts, or a fatal one. */
+  abandon(cause: unknown, kind: Abandonment["kind"] = "failed"): Halt {
+    const error = cause instanceof Error ? cause : new Error(messageOf(cause), { cause });
+    const before = this.#abandonment?.kind;
+    if (before === undefined || before === "step-retry" || (kind === "fatal" && before !== kind)) {
+      this.#abandonment = { error, kind };
+    }
+    if (this.#waiter?.isDraining === false) this.#waiter.reject(error);
+    return new Halt();
+  }
+
+  /** Ends the run without awaiting anything. */
+  abort(error: Error): void {
+    this.abandon(error);
+    this.#waiter?.reject(error);
+    (this.#controller ??= newController()).abort(error);
+  }
+
+  /** Throws {@link Halt} if the run may start no request. */
+  assertAlive(isInStep = false): void {
+    const kind = this.#abandonment?.kind;
+    if (kind !== undefined && !(isInStep && kind === "step-retry")) throw new Halt();
+  }
+
+  /** Runs the author's code with a new time limit. Rejects when the run is abandoned. */
+  within(code: () => unknown): unknown {
+    const { options, call, endMs } = this.#what;
+    const startMs = performance.now();
+    const ownMs = timeoutOf(options) ?? call.terms?.methodMs ?? Number.POSITIVE_INFINITY;
+    this.#limitMs = Math.ceil(Math.min(ownMs, endMs - startMs));
+    this.#dueMs = startMs + this.#limitMs;
+    const result = code();
+    // A method that has returned a plain value needs no timer, which costs more than most methods.
+    const isPending = typeof (result as Partial<PromiseLike<unknown>> | null)?.then === "function";
+    return isPending ? this.#wait(result, false) : result;
+  }
+
+  /** Awaits the host's work after the method, in the time that is left. Rejects on an abort. */
+  async drain(work: Promise<void>): Promise<void> {
+    await this.#wait(work, true);
+  }
+
+  /** Stops the method's timer until the returned function is called. The call's deadline stays. */
+  pause(): () => void {
+    if (this.#pauses === 0) this.#pausedAtMs = performance.now();
+    this.#pauses += 1;
+    this.#arm();
+    return () => {
+      this.#pauses -= 1;
+      if (this.#pauses === 0) this.#dueMs += performance.now() - this.#pausedAtMs;
+      this.#arm();
+    };
+  }
+
+  async #wait(result: unknown, isDraining: boolean): Promise<unknown> {
+    try {
+      return await new Promise((resolve, reject) => {
+        Promise.resolve(result).then(resolve, reject);
+        const isOver = !isDraining || this.#controller?.signal.aborted === true;
+        if (isOver && this.#abandonment !== undefined) reject(this.#abandonment.error);
+        this.#waiter = { isDraining, reject };
+        this.#arm();
+      });
+    } finally {
+      this.#waiter = undefined;
+      clearTimeout(this.#timer);
+    }
+  }
+
+  #arm(): void {
+    if (this.#waiter === undefined) return;
+    clearTimeout(this.#timer);
+    const { endMs } = this.#what;
+    const dueMs = this.#pauses > 0 ? endMs : Math.min(this.#dueMs, endMs);
+    const leftMs = Math.max(0, Math.ceil(dueMs - performance.now()));
+    this.#timer = setTimeout(() => this.abort(this.#timeout()), leftMs);
+  }
+
+  /** A readonly method that waits for a stalled request may be tried again. */
+  #timeout(): Error {
+    const { name, options, call } = this.#what;
+    const text =
+      this.#pauses > 0
+        ? `${name} and its steps took longer than ${Math.ceil(call.remainingMs)} ms`
+        : `${name} took longer than ${this.#limitMs} ms`;
+    return options.readonly === true && this.waits.hasStalled(this.#limitMs)
+      ? new ObjectError("DEADLINE_EXCEEDED", `a request has stalled, and ${text}`, {})
+      : new FunctionError("SYSTEM_ERROR", text);
+  }
+}
+
+/** Each open request of a run listens to the signal. */
+function newController(): AbortController {
+  const controller = new AbortController();
+  setMaxListeners(0, controller.signal);
+  return controller;
+}

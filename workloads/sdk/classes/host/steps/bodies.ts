@@ -1,0 +1,159 @@
+// Runs the functions of steps, each with its timeout and signal, while the method's timer pauses.
+import { AsyncLocalStorage } from "node:async_hooks";
+
+import { activeTraceParent, inSpan } from "#workloads/platform/tracing/spans.ts";
+
+import { timeoutOf } from "../../api/decorators.ts";
+import type { StepContext, StepOptions } from "../../api/step.ts";
+import { messageOf } from "../error-codec.ts";
+import type { MethodCall } from "../method-call.ts";
+import type { Run } from "../run.ts";
+import { Halt } from "../run.ts";
+
+const STEP_TIMEOUT_MS = 300_000;
+/** Steps that are shorter than this cause no poll for a cancellation. */
+const POLL_AFTER_MS = 250;
+
+/** The function of a step. */
+export type StepBody = (key: string, context: StepContext) => unknown;
+
+/** One run of a step's function. */
+export interface Scope {
+  readonly name: string;
+  /** The top-level step that it is or is part of. */
+  readonly root: string;
+  readonly around: Scope | undefined;
+  /** The steps and nested calls that were asked for inside it, at any depth. */
+  readonly inner: string[];
+  /** Those of them that have not settled. */
+  readonly open: Set<Promise<unknown>>;
+  /** "failed" also follows a timeout or a halt. Its code may then start no further effect. */
+  state: "running" | "returned" | "failed";
+  /** Stops waiting for the function, and aborts its signal. Set while it runs. */
+  stop?: (reason: Error) => void;
+}
+
+const current = new AsyncLocalStorage<{ readonly bodies: Bodies; readonly scope: Scope }>();
+
+/** The running functions of one attempt. */
+export class Bodies {
+  readonly #what: MethodCall;
+  readonly #run: Run;
+  readonly #callId: string;
+  readonly #running = new Set<AbortController>();
+  /** Ends the poll for a cancellation. Set when the first step takes its signal. */
+  #stopPolling: (() => void) | undefined;
+
+  constructor(what: MethodCall, run: Run, callId: string) {
+    this.#what = what;
+    this.#run = run;
+    this.#callId = callId;
+  }
+
+  /** The step of this attempt that the calling code belongs to. */
+  get scope(): Scope | undefined {
+    const store = current.getStore();
+    return store?.bodies === this ? store.scope : undefined;
+  }
+
+  /** Settles with the function or its timeout. A failure waits for the requests inside it. */
+  async run(scope: Scope, body: StepBody, key: string, options: StepOptions): Promise<unknown> {
+    try {
+      const value = await this.#timed(scope, (context) => body(key, context), options);
+      scope.state = "returned";
+      return value;
+    } catch (cause: unknown) {
+      scope.state = "failed";
+      await Promise.allSettled(scope.open);
+      throw cause;
+    }
+  }
+
+  /** Aborts the signals. The functions are still awaited, and their results recorded. */
+  cancel(): void {
+    const reason = Object.assign(new Error("the call was cancelled"), { name: "AbortError" });
+    this.#run.abandon(reason);
+    for (const controller of this.#running) controller.abort(reason);
+  }
+
+  close(): void {
+    this.#stopPolling?.();
+  }
+
+  async #timed(
+    scope: Scope,
+    body: (context: StepContext) => unknown,
+    { timeout = this.#defaultTimeoutMs() }: StepOptions,
+  ): Promise<unknown> {
+    const controller = new AbortController();
+    const takeSignal = (): AbortSignal => {
+      if (this.#running.has(controller)) this.#stopPolling ??= this.#poll();
+      return controller.signal;
+    };
+    const context = {
+      get signal() {
+        return takeSignal();
+      },
+    };
+    const halt = (): void => scope.stop?.(new Halt("the attempt has ended"));
+    const timer = setTimeout(() => {
+      const text = `step ${JSON.stringify(scope.name)} took longer than ${timeout} ms`;
+      scope.stop?.(Object.assign(new Error(text), { name: "TimeoutError" }));
+    }, timeout);
+    const resume = this.#run.pause();
+    this.#running.add(controller);
+    this.#run.signal.addEventListener("abort", halt);
+    try {
+      return await new Promise((resolve, reject) => {
+        scope.stop = (reason) => {
+          scope.state = "failed";
+          reject(reason);
+          controller.abort(reason);
+        };
+        const result = current.run({ bodies: this, scope }, traced, scope.name, () =>
+          body(context),
+        );
+        Promise.resolve(result).then(resolve, reject);
+      });
+    } finally {
+      delete scope.stop;
+      this.#run.signal.removeEventListener("abort", halt);
+      this.#running.delete(controller);
+      clearTimeout(timer);
+      resume();
+    }
+  }
+
+  #defaultTimeoutMs(): number {
+    const { options, call } = this.#what;
+    return Math.max(STEP_TIMEOUT_MS, timeoutOf(options) ?? call.terms?.methodMs ?? 0);
+  }
+
+  #poll(): () => void {
+    const { world, ref, call } = this.#what;
+    const ended = new AbortController();
+    const poll = async (): Promise<void> => {
+      // An older member would answer every poll at once.
+      if (call.terms === undefined || world.awaitCancel === undefined) return;
+      await world.awaitCancel(ref, this.#callId, ended.signal);
+      if (!ended.signal.aborted) this.cancel();
+    };
+    const timer = setTimeout(() => {
+      poll().catch((cause: unknown) => {
+        if (ended.signal.aborted) return;
+        world.log("warn", `a cancellation cannot reach this call: ${messageOf(cause)}`, ref);
+      });
+    }, POLL_AFTER_MS);
+    return () => {
+      clearTimeout(timer);
+      ended.abort();
+    };
+  }
+}
+
+/** Runs a step in a span of its own. A step that returns its record does not run, and has none. */
+function traced(name: string, body: () => unknown): unknown {
+  const parent = activeTraceParent();
+  if (parent === undefined) return body();
+  return inSpan({ name: `step ${name}`, kind: "Internal", parent }, body);
+}

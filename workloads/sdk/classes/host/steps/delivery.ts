@@ -1,0 +1,43 @@
+// Hands the results of steps to the method in the order of their completion numbers, so that a race
+// has the same winner in every attempt. Each result gets a turn of the event loop, in which the
+// method can ask for a step that has completed earlier than the others that wait.
+// The import is not the global, which the fake timers of an author's test replace.
+import { setImmediate } from "node:timers";
+
+interface Result {
+  readonly number: number;
+  /** Set when the result is recorded. Until then it holds back those with higher numbers. */
+  deliver: (() => void) | undefined;
+}
+
+/** The results of one attempt that wait for their turn. */
+export class Delivery {
+  /** Sorted by number, and equal numbers by arrival. */
+  readonly #results: Result[] = [];
+  #isScheduled = false;
+
+  /** Settles like `recorded`, when all waiting results with lower numbers are delivered. */
+  async inOrder<T>(number: number, recorded: Promise<T>): Promise<T> {
+    const result: Result = { number, deliver: undefined };
+    const at = this.#results.findLastIndex((other) => other.number <= number);
+    this.#results.splice(at + 1, 0, result);
+    try {
+      return await recorded;
+    } finally {
+      await new Promise<void>((resolve) => {
+        result.deliver = resolve;
+        this.#schedule();
+      });
+    }
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || this.#results[0]?.deliver === undefined) return;
+    this.#isScheduled = true;
+    setImmediate(() => {
+      this.#isScheduled = false;
+      if (this.#results[0]?.deliver !== undefined) this.#results.shift()?.deliver?.();
+      this.#schedule();
+    });
+  }
+}

@@ -1,0 +1,187 @@
+// The failures of steps, other than OaaSError. One that escapes the method is not recorded, so the
+// step runs again. If the method starts a different effect instead, the failure is recorded first,
+// and every retry gets it again: a step must not succeed after its compensation.
+//
+// A method may ask for a failed step again, so the failures of each step are numbered.
+//   $!DIGEST.N          its Nth failure ("handled")
+//   $!DIGEST.N.T        the Tth failed attempt before that one ("tried")
+//   $!DIGEST.N.retried  withdraws the Nth failure
+import type { AttemptReport, Failure } from "#api/workload/attempts.ts";
+import type { StepFacts, StepRecord } from "#api/workload/step-records.ts";
+import { stepTitleOf } from "#api/workload/step-records.ts";
+
+import { isLockConflict } from "../../../errors.ts";
+import { decodeError, encodeError } from "../error-codec.ts";
+import { causeChainOf, failureOf } from "../failure.ts";
+import { digestOf } from "../nested/keys.ts";
+import type { Run } from "../run.ts";
+import { Halt } from "../run.ts";
+import type { Scope } from "./bodies.ts";
+import type { Journal } from "./journal.ts";
+import { RESERVED_PREFIX } from "./options.ts";
+import type { Task } from "./task.ts";
+import { briefRecord } from "./task.ts";
+
+/** One failure of a task. */
+export interface StepFailure {
+  readonly task: Task;
+  readonly error: unknown;
+  readonly name: string;
+  readonly record: StepRecord;
+  /** Set when it is being recorded, and for one that is replayed. */
+  recording?: Promise<void>;
+  /** Set when the method asks for another task after it. */
+  isFollowed?: true;
+}
+
+/** The failures of one attempt. */
+export class Failures {
+  readonly #run: Run;
+  readonly #journal: Journal;
+  readonly #warn: (message: string) => void;
+  /** How often each slot has failed. */
+  readonly #counts = new Map<string, number>();
+  /** The failures that were thrown into the method, the oldest first. */
+  readonly #thrown: StepFailure[] = [];
+  /** Where each error has come from. The innermost step stays. */
+  readonly #origins = new Map<unknown, Failure>();
+  /** The longest `delay` of the steps that the next attempt retries. */
+  #retryDelayMs: number | undefined;
+  #forget: readonly string[] = [];
+
+  constructor(run: Run, journal: Journal, warn: (message: string) => void) {
+    this.#run = run;
+    this.#journal = journal;
+    this.#warn = warn;
+  }
+
+  /** The recorded failure that this task gets, if there is one. */
+  replay(task: Task): StepFailure | undefined {
+    for (;;) {
+      const name = this.#nextName(task);
+      const record = this.#journal.get(name);
+      if (record === undefined) return undefined;
+      this.#count(task);
+      if (this.#journal.get(`${name}.retried`) !== undefined) continue;
+      const error = decodeError(record.error);
+      this.noteOrigin(task, error, record);
+      return { task, error, name, record, recording: Promise.resolve() };
+    }
+  }
+
+  /** A task has failed. Throws {@link Halt} if it has attempts left. */
+  async add(task: Task, error: unknown, facts: StepFacts): Promise<StepFailure> {
+    const { attempts } = task.options;
+    const name = this.#nextName(task);
+    const about = { ...facts, step: task.callee === undefined ? task.slot : undefined };
+    const tries = this.#triesOf(name).length + 1;
+    const isCounted = attempts !== undefined && !isLockConflict(error);
+    this.noteOrigin(task, error, about);
+    if (isCounted && tries < attempts) {
+      await this.#journal.add(`${name}.${tries}`, task.label, briefRecord("tried", about, error));
+      this.#delay(task);
+      throw this.#run.hasEnded ? new Halt() : this.#run.abandon(error, "step-retry");
+    }
+    this.#count(task);
+    const encoded = encodeError(error, this.#warn);
+    const record = { ...about, kind: "handled" as const, note: "", json: "null", error: encoded };
+    const failure: StepFailure = { task, error, name, record };
+    if (isCounted) await this.#record(failure);
+    return failure;
+  }
+
+  /** The method gets this failure now. */
+  deliver(failure: StepFailure): void {
+    this.#thrown.push(failure);
+  }
+
+  /** The method has asked for a task, which may also be replayed. */
+  follow(): void {
+    for (const failure of this.#thrown) failure.isFollowed = true;
+  }
+
+  /** The failures that a new effect may be a reaction to. A retry of the same task is none. */
+  before(slot: string, around: Scope | undefined): readonly StepFailure[] {
+    return this.#thrown.filter(
+      ({ task, name }) =>
+        task.around === around && task.slot !== slot && this.#journal.get(name) === undefined,
+    );
+  }
+
+  /** Records them in their order, so that a crash leaves no gap in the numbers. */
+  async recordAll(failures: readonly StepFailure[]): Promise<void> {
+    for (const failure of failures) await this.#record(failure);
+  }
+
+  /** The step around these slots has failed. Its next run meets them as a new attempt would. */
+  reset(slots: readonly string[]): void {
+    for (const slot of slots) this.#counts.delete(slot);
+  }
+
+  /**
+   * The method has thrown an error other than OaaSError. Returns whether a retry is useless, because
+   * the error is a recorded failure. A call that does not hold its object withdraws that record, or
+   * the last one if the error is the method's own.
+   */
+  async escape(error: unknown, holds: boolean): Promise<boolean> {
+    const chain = causeChainOf(error);
+    const escaped = this.#thrown.filter((one) => chain.includes(one.error));
+    for (const { task } of escaped) this.#delay(task);
+    const suspects = escaped.length > 0 || holds ? escaped : this.#thrown.slice(-1);
+    const recorded = suspects.filter(({ recording }) => recording !== undefined);
+    const final = recorded.filter(({ task }) => holds || task.options.attempts !== undefined);
+    if (final.length > 0) {
+      const unhandled = final.filter(({ isFollowed }) => isFollowed !== true);
+      this.#forget = unhandled.flatMap(({ name }) => [name, ...this.#triesOf(name)]);
+      return escaped.length > 0;
+    }
+    for (const { name, task, record } of recorded) {
+      const { step, target, method } = record;
+      const marker: StepRecord = { kind: "retried", note: "", json: "null", step, target, method };
+      await this.#journal.add(`${name}.retried`, task.label, marker);
+    }
+    return false;
+  }
+
+  noteOrigin(task: Task, error: unknown, facts: StepFacts): void {
+    if (this.#origins.has(error)) return;
+    const { failure = failureOf(error, task.site), startedAtMs, endedAtMs } = facts;
+    const step = stepTitleOf(task.slot, task.callee);
+    this.#origins.set(error, { ...failure, step, startedAtMs, endedAtMs });
+  }
+
+  /** What the member is told about the error that has ended the attempt. */
+  reportOf(error: unknown): Pick<AttemptReport, "failure" | "forget" | "retryDelayMs"> {
+    const [origin] = causeChainOf(error).flatMap((one) => this.#origins.get(one) ?? []);
+    const own = failureOf(error);
+    const failure = { ...origin, ...own, source: origin?.source ?? own.source };
+    return { failure, forget: this.#forget, retryDelayMs: this.#retryDelayMs };
+  }
+
+  #record(failure: StepFailure): Promise<void> {
+    const { name, task, record } = failure;
+    return (failure.recording ??= this.#journal.add(name, task.label, record));
+  }
+
+  #delay({ options: { delay } }: Task): void {
+    if (delay !== undefined)
+      this.#retryDelayMs = Math.max(this.#retryDelayMs ?? 0, Math.ceil(delay));
+  }
+
+  #nextName({ slot }: Task): string {
+    const count = this.#counts.get(slot) ?? 0;
+    return `${RESERVED_PREFIX}!${digestOf([slot]).toString("base64url")}.${count + 1}`;
+  }
+
+  #count({ slot }: Task): void {
+    this.#counts.set(slot, (this.#counts.get(slot) ?? 0) + 1);
+  }
+
+  #triesOf(name: string): readonly string[] {
+    const names: string[] = [];
+    while (this.#journal.get(`${name}.${names.length + 1}`) !== undefined) {
+      names.push(`${name}.${names.length + 1}`);
+    }
+    return names;
+  }
+}

@@ -1,0 +1,121 @@
+// The records of a durable call (api/workload/step-records.ts), within their limits.
+import { STEP_BYTES_MAX, STEPS_BYTES_MAX, STEPS_MAX } from "#api/workload/durable.ts";
+import type { StepRecord } from "#api/workload/step-records.ts";
+import { encodeStepRecord, parseStepRecord, stepTitleOf } from "#api/workload/step-records.ts";
+
+import { needsRollout } from "../../../errors.ts";
+import type { Run } from "../run.ts";
+import { Halt } from "../run.ts";
+import { RESERVED_PREFIX } from "./options.ts";
+
+/** Stores one record durably. */
+export type StoreRecord = (name: string, bytes: Uint8Array) => Promise<void>;
+
+/** The records of earlier attempts and of this one. A failure to add one abandons the run. */
+export class Journal {
+  readonly #run: Run;
+  readonly #store: StoreRecord;
+  readonly #records = new Map<string, StepRecord>();
+  /** The names that are recorded or reserved. They count toward STEPS_MAX. */
+  readonly #names = new Set<string>();
+  /** The names that this attempt has asked for. */
+  readonly #reached = new Set<string>();
+  /** Includes the records that are being stored. */
+  #bytes = 0;
+  #lastNumber = 0;
+
+  constructor(run: Run, stored: ReadonlyMap<string, Uint8Array>, store: StoreRecord) {
+    this.#run = run;
+    this.#store = store;
+    for (const [name, bytes] of stored) {
+      const record = parseStepRecord(bytes);
+      if (record === undefined) throw needsRollout(`the record of step "${name}" is unreadable`);
+      this.#records.set(name, record);
+      this.#names.add(name);
+      this.#bytes += Buffer.byteLength(name) + bytes.length;
+      this.#lastNumber = Math.max(this.#lastNumber, record.number ?? 0);
+    }
+  }
+
+  get isEmpty(): boolean {
+    return this.#records.size === 0;
+  }
+
+  get(name: string): StepRecord | undefined {
+    return this.#records.get(name);
+  }
+
+  /** The completion number of a step that has just ended. */
+  nextNumber(): number {
+    return (this.#lastNumber += 1);
+  }
+
+  reach(name: string): void {
+    this.#reached.add(name);
+  }
+
+  /** The titles of the successful top-level steps that this attempt has not asked for. */
+  unreached(): readonly string[] {
+    const records = [...this.#records];
+    // An older record does not name the step around it, so any replayed older step may contain it.
+    const mayBeInner = records.some(
+      ([name, { number }]) =>
+        number === undefined && !name.startsWith(RESERVED_PREFIX) && this.#reached.has(name),
+    );
+    const titles = records
+      .filter(([name, { kind, within }]) => {
+        return kind === "value" && !this.#reached.has(name) && !this.#reached.has(within ?? name);
+      })
+      .filter(([, { number }]) => number !== undefined || !mayBeInner)
+      .map(([name, record]) => record.within ?? stepTitleOf(name, record));
+    return [...new Set(titles)];
+  }
+
+  /** Makes sure that there is room for a record, before its effect starts. */
+  reserve(name: string, label: string): void {
+    if (this.#names.size >= STEPS_MAX && !this.#names.has(name)) {
+      throw this.#exceeded(`${label}: one call has at most ${STEPS_MAX} steps and nested calls`);
+    }
+    this.#names.add(name);
+  }
+
+  /** Gives back the room of a step that has failed without a record. */
+  release(name: string): void {
+    if (!this.#records.has(name)) this.#names.delete(name);
+  }
+
+  /** Resolves when the record is durable. */
+  async add(name: string, label: string, record: StepRecord): Promise<void> {
+    if (this.#run.signal.aborted) throw new Halt();
+    this.reserve(name, label);
+    const bytes = this.#encode(name, label, record);
+    this.#bytes += Buffer.byteLength(name) + bytes.length;
+    try {
+      await this.#store(name, bytes);
+    } catch (cause: unknown) {
+      // The method could not tell a step that was not recorded from one that did not happen.
+      throw this.#run.abandon(cause);
+    }
+    this.#records.set(name, record);
+  }
+
+  /** A result close to a limit is stored without the facts that only people read. */
+  #encode(name: string, label: string, record: StepRecord): Uint8Array {
+    const room = Math.min(STEP_BYTES_MAX, STEPS_BYTES_MAX - this.#bytes - Buffer.byteLength(name));
+    const whole = encodeStepRecord(record);
+    if (whole.length <= room) return whole;
+    const { kind, note, json, number, within, error } = record;
+    const bytes = encodeStepRecord({ kind, note, json, number, within, error });
+    if (bytes.length <= room) return bytes;
+    const size = `${bytes.length} bytes, and at most ${STEP_BYTES_MAX} are allowed`;
+    throw this.#exceeded(
+      bytes.length > STEP_BYTES_MAX
+        ? `the result of ${label} has ${size}: return only what the method needs`
+        : `${label}: the steps of one call store at most ${STEPS_BYTES_MAX} bytes`,
+    );
+  }
+
+  #exceeded(message: string): Halt {
+    return this.#run.abandon(new Error(message), "fatal");
+  }
+}

@@ -1,0 +1,314 @@
+// The steps and nested calls of one attempt of a durable call. One that an earlier attempt has
+// recorded returns its record and does not run. Steps are found by name, not by position, so an
+// attempt may take another path than the one before it.
+import type { StepFacts, StepRecord } from "#api/workload/step-records.ts";
+
+import { isLockConflict, needsRollout } from "../../../errors.ts";
+import type { StepOptions } from "../../api/step.ts";
+import { FailedCall, isOaaSError } from "../../errors.ts";
+import { decodeValue } from "../../state/revive.ts";
+import { encodeValue } from "../../state/values.ts";
+import { encodeError, ERROR_HEADER, errorOfAnswer, messageOf } from "../error-codec.ts";
+import { failureOf } from "../failure.ts";
+import type { MethodCall } from "../method-call.ts";
+import { digestOf } from "../nested/keys.ts";
+import type { Callee, NestedCalls } from "../nested/nested-calls.ts";
+import type { Run } from "../run.ts";
+import { Halt } from "../run.ts";
+import type { Scope, StepBody } from "./bodies.ts";
+import { Bodies } from "./bodies.ts";
+import { Delivery } from "./delivery.ts";
+import type { StepFailure } from "./failures.ts";
+import { Failures } from "./failures.ts";
+import { Journal } from "./journal.ts";
+import { assertStep, RESERVED_PREFIX } from "./options.ts";
+import type { Settled, Task } from "./task.ts";
+import { briefRecord } from "./task.ts";
+
+interface StoredCall {
+  readonly id: string;
+  readonly acceptedAtMs: number;
+  readonly records: ReadonlyMap<string, Uint8Array>;
+}
+
+/** The steps of one attempt. Its requests throw {@link Halt} where the run is abandoned. */
+export class Steps {
+  readonly journal: Journal;
+  readonly failures: Failures;
+  readonly #run: Run;
+  readonly #nested: NestedCalls;
+  readonly #bodies: Bodies;
+  readonly #delivery = new Delivery();
+  /** Callers may reuse an id once its result has expired, so the time of acceptance is a part. */
+  readonly #identity: readonly (string | number)[];
+  readonly #warn: (message: string) => void;
+  /** The slots that this attempt has begun. One that fails without a result is given back. */
+  readonly #taken = new Set<string>();
+  /** The requests that have not settled. */
+  readonly #open = new Set<Promise<unknown>>();
+
+  private constructor(what: MethodCall, run: Run, nested: NestedCalls, stored: StoredCall) {
+    const { world, ref } = what;
+    const { id, acceptedAtMs, records } = stored;
+    this.#run = run;
+    this.#nested = nested;
+    this.#identity = [world.namespace, ref.cls, ref.id, id, acceptedAtMs];
+    this.#warn = (message) => world.warn(message, ref);
+    this.#bodies = new Bodies(what, run, id);
+    this.journal = new Journal(run, records, async (name, bytes) => {
+      const { isCancelled } = await world.recordStep(ref, id, name, bytes, run.signal);
+      if (isCancelled) this.#bodies.cancel();
+    });
+    this.failures = new Failures(run, this.journal, this.#warn);
+  }
+
+  /** Loads what earlier attempts have recorded. */
+  static async open(what: MethodCall, run: Run, nested: NestedCalls): Promise<Steps> {
+    const { name, world, ref } = what;
+    const { id, durable } = what.call;
+    if (id === undefined || durable === undefined) {
+      throw needsRollout(`${name} is durable, but the data pod does not know that yet`);
+    }
+    const records =
+      durable.attempt === 1 ? new Map<string, Uint8Array>() : await world.listSteps(ref, id);
+    return new Steps(what, run, nested, { ...durable, id, records });
+  }
+
+  /** A step of the author. Throws for a name that this attempt has used. */
+  async step(name: string, body: StepBody, options: StepOptions = {}): Promise<unknown> {
+    assertStep(name, options);
+    const label = `step ${JSON.stringify(name)}`;
+    if (this.#taken.has(name)) {
+      throw new Error(`${label} is used twice in one call: in a loop, put an id into the name`);
+    }
+    const around = this.#bodies.scope;
+    const root = around?.root ?? name;
+    const scope: Scope = { name, root, around, inner: [], open: new Set(), state: "running" };
+    const effect = (): Promise<unknown> =>
+      this.#bodies.run(scope, body, this.#keyOf(name), options);
+    const task: Task = { slot: name, label, around, options, site: new Error(label), effect };
+    return await this.#track(around, this.#perform(task, scope.inner));
+  }
+
+  /**
+   * A nested call. It is named after its target, method and argument, and the step around it, so
+   * neither skipped steps nor the order of concurrent calls change its key. Equal calls are
+   * numbered.
+   */
+  async invoke(call: Callee): Promise<unknown> {
+    const { target, method, json } = call;
+    const around = this.#bodies.scope;
+    // The partition is left out: that of a Hashed object changes when its slot moves.
+    const digest = digestOf([around?.name ?? "", target.cls, target.id, method, json]);
+    const equal = `${RESERVED_PREFIX}${digest.toString("base64url")}`;
+    let count = 1;
+    while (this.#taken.has(`${equal}.${count}`)) count += 1;
+    const slot = `${equal}.${count}`;
+    const label = `the call of ${method} on ${target}`;
+    const callee = { target: target.toString(), method };
+    const effect = (name: string): Promise<unknown> =>
+      this.#nested.call({
+        ...call,
+        key: this.#keyOf(name),
+        name: slot,
+        within: around?.root,
+        onSealed: (error) => this.journal.add(name, label, briefRecord("failed", callee, error)),
+      });
+    const task: Task = { slot, label, around, options: {}, callee, site: new Error(label), effect };
+    return await this.#track(around, this.#perform(task, []));
+  }
+
+  /** An effect that leaves no record, such as a write to another object. */
+  async write<T>(label: string, effect: () => Promise<T>): Promise<T> {
+    const task = { slot: label, label, around: this.#bodies.scope };
+    const write = async (): Promise<T> => {
+      this.#begin(task);
+      await this.#admit(task);
+      return await effect();
+    };
+    return await this.#track(task.around, write());
+  }
+
+  /** Throws {@link Halt} if the calling code may not even read. */
+  assertAlive(): void {
+    const { scope } = this.#bodies;
+    try {
+      this.#run.assertAlive(scope !== undefined);
+    } catch (cause: unknown) {
+      if (cause instanceof Halt) scope?.stop?.(cause);
+      throw cause;
+    }
+  }
+
+  /** Resolves when every running step and nested call has ended and is recorded. */
+  async drain(): Promise<void> {
+    while (this.#open.size > 0) await Promise.allSettled(this.#open);
+  }
+
+  close(): void {
+    this.#bodies.close();
+  }
+
+  /** A halted request never settles, so the step around it is halted too. */
+  async #track<T>(around: Scope | undefined, request: Promise<T>): Promise<T> {
+    const sets = [this.#open, ...scopesOf(around).map(({ open }) => open)];
+    for (const open of sets) open.add(request);
+    try {
+      return await request;
+    } catch (cause: unknown) {
+      if (cause instanceof Halt) around?.stop?.(cause);
+      throw cause;
+    } finally {
+      for (const open of sets) open.delete(request);
+    }
+  }
+
+  /**
+   * A task that fails without a result gives back its slot and the `inner` ones. If the method
+   * tries it again, these find their records, as they would in the next attempt.
+   */
+  async #perform(task: Task, inner: readonly string[]): Promise<unknown> {
+    const { slot, around } = task;
+    this.#begin(task);
+    this.#taken.add(slot);
+    for (const scope of scopesOf(around)) scope.inner.push(slot);
+    const end = await (this.#replay(task) ?? this.#execute(task));
+    if ("kind" in end) return this.#resultOf(task, end);
+    for (const one of [slot, ...inner]) this.#taken.delete(one);
+    this.failures.reset(inner);
+    this.failures.deliver(end);
+    this.#nested.lift(slot);
+    throw end.error;
+  }
+
+  #begin({ slot, label, around }: Pick<Task, "slot" | "label" | "around">): void {
+    this.#assertWanted(around);
+    if (this.#run.hasEnded && !scopesOf(around).some(({ state }) => state === "running")) {
+      throw new Error(
+        `${label} came after the method had ended: await it before the method returns`,
+      );
+    }
+    this.#nested.begin(slot, around?.root);
+    this.failures.follow();
+  }
+
+  #assertWanted(around: Scope | undefined): void {
+    this.#run.assertAlive(around !== undefined);
+    if (scopesOf(around).some(({ state }) => state === "failed")) throw new Halt();
+  }
+
+  /** Makes the errors final that a new effect may react to; undefined if there are none. */
+  #admit({ slot, around }: Pick<Task, "slot" | "around">): Promise<void> | undefined {
+    const failures = this.failures.before(slot, around);
+    const sealed = this.#nested.admit(slot, around?.root);
+    if (sealed === undefined && failures.length === 0) return undefined;
+    return Promise.resolve(sealed)
+      .then(() => this.failures.recordAll(failures))
+      .then(() => this.#assertWanted(around));
+  }
+
+  #replay(task: Task): Promise<StepRecord | StepFailure> | undefined {
+    const name = this.#nameOf(task);
+    const record = this.journal.get(name);
+    this.journal.reach(name);
+    // An older runner ignores recorded failures, and has gone on with the result that it got.
+    const isOlder = record !== undefined && record.number === undefined;
+    const failure = isOlder ? undefined : this.failures.replay(task);
+    const end = failure ?? record;
+    const number = (failure?.record ?? record)?.number ?? 0;
+    return end && this.#delivery.inOrder(number, Promise.resolve(end));
+  }
+
+  async #execute(task: Task): Promise<StepRecord | StepFailure> {
+    const admitted = this.#admit(task);
+    if (admitted !== undefined) await admitted;
+    const name = this.#nameOf(task);
+    this.journal.reach(name);
+    this.journal.reserve(name, task.label);
+    const startedAtMs = Date.now();
+    const settled = await task.effect(name).then(
+      (value): Settled => ({ value }),
+      (error: unknown): Settled => ({ error }),
+    );
+    if ("error" in settled && settled.error instanceof Halt) throw settled.error;
+    const number = this.journal.nextNumber();
+    const within = task.around?.root;
+    const failure = "error" in settled ? failureOf(settled.error, task.site) : undefined;
+    const facts = { ...task.callee, number, startedAtMs, endedAtMs: Date.now(), within, failure };
+    // A finished effect must not lose its record to the method's timer.
+    const recorded = this.#record(task, name, settled, facts).finally(this.#run.pause());
+    return await this.#delivery.inOrder(number, recorded);
+  }
+
+  async #record(
+    task: Task,
+    name: string,
+    settled: Settled,
+    facts: StepFacts,
+  ): Promise<StepRecord | StepFailure> {
+    const { label, callee, options } = task;
+    const sealInner = (): Promise<void> | undefined =>
+      callee === undefined ? this.#nested.seal(facts.within ?? name) : undefined;
+    if ("value" in settled || isOaaSError(settled.error)) {
+      const record = this.#recordOf(task, settled, facts);
+      await sealInner();
+      await this.journal.add(name, label, record);
+      return record;
+    }
+    const { error } = settled;
+    // The target remembers a failure under its key, so the next try needs another one.
+    if (callee !== undefined && error instanceof FailedCall) {
+      await this.journal.add(name, label, briefRecord("failed", facts, error));
+    }
+    this.journal.release(name);
+    // A step that a cancellation has aborted has not used an attempt.
+    this.#run.assertAlive(true);
+    if (options.attempts !== undefined && !isLockConflict(error)) await sealInner();
+    return await this.failures.add(task, error, facts);
+  }
+
+  /** An OaaSError is a result, so that a retry cannot succeed where the method has compensated. */
+  #recordOf({ label }: Task, settled: Settled, facts: StepFacts): StepRecord {
+    const warn = this.#warn;
+    if ("error" in settled) {
+      const json = JSON.stringify(messageOf(settled.error));
+      return { ...facts, kind: "refused", note: "", json, error: encodeError(settled.error, warn) };
+    }
+    try {
+      const { json, note } = encodeValue(settled.value, `result of ${label}`, { warn });
+      return { ...facts, kind: "value", note, json };
+    } catch (cause: unknown) {
+      throw this.#run.abandon(cause, "fatal");
+    }
+  }
+
+  /** The first attempt also gets the decoded record, so that every attempt sees the same. */
+  #resultOf(task: Task, record: StepRecord): unknown {
+    const value = decodeValue(record.json, record.note);
+    if (record.kind === "value") return value;
+    const error = errorOfAnswer(true, String(value), { [ERROR_HEADER]: record.error });
+    this.failures.noteOrigin(task, error, record);
+    throw error;
+  }
+
+  /** The name of a task's result. That of a nested call counts the keys that it has used up. */
+  #nameOf({ slot, callee }: Task): string {
+    if (callee === undefined) return slot;
+    let tries = 1;
+    while (this.journal.get(`${slot}.${tries}`)?.kind === "failed") tries += 1;
+    return `${slot}.${tries}`;
+  }
+
+  /** A key in the form of a UUID (version 8), which providers accept. */
+  #keyOf(name: string): string {
+    const bytes = digestOf([...this.#identity, name]);
+    bytes.writeUInt8((bytes.readUInt8(6) & 0x0f) | 0x80, 6);
+    bytes.writeUInt8((bytes.readUInt8(8) & 0x3f) | 0x80, 8);
+    return bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  }
+}
+
+/** A step and those around it. */
+function scopesOf(scope: Scope | undefined): readonly Scope[] {
+  return scope === undefined ? [] : [scope, ...scopesOf(scope.around)];
+}
