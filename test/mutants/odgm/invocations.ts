@@ -5,6 +5,8 @@ import type { Mutant } from "#hack/mutants/model.ts";
 import { testsOf } from "../killer.ts";
 
 const INVOCATIONS = "workloads/core/grid/invocations/state-machine.ts";
+const RECORDS = "workloads/core/grid/invocations/records.ts";
+const MOVING = "workloads/core/grid/invocations/moving.ts";
 const MACHINE = "workloads/odgm/shards/raft/raft-machine.ts";
 const inInvocations = testsOf("workloads/core/grid/invocations/state-machine.test.ts");
 const inMachine = testsOf("workloads/odgm/shards/raft/raft-machine.test.ts");
@@ -24,7 +26,7 @@ export const INVOCATION_MUTANTS: readonly Mutant[] = [
   {
     id: "any-attempt-ends-an-invocation",
     breaks: "a call that was given up long ago says what came of a later one",
-    file: INVOCATIONS,
+    file: RECORDS,
     find: 'return existing?.state === "running" && existing.attempt === attempt;',
     replace: 'return existing?.state === "running";',
     killers: [
@@ -36,25 +38,25 @@ export const INVOCATION_MUTANTS: readonly Mutant[] = [
   {
     id: "result-expires-as-it-comes",
     breaks: "a repeated call runs again",
-    file: INVOCATIONS,
-    find: "  const expiresAtMs = nowMs + ttlMs;\n  putIndexEntry(",
-    replace: "  const expiresAtMs = nowMs;\n  putIndexEntry(",
+    file: RECORDS,
+    find: "expiresAtMs: nowMs + existing.ttlMs,",
+    replace: "expiresAtMs: nowMs,",
     killers: [inInvocations(`${AGAIN} is answered with the result that it had`)],
   },
   {
     id: "effects-of-a-stale-call",
     breaks: "a call that lost its turn changes the object behind the back of the newest one",
     file: MACHINE,
-    find: "if (effects !== undefined && this.isStale(effects.token, place, state)) {",
-    replace: 'if (effects !== undefined && place === "") {',
+    find: "this.isStale(effects.token, place, state)",
+    replace: 'place === ""',
     killers: [LEAVES],
   },
   {
     id: "effects-without-a-result",
     breaks: "what an earlier attempt has written counts beside what the newest one writes",
     file: MACHINE,
-    find: 'if (command.kind === "end" && !isCurrentAttempt(state, command, timeMs)) {',
-    replace: 'if (command.kind === "end" && command.id === "") {',
+    find: "if (refused !== undefined) return",
+    replace: 'if (refused?.kind === "held") return',
     killers: [LEAVES],
   },
   {
@@ -68,16 +70,16 @@ export const INVOCATION_MUTANTS: readonly Mutant[] = [
   {
     id: "steps-outlive-their-call",
     breaks: "a new call under an old id skips its payment",
-    file: INVOCATIONS,
-    find: "if (durable !== undefined) deleteSteps(id, writer);",
+    file: RECORDS,
+    find: "if (call.durable !== undefined) deleteSteps(id, writer);",
     replace: 'if (id === "") deleteSteps(id, writer);',
     killers: [inDurable("a durable call leaves only an ordinary result when it ends")],
   },
   {
     id: "steps-move-before-the-cut-over",
     breaks: "the steps of a call that ends during a move stay at the target",
-    file: INVOCATIONS,
-    find: "return key[5] === WAITING || isDurableRecord(key, value) ? { last: slot } : slot;",
+    file: MOVING,
+    find: "return key[5] === KIND.waiting || isDurableRecord(key, value) ? { last: slot } : slot;",
     replace: "return slot;",
     killers: [
       inDurable("when its slot moves, a durable call is copied with its steps after the cut-over"),
@@ -86,7 +88,7 @@ export const INVOCATION_MUTANTS: readonly Mutant[] = [
   {
     id: "moving-durable-call-is-deleted",
     breaks: "a call that starts during the cut-over of its slot is lost",
-    file: INVOCATIONS,
+    file: MOVING,
     find: "if (stored !== undefined && isDurableInvocation(stored.value)) return;",
     replace: "if (stored === undefined) return;",
     killers: [
@@ -120,8 +122,8 @@ export const INVOCATION_MUTANTS: readonly Mutant[] = [
   {
     id: "waiting-index-moves-before-the-cut-over",
     breaks: "an alarm that is postponed during a move fires at its old time",
-    file: INVOCATIONS,
-    find: "return key[5] === WAITING || ",
+    file: MOVING,
+    find: "return key[5] === KIND.waiting || ",
     replace: "return ",
     killers: [
       inMover(

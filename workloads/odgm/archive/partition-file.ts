@@ -9,8 +9,10 @@ import { sizeDelimitedDecodeStream, sizeDelimitedEncode } from "@bufbuild/protob
 
 import type { ExportEnd, ExportPart } from "#api/gen/oaas-backup_pb.ts";
 import { ExportPartSchema } from "#api/gen/oaas-backup_pb.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import type { BackupFile } from "#workloads/core/grid/backup/index.ts";
 import { isPendingDurableCall, storeKeyOf } from "#workloads/core/grid/backup/index.ts";
+import { isCallFormatRecord } from "#workloads/core/grid/invocations/index.ts";
 
 import type { BackupStore } from "./store.ts";
 
@@ -34,11 +36,15 @@ export async function writePartition(
   const sum = new Sum();
   let end: ExportEnd | undefined;
   let durableCalls = 0;
+  let callFormat = 1;
   async function* encoded(): AsyncGenerator<Uint8Array> {
     for await (const part of parts) {
       end = part.end;
       const calls = part.records.filter(({ key }) => key[0] === 0);
       durableCalls += calls.filter(({ key }) => isPendingDurableCall(storeKeyOf(key))).length;
+      if (calls.some(({ key, value }) => isCallFormatRecord(storeKeyOf(key), value))) {
+        callFormat = CALL_FORMAT;
+      }
       yield sizeDelimitedEncode(ExportPartSchema, part);
     }
     if (end === undefined) throw new DamagedBackupError(`${path}: the member ended too early`);
@@ -56,6 +62,7 @@ export async function writePartition(
       ? { callRecords: Number(end.callRecords), pendingCalls: Number(end.pendingCalls) }
       : {}),
     ...(durableCalls > 0 ? { durableCalls } : {}),
+    ...(callFormat > 1 ? { callFormat } : {}),
   };
   await checkFile(store, path, file);
   return file;

@@ -43,6 +43,7 @@ export interface RestoreTargetOptions {
   readonly replace: boolean;
   readonly withCalls: boolean;
   readonly withDurableCalls: boolean;
+  readonly withCallFormat: boolean;
 }
 
 /** One collection during one attempt of a restore. */
@@ -66,15 +67,22 @@ export class RestoreTarget {
 
   /** Throws what {@link begin} would be refused for, without changing anything. */
   async check(): Promise<void> {
-    const { members, spec, replace, withCalls, withDurableCalls } = this.#options;
+    const { members, spec, replace, withCalls, withDurableCalls, withCallFormat } = this.#options;
     const outdated = `collection ${members.name}: upgrade its data pods first`;
     for (const partition of this.#partitions) {
-      const request = { ...this.#at(partition), replace, withCalls, withDurableCalls };
+      const request = {
+        ...this.#at(partition),
+        replace,
+        withCalls,
+        withDurableCalls,
+        withCallFormat,
+      };
       try {
         const answer = await members.lead(spec, partition.number, (client) =>
           client.checkImport(request, CALL),
         );
         if (withDurableCalls && !answer.knowsDurableCalls) throw new Error(outdated);
+        if (withCallFormat && !answer.knowsCallFormat) throw new Error(outdated);
       } catch (cause: unknown) {
         if (!(cause instanceof GrpcFailure) || cause.status !== status.UNIMPLEMENTED) throw cause;
         // A member of an older release restores objects into an empty partition, and no more.

@@ -7,6 +7,7 @@ import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { JobReport } from "#api/workload/backup.ts";
 import { objectIdsOf } from "#api/workload/object-ids.ts";
+import { hasCallFormat } from "#api/workload/call-format.ts";
 import type { BackupCollection, BackupManifest } from "#workloads/core/grid/backup/index.ts";
 import {
   describeHistories,
@@ -125,6 +126,7 @@ async function targetOf(
     attempt,
     withCalls,
     withDurableCalls: hasDurableCalls(found),
+    withCallFormat: found.files.some(hasCallFormat),
   };
   await checkObjectIds(members, spec, objectIdsOf(found.objectIds), () =>
     new RestoreTarget({ ...options, replace: false }).check(),

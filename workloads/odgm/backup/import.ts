@@ -131,7 +131,7 @@ class Target {
     this.#chain = Number(place.attempt);
   }
 
-  check({ replace, withCalls, withDurableCalls }: BeginImportRequest): void {
+  check({ replace, withCalls, withDurableCalls, withCallFormat }: BeginImportRequest): void {
     const { ledger } = this.#slots;
     if (ledger.hasArrived(this.#id)) return;
     const isMoving =
@@ -139,6 +139,8 @@ class Target {
       ledger.outgoing.some(({ state }) => state !== "cleaned");
     if (isMoving) throw refuseAt(this.#place, "SLOT_MOVING", "its slots are moving");
     if (!replace) requireEmpty(this.#place, this.#shard.objects);
+    const refusal = withCallFormat ? this.#slots.refusalOfCallFormat() : undefined;
+    if (refusal !== undefined) throw refusal;
     if (replace || withCalls || this.#someCalls().length > 0) this.#requireLevel();
     if (withDurableCalls && this.#shard.invocations?.mayStoreDurable() !== true) {
       throw refuseAt(this.#place, "SHARD_NOT_READY", "durable calls need all replicas upgraded");

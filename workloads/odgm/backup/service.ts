@@ -31,7 +31,10 @@ export function addBackup(services: GrpcServices, member: Member): void {
     checkImport: (request) =>
       answer(async () => {
         await imports.check(request);
-        return create(CheckImportResponseSchema, { knowsDurableCalls: true });
+        return create(CheckImportResponseSchema, {
+          knowsDurableCalls: true,
+          knowsCallFormat: true,
+        });
       }),
     beginImport: (request) => answer(() => imports.begin(request)),
     import: (request) =>

@@ -12,7 +12,15 @@ import { CollectionSpecSchema, SlotMoveProgress, SlotMoveState } from "#api/gen/
 import { GroupMessageSchema } from "#api/gen/oaas-stream_pb.ts";
 import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
 import { rulesText } from "#workloads/core/grid/events/index.ts";
-import { findInvocation, queuedInvocationsAfter } from "#workloads/core/grid/invocations/index.ts";
+import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
+import {
+  dueReceipts,
+  findInvocation,
+  holderOf,
+  leftBehindFrom,
+  queuedInvocationsAfter,
+  storedIdOf,
+} from "#workloads/core/grid/invocations/index.ts";
 import { decodeMoveCommand, encodeMoveOutcome, slotSet } from "#workloads/core/grid/moves/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { FEATURE_LEVEL } from "#workloads/core/grid/raft/index.ts";
@@ -460,4 +468,61 @@ describe("a queued call of a moving object", () => {
     await town.reach(SlotMoveProgress.CLEANED);
     expect([queuedAt(town, 0).length, queuedAt(town, 1).length]).toEqual([0, 200]);
   });
+});
+
+it("holders and receipts move with their objects, and none that has ended during the copy", async () => {
+  const town = new Town(3);
+  await led(town);
+  const [source, target] = [town.shard(0), town.shard(1)];
+  assert(source !== undefined && target !== undefined, "two leaders");
+  const wanted = { generation: 1n, members: ABC };
+  for (const shard of [source, target])
+    shard.configure({ wanted, leaseReads: false, hasCallFormat: true });
+  const run = async (place: string, command: InvocationCommand): Promise<unknown> => {
+    let outcome: unknown;
+    source.invocations.run({ command, place }, (told) => (outcome = told));
+    await town.grid.time.until(() => outcome !== undefined, command.kind);
+    return outcome;
+  };
+  const idOf = (object: string): string =>
+    storedIdOf(source.slots.reader, { object, key: "same" }, true, 0);
+  const work = { onObject: true, request: utf8Encode("call") };
+  for (const object of IDS) {
+    const head = {
+      object,
+      slot: slotOf(xxh3, object),
+      fingerprint: object,
+      fn: "pay",
+      ttlMs: 1,
+      owner: "o",
+    };
+    await run(object, {
+      kind: "accept",
+      id: idOf(object),
+      ...head,
+      work,
+      depth: 0,
+      begins: true,
+      hold: true,
+    });
+  }
+  const [ended = "", ...pending] = IDS.filter((one) => moves(slotOf(xxh3, one)));
+  town.say(SlotMoveState.COPYING);
+  await town.reach(SlotMoveProgress.COPIED);
+  await run(ended, {
+    kind: "end",
+    id: idOf(ended),
+    attempt: 1,
+    result: { kind: "too-large", bytes: 1 },
+  });
+  expect(await run("", { kind: "receipts", receipts: [] })).toMatchObject({ code: "SLOT_MOVING" });
+  town.say(SlotMoveState.CUT_OVER);
+  await town.reach(SlotMoveProgress.CLEANED);
+
+  const heldAt = ({ slots }: RaftShard) =>
+    IDS.filter((one) => holderOf(slots.reader, one)?.id === idOf(one));
+  expect(heldAt(target)).toEqual(pending);
+  expect(heldAt(source)).toEqual(IDS.filter((one) => !moves(slotOf(xxh3, one))));
+  expect(dueReceipts(target.slots.reader, 2 ** 47, 9)).toMatchObject([{ id: idOf(ended) }]);
+  expect(leftBehindFrom(source.slots.reader, source.slots.ledger).records).toEqual([]);
 });

@@ -5,7 +5,11 @@ import { SlotMoveProgress, SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import type { OutboxCommand, StoredEvent } from "#workloads/core/grid/events/index.ts";
 import { eventRanges, readEvents } from "#workloads/core/grid/events/index.ts";
 import type { ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
-import { findInvocation, queuedInvocationsAfter } from "#workloads/core/grid/invocations/index.ts";
+import {
+  findInvocation,
+  leftBehindFrom,
+  queuedInvocationsAfter,
+} from "#workloads/core/grid/invocations/index.ts";
 import type {
   MoveCommand,
   MoveOutcome,
@@ -223,7 +227,7 @@ class MoveAttempt {
     // Writes must be tracked before the first part is read, or the copy could miss one.
     slots.watch({
       objectWritten: (id, changes) => this.#copy.changed(id, changes),
-      recordWritten: (key) => this.#copy.recordChanged(key),
+      recordWritten: (key, value) => this.#copy.recordChanged(key, value),
     });
     const { to } = this.#move;
     const begun = await this.#runOnSource({
@@ -241,6 +245,7 @@ class MoveAttempt {
       await this.#activateTarget();
     }
     slots.watch(undefined);
+    await this.#discardLeftBehind();
     await this.#deleteMovedCalls();
     await this.#clean();
     log.info("slots have moved", { chain: this.#chain, parts: this.#partsSent });
@@ -321,8 +326,31 @@ class MoveAttempt {
   }
 
   /**
-   * Deletes the queued calls of the moved slots at the source. Otherwise, if a slot came back, an
-   * alarm would fire that had been cancelled or postponed meanwhile.
+   * Deletes all records of the moved slots' calls at the source. Otherwise a call that has ended
+   * could hold its object again when the slot comes back.
+   */
+  async #discardLeftBehind(): Promise<void> {
+    const { slots, shard } = this.#context;
+    const { invocations } = shard;
+    if (invocations?.hasCallFormat() !== true) return;
+    for (let start: Uint8Array | undefined; ;) {
+      this.#assertActive();
+      const { records, next } = leftBehindFrom(slots.reader, slots.ledger, start);
+      if (records.length > 0) {
+        const proposal = { command: { kind: "discard" as const, records }, place: "" };
+        const outcome = await new Promise((resolve) => invocations.run(proposal, resolve));
+        if (outcome instanceof GrpcFailure) throw outcome;
+      }
+      if (next === undefined) return;
+      start = next;
+      await this.#yieldTurn();
+    }
+  }
+
+  /**
+   * In call format 1, deletes the queued calls of the moved slots at the source. Otherwise, if a
+   * slot came back, an alarm would
+   * fire that had been cancelled or postponed meanwhile.
    */
   async #deleteMovedCalls(): Promise<void> {
     const { slots } = this.#context;

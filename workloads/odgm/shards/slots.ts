@@ -17,8 +17,8 @@ import { refuse } from "../base/errors.ts";
 /** Hears of every change as it is decided, before it can be read. */
 export interface SlotWatcher {
   objectWritten(id: string, changes: readonly ObjectChange[]): void;
-  /** A record of the shard itself, such as a remembered request. */
-  recordWritten(key: Uint8Array): void;
+  /** A record of the shard itself, such as a remembered request. Undefined: it was deleted. */
+  recordWritten(key: Uint8Array, value: Uint8Array | undefined): void;
 }
 
 /** Hears of changes of objects. They can be read once {@link ShardSlots.whenSettled} says so. */
@@ -39,7 +39,7 @@ export function withListener(
       watcher?.objectWritten(id, changes);
       listener.objectWritten(id);
     },
-    recordWritten: (key) => watcher?.recordWritten(key),
+    recordWritten: (key, value) => watcher?.recordWritten(key, value),
   };
 }
 
@@ -75,6 +75,8 @@ export interface ShardSlots extends SlotPlaces {
    * removes calls. Asking raises the group's feature level.
    */
   mayReplace(): boolean;
+  /** Why no command may bring records of call format 2. Asking raises the level, if it may rise. */
+  refusalOfCallFormat(): GrpcFailure | undefined;
   /** Sets the listener for changes. */
   watch(watcher: SlotWatcher | undefined): void;
   /** Calls back once everything that watchers have heard of can be read. */

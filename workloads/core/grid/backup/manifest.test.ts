@@ -70,6 +70,7 @@ describe("a manifest", () => {
     [{}, 1],
     [{ callRecords: 2 }, 2],
     [{ callRecords: 2, durableCalls: 1 }, 3],
+    [{ callRecords: 2, callFormat: 2 }, 4],
   ])("with a file of %j has format %d", (counts, format) => {
     const files = [FILE, { ...FILE, ...counts }];
     expect(formatOf(MANIFEST.collections.map((one) => ({ ...one, files })))).toBe(format);

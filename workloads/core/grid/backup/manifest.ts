@@ -1,12 +1,13 @@
 // The manifest of a backup: what is in it, and by which checksums its files are known.
 import type { BackupOwner } from "#api/workload/backup.ts";
+import { hasCallFormat } from "#api/workload/call-format.ts";
 
 /**
  * Newest version of the layout and of the files. A newer one is refused, an older one is read.
- * Format 2 added records of calls, Mst partitions and Exact ids, and format 3 pending durable
- * calls; see {@link formatOf}.
+ * Format 2 added records of calls, Mst partitions and Exact ids, format 3 pending durable calls,
+ * and format 4 the records of call format 2; see {@link formatOf}.
  */
-export const BACKUP_FORMAT = 3;
+export const BACKUP_FORMAT = 4;
 
 /** Name of the manifest in the folder of a backup. */
 export const MANIFEST_NAME = "manifest.json";
@@ -28,6 +29,8 @@ export interface BackupFile {
   readonly pendingCalls?: number;
   /** Calls of durable functions among the pending ones. Absent: none. */
   readonly durableCalls?: number;
+  /** The format of its records of calls. Absent: 1. */
+  readonly callFormat?: number;
   /** RFC 3339: every write that was answered before is in it. */
   readonly at: string;
 }
@@ -77,6 +80,7 @@ export type ManifestResult =
 
 /** The oldest format whose readers restore everything that these collections hold. */
 export function formatOf(collections: readonly BackupCollection[]): number {
+  if (collections.some(({ files }) => files.some(hasCallFormat))) return 4;
   if (collections.some(hasDurableCalls)) return 3;
   const needsSecond = ({ shardType, objectIds, files }: BackupCollection): boolean =>
     objectIds === "Exact" ||

@@ -23,7 +23,7 @@ export {
   isCallFormatRecord,
   isDurableRecord,
   isInvocationRecord,
-  isLeftBehind,
+  leftBehindFrom,
   slotOfInvocationRecord,
 } from "./moving.ts";
 export { dueReceipts, RECEIPTS_MAX } from "./receipts.ts";

@@ -1,5 +1,10 @@
 // How the records of invocations take part in moves and backups, and which releases can read them.
-import type { MoveCommand, RecordWriter, SlotLedger } from "#workloads/core/grid/moves/index.ts";
+import type {
+  MoveCommand,
+  RecordReader,
+  RecordWriter,
+  SlotLedger,
+} from "#workloads/core/grid/moves/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import { ByteReader } from "#workloads/core/grid/raft/index.ts";
 import { parseKey } from "#workloads/core/grid/store/index.ts";
@@ -13,6 +18,8 @@ import { deleteQueued } from "./records.ts";
 
 /** The id of a send. Its queue is a range of such ids, in which no deleted one may reappear. */
 const SEND_ID = /^later \S+ send /;
+/** Most records that one page of `leftBehindFrom` reads. Their keys fit into one command. */
+const PAGE_RECORDS = 500;
 
 /**
  * Deletes the local records of a queued invocation whose slot has moved to another partition, so
@@ -89,9 +96,28 @@ export function slotOfInvocationRecord(
 }
 
 /** Whether another partition serves the slot of this record of an invocation, and has its copy. */
-export function isLeftBehind(ledger: SlotLedger, key: Uint8Array, value: Uint8Array): boolean {
+function isLeftBehind(ledger: SlotLedger, key: Uint8Array, value: Uint8Array): boolean {
   const slot = storedSlotOf(key, value);
   return ledger.markOf(slot).kind === "gone" && !ledger.isOnItsWay(slot);
+}
+
+/** One page of the records that moves have left behind. `next` is the start of the next page. */
+export function leftBehindFrom(
+  reader: RecordReader,
+  ledger: SlotLedger,
+  start = recordKeyOf(reader.number, INVOCATION_KINDS.first, ""),
+) {
+  const end = recordKeyOf(reader.number, INVOCATION_KINDS.last + 1, "");
+  const records: { readonly kind: number; readonly name: string }[] = [];
+  let count = 0;
+  for (const { key, value } of reader.scan({ start, end })) {
+    if (count === PAGE_RECORDS) return { records, next: Uint8Array.from(key) };
+    count += 1;
+    if (!isLeftBehind(ledger, key, value)) continue;
+    const { kind, entryKey: name } = parseKey(key);
+    records.push({ kind, name });
+  }
+  return { records, next: undefined };
 }
 
 /** Applies a `discard` command. */

@@ -4,6 +4,7 @@ import type { ObjectChange } from "#workloads/core/grid/store/index.ts";
 import {
   afterObject,
   afterShard,
+  byteText,
   decodeRecord,
   entryKey,
   eventKey,
@@ -120,9 +121,10 @@ export class SlotCopy {
     for (const change of changes) if (change.kind === "entry") keys.add(change.key);
   }
 
-  /** Reports a write to one of the shard's bookkeeping records. */
-  recordChanged(key: Uint8Array): void {
-    this.changedKeys.set(key.join(), key);
+  /** Reports a write to one of the shard's bookkeeping records. Only those to resend are tracked. */
+  recordChanged(key: Uint8Array, value: Uint8Array | undefined): void {
+    if (value === undefined || !this.movesWithSlots(key, value)) return;
+    this.changedKeys.set(byteText(key), key);
   }
 
   /**
@@ -131,7 +133,7 @@ export class SlotCopy {
    */
   queueChanges(): void {
     this.resendIds = [...this.resendIds, ...this.changedIds];
-    this.resendKeys.push(...this.changedKeys.values());
+    for (const key of this.changedKeys.values()) this.resendKeys.push(key);
     this.changedIds.clear();
     this.changedKeys.clear();
   }

@@ -166,7 +166,7 @@ class World {
     at.set(recordKeyOf(at.number, WAITING, `${id} ${version}`), new Uint8Array(Buffer.from(id)));
     if (at === this.source) {
       this.#copy?.changed(id, changes);
-      this.#copy?.recordChanged(own);
+      this.#copy?.recordChanged(own, Buffer.from(id));
     }
   }
 

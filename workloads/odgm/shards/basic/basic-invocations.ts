@@ -81,7 +81,7 @@ export interface BasicInvocationHost {
   readonly format: FormatGate;
   readonly callFormat: CallFormatGate;
   /** A record was written that may have to go with its slot. */
-  recordWritten(key: Uint8Array): void;
+  recordWritten(key: Uint8Array, value: Uint8Array | undefined): void;
 }
 
 /**
@@ -217,7 +217,7 @@ export class BasicInvocations implements ShardInvocations {
       set: (key: Uint8Array, value: Uint8Array | undefined) => {
         newest.set(key, value);
         written.push({ key, value });
-        this.#host.recordWritten(key);
+        this.#host.recordWritten(key, value);
       },
     };
   }

@@ -1,6 +1,6 @@
 // A Basic shard: one partition with one replica. Writes are planned one after the other against the
 // newest state, durable or not, and answered when their batch is; reads see what is durable.
-import { assert } from "#api/base/index.ts";
+import { assert, joined } from "#api/base/index.ts";
 import type { ConversionState } from "#api/gen/oaas-admin_pb.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
 import { entriesBefore, hasTriggers } from "#workloads/core/grid/events/index.ts";
@@ -213,7 +213,7 @@ export class BasicShard implements Shard, CommitMember {
       isOnItsWay: (place) => this.slots.isOnItsWay(place),
       isStale: (object, token) => this.#tokens.isStale(object, token),
       write: (write, depth) => this.#plan(write, depth).kind,
-      recordWritten: (key) => this.slots.watcher?.recordWritten(key),
+      recordWritten: (key, value) => this.slots.watcher?.recordWritten(key, value),
     });
   }
 
@@ -458,7 +458,7 @@ export class BasicShard implements Shard, CommitMember {
     const at = { batch, index: this.#index, nowMs: systemClock.nowMs() };
     const record = this.#idempotency.add(identity, outcome, at);
     this.#commit([record], this.isPersistent);
-    this.slots.watcher?.recordWritten(record.key);
+    this.slots.watcher?.recordWritten(record.key, record.value && joined(record.value));
   }
 
   /** Records of a move. */

@@ -90,6 +90,11 @@ export class BasicSlots implements ShardSlots {
     return true;
   }
 
+  refusalOfCallFormat(): GrpcFailure | undefined {
+    const { callFormat, partition } = this.#host;
+    return callFormat.isEnabled ? undefined : callFormatDeferred(partition);
+  }
+
   markOf(id: string): SlotMark {
     return this.#moves.markOf(id);
   }

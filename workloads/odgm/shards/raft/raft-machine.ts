@@ -81,7 +81,6 @@ export class RaftMachine implements GroupMachine {
         this.keep((shard) => answerKey(shard, id, sequence), result),
       key: (key, record) => {
         this.keep((shard) => requestKey(shard, key), record && encodeKeyRecord(record));
-        this.recordWritten((shard) => requestKey(shard, key));
       },
     });
     this.moves = new SlotMoves(xxh3, {
@@ -218,8 +217,7 @@ export class RaftMachine implements GroupMachine {
     newest = storedToken(id, state),
   ): ExclusiveToken {
     const token = this.tokenAfter(newest, term);
-    state.set(tokenKey(state.number, id), encodeTokenRecord(token));
-    this.recordWritten((shard) => tokenKey(shard, id));
+    this.recordWriter(state).set(tokenKey(state.number, id), encodeTokenRecord(token));
     return token;
   }
 
@@ -312,7 +310,7 @@ export class RaftMachine implements GroupMachine {
       scan: (range) => state.scan(range),
       set: (key, value) => {
         state.set(key, value);
-        this.watcher?.recordWritten(key);
+        this.watcher?.recordWritten(key, value);
         if (value !== undefined && isQueueKey(key)) this.onQueued?.(key);
       },
     };
@@ -330,12 +328,10 @@ export class RaftMachine implements GroupMachine {
 
   private keep(key: (shard: number) => Uint8Array, value: Uint8Array | undefined): void {
     const { state } = this;
-    state?.set(key(state.number), value);
-  }
-
-  private recordWritten(key: (shard: number) => Uint8Array): void {
-    const { state, watcher } = this;
-    if (state !== undefined) watcher?.recordWritten(key(state.number));
+    if (state === undefined) return;
+    const whole = key(state.number);
+    state.set(whole, value);
+    this.watcher?.recordWritten(whole, value);
   }
 }
 

@@ -175,6 +175,7 @@ export class RaftShard implements Shard {
         return group.level >= COMMAND_LEVELS.move;
       },
       mayReplace: () => group.reaches(REPLACE_LEVEL),
+      refusalOfCallFormat: () => this.invocations.refusalOfCallFormat(),
       slotOfRecord,
       get tokenTerm() {
         return machine.tokenFloor;
