@@ -50,7 +50,7 @@ describe("a manifest", () => {
   });
 
   it.each([
-    [{ format: 4 }, "format 4 is of a newer release; this one reads up to 3"],
+    [{ format: 5 }, "format 5 is of a newer release; this one reads up to 4"],
     [{ history: { name: "a" } }, "history is incomplete"],
     [{ format: undefined }, "it has no format"],
     [{ id: "../other" }, "id is no name"],

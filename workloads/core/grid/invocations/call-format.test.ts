@@ -9,7 +9,8 @@ import {
   encodeInvocationCommand,
   findByKey,
   findInvocation,
-  finishedCalls,
+  finishedCallAt,
+  finishedRange,
   hasExpired,
   hasLetter,
   holderOf,
@@ -239,13 +240,17 @@ it("finished durable calls are listed by object, the newest first", () => {
     partition.nowMs += 1;
     partition.run({ ...accept(id), object }, end(id), finish(`plain-${id}`));
   }
-  const list = (page = {}) => [...finishedCalls(partition.records, page, partition.nowMs)];
-  expect(list().map(({ id, call }) => [id, call?.endedAtMs])).toEqual([
-    ["c", 10_003],
-    ["a", 10_001],
-    ["b", 10_002],
+  const { records, nowMs } = partition;
+  const list = (object?: string) =>
+    [...records.scan(finishedRange(records.number, object))].map(({ key }) =>
+      finishedCallAt(records, key, nowMs),
+    );
+  expect(list().map((one) => `${one?.id} ${one?.call.endedAtMs}`)).toEqual([
+    "c 10003",
+    "a 10001",
+    "b 10002",
   ]);
-  expect(list({ object: "cart", after: list()[0]?.cursor }).map(({ id }) => id)).toEqual(["a"]);
+  expect(list("cart").map((one) => one?.id)).toEqual(["c", "a"]);
   partition.nowMs += YEAR_MS;
   partition.run(finish("a"));
   partition.passYear();

@@ -3,7 +3,7 @@ export { runInvocation } from "./state-machine.ts";
 export { findByKey, keyOfId, storedIdOf } from "./call-ids.ts";
 export { refusalOfCommit } from "./commits.ts";
 export type { AttemptFailure, CallOrigin, LetterTerms, StoredError } from "./details.ts";
-export { finishedCalls } from "./finished.ts";
+export { finishedCallAt, finishedRange } from "./finished.ts";
 export { holderOf } from "./holders.ts";
 export { INVOCATION_KINDS, isQueueKey, parseIndexKey } from "./keys.ts";
 export type { ListedInvocation } from "./keys.ts";
