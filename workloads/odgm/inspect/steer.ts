@@ -46,7 +46,9 @@ async function steerPending(at: LedPartition, found: Of<"pending">, action: Acti
   if (action === "cancel") {
     const isRunning = state === "running" && host.durable.runningFingerprint(run) !== undefined;
     if (isRunning && durable === undefined) throw stillRunning();
-    await change(at, found, { kind: "cancel", id, attempt, atMs });
+    checkChanged(
+      await host.durable.cancel({ ...run, invocations: at.invocations, call: found.call }),
+    );
   } else if (atMs > host.time.clock.nowMs()) {
     await change(at, found, { kind: "hasten", id, attempt, atMs });
   }
@@ -121,7 +123,10 @@ async function steerDeadEvent(
 }
 
 async function change(at: LedPartition, found: Found, command: InvocationCommand): Promise<void> {
-  const { kind } = await propose(at, { command, place: placeOf(found) ?? "" });
+  checkChanged(await propose(at, { command, place: placeOf(found) ?? "" }));
+}
+
+function checkChanged({ kind }: InvocationOutcome): void {
   if (kind === "reused") throw notRetryable("a later call has its key or the name of its alarm");
   if (kind !== "done") throw refuse("SHARD_NOT_READY", "the call has just changed: ask again");
 }

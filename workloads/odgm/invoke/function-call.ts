@@ -3,10 +3,10 @@
 import { backoffMs } from "#api/base/index.ts";
 import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
+import type { AttemptTerms } from "#api/workload/attempts.ts";
 import type { Condition } from "#api/workload/condition.ts";
 import { readCondition } from "#api/workload/condition.ts";
 import type { DurableAttempt } from "#api/workload/durable.ts";
-import { DURABLE_HEADER, renderDurableAttempt, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { NO_PRINCIPAL_MESSAGE } from "#api/workload/principal.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
@@ -30,11 +30,12 @@ import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { Events } from "../events/events.ts";
 import type { Member } from "../member/member.ts";
-import { principalIn, withPrincipal } from "../meta/principals.ts";
-import type { Pipeline, RunnerHost } from "./runner-call.ts";
+import { functionHeaders, passedOn } from "./function-headers.ts";
+import type { Pipeline } from "./pipeline.ts";
+import type { RunnerHost } from "./runner-call.ts";
 import { RunnerCallAttempt } from "./runner-call.ts";
-import type { Sending } from "./sends/call-origin.ts";
 import { startFunctionSpan } from "./function-span.ts";
+import type { Sending } from "./sends/call-origin.ts";
 
 /** What calls of functions run on. */
 export interface CallingHost {
@@ -81,19 +82,29 @@ export interface Job {
   /** Longest time of the call. */
   readonly timeLimitMs: number;
   /** Its class: the options say how the function is reached. */
-  readonly spec: Pick<CollectionSpec, "collection" | "options" | "resolvedClassJson" | "shardType">;
+  readonly spec: Pick<
+    CollectionSpec,
+    "callFormat" | "collection" | "options" | "resolvedClassJson" | "shardType"
+  >;
   /** Present if the call is stored and will be retried. */
   readonly durable?: DurableAttempt | undefined;
-  /** Present if the call has begun without waiting for the sync of earlier writes. */
-  readonly pipeline?: Pipeline | undefined;
-  /** Present in an attempt of a send or an alarm. */
+  /** Present if the call has a turn or a record, which its headers alone do not describe. */
+  readonly terms?: AttemptTerms | undefined;
+  /** Present for the attempt of a send or an alarm. */
   readonly sending?: Sending | undefined;
+  /** Present if the call runs on the state that earlier calls have proposed. */
+  readonly pipeline?: Pipeline | undefined;
+}
+
+/** Whether a runner serves the function, as its route or an earlier answer has said. */
+export function isMethod({ functions }: CallingHost, fn: CollectionFunction): boolean {
+  return !isInner(fn) && !fn.external && (fn.method || functions.isRunner(fn));
 }
 
 /** Whether the object travels with the call. An external function never gets it. */
-export function carriesState({ functions }: CallingHost, { call, fn, spec }: Job): boolean {
-  const isStateful = call.method === Method.INVOKE_OBJ && !fn.stateless && !isInner(fn);
-  return isStateful && !fn.external && spec.shardType !== "Mst" && functions.isRunner(fn);
+function carriesState(host: CallingHost, { call, fn, spec }: Job): boolean {
+  const isStateful = call.method === Method.INVOKE_OBJ && !fn.stateless;
+  return isStateful && spec.shardType !== "Mst" && isMethod(host, fn);
 }
 
 /** Whether members carry the function out by themselves. */
@@ -148,7 +159,8 @@ function callWithRetries(host: CallingHost, job: Job, done: CallEnded): () => vo
   let cancel = (): void => undefined;
   const request = withDefaultArgs(defaultArgsOf(fn), call.request);
   if (isInner(fn)) {
-    return host.inner.call({ ...job, call: { ...call, request } }, (result, fate) => {
+    const inner = { ...call, request, headers: passedOn(call.headers) };
+    return host.inner.call({ ...job, call: inner }, (result, fate) => {
       member.observeInvocation(fn.name, {
         collection: spec.collection,
         status: result instanceof GrpcFailure ? result.status : 0,
@@ -201,45 +213,6 @@ function send(host: CallingHost, job: Job, sent: FunctionCall, done: FunctionDon
   const { pipeline } = job;
   if (pipeline === undefined && !carriesState(host, job)) return host.functions.call(sent, done);
   return new RunnerCallAttempt(host, sent, pipeline, done).start();
-}
-
-/**
- * Returns the headers for a function: the credential of its class and, if the class is protected,
- * the principal. An external function of a protected class gets no credential, neither its own nor
- * its caller's, because a credential can act for any user.
- */
-function functionHeaders(
-  callers: Callers | undefined,
-  { call, fn, spec, durable }: Job,
-): DataCall["headers"] {
-  const principal = principalIn(spec, call.headers);
-  const headers = withDurableAttempt(withPrincipal(call.headers, principal), durable);
-  if (principal !== undefined && fn.external) {
-    const { [CALLER_HEADER]: _, ...others } = headers;
-    return others;
-  }
-  const credential = callers?.issue(spec.collection);
-  return credential ? { ...headers, [CALLER_HEADER]: credential } : headers;
-}
-
-/** Sets the headers of a durable attempt. A caller's DURABLE_HEADER is removed, in any spelling. */
-function withDurableAttempt(
-  headers: DataCall["headers"],
-  attempt: DurableAttempt | undefined,
-): DataCall["headers"] {
-  const own = Object.keys(headers).some(isDurableHeader)
-    ? Object.fromEntries(Object.entries(headers).filter(([name]) => !isDurableHeader(name)))
-    : headers;
-  if (attempt === undefined) return own;
-  return {
-    ...own,
-    [DURABLE_HEADER]: renderDurableAttempt(attempt),
-    [RETRIED_BY_HEADER]: "durable",
-  };
-}
-
-function isDurableHeader(name: string): boolean {
-  return name.length === DURABLE_HEADER.length && name.toLowerCase() === DURABLE_HEADER;
 }
 
 /**

@@ -1,22 +1,22 @@
 // Routes a function call to the member that must run it, and runs it there. A call takes one of
-// three paths:
+// these paths:
 //
-// - Plain: any replica of the partition calls the function at once. For a call on the class, the
-//   member that received it does.
-// - Exclusive (concurrency Exclusive or Reentrant): the leader calls the function while it holds
-//   the lock of the object.
-// - Durable (asynchronous calls, macros, and calls with an idempotency key): the leader records the
-//   call and its result in the partition, and takes the lock if needed; see durable/.
-//   Calls of a function that is declared durable are also retried until they have a final result.
+// - Plain (plain-call.ts): any replica of the partition calls the function at once. For a call on
+//   the class, the member that received it does.
+// - One commit (method-run.ts): the leader runs a writing method in its object's turn, and stores
+//   its writes and, if it has a key, its result together.
+// - Exclusive (exclusive-call.ts): any other exclusive function without a key writes by itself.
+// - Logged (durable/): the leader records the start and the result of asynchronous calls, macros and
+//   other keyed calls. Calls of durable functions are also retried until they have a final result.
 import { randomUUID } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
-import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
+import { sealOf } from "#workloads/core/grid/demand/index.ts";
 import { withFunction } from "#workloads/core/net/rest/index.ts";
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
+import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
@@ -29,19 +29,20 @@ import type { ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
 import { isProtected } from "../meta/protection.ts";
 import type { StoredObject } from "../shards/shard.ts";
-import type { NewDurableCall } from "./durable/durable-invocations.ts";
+import type { DurableHost, NewDurableCall } from "./durable/durable-call.ts";
+import { findStored, newDurableCall } from "./durable/durable-call.ts";
 import { DurableInvocations } from "./durable/durable-invocations.ts";
 import { DurableMethods } from "./durable/durable-methods.ts";
 import { METHOD_HEADERS, methodResponder } from "./durable/method-answers.ts";
 import type { QueueHost } from "./durable/queue.ts";
 import { InvocationQueue } from "./durable/queue.ts";
-import { resultTtlMsOf } from "./durable/result-ttl.ts";
+import { Stages } from "./durable/stages.ts";
 import type { CallingHost, Job } from "./function-call.ts";
 import { needsObjectLock, refuseUnmet } from "./function-call.ts";
 import { objectForFlow, withRun } from "./inner/macro.ts";
-import { runUnconflicted } from "./lock-conflicts.ts";
-import { ObjectLocks } from "./object-locks.ts";
+import { commitsOnce, runUnkeyed } from "./method-run.ts";
 import { isPrimaryOnly, replicaFor, runnerAmong } from "./placement.ts";
+import { answerSeal } from "./seal.ts";
 import { findActive } from "./standby.ts";
 import {
   checkAccess,
@@ -55,7 +56,8 @@ import { prepareQueued } from "./durable/queued-call.ts";
 import { runExclusive } from "./exclusive-call.ts";
 import type { LocalPartition, PlacedJob } from "./plain-call.ts";
 import { runPlain } from "./plain-call.ts";
-import { inheritedLock, runReentrant } from "./turns/reentry.ts";
+import { chained } from "./turns/chain.ts";
+import { inheritedTurn, runReentrant } from "./turns/reentry.ts";
 
 /** The member's settings for function calls. */
 export interface InvokeSettings extends NameSettings {
@@ -65,44 +67,38 @@ export interface InvokeSettings extends NameSettings {
 
 /** The entry point for all function calls that reach this member. */
 export class Invocations {
-  readonly #host: CallingHost & { readonly locks: ObjectLocks };
+  readonly #host: DurableHost;
   readonly #settings: InvokeSettings;
-  /** The object locks, shared by durable and non-durable exclusive calls. */
-  readonly #locks = new ObjectLocks();
   readonly durable: DurableInvocations;
   readonly #methods: DurableMethods;
   readonly queue: InvocationQueue;
 
   constructor(
-    host: CallingHost & Pick<QueueHost, "failures" | "isHeld" | "leaders">,
+    parts: CallingHost &
+      Pick<QueueHost, "failures" | "isHeld" | "leaders"> &
+      Pick<DurableHost, "turns">,
     settings: InvokeSettings,
     log: Logger,
   ) {
-    this.#host = { ...host, locks: this.#locks };
+    const queue: DurableHost["queue"] = {
+      checkOwner: (call, done) => this.queue.checkOwner(call, done),
+      take: (call) => this.queue.take(call),
+    };
+    const prepare: QueueHost["prepare"] = (at, stored) =>
+      prepareQueued(parts, settings, at, stored);
+    const host = {
+      ...parts,
+      log,
+      queue,
+      prepare,
+      time: nodeTime,
+      stages: new Stages(parts.member),
+    };
+    this.#host = host;
     this.#settings = settings;
-    this.durable = new DurableInvocations({
-      ...host,
-      locks: this.#locks,
-      log,
-      wakeQueue: () => this.wake(),
-    });
-    this.#methods = new DurableMethods({
-      durable: this.durable,
-      locks: this.#locks,
-      time: nodeTime,
-    });
-    this.queue = new InvocationQueue({
-      member: host.member,
-      durable: this.durable,
-      methods: this.#methods,
-      failures: host.failures,
-      isHeld: host.isHeld,
-      leaders: host.leaders,
-      callers: host.callers,
-      time: nodeTime,
-      log,
-      prepare: (at, invocation) => prepareQueued(host, settings, at, invocation),
-    });
+    this.durable = new DurableInvocations(host);
+    this.#methods = new DurableMethods({ ...host, durable: this.durable });
+    this.queue = new InvocationQueue({ ...host, durable: this.durable, methods: this.#methods });
   }
 
   /** Makes the queue look for due invocations at once. Called after a write has queued calls. */
@@ -124,6 +120,19 @@ export class Invocations {
     const { member } = this.#host;
     const request = wellFormed(decodeInvokeRequest(received.request));
     const collection = calledCollection(member, received, request.cls);
+    const seal = sealOf(received.headers);
+    if (seal !== undefined) {
+      const onObject = received.method === Method.INVOKE_OBJ;
+      const object = onObject
+        ? checkedId(request.id, collection.objectIds, this.#settings)
+        : undefined;
+      return answerSeal(
+        this.#host,
+        this.durable,
+        { call: received, seal, collection, request, object },
+        respond,
+      );
+    }
     const fn = collection.functionOf(request.fn);
     const isNamed = request.fn !== "";
     const call = isNamed
@@ -223,31 +232,47 @@ export class Invocations {
       const { lead } = shard;
       return toLeader(member, { call: identified, collection, partition, lead }, respond);
     }
-    const at = { collection, shard, object };
-    // An asynchronous call never shares its caller's lock: it runs later and takes the lock itself.
-    const lock =
-      needsObjectLock(fn) && call.respondAsync !== true
-        ? inheritedLock(this.#locks, call, at)
-        : undefined;
-    if (lock !== undefined) return runReentrant(this.#host, objectJob, lock, respond);
-    const run = (currentCall: DataCall, answer: Responder): Cancel => {
-      const currentJob = { ...objectJob, call: currentCall };
-      if (isDurable) return this.#runDurable(currentJob, { ...at, id }, answer);
-      return runExclusive(this.#host, currentJob, { ...at, object: object ?? "" }, answer);
+    return this.#lead(objectJob, { collection, shard, object, key: id }, respond);
+  }
+
+  /** Runs an exclusive or recorded call on the leader. `key` is empty if it is not recorded. */
+  #lead(given: PlacedJob & { readonly call: DataCall }, at: LedPlace, respond: Responder): Cancel {
+    const host = this.#host;
+    const { call, fn, timeLimitMs } = given;
+    // An asynchronous call never shares its caller's turn: it runs later and takes one itself.
+    if (!needsObjectLock(fn) || call.respondAsync === true)
+      return this.#runDurable(given, at, respond);
+    const turn = inheritedTurn(host.turns, call, at);
+    if (turn !== undefined) return runReentrant(host, given, turn, respond);
+    const headers = chained(call.headers);
+    const job = { ...given, call: { ...call, headers } };
+    if (at.key !== "") return this.#runDurable(job, at, respond);
+    const { collection, shard, object = "" } = at;
+    const { invocations } = shard;
+    if (invocations === undefined || !commitsOnce(host, { fn, invocations })) {
+      return runExclusive(host, job, { collection, shard, object }, respond);
+    }
+    const { request, timeoutMs: waitMs } = call;
+    const led = {
+      collection,
+      shard,
+      invocations,
+      fn,
+      object,
+      request,
+      headers,
+      timeLimitMs,
+      waitMs,
     };
-    if (!needsObjectLock(fn) || call.respondAsync === true) return run(objectJob.call, respond);
-    return runUnconflicted(objectJob.call, respond, run);
+    return runUnkeyed(host, led, respond);
   }
 
   /**
    * Hands a call to {@link DurableInvocations}. Throws UNSUPPORTED on an Mst shard, which keeps no
    * invocation records, and STORAGE_FULL on a Basic shard whose disk is full.
    */
-  #runDurable(
-    { call, fn, timeLimitMs }: Job & { readonly call: DataCall },
-    at: LocalPartition & { readonly object: string | undefined; readonly id: string },
-    respond: Responder,
-  ): Cancel {
+  #runDurable(job: Job & { readonly call: DataCall }, at: LedPlace, respond: Responder): Cancel {
+    const { call, fn } = job;
     const { collection, shard } = at;
     const { invocations } = shard;
     if (invocations === undefined) {
@@ -262,15 +287,26 @@ export class Invocations {
     if (collection.spec.shardType === "Basic" && !this.#host.member.mayGrow) {
       throw refuse("STORAGE_FULL", "the disk of this partition is full: only deletes are accepted");
     }
-    const { method, request, headers } = call;
-    const ttlMs = resultTtlMsOf(fn, headers);
-    const durable = { ...at, invocations, fn, timeLimitMs, method, request, headers, ttlMs };
-    if (call.respondAsync === true) this.durable.accept(durable, respond, () => this.queue.wake());
-    else if (fn.durable || isStoredAsDurable(durable)) {
-      return this.#methods.answer(durable, call.timeoutMs, respond);
-    } else if (fn.macro !== "") return this.#queueThenRun(durable, respond);
-    else return this.durable.answer(durable, respond);
-    return undefined;
+    const durable = newDurableCall(job, { ...at, invocations });
+    if (this.queue.deliver(durable, call.timeoutMs, respond)) return undefined;
+    if (call.respondAsync === true) {
+      this.#accept(durable, respond);
+      return undefined;
+    }
+    // A pending durable call stays one, also if its function is not declared durable any more.
+    const stored = fn.durable ? undefined : findStored(durable);
+    if (fn.durable || stored?.durable !== undefined) return this.#methods.answer(durable, respond);
+    return fn.macro === ""
+      ? this.durable.answer(durable, stored, respond)
+      : this.#queueThenRun(durable, respond);
+  }
+
+  /** Queues a call, unless it is a late duplicate whose owner has ended. */
+  #accept(call: NewDurableCall, respond: Responder): void {
+    const accept = (failure?: GrpcFailure): void =>
+      failure ? respond.fail(failure) : this.durable.accept(call, respond);
+    if (findStored(call) === undefined) this.queue.checkOwner(call, accept);
+    else accept();
   }
 
   /**
@@ -282,16 +318,22 @@ export class Invocations {
     let isCancelled = false;
     const accepted: Responder = {
       ok: () => {
-        if (!isCancelled) cancel = this.durable.answer(call, respond);
+        if (!isCancelled) cancel = this.durable.answer(call, findStored(call), respond);
       },
       fail: (failure) => respond.fail(failure),
     };
-    this.durable.accept(call, accepted, () => this.queue.wake());
+    this.#accept(call, accepted);
     return () => {
       isCancelled = true;
       cancel?.();
     };
   }
+}
+
+/** Where a call runs on its leader, and its key. */
+interface LedPlace extends LocalPartition {
+  readonly object: string | undefined;
+  readonly key: string;
 }
 
 /** The parts of an invocation request that are needed to route it. */
@@ -336,11 +378,6 @@ function methodCallOf(call: DataCall, id: string): DataCall {
     identity: call.identity ?? keyIdentity(id),
     respondAsync: call.respondAsync === true || call.isAsyncIfDurable === true,
   };
-}
-
-/** True for a pending durable call, also if its function is not declared durable any more. */
-function isStoredAsDurable({ invocations, id }: NewDurableCall): boolean {
-  return findInvocation(invocations.reader, id, nodeTime.clock.nowMs())?.durable !== undefined;
 }
 
 function keyIdentity(key: string) {

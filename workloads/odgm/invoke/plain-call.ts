@@ -7,7 +7,7 @@ import type { ServedCollection } from "../member/collection.ts";
 import type { Shard } from "../shards/shard.ts";
 import type { CallingHost, Job } from "./function-call.ts";
 import { callFunction } from "./function-call.ts";
-import { isLockConflict } from "./lock-conflicts.ts";
+import { isLockConflict } from "./turns/chain.ts";
 
 /** A function call together with the collection, partition and object that it runs on. */
 export interface PlacedJob extends Job {

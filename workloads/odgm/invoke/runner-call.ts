@@ -26,21 +26,13 @@ import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
-import type { UnsyncedState } from "../shards/shard.ts";
+import type { Pipeline } from "./pipeline.ts";
 
 /** What a call of a runner needs of its member. */
 export interface RunnerHost {
   readonly functions: Pick<FunctionPool, "call">;
   /** Submits a request to this member's data service. Never throws. */
   readonly data: (call: DataCall, respond: Responder) => Cancel;
-}
-
-/** The object of a call that got its token while earlier writes may still be unsynced. */
-export interface Pipeline {
-  readonly unsynced: UnsyncedState;
-  readonly object: string;
-  /** Lets the next call of the object begin. */
-  readonly releaseLock: () => void;
 }
 
 /** After this time the runner reads the object itself, if its method needs it. */
@@ -52,8 +44,7 @@ const NOTHING = new Uint8Array(0);
  * One attempt of a call: read, call, commit. Where that is not possible, it becomes a plain call,
  * in which the runner reads and writes by itself.
  *
- * If the object has unsynced writes, the result and any plain call wait until they are durable. A
- * failed sync ends the process, so nothing that was built on such writes is ever answered.
+ * On proposed state, a plain call first waits at the barrier of its {@link Pipeline}.
  */
 export class RunnerCallAttempt {
   readonly #host: RunnerHost;
@@ -67,10 +58,6 @@ export class RunnerCallAttempt {
   /** Cancels the step that runs. Each step that does not end at once sets it. */
   #cancelStep: Cancel;
   #isCancelled = false;
-  /** Set by `#noteUnsynced`, and reset when the writes that it has found are durable. */
-  #isUnsynced = false;
-  /** What waits for those writes. */
-  #held: (() => void) | undefined;
 
   constructor(
     host: RunnerHost,
@@ -90,59 +77,53 @@ export class RunnerCallAttempt {
 
   /** Begins the attempt, and returns what cancels it. */
   start(): () => void {
-    const { cls = "", partition = 0, id = "" } = decodeInvokeRequest(this.#request) ?? {};
-    const request = new WireWriter().text(1, cls).varint(2, partition).text(4, id);
-    const read = {
-      method: Method.GET,
-      request: request.varint(1002, 1).finish(),
-      timeoutMs: Math.min(this.#leftMs, READ_MS_MAX),
-      unsynced: this.#pipeline?.unsynced,
-    };
-    this.#ask(read, (state) => {
-      this.#noteUnsynced();
-      if (!(state instanceof GrpcFailure) && state.byteLength <= CARRIED_BYTES_MAX)
-        this.#call(state);
-      else if (state instanceof GrpcFailure && state.code === "NO_OBJECT") this.#call(NOTHING);
-      else this.#callPlainly();
-    });
+    if (this.#pipeline?.waitsFirst === true) this.#whenConfirmed(() => this.#read());
+    else this.#read();
     return () => {
       this.#isCancelled = true;
       this.#cancelStep?.();
     };
   }
 
+  #read(): void {
+    const { cls = "", partition = 0, id = "" } = decodeInvokeRequest(this.#request) ?? {};
+    const request = new WireWriter().text(1, cls).varint(2, partition).text(4, id);
+    const read = {
+      method: Method.GET,
+      request: request.varint(1002, 1).finish(),
+      timeoutMs: Math.min(this.#leftMs, READ_MS_MAX),
+    };
+    this.#ask(read, (state) => {
+      if (!(state instanceof GrpcFailure) && state.byteLength <= CARRIED_BYTES_MAX)
+        this.#call(state);
+      else if (state instanceof GrpcFailure && state.code === "NO_OBJECT") this.#call(NOTHING);
+      else this.#callPlainly();
+    });
+  }
+
   get #leftMs(): number {
     return Math.max(1, this.#endsAtMs - performance.now());
   }
 
-  #noteUnsynced(): void {
-    const pipeline = this.#pipeline;
-    if (pipeline?.unsynced.has(pipeline.object) !== true) return;
-    this.#isUnsynced = true;
-    pipeline.unsynced.whenDurable(() => {
-      this.#isUnsynced = false;
-      if (!this.#isCancelled) this.#held?.();
-    });
-  }
-
-  #whenSynced(run: () => void): void {
-    if (this.#isUnsynced) this.#held = run;
-    else if (!this.#isCancelled) run();
-  }
-
-  #end(result: Uint8Array | GrpcFailure, maybeSent: boolean): void {
-    this.#whenSynced(() => this.#done(result, maybeSent));
+  #whenConfirmed(run: () => void): void {
+    const onConfirmed = (failure?: GrpcFailure): void => {
+      if (this.#isCancelled) return;
+      if (failure === undefined) run();
+      else this.#done(stateAway(failure), true);
+    };
+    if (this.#pipeline === undefined) onConfirmed();
+    else this.#pipeline.confirm(onConfirmed);
   }
 
   #callPlainly(): void {
-    this.#whenSynced(() => {
+    this.#whenConfirmed(() => {
       const call = { ...this.#sent, timeoutMs: this.#leftMs };
       this.#cancelStep = this.#host.functions.call(call, this.#done);
     });
   }
 
   #call(state: Uint8Array): void {
-    const isUnsynced = this.#isUnsynced;
+    const isUnsynced = this.#pipeline?.isConfirmed === false;
     const request = encodeRunnerCall({ request: this.#request, state, isUnsynced, refusal: "" });
     const call: FunctionCall = {
       ...this.#sent,
@@ -154,46 +135,42 @@ export class RunnerCallAttempt {
       if (!(result instanceof GrpcFailure)) this.#commit(decodeRunnerAnswer(result));
       // An older runner has run nothing.
       else if (result.status === status.UNIMPLEMENTED) this.#callPlainly();
-      else this.#end(result, maybeSent);
+      else this.#done(result, maybeSent);
     });
   }
 
   #commit(answer: RunnerAnswer | undefined): void {
     if (answer === undefined) {
-      this.#end(systemError("the answer of the runner is malformed"), true);
+      this.#done(systemError("the answer of the runner is malformed"), true);
       return;
     }
-    let isDecided = answer.write.byteLength === 0;
-    if (isDecided) this.#end(answer.response, true);
-    else {
-      const write = {
-        method: Method.BATCH_SET_VALUES,
-        request: answer.write,
-        timeoutMs: this.#leftMs,
-        onAccepted: () => {
-          isDecided = true;
-          // This call has ended without waiting for the last sync, so the next one probably will.
-          return this.#isUnsynced;
-        },
-      };
-      this.#ask(write, (result) => {
-        if (result instanceof GrpcFailure) this.#refused(answer, result);
-        else this.#end(answer.response, true);
-      });
+    this.#pipeline?.note(answer);
+    if (answer.write.byteLength === 0) {
+      this.#done(answer.response, true);
+      return;
     }
-    if (isDecided && answer.isIsolated) this.#pipeline?.releaseLock();
+    const write = {
+      method: Method.BATCH_SET_VALUES,
+      request: answer.write,
+      timeoutMs: this.#leftMs,
+    };
+    this.#ask(write, (result) => {
+      if (result instanceof GrpcFailure) this.#refused(answer, result);
+      else this.#done(answer.response, true);
+    });
   }
 
   /** Ends the call as the runner ends one whose own write has failed. */
   #refused({ isRepeatable }: RunnerAnswer, failure: GrpcFailure): void {
-    if (failure.status === status.ABORTED && isRepeatable) this.#callPlainly();
-    else if (failure.status === status.DEADLINE_EXCEEDED) this.#end(failure, true);
+    if (failure.code === "TOKEN_STALE" && this.#token?.staged === true)
+      this.#done(stateAway(failure), true);
+    else if (failure.status === status.ABORTED && isRepeatable) this.#callPlainly();
+    else if (failure.status === status.DEADLINE_EXCEEDED) this.#done(failure, true);
     else if (failure.status === status.UNAVAILABLE || failure.code === "OVERLOADED") {
-      const text = `${STATE_AWAY_MESSAGE}: ${failure.message}`;
-      this.#end(refuse("FUNCTION_UNAVAILABLE", text, { cause: failure }), true);
+      this.#done(stateAway(failure), true);
     } else {
       this.#report(`${failure.code}: ${failure.message}`);
-      this.#end(failure.code === "STORAGE_FULL" ? failure : systemError(failure.message), true);
+      this.#done(failure.code === "STORAGE_FULL" ? failure : systemError(failure.message), true);
     }
   }
 
@@ -207,7 +184,7 @@ export class RunnerCallAttempt {
 
   /** Makes a request of the data service as the function. `done` hears of it at most once. */
   #ask(
-    asked: Pick<DataCall, "method" | "request" | "timeoutMs" | "unsynced" | "onAccepted">,
+    asked: Pick<DataCall, "method" | "request" | "timeoutMs">,
     done: (result: Uint8Array | GrpcFailure) => void,
   ): void {
     const { headers = {} } = this.#sent;
@@ -233,6 +210,11 @@ export class RunnerCallAttempt {
       cancel?.();
     };
   }
+}
+
+/** The failure of a call whose method has run, and whose partition has not taken its commit. */
+export function stateAway(cause: GrpcFailure): GrpcFailure {
+  return refuse("FUNCTION_UNAVAILABLE", `${STATE_AWAY_MESSAGE}: ${cause.message}`, { cause });
 }
 
 function systemError(message: string): Uint8Array {

@@ -5,7 +5,7 @@ import { errorMessage } from "#api/base/index.ts";
 import type { GetInvocationRequest } from "#api/gen/oaas-invocation_pb.ts";
 import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
-import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
+import { findByKey } from "#workloads/core/grid/invocations/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
@@ -42,8 +42,9 @@ export function answerLookup(
   whenReadable(shard, { ...NO_DEMAND, strong: true, waitMs: call.timeoutMs }, respond, () => {
     const elsewhere = shard.slots && refusalOfMark(shard.slots.markOf(place), shard.partition);
     if (elsewhere !== undefined) throw elsewhere;
-    const found = findInvocation(invocations.reader, id, systemClock.nowMs());
-    if (found !== undefined) return [statusMessage(id, found)];
+    const named = { object: objectId === "" ? "" : place, key: id };
+    const found = findByKey(invocations.reader, named, systemClock.nowMs());
+    if (found !== undefined) return [statusMessage(id, found.call)];
     throw refuse("NO_INVOCATION", `there is no invocation "${id}" here, or its record has expired`);
   });
   return undefined;

@@ -1,12 +1,13 @@
-// Reads and writes of an exclusive call that is remembered: of its object they see and change what
-// the call has staged, at the member where it runs.
+// Reads and writes under a staged token. They see and change what the exclusive call has staged of
+// its object, at the member where it runs.
 import type { HeldToken } from "#workloads/core/grid/demand/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
-import type { Responder } from "#workloads/platform/index.ts";
+import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import { tokenOf } from "../base/request-identity.ts";
+import { guarded } from "../invoke/admission.ts";
 import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
 import { toLeader } from "../member/forward.ts";
 import type { Member } from "../member/member.ts";
@@ -45,16 +46,28 @@ export function answerStaged(
     const { partition, lead } = shard;
     return toLeader(member, { call, collection, partition, lead }, respond);
   }
-  const staged = durable.findStaged(token);
-  if (staged === undefined) {
+  const stage = durable.findStage(token);
+  if (stage === undefined) {
     throw refuse("TOKEN_STALE", `the exclusive call of "${token.object}" has ended`);
   }
+  const { staged, pipeline } = stage;
   if (asked.kind === "read") {
     respond.ok(answerRead({ collection, shard: staged, hidden }, asked.read));
     return undefined;
   }
   const { write, options } = asked;
   const outcome = staged.write(write, options.identity, options.view);
-  respond.ok([responseOf({ collection, shard, hidden, id: write.id }, outcome)]);
+  const answer = (): void =>
+    respond.ok([responseOf({ collection, shard, hidden, id: write.id }, outcome)]);
+  if (outcome.kind !== "version-mismatch" || pipeline === undefined) {
+    answer();
+    return undefined;
+  }
+  // A runner waits at the barrier with a write that cannot succeed. No retry can pass a failed one.
+  const onConfirmed = (cause?: GrpcFailure): void => {
+    if (cause !== undefined) throw refuse("TOKEN_STALE", cause.message, { cause });
+    answer();
+  };
+  pipeline.confirm(guarded(onConfirmed, (failure) => respond.fail(failure)));
   return undefined;
 }

@@ -9,15 +9,18 @@ import {
   ListStepsRequestSchema,
   ListStepsResponseSchema,
   RecordStepRequestSchema,
+  RecordStepResponseSchema,
 } from "#api/gen/oaas-steps_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { CANCEL_POLL_MS } from "#api/workload/attempts.ts";
 import {
   STEP_BYTES_MAX,
   STEP_NAME_BYTES_MAX,
   STEPS_BYTES_MAX,
   STEPS_MAX,
 } from "#api/workload/durable.ts";
-import { readSteps } from "#workloads/core/grid/invocations/index.ts";
+import type { RecordedStep } from "#workloads/core/grid/invocations/index.ts";
+import { keyOfId, readSteps } from "#workloads/core/grid/invocations/index.ts";
 import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
@@ -26,11 +29,21 @@ import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { NameSettings } from "../base/request-checks.ts";
 import { checkedId } from "../base/request-checks.ts";
+import { nodeTimers } from "../base/timers.ts";
+import type { DurableAttempt } from "../invoke/durable/durable-attempt.ts";
 import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
 import type { Member } from "../member/member.ts";
 import { stagingToken } from "./staged-data.ts";
+
+const POLLS_MAX = 64;
+/** A poll is answered after this share of its timeout at the latest. */
+const POLL_SHARE = 0.9;
+const CANCELLED_RESPONSE = toBinary(
+  RecordStepResponseSchema,
+  create(RecordStepResponseSchema, { cancelled: true }),
+);
 
 /** The parts of the member that serve steps. */
 export interface StepsHost {
@@ -61,21 +74,50 @@ export function answerSteps(
   // This generation may still name the source of a move, which has deleted its copy of the steps.
   const elsewhere = collection.refusalAt(owner.shard, object);
   if (elsewhere !== undefined) throw elsewhere;
-  const running = durable.findAttempt(token);
-  if (running?.id !== id || invocations === undefined) throw staleAttempt(id);
+  const running = durable.findStage(token)?.attempt;
+  if (running === undefined || keyOfId(running.id) !== id || invocations === undefined)
+    throw staleAttempt(id);
+  if ("awaitCancel" in request && request.awaitCancel)
+    return awaitCancel(running, call.timeoutMs, respond);
   if (step === undefined) {
-    const steps = [...readSteps(invocations.reader, id)];
-    respond.ok([toBinary(ListStepsResponseSchema, create(ListStepsResponseSchema, { steps }))]);
+    respond.ok([listResponse(running, readSteps(invocations.reader, running.id))]);
     return undefined;
   }
   const { name, result } = step;
-  const command = { kind: "step" as const, id, attempt: running.attempt, name, result };
+  const command = { kind: "step" as const, id: running.id, attempt: running.number, name, result };
   invocations.run({ command, place: object }, (outcome) => {
     if (outcome instanceof GrpcFailure) respond.fail(outcome);
-    else if (outcome.kind === "done") respond.ok([EMPTY_RESPONSE]);
+    else if (outcome.kind === "done")
+      respond.ok([running.isCancelled ? CANCELLED_RESPONSE : EMPTY_RESPONSE]);
     else respond.fail(outcome.kind === "steps-full" ? tooManySteps() : staleAttempt(id));
   });
   return undefined;
+}
+
+/** Answers when the call is being cancelled, when its function ends, or in time for the deadline. */
+function awaitCancel(running: DurableAttempt, timeoutMs: number, respond: Responder): Cancel {
+  if (running.polls.size >= POLLS_MAX)
+    throw refuse(
+      "OVERLOADED",
+      `at most ${POLLS_MAX} requests of an attempt await its cancellation`,
+    );
+  const leave = (): void => {
+    stopTimer();
+    running.polls.delete(answer);
+  };
+  const answer = (): void => {
+    leave();
+    respond.ok([listResponse(running, [])]);
+  };
+  const stopTimer = nodeTimers.schedule(Math.min(CANCEL_POLL_MS, timeoutMs * POLL_SHARE), answer);
+  if (running.isCancelled) answer();
+  else running.polls.add(answer);
+  return leave;
+}
+
+function listResponse({ isCancelled }: DurableAttempt, steps: readonly RecordedStep[]): Uint8Array {
+  const response = create(ListStepsResponseSchema, { steps: [...steps], cancelled: isCancelled });
+  return toBinary(ListStepsResponseSchema, response);
 }
 
 function checkedStep(step: Step | undefined): Step {

@@ -1,11 +1,7 @@
 // The summary of a dead durable call in the outbox, which oaas.Events/ListDeadLetters shows. The
 // letter from which the call can be retried is stored beside it; see give-up.ts.
-import { fromBinary } from "@bufbuild/protobuf";
 
-import {
-  InvocationResponseSchema,
-  ObjectInvocationRequestSchema,
-} from "#api/gen/oprc-invoke_pb.ts";
+import { InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type { DurableOrigin } from "#workloads/core/grid/invocations/index.ts";
 import { responseStatus } from "#workloads/core/net/rest/index.ts";
@@ -27,7 +23,7 @@ interface CallSummary extends DurableOrigin {
   readonly fn: string;
   readonly id: string;
   readonly attempt: number;
-  readonly request: Uint8Array;
+  readonly payload: Uint8Array;
   /** The names of its recorded steps. */
   readonly steps: readonly string[];
   readonly why: string;
@@ -52,8 +48,7 @@ export function failureText(failure: Uint8Array | GrpcFailure): string {
 
 /** Returns the outbox command that stores the summary. */
 export function deadCallCommand(call: CallSummary, nowMs: number): OutboxCommand {
-  const { cls, partition, object, fn, depth, why } = call;
-  const { payload } = fromBinary(ObjectInvocationRequestSchema, call.request);
+  const { cls, partition, object, fn, depth, why, payload } = call;
   const context = {
     invocation_id: call.id,
     letter: call.letter,

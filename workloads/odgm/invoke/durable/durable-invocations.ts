@@ -1,61 +1,48 @@
-import { assert } from "#api/base/index.ts";
-import type { Method } from "#api/gen/oaas-stream_pb.ts";
-import { eventDepth } from "#workloads/core/grid/events/index.ts";
-import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
-import {
-  findInvocation,
-  withPrincipalMark,
-  withStoredPrincipal,
-} from "#workloads/core/grid/invocations/index.ts";
 import type { HeldToken } from "#workloads/core/grid/demand/index.ts";
-import { slotOf } from "#workloads/core/grid/slots/index.ts";
-import { systemClock } from "#workloads/platform/clock/index.ts";
-import { xxh3 } from "#workloads/platform/hash/index.ts";
+import type {
+  Invocation,
+  InvocationCommand,
+  InvocationOutcome,
+} from "#workloads/core/grid/invocations/index.ts";
+import { keyOfId } from "#workloads/core/grid/invocations/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel } from "../../base/call.ts";
-import { principalIn } from "../../meta/principals.ts";
-import { withStoredTrace } from "../../meta/stored-trace.ts";
-import type { DurableCall, DurableEnd, DurableHost, RunningAttempt } from "./durable-run.ts";
-import { DurableRun, keyReused } from "./durable-run.ts";
-import { acceptedResponse, invocationFingerprint, replayResult } from "./results.ts";
-import type { StagedCall } from "./staged.ts";
+import { refuse } from "../../base/errors.ts";
+import { guarded } from "../admission.ts";
+import { needsObjectLock } from "../function-call.ts";
+import { commitsOnce, MethodRun } from "../method-run.ts";
+import type { CancelledCall } from "./cancel.ts";
+import { cancelCall, cancelled } from "./cancel.ts";
+import type { DurableCall, DurableEnd, DurableHost, NewDurableCall, Run } from "./durable-call.ts";
+import { findStored, keyReused, respondWith, superseded } from "./durable-call.ts";
+import { DurableRun } from "./durable-run.ts";
+import { acceptCommand, headOf, queueCommand } from "./first-commands.ts";
+import { acceptedResponse, replayResult, toStoredResult } from "./results.ts";
+import type { Stage } from "./stages.ts";
 
-/** A durable call as received from a caller. `ttlMs` is how long its result will be kept. */
-export interface NewDurableCall extends DurableCall {
-  readonly method: Method;
-  readonly ttlMs: number;
-}
+export type { NewDurableCall } from "./durable-call.ts";
 
 /** An invocation that this member is running, with the callbacks that await its result. */
 interface ActiveRun {
+  /** Empty if the run was started from the stored record. */
   readonly fingerprint: string;
+  readonly run: Run;
   readonly waiters: Set<DurableEnd>;
 }
 
-interface StagedEntry {
-  readonly token: HeldToken;
-  readonly call: StagedCall;
-  readonly attempt: RunningAttempt | undefined;
-}
-
 /**
- * Runs durable invocations on the leader of their partition, at most one run per invocation id. A
+ * Runs recorded invocations on the leader of their partition, at most one run per invocation id. A
  * duplicate request that arrives during the run waits for the same result. One that arrives later
  * gets the stored result.
  */
 export class DurableInvocations {
-  readonly #host: Omit<DurableHost, "stage">;
+  readonly #host: DurableHost;
   /** The runs in progress, by `runKey`. `#run` adds an entry and removes it when the run ends. */
   readonly #running = new Map<string, ActiveRun>();
-  /**
-   * The staged writes of running exclusive calls, by class and object. An entry exists while its
-   * function runs. The object's lock ensures that there is at most one per object.
-   */
-  readonly #staged = new Map<string, StagedEntry>();
 
-  constructor(host: Omit<DurableHost, "stage">) {
+  constructor(host: DurableHost) {
     this.#host = host;
   }
 
@@ -63,49 +50,59 @@ export class DurableInvocations {
    * Handles a synchronous call: responds with the stored result, joins the run in progress, or
    * starts a run. Responds with KEY_REUSED if the id belongs to a different request.
    */
-  answer(call: NewDurableCall, respond: Responder): Cancel {
-    const command = openCommand(call, false);
-    const stored = findInvocation(call.invocations.reader, call.id, systemClock.nowMs());
-    const running = this.#running.get(runKey(call));
-    const existingFingerprint = stored?.fingerprint ?? running?.fingerprint;
-    if (existingFingerprint !== undefined && existingFingerprint !== command.fingerprint) {
+  answer(call: NewDurableCall, stored: Invocation | undefined, respond: Responder): Cancel {
+    const host = this.#host;
+    const head = headOf(call);
+    const name = runKey(call);
+    const running = this.#running.get(name);
+    if ((stored?.fingerprint ?? running?.fingerprint ?? head.fingerprint) !== head.fingerprint) {
       respond.fail(keyReused(call.id));
       return undefined;
     }
-    const waiter: DurableEnd = (result, repeated) => {
-      if (result instanceof GrpcFailure) respond.fail(result);
-      else respond.ok([result], { repeated });
-    };
     if (stored?.result !== undefined) {
-      waiter(replayResult(stored.result), true);
+      respondWith(respond, replayResult(stored.result), true);
       return undefined;
     }
-    // Cancelling only removes the waiter. The function keeps running, so a retry finds its result.
-    if (running === undefined) this.#run(call, command, waiter);
+    // Leaving only removes the waiter. The function keeps running, so a retry finds its result.
+    const leave = (): void => {
+      detach?.();
+      this.#running.get(name)?.waiters.delete(waiter);
+    };
+    const waiter = (result: Uint8Array | GrpcFailure, repeated = false): void => {
+      leave();
+      respondWith(respond, result, repeated);
+    };
+    const detach = needsObjectLock(call.fn)
+      ? host.turns.attach(call, call.id, call.headers, waiter)
+      : undefined;
+    const runOf = (onEnd: DurableEnd): Run =>
+      stored === undefined && commitsOnce(host, call)
+        ? new MethodRun(host, call, head, onEnd)
+        : new DurableRun(host, call, { ...head, kind: "open", work: undefined }, onEnd);
+    if (running === undefined) this.#run(name, head.fingerprint, runOf, waiter);
     else running.waiters.add(waiter);
-    return () => this.#running.get(runKey(call))?.waiters.delete(waiter);
+    return leave;
   }
 
   /**
    * Queues an invocation and responds as soon as its record is durable, without waiting for the
    * function. Calls `onAccepted` after a successful response.
    */
-  accept(call: NewDurableCall, respond: Responder, onAccepted: () => void): void {
+  accept(call: NewDurableCall, respond: Responder, onAccepted?: () => void): void {
     const { invocations, id, object } = call;
-    const command = call.fn.durable ? acceptCommand(call) : openCommand(call, true);
-    invocations.run({ command, place: object ?? id }, (outcome) => {
-      if (outcome instanceof GrpcFailure) {
-        respond.fail(outcome);
-        return;
-      }
-      const stored = findInvocation(invocations.reader, id, systemClock.nowMs());
-      if (outcome.kind === "reused" || stored === undefined) {
-        respond.fail(keyReused(id));
-        return;
-      }
-      respond.ok([acceptedResponse(id, stored)], { repeated: outcome.kind === "known" });
-      onAccepted();
-    });
+    const command = call.fn.durable ? acceptCommand(call) : queueCommand(call);
+    const onOutcome = (outcome: InvocationOutcome | GrpcFailure): void => {
+      if (outcome instanceof GrpcFailure) throw outcome;
+      if (outcome.kind === "superseded") throw superseded(id);
+      const stored = findStored(call);
+      if (outcome.kind === "reused" || stored === undefined) throw keyReused(id);
+      respond.ok([acceptedResponse(keyOfId(id), stored)], { repeated: outcome.kind === "known" });
+      onAccepted?.();
+    };
+    invocations.run(
+      { command, place: object ?? id },
+      guarded(onOutcome, (failure) => respond.fail(failure)),
+    );
   }
 
   /**
@@ -113,9 +110,54 @@ export class DurableInvocations {
    * Returns false and does nothing if this member is already running the invocation.
    */
   start(call: DurableCall, first: InvocationCommand, onEnd: DurableEnd): boolean {
-    if (this.#running.has(runKey(call))) return false;
-    this.#run(call, { fingerprint: "", ...first }, onEnd);
+    const name = runKey(call);
+    if (this.#running.has(name)) return false;
+    const fingerprint = "fingerprint" in first ? first.fingerprint : "";
+    this.#run(name, fingerprint, (ended) => new DurableRun(this.#host, call, first, ended), onEnd);
     return true;
+  }
+
+  /**
+   * Stores `refusal` as the result of an unused key, and responds with the key's result. Responds
+   * with LOCK_CONFLICT if the call runs or is stored, because it may then still commit.
+   */
+  seal(call: NewDurableCall, refusal: GrpcFailure, respond: Responder): Cancel {
+    const { invocations, id, object } = call;
+    const name = runKey(call);
+    const head = headOf(call);
+    const stored = findStored(call);
+    if (stored?.result !== undefined) return this.answer(call, stored, respond);
+    const goesOn = refuse("LOCK_CONFLICT", `invocation "${keyOfId(id)}" has begun and goes on`);
+    if (stored?.work !== undefined) throw goesOn;
+    const running = this.#running.get(name);
+    if (running !== undefined && running.fingerprint !== head.fingerprint) throw keyReused(id);
+    if (running?.run.withdraw(goesOn) === false) throw goesOn;
+    const command = { ...head, kind: "seal" as const, result: toStoredResult(refusal) };
+    const resultOf = (outcome: InvocationOutcome | GrpcFailure): Uint8Array | GrpcFailure => {
+      if (outcome instanceof GrpcFailure) return outcome;
+      if (outcome.kind === "reused") return keyReused(id);
+      const result = findStored(call)?.result;
+      return result === undefined ? goesOn : replayResult(result);
+    };
+    // The seal counts as the run of its key, so that a late duplicate joins it and runs nothing.
+    const runOf = (onEnd: DurableEnd): Run => {
+      const end = (outcome: InvocationOutcome | GrpcFailure): void =>
+        onEnd(resultOf(outcome), false);
+      const start = (): void =>
+        invocations.run({ command, place: object ?? id }, guarded(end, end));
+      return { start, withdraw: () => false };
+    };
+    this.#run(name, head.fingerprint, runOf, (result) => respondWith(respond, result, false));
+    return undefined;
+  }
+
+  /** Cancels a pending call; see {@link cancelCall}. Then the calls behind it go on. */
+  async cancel(at: CancelledCall): Promise<InvocationOutcome> {
+    const outcome = await cancelCall(this.#host, at);
+    if (outcome.kind !== "done") return outcome;
+    this.#running.get(runKey(at))?.run.withdraw(cancelled());
+    this.#host.turns.wake({ ...at, object: at.call.object });
+    return outcome;
   }
 
   /**
@@ -126,40 +168,24 @@ export class DurableInvocations {
     return this.#running.get(runKey(call))?.fingerprint;
   }
 
-  /** Returns the staged writes of the exclusive call with this token, if it runs on this member. */
-  findStaged(token: HeldToken): StagedCall | undefined {
-    return this.#stagedEntry(token)?.call;
-  }
-
-  /** Returns the attempt of a durable function that has this token, if it runs on this member. */
-  findAttempt(token: HeldToken): RunningAttempt | undefined {
-    return this.#stagedEntry(token)?.attempt;
-  }
-
-  #stagedEntry(token: HeldToken): StagedEntry | undefined {
-    const staged = this.#staged.get(`${token.cls}/${token.object}`);
-    const { term, sequence } = staged?.token ?? {};
-    return term === token.term && sequence === token.sequence ? staged : undefined;
+  /** Returns the stage of the exclusive call with this token, if it runs on this member. */
+  findStage(token: HeldToken): Stage | undefined {
+    return this.#host.stages.find(token);
   }
 
   #run(
-    call: DurableCall,
-    command: InvocationCommand & { readonly fingerprint: string },
+    name: string,
+    fingerprint: string,
+    runOf: (onEnd: DurableEnd) => Run,
     first: DurableEnd,
   ): void {
-    const name = runKey(call);
-    const running = { fingerprint: command.fingerprint, waiters: new Set([first]) };
-    this.#running.set(name, running);
-    const stage: DurableHost["stage"] = (token, staged, attempt) => {
-      const object = `${token.cls}/${token.object}`;
-      this.#staged.set(object, { token, call: staged, attempt });
-      return () => this.#staged.delete(object);
-    };
-    const run = new DurableRun({ ...this.#host, stage }, call, (result, repeated) => {
+    const waiters = new Set([first]);
+    const run = runOf((result, repeated) => {
       this.#running.delete(name);
-      for (const waiter of running.waiters) waiter(result, repeated || waiter !== first);
+      for (const waiter of waiters) waiter(result, repeated || waiter !== first);
     });
-    run.start(command);
+    this.#running.set(name, { fingerprint, run, waiters });
+    run.start();
   }
 }
 
@@ -168,30 +194,4 @@ type RunPlace = Pick<DurableCall, "collection" | "shard" | "id">;
 /** Names an invocation among all of this member. */
 export function runKey({ collection, shard, id }: RunPlace): string {
   return `${collection.name}/${shard.partition}/${id}`;
-}
-
-/** The command that stores a call of a durable function with its principal, and begins nothing. */
-export function acceptCommand(call: NewDurableCall) {
-  const { work, ...open } = openCommand(call, true);
-  assert(work !== undefined, "a queued call has its request");
-  const depth = eventDepth(call.headers);
-  return { ...open, kind: "accept" as const, work, depth, begins: false };
-}
-
-function openCommand(call: NewDurableCall, isQueued: boolean) {
-  const { id, object, fn, request, ttlMs, method } = call;
-  // A synchronous call stores no principal: each retry brings its own.
-  const principal = isQueued ? principalIn(call.collection.spec, call.headers) : undefined;
-  const traced = isQueued ? withStoredTrace(request, call.headers) : request;
-  const stored = principal === undefined ? traced : withStoredPrincipal(traced, principal);
-  return {
-    kind: "open" as const,
-    id,
-    fingerprint: invocationFingerprint(method, request),
-    slot: slotOf(xxh3, object ?? id),
-    fn: fn.name,
-    object: object ?? "",
-    ttlMs: principal === undefined ? ttlMs : withPrincipalMark(ttlMs),
-    work: isQueued ? { onObject: object !== undefined, request: stored } : undefined,
-  };
 }

@@ -1,20 +1,25 @@
 import type { CancelTimer } from "#api/base/index.ts";
-import { lockNames } from "#workloads/core/grid/demand/index.ts";
-import type { Invocation, InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
-import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
+import type {
+  Invocation,
+  InvocationCommand,
+  InvocationOutcome,
+} from "#workloads/core/grid/invocations/index.ts";
+import { findInvocation, keyOfId } from "#workloads/core/grid/invocations/index.ts";
+import { isNested } from "#workloads/core/grid/turns/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import type { Cancel } from "../../base/call.ts";
 import { refuse, toFailure } from "../../base/errors.ts";
 import type { Time } from "../../base/timers.ts";
-import type { ObjectLocks } from "../object-locks.ts";
-import { lockNameOf } from "../object-locks.ts";
-import type { DurableInvocations, NewDurableCall } from "./durable-invocations.ts";
-import { acceptCommand, runKey } from "./durable-invocations.ts";
-import type { DurableCall, DurableEnd } from "./durable-run.ts";
-import { keyReused } from "./durable-run.ts";
+import { holderAt } from "../admission.ts";
+import type { DurableCall, DurableEnd, DurableHost, NewDurableCall } from "./durable-call.ts";
+import { keyReused, superseded } from "./durable-call.ts";
+import type { DurableInvocations } from "./durable-invocations.ts";
+import { runKey } from "./durable-invocations.ts";
+import { acceptCommand } from "./first-commands.ts";
 import { stillRunning } from "./method-answers.ts";
+import type { QueueHost } from "./queue.ts";
 import { replayResult } from "./results.ts";
 
 /** Interval at which waiting callers are checked for a lost leadership or a moved slot. */
@@ -23,10 +28,10 @@ const CHECK_MS = 250;
 const MARGIN = { share: 0.1, minMs: 50, maxMs: 1_000 };
 
 /** The parts of the member that {@link DurableMethods} depends on. */
-export interface MethodsHost {
+export interface MethodsHost extends Pick<DurableHost, "queue" | "stages" | "turns"> {
   readonly durable: DurableInvocations;
-  readonly locks: ObjectLocks;
   readonly time: Time;
+  readonly prepare: QueueHost["prepare"];
 }
 
 /** A caller that waits for the final result of a durable call. */
@@ -36,7 +41,10 @@ interface Waiter {
   readonly respond: Responder;
   /** True if an earlier request has started the call. */
   readonly repeated: boolean;
+  /** True if the caller has a turn itself. */
+  readonly isNested: boolean;
   readonly stopTimer: CancelTimer;
+  readonly detach: () => void;
 }
 
 /**
@@ -53,6 +61,7 @@ export class DurableMethods {
   constructor(host: MethodsHost) {
     this.#host = host;
     this.#stopChecking = host.time.timers.every(CHECK_MS, () => {
+      host.stages.abandonStale();
       for (const name of this.#waiters.keys()) this.#check(name);
     });
   }
@@ -67,11 +76,11 @@ export class DurableMethods {
 
   /**
    * Stores and starts the call unless it is known, and responds with its final result. Responds
-   * with {@link stillRunning} shortly before `timeoutMs` have passed. Throws if the object is not
+   * with {@link stillRunning} shortly before its `waitMs` have passed. Throws if the object is not
    * served here, or if the id belongs to another request.
    */
-  answer(call: NewDurableCall, timeoutMs: number, respond: Responder): Cancel {
-    const { durable, locks } = this.#host;
+  answer(call: NewDurableCall, respond: Responder): Cancel {
+    const { durable, turns, queue } = this.#host;
     const elsewhere = call.collection.refusalAt(call.shard, call.object ?? "");
     if (elsewhere !== undefined) throw elsewhere;
     const command = acceptCommand(call);
@@ -81,14 +90,24 @@ export class DurableMethods {
     const known = stored?.fingerprint ?? running;
     if (known !== undefined && known !== fingerprint) throw keyReused(call.id);
     const repeated = known !== undefined;
-    const waiter = this.#wait({ call, fingerprint, respond, repeated }, timeoutMs);
-    // A nested call must meet the deadlock check of the lock before anything is stored.
-    const takesLockFirst =
-      locks.current(lockNameOf(call)) === undefined || lockNames(call.headers).length > 0;
-    if ((stored?.result ?? stored?.durable ?? running) !== undefined) this.#check(runKey(call));
-    else if (takesLockFirst) this.start(call, { ...command, begins: true }, () => undefined);
-    else this.#storeThenStart(waiter, command);
-    return () => this.#leave(waiter);
+    const { share, minMs, maxMs } = MARGIN;
+    const waitMs =
+      call.waitMs - Math.min(Math.max(call.waitMs * share, minMs), maxMs, call.waitMs / 2);
+    const isFree = turns.current(call) === undefined && holderAt(call) === undefined;
+    const waiter = this.#wait(
+      { call, fingerprint, respond, repeated, isNested: isNested(call.headers) },
+      waitMs,
+    );
+    const leave = (): void => void this.#leave(waiter);
+    if ((stored?.result ?? stored?.durable ?? running) !== undefined) {
+      this.#check(runKey(call));
+      return leave;
+    }
+    // A nested call is stored only in its turn: once a cycle has refused it, it must never commit.
+    const release = isFree || waiter.isNested ? queue.take(call) : undefined;
+    if (release === undefined) this.#store(waiter, command);
+    else this.start({ ...call, waitMs }, { ...command, begins: true }, release);
+    return leave;
   }
 
   /**
@@ -96,31 +115,55 @@ export class DurableMethods {
    * false and does nothing if this member is already running the call.
    */
   start(call: DurableCall, first: InvocationCommand, onEnd: DurableEnd): boolean {
-    return this.#host.durable.start(call, first, (result, repeated) => {
+    const hasNestedCaller = [...(this.#waiters.get(runKey(call)) ?? [])].some(
+      (waiter) => waiter.isNested,
+    );
+    return this.#host.durable.start({ ...call, hasNestedCaller }, first, (result, repeated) => {
       this.#check(runKey(call), { result, repeated });
       onEnd(result, repeated);
     });
   }
 
-  /** Stores a call whose object is busy, so that it is safe while it waits for the lock. */
-  #storeThenStart(waiter: Waiter, command: InvocationCommand): void {
+  /** Stores a call that must wait. It has no place until the queue starts it. */
+  #store(waiter: Waiter, command: InvocationCommand): void {
     const { call } = waiter;
-    const { invocations, id, object = "" } = call;
-    invocations.run({ command, place: object }, (outcome) => {
+    const onStored = (outcome: InvocationOutcome | GrpcFailure): void => {
       if (outcome instanceof GrpcFailure) this.#answer(waiter, outcome);
-      else if (outcome.kind !== "queued") this.#check(runKey(call));
-      else this.start(call, { kind: "start", id, atMs: 0 }, () => undefined);
+      else if (outcome.kind === "superseded") this.#answer(waiter, superseded(call.id));
+      else this.#check(runKey(call));
+    };
+    this.#host.queue.checkOwner(call, (failure) => {
+      if (failure !== undefined) onStored(failure);
+      else call.invocations.run({ command, place: call.object ?? "" }, onStored);
     });
   }
 
-  #wait(caller: Omit<Waiter, "stopTimer">, timeoutMs: number): Waiter {
-    const { share, minMs, maxMs } = MARGIN;
-    const marginMs = Math.min(Math.max(timeoutMs * share, minMs), maxMs, timeoutMs / 2);
-    const stopTimer = this.#host.time.timers.schedule(timeoutMs - marginMs, () => {
+  /**
+   * Queues a due call for its turn, even if its object is held or no place is free. Its caller has a
+   * turn itself, and a call that gives way can admit only those that are queued.
+   */
+  #startForNested({ collection, shard, invocations, id }: DurableCall): void {
+    const { durable, time, prepare } = this.#host;
+    const at = { collection, shard, invocations, id };
+    if (durable.runningFingerprint(at) !== undefined || !collection.ownShards.includes(shard))
+      return;
+    const stored = this.#find(at);
+    if (stored?.durable === undefined || stored.atMs > time.clock.nowMs()) return;
+    const call = { ...prepare(at, stored), ...at };
+    const release = this.#host.queue.take(call) ?? (() => undefined);
+    this.start(call, { kind: "start", id, atMs: stored.atMs }, release);
+  }
+
+  #wait(caller: Omit<Waiter, "stopTimer" | "detach">, waitMs: number): Waiter {
+    const { call } = caller;
+    const detach = this.#host.turns.attach(call, call.id, call.headers, (failure) =>
+      this.#answer(waiter, failure),
+    );
+    const stopTimer = this.#host.time.timers.schedule(waitMs, () => {
       const result = this.#resultFor(waiter, undefined, true);
       if (result !== undefined) this.#answer(waiter, result);
     });
-    const waiter = { ...caller, stopTimer };
+    const waiter: Waiter = { ...caller, stopTimer, detach };
     const name = runKey(caller.call);
     this.#waiters.set(name, (this.#waiters.get(name) ?? new Set()).add(waiter));
     return waiter;
@@ -131,6 +174,7 @@ export class DurableMethods {
     for (const waiter of this.#waiters.get(name) ?? []) {
       const result = this.#resultFor(waiter, ended?.result);
       if (result !== undefined) this.#answer(waiter, result, ended?.repeated);
+      else if (waiter.isNested && ended === undefined) this.#startForNested(waiter.call);
     }
   }
 
@@ -140,10 +184,11 @@ export class DurableMethods {
    * `isLate` always gets an answer.
    */
   #resultFor(
-    { call, fingerprint }: Waiter,
+    waiter: Waiter,
     attempted: Uint8Array | GrpcFailure | undefined,
     isLate = false,
   ): Uint8Array | GrpcFailure | undefined {
+    const { call, fingerprint } = waiter;
     try {
       const { collection, id, object = "" } = call;
       // A conversion to Raft replaces the shard while callers wait.
@@ -157,7 +202,9 @@ export class DurableMethods {
       if (stored?.result !== undefined) return replayResult(stored.result);
       if (shard === undefined) return continuesElsewhere(call);
       if (stored?.durable === undefined && attempted !== undefined) return attempted;
-      if (isLate) return stored?.durable === undefined ? notStored(call) : stillRunning(call.id);
+      if (waiter.isNested && attempted?.code === "LOCK_CONFLICT") return attempted;
+      if (isLate)
+        return stored?.durable === undefined ? notStored(call) : stillRunning(keyOfId(id));
       const isHere = shard.lead.kind === "here" && !collection.refusalAt(shard, object);
       return isHere ? undefined : continuesElsewhere(call);
     } catch (cause: unknown) {
@@ -178,6 +225,7 @@ export class DurableMethods {
     if (waiters?.delete(waiter) !== true) return false;
     if (waiters.size === 0) this.#waiters.delete(name);
     waiter.stopTimer();
+    waiter.detach();
     return true;
   }
 
@@ -192,11 +240,11 @@ interface EndedAttempt {
 }
 
 function notStored({ id }: DurableCall): GrpcFailure {
-  const text = `invocation "${id}" was not stored in time, and may still run`;
+  const text = `invocation "${keyOfId(id)}" was not stored in time, and may still run`;
   return new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text);
 }
 
 /** Not NO_LEADER, which would invite a caller without a key to make a second call. */
 function continuesElsewhere({ id }: DurableCall): GrpcFailure {
-  return refuse("OUTCOME_UNKNOWN", `invocation "${id}" may continue on another member`);
+  return refuse("OUTCOME_UNKNOWN", `invocation "${keyOfId(id)}" may continue on another member`);
 }

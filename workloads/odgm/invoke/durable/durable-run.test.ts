@@ -25,7 +25,7 @@ import { refuse } from "../../base/errors.ts";
 import type { ShardInvocations } from "../../shards/invocations.ts";
 import type { CallEnded, Job } from "../function-call.ts";
 import { KEY_OPTION } from "../inner/send.ts";
-import type { DurableCall, DurableHost } from "./durable-run.ts";
+import type { DurableCall, DurableHost } from "./durable-call.ts";
 import { DurableRun } from "./durable-run.ts";
 import { FailedAttempts } from "./failed-attempts.ts";
 import { storedRequestOf } from "./stored-request.ts";
@@ -67,7 +67,7 @@ class Partition {
     const call = {
       collection: { name: "shop.Cart", spec: {} },
       shard: { partition: 0 },
-      invocations: { reader: this.records, run: this.#run },
+      invocations: { reader: this.records, run: this.#run, hasCallFormat: () => false },
       fn: create(CollectionFunctionSchema, { name: SEND_FUNCTION, builtin: "Send" }),
       id: ID,
       object: "cart",
@@ -75,7 +75,7 @@ class Partition {
       headers: {},
     } as unknown as DurableCall;
     return new Promise((end) => {
-      new DurableRun(host, call, end).start({ kind: "start", id: ID, atMs: 0 });
+      new DurableRun(host, call, { kind: "start", id: ID, atMs: 0 }, end).start();
     });
   }
 

@@ -1,459 +1,214 @@
-import type { Logger } from "#api/base/index.ts";
-import { Method } from "#api/gen/oaas-stream_pb.ts";
-import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
-import { isNotDone } from "#api/workload/reasons.ts";
-import type { ExclusiveToken, HeldToken } from "#workloads/core/grid/demand/index.ts";
-import { renderExclusiveToken } from "#workloads/core/grid/demand/index.ts";
-import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
-import { eventDepth } from "#workloads/core/grid/events/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import type {
-  DurableOrigin,
   InvocationCommand,
   InvocationOutcome,
-  InvocationResult,
 } from "#workloads/core/grid/invocations/index.ts";
-import {
-  findInvocation,
-  isCurrentAttempt,
-  isFinalStatus,
-  limitResultSize,
-  planRetry,
-  queuedRequestOf,
-  SEND_FUNCTION,
-} from "#workloads/core/grid/invocations/index.ts";
+import { queuedRequestOf, SEND_FUNCTION } from "#workloads/core/grid/invocations/index.ts";
 import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
-import { INVOCATION_HEADER, responseStatus } from "#workloads/core/net/rest/index.ts";
-import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
-import { traceFields } from "#workloads/platform/tracing/index.ts";
 
-import { refuse } from "../../base/errors.ts";
-import type { ServedCollection } from "../../member/collection.ts";
-import type {
-  CallEffects,
-  InvocationProposal,
-  ShardInvocations,
-} from "../../shards/invocations.ts";
-import type { Shard } from "../../shards/shard.ts";
-import type { CallFate, CallingHost } from "../function-call.ts";
-import { callFunction, needsObjectLock } from "../function-call.ts";
-import { isLockConflict, lockConflict } from "../lock-conflicts.ts";
-import type { ObjectLock, ObjectLocks, ReleaseLock } from "../object-locks.ts";
-import { lockNameOf } from "../object-locks.ts";
-import { withPrincipal } from "../../meta/principals.ts";
-import { failureText, LOGGED_MAX } from "./dead-call.ts";
-import type { FailedAttempts } from "./failed-attempts.ts";
-import { giveUp, isGivenUp, needsLetter } from "./give-up.ts";
-import { replayResult, withInvocationId } from "./results.ts";
-import { StagedCall } from "./staged.ts";
+import type { ObjectLease } from "../../shards/invocations.ts";
+import { guarded, isKeptOut, takeTurn } from "../admission.ts";
+import { isMethod, needsObjectLock } from "../function-call.ts";
+import type { Turn } from "../turns/turn.ts";
+import { cancelCall, cancelled, isBeingCancelled } from "./cancel.ts";
+import { DurableAttempt } from "./durable-attempt.ts";
+import type { DurableCall, DurableEnd, DurableHost, Run } from "./durable-call.ts";
+import { findStored, keyReused, superseded } from "./durable-call.ts";
+import type { BegunAttempt } from "./ordinary-attempt.ts";
+import { dropAttempt, runOrdinaryAttempt } from "./ordinary-attempt.ts";
+import { replayResult } from "./results.ts";
 
-/** The input for one attempt of a durable invocation, on the leader of its partition. */
-export interface DurableCall {
-  readonly collection: ServedCollection;
-  readonly shard: Shard;
-  readonly invocations: ShardInvocations;
-  readonly fn: CollectionFunction;
-  readonly id: string;
-  /** The object that the function is called on; undefined for a call on the class. */
-  readonly object: string | undefined;
-  readonly request: Uint8Array;
-  readonly headers: Readonly<Record<string, string>>;
-  /** The longest duration of one call of the function. */
-  readonly timeLimitMs: number;
-  /** If set, the function is not called, and this failure is stored as the invocation's result. */
-  readonly refusal?: GrpcFailure | undefined;
-  /**
-   * If true, a call with an unknown outcome (a timeout, for example) ends the invocation with that
-   * failure. Otherwise the attempt is dropped, and the function may be called again.
-   */
-  readonly failsOnUnknownOutcome?: boolean;
-}
-
-/** The parts of the member that a {@link DurableRun} depends on. */
-export interface DurableHost extends CallingHost {
-  readonly locks: ObjectLocks;
-  readonly log: Logger;
-  readonly failures: FailedAttempts;
-  /** Wakes the invocation queue, at once or when a retry is due in `afterMs`. */
-  readonly wakeQueue: (afterMs?: number) => void;
-  /**
-   * Routes the reads and writes that carry this fencing token to the staged call. Returns a
-   * function that removes the route.
-   */
-  stage(token: HeldToken, call: StagedCall, attempt: RunningAttempt | undefined): () => void;
-}
-
-/** An attempt of a durable function, which may record steps while the function runs. */
-export interface RunningAttempt extends DurableOrigin {
-  readonly invocations: ShardInvocations;
-  readonly id: string;
-  readonly attempt: number;
-}
-
-const JITTER = { next: Math.random };
+export type { DurableCall, DurableEnd } from "./durable-call.ts";
 
 /**
- * Receives the result of a durable invocation. `repeated` is true if the result comes from a run
- * that an earlier request started.
+ * A run whose start is logged: that of a stored call, or of a keyed call of a function that is not a
+ * method. It goes through these steps:
+ *
+ *   1. If the function is exclusive, take the object's turn.
+ *   2. If the call has no record, check that its owner may still repeat it.
+ *   3. Commit an `open`, `accept` or `start` command, which assigns the attempt number.
+ *   4. Run the attempt (ordinary-attempt.ts, durable-attempt.ts), which commits its end.
+ *
+ * A method leases its object after step 3, and any other exclusive function gets a logged token
+ * before it. An attempt that gives way returns to step 1. Every other path ends in `#finish`.
  */
-export type DurableEnd = (result: Uint8Array | GrpcFailure, repeated: boolean) => void;
-
-/**
- * One attempt of a durable invocation. It goes through these steps:
- *
- *   1. If the function is exclusive, take the object's lock and a fencing token.
- *   2. Commit an `open`, `accept` or `start` command, which assigns the attempt number.
- *   3. Call the function. The writes of an exclusive call to its object are staged in memory.
- *   4. Record the end of the function for triggers.
- *   5. Commit an `end` command, which stores the result and the staged writes atomically.
- *
- * If the function gave no definite result, step 5 is usually a `drop` command, which permits a
- * retry. Every path ends in `#finish`, which releases the lock.
- *
- * For a function that is declared durable, step 4 is part of step 5, so that triggers see only the
- * final result. A failed attempt commits a `retry` command instead.
- */
-export class DurableRun {
+export class DurableRun implements Run {
   readonly #host: DurableHost;
   readonly #call: DurableCall;
-  readonly #onEnd: DurableEnd;
-  /** Releases the object's lock. Does nothing until `start` has acquired the lock. */
-  #releaseLock: ReleaseLock = () => undefined;
-  /** The object's lock and fencing token. Set by `start`, and only for an exclusive function. */
-  #exclusive: { readonly lock: ObjectLock; readonly token: ExclusiveToken } | undefined;
-  /** Stops routing requests to `#staged`. Set by `#stage`, and called when the function ends. */
-  #unstage: () => void = () => undefined;
-  /** The uncommitted writes of an exclusive call. Set by `#stage` before the function is called. */
-  #staged: StagedCall | undefined;
-  /** Set by `start` if the attempt begins from the stored call, and not for a waiting caller. */
-  #isFromQueue = false;
+  /** Begins the next attempt. `#onBegun` replaces an `accept` with a `start`. */
+  #first: InvocationCommand;
+  /** Reset by `#finish`, which calls it. */
+  #onEnd: DurableEnd | undefined;
+  /** Takes the call out of the object's queue. Set by `start`. */
+  #leave: (() => void) | undefined;
+  /** True from `start` or from giving way until the turn begins. */
+  #isWaiting = false;
+  /** Those of the latest attempt. All are undefined for a function that is not exclusive. */
+  #turn: Turn | undefined;
+  #lease: ObjectLease | undefined;
+  #token: ExclusiveToken | undefined;
+  /** How often the run has given way. */
+  #restarts = 0;
 
-  /** `onEnd` is called exactly once, with the result or the failure of the attempt. */
-  constructor(host: DurableHost, call: DurableCall, onEnd: DurableEnd) {
+  /** `onEnd` is called exactly once, with the result or the failure of the run. */
+  constructor(host: DurableHost, call: DurableCall, first: InvocationCommand, onEnd: DurableEnd) {
     this.#host = host;
     this.#call = call;
+    this.#first = first;
     this.#onEnd = onEnd;
   }
 
-  /** Takes the object's lock if the function needs it, then proposes `first`. */
-  start(first: InvocationCommand): void {
-    const { fn, object, shard } = this.#call;
-    this.#isFromQueue = first.kind === "start";
-    if (!needsObjectLock(fn) || object === undefined) {
-      this.#propose(first, (outcome) => this.#onOpened(outcome));
+  start(): void {
+    const call = this.#call;
+    if (!needsObjectLock(call.fn) || call.object === undefined) {
+      guarded(() => this.#open(), this.#finish)();
       return;
     }
-    const refuseLock = (): void => this.#finish(lockConflict(object));
-    const taker = { headers: this.#call.headers, refuse: refuseLock };
-    const begin = (end: ReleaseLock, lock: ObjectLock): void => {
-      this.#releaseLock = end;
-      shard.issueToken(object, (token) => {
-        if (token instanceof GrpcFailure) {
-          this.#finish(token);
-          return;
-        }
-        this.#exclusive = { lock, token };
-        this.#propose(first, (outcome) => this.#onOpened(outcome));
-      });
-    };
-    if (this.#host.locks.take(lockNameOf(this.#call), begin, taker) === undefined) {
-      this.#finish(refuse("OVERLOADED", `too many calls wait for object "${object}"`));
-    }
+    this.#isWaiting = true;
+    const isStored = this.#first.kind === "start";
+    const begin = (turn: Turn): void => this.#begin(turn);
+    this.#leave = takeTurn(this.#host.turns, call, {
+      begin,
+      refuse: this.#finish,
+      isStored,
+      waitMs: call.waitMs,
+    });
   }
 
-  /** Commits a command to the partition. If that fails, ends the run without calling `done`. */
-  #propose(command: InvocationCommand, done: (outcome: InvocationOutcome) => void): void {
+  withdraw(failure: GrpcFailure): boolean {
+    if (!this.#isWaiting) return false;
+    this.#leave?.();
+    this.#finish(failure);
+    return true;
+  }
+
+  #begin(turn: Turn): void {
+    const { fn, object = "", shard, invocations } = this.#call;
+    this.#isWaiting = false;
+    this.#turn = turn;
+    this.#token = this.#lease = undefined;
+    if (isMethod(this.#host, fn) && invocations.hasCallFormat()) {
+      this.#open();
+      return;
+    }
+    const onToken = (token: ExclusiveToken): void => {
+      this.#token = token;
+      this.#open();
+    };
+    shard.issueToken(object, this.#then(onToken), () => !turn.isOver);
+  }
+
+  #open(): void {
+    const call = this.#call;
+    const stored = findStored(call);
+    if (stored !== undefined && isBeingCancelled(stored)) {
+      const done = this.#then(() => this.#finish(cancelled()));
+      cancelCall(this.#host, { ...call, call: stored }).then(done, done);
+    } else if (stored !== undefined || this.#first.kind === "start") this.#propose(this.#first);
+    else
+      this.#host.queue.checkOwner(call, (failure) =>
+        this.#then(() => this.#propose(this.#first))(failure),
+      );
+  }
+
+  #propose(first: InvocationCommand): void {
     const { invocations, object, id } = this.#call;
-    const effects = command.kind === "end" ? this.#effects() : undefined;
-    invocations.run({ command, place: object ?? id, effects }, (outcome) => {
-      if (outcome instanceof GrpcFailure) this.#finish(outcome);
-      else done(outcome);
-    });
-  }
-
-  #effects(): CallEffects | undefined {
-    if (this.#exclusive === undefined) return undefined;
-    const writes = this.#staged?.effects ?? [];
-    return { writes, token: this.#exclusive.token, depth: eventDepth(this.#call.headers) };
-  }
-
-  #onOpened(outcome: InvocationOutcome): void {
-    const { id } = this.#call;
-    switch (outcome.kind) {
-      case "begun":
-        if (this.#isReplaced()) this.#finish(EMPTY_RESPONSE);
-        else this.#callFunction(outcome.attempt);
-        return;
-      case "known":
-        this.#resumeExisting();
-        return;
-      case "reused":
-        this.#finish(keyReused(id));
-        return;
-      case "queued":
-      case "superseded":
-      case "done":
-      case "steps-full":
-        this.#finish(supersededFailure(id));
-        return;
-    }
-  }
-
-  /**
-   * Whether a write has replaced this send or alarm since the queue read it. `start` has then begun
-   * an attempt of the new one, which this run must not end. The queue starts it when it is due.
-   * The state machine cannot refuse that `start`, because replicas of older releases apply it.
-   */
-  #isReplaced(): boolean {
-    const { fn, invocations, id, request } = this.#call;
-    if (fn.name !== SEND_FUNCTION) return false;
-    const stored = findInvocation(invocations.reader, id, systemClock.nowMs());
-    const queued = stored && queuedRequestOf(stored);
-    return queued === undefined || Buffer.compare(queued.request, request) !== 0;
-  }
-
-  /**
-   * Handles an `open` command that found an existing record. Replays the result if the invocation
-   * has ended. Otherwise the invocation is in the queue, and is started now for the waiting caller.
-   */
-  #resumeExisting(): void {
-    const { invocations, id } = this.#call;
-    const stored = findInvocation(invocations.reader, id, systemClock.nowMs());
-    if (stored?.result !== undefined) this.#finish(replayResult(stored.result), true);
-    else if (stored === undefined) this.#finish(supersededFailure(id));
-    else {
-      const { atMs } = stored;
-      this.#propose({ kind: "start", id, atMs }, (outcome) => this.#onOpened(outcome));
-    }
-  }
-
-  #callFunction(attempt: number): void {
-    const { object, timeLimitMs, fn, id, refusal, collection } = this.#call;
-    const durable = this.#durableAttempt(attempt);
-    if (refusal !== undefined) {
-      if (durable === undefined) this.#commitResult(attempt, refusal);
-      else this.#retryOrGiveUp(durable, refusal, refusal.code !== "FUNCTION_DISABLED");
-      return;
-    }
-    const method = object === undefined ? Method.INVOKE_FN : Method.INVOKE_OBJ;
-    const input = this.#input();
-    const headers = this.#stage({ ...input.headers, [INVOCATION_HEADER]: id }, durable);
-    const isWanted = (): boolean =>
-      isCurrentAttempt(this.#call.invocations.reader, { id, attempt }, systemClock.nowMs());
-    const call = {
-      method,
-      request: input.request,
-      headers,
-      timeoutMs: timeLimitMs,
-      isWanted,
-    };
-    const { spec } = collection;
-    callFunction(this.#host, { call, fn, timeLimitMs, spec, durable }, (answer, fate) => {
-      if (durable === undefined) this.#onFunctionEnd(attempt, answer, fate);
-      else this.#onMethodEnd(durable, answer);
-    });
-  }
-
-  /** Returns the attempt that has just begun, if it is one of a durable function. */
-  #durableAttempt(attempt: number): RunningAttempt | undefined {
-    const { fn, invocations, id } = this.#call;
-    if (!fn.durable) return undefined;
-    const origin = findInvocation(invocations.reader, id, systemClock.nowMs())?.durable;
-    return origin && { ...origin, invocations, id, attempt };
-  }
-
-  /** Commits a final response with the staged writes. Anything else fails the attempt. */
-  #onMethodEnd(running: RunningAttempt, answer: Uint8Array | GrpcFailure): void {
-    this.#unstage();
-    if (answer instanceof GrpcFailure || !isFinalStatus(responseStatus(answer))) {
-      this.#retryOrGiveUp(running, answer, true);
-      return;
-    }
-    const { id, attempt, invocations } = running;
-    const response = withInvocationId(answer, id);
-    const command = { kind: "end" as const, id, attempt, result: toStoredResult(response) };
-    const outbox = this.#endCommands(response);
-    const proposal = { command, place: this.#call.object ?? id, effects: this.#effects(), outbox };
-    const onEnded = (outcome: InvocationOutcome | GrpcFailure): void => {
-      if (outcome instanceof GrpcFailure) {
-        const isOfPartition = isNotDone(outcome.code) || outcome.code === "OUTCOME_UNKNOWN";
-        this.#retryOrGiveUp(running, outcome, !isOfPartition);
-        return;
-      }
-      if (this.#queuesCalls()) this.#host.wakeQueue();
-      this.#finish(outcome.kind === "done" ? response : supersededFailure(id));
-    };
-    if (needsLetter(this.#call, response)) {
-      giveUp(this.#host, this.#call, { ...proposal, failure: response }, onEnded);
-    } else invocations.run(proposal, onEnded);
-  }
-
-  /** Discards the staged writes, and stores the next due time or the dead letter. */
-  #retryOrGiveUp(
-    running: RunningAttempt,
-    failure: Uint8Array | GrpcFailure,
-    mayGiveUp: boolean,
-  ): void {
-    const { id, attempt } = running;
-    const { collection, fn, object } = this.#call;
-    const nowMs = systemClock.nowMs();
-    const plan = planRetry({ ...running, mayGiveUp }, nowMs, JITTER);
-    if (plan.kind === "give-up") {
-      this.#giveUp(running, failure);
-      return;
-    }
-    const why = failureText(failure);
-    this.#host.failures.note(this.#call, why);
-    const fields = { collection: collection.name, fn: fn.name, object, id, attempt };
-    this.#host.log.warn("a durable call has failed and will be retried", {
-      ...fields,
-      ...traceFields(this.#call.headers["traceparent"]),
-      why: why.slice(0, LOGGED_MAX),
-    });
-    this.#propose(
-      { kind: "retry", id, attempt, dueMs: plan.dueMs, isInterrupted: !mayGiveUp },
-      () => {
-        this.#host.wakeQueue(plan.dueMs - systemClock.nowMs());
-        this.#finish(refuse("FUNCTION_UNAVAILABLE", why));
-      },
+    const mayHold = first.kind === "accept" || first.kind === "start";
+    const command = mayHold ? { ...first, admittedBy: this.#turn?.admittedBy } : first;
+    invocations.run(
+      { command, place: object ?? id },
+      this.#then((outcome: InvocationOutcome) => this.#onOpened(outcome)),
     );
   }
 
-  /** Ends a durable call with its last failure as the result. */
-  #giveUp({ id, attempt }: RunningAttempt, failure: Uint8Array | GrpcFailure): void {
-    const result = failure instanceof GrpcFailure ? failure : withInvocationId(failure, id);
-    this.#endAsDeadLetter(attempt, result, { outbox: this.#endCommands(result) });
-  }
-
-  #endAsDeadLetter(
-    attempt: number,
-    failure: Uint8Array | GrpcFailure,
-    beside: Pick<InvocationProposal, "effects" | "outbox">,
-  ): void {
-    const { id } = this.#call;
-    const command = { kind: "end" as const, id, attempt, result: toStoredResult(failure) };
-    giveUp(this.#host, this.#call, { ...beside, command, failure }, (outcome) => {
-      if (this.#queuesCalls()) this.#host.wakeQueue();
-      if (outcome instanceof GrpcFailure) this.#finish(outcome);
-      else this.#finish(outcome.kind === "done" ? failure : supersededFailure(id));
-    });
-  }
-
-  /** Returns the outbox command that fires the triggers on the function's end, if it has any. */
-  #endCommands(result: Uint8Array | GrpcFailure): readonly OutboxCommand[] {
-    const { collection, shard, fn, object, headers, timeLimitMs } = this.#call;
-    const call = { headers, timeoutMs: timeLimitMs };
-    const ended = { collection, partition: shard.partition, fn: fn.name, object, call, result };
-    const command = this.#host.events.endCommand(ended);
-    return command === undefined ? [] : [command];
+  #onOpened(outcome: InvocationOutcome): void {
+    const { id, invocations, object = "" } = this.#call;
+    if (outcome.kind === "known") this.#resumeExisting();
+    else if (outcome.kind === "reused") this.#finish(keyReused(id));
+    else if (outcome.kind !== "begun") this.#finish(superseded(id));
+    else if (this.#turn === undefined || this.#token !== undefined) this.#onBegun(outcome.attempt);
+    else {
+      const onLease = (lease: ObjectLease): void => {
+        this.#lease = lease;
+        this.#token = lease.token;
+        this.#onBegun(outcome.attempt);
+      };
+      invocations.lease(object, this.#then(onLease));
+    }
   }
 
   /**
-   * Returns the request and headers for the function. A macro uses the request and principal stored
-   * when it was queued, so that every attempt runs the same flow on the same input for one caller.
+   * Handles a first command that found an existing record. Replays the result if the invocation has
+   * ended. Otherwise the invocation is in the queue, and is started now for the waiting caller.
    */
-  #input(): Pick<DurableCall, "request" | "headers"> {
-    const { fn, id, invocations, request, headers } = this.#call;
-    if (fn.macro === "") return { request, headers };
-    const stored = findInvocation(invocations.reader, id, systemClock.nowMs());
+  #resumeExisting(): void {
+    const { id } = this.#call;
+    const stored = findStored(this.#call);
+    if (stored?.result !== undefined) this.#finish(replayResult(stored.result), true);
+    else if (stored === undefined || isBeingCancelled(stored)) this.#finish(superseded(id));
+    else this.#propose({ kind: "start", id, atMs: stored.atMs });
+  }
+
+  #onBegun(attempt: number): void {
+    const call = this.#call;
+    const stored = findStored(call);
     const queued = stored && queuedRequestOf(stored);
-    if (queued === undefined) return { request, headers };
-    return { request: queued.request, headers: withPrincipal(headers, queued.principal) };
-  }
-
-  /**
-   * For an exclusive call, starts staging its writes and adds the fencing token and the lock's name
-   * to the headers. For any other call, returns the headers unchanged.
-   */
-  #stage(
-    headers: DurableCall["headers"],
-    attempt: RunningAttempt | undefined,
-  ): DurableCall["headers"] {
-    const { object, collection, shard, invocations, fn } = this.#call;
-    if (this.#exclusive === undefined || object === undefined) return headers;
-    const { lock, token } = this.#exclusive;
-    const { reader } = invocations;
-    this.#staged = new StagedCall({ partition: shard.partition, reader, object });
-    const held = { ...token, cls: collection.name, object, staged: true };
-    this.#unstage = this.#host.stage(held, this.#staged, attempt);
-    return lock.begin({ headers, token: renderExclusiveToken(held), fn });
-  }
-
-  #onFunctionEnd(attempt: number, answer: Uint8Array | GrpcFailure, fate: CallFate): void {
-    this.#unstage();
-    const { collection, shard, fn, object, headers, timeLimitMs, id, failsOnUnknownOutcome } =
-      this.#call;
-    const call = { headers, timeoutMs: timeLimitMs };
-    const at = { collection, partition: shard.partition, fn: fn.name, object, call };
-    if (isLockConflict(answer)) {
-      this.#dropAttempt(attempt);
-      this.#finish(answer);
+    // A write may have replaced this send or alarm since the queue read it. The state machine cannot
+    // refuse that `start`, because replicas of older releases apply it.
+    if (
+      call.fn.name === SEND_FUNCTION &&
+      (!queued || Buffer.compare(queued.request, call.request) !== 0)
+    ) {
+      this.#finish(EMPTY_RESPONSE);
       return;
     }
-    this.#host.events.recordEnd({ ...at, result: answer }, (recordFailure) => {
-      if (recordFailure !== undefined) {
-        this.#dropAttempt(attempt);
-        this.#finish(recordFailure);
-      } else if (!(answer instanceof GrpcFailure)) {
-        this.#commitResult(attempt, withInvocationId(answer, id));
-      } else if (fate === "decided" || (fate === "unknown" && failsOnUnknownOutcome === true)) {
-        this.#commitResult(attempt, answer);
-      } else {
-        this.#dropAttempt(attempt);
-        this.#finish(answer);
-      }
-    });
+    if (stored?.state !== "running" || stored.attempt !== attempt) throw superseded(call.id);
+    const turn = this.#turn;
+    const begun: BegunAttempt = {
+      host: this.#host,
+      call,
+      stored,
+      exclusive: turn &&
+        this.#token && { turn, token: this.#token, isLeased: this.#lease !== undefined },
+      isFromQueue: this.#first.kind === "start",
+      restarts: this.#restarts,
+      giveWay: (conflict) => this.#giveWay(conflict),
+      finish: this.#finish,
+    };
+    if (call.fn.durable && stored.durable !== undefined) {
+      this.#first = { kind: "start", id: call.id, atMs: stored.atMs };
+      new DurableAttempt(begun, stored.durable).start();
+    } else if (turn !== undefined && isKeptOut(call, turn)) {
+      dropAttempt(begun);
+      this.#finish(superseded(call.id));
+    } else runOrdinaryAttempt(begun);
   }
 
-  /** Abandons the attempt without a result, so that a retry calls the function again. */
-  #dropAttempt(attempt: number): void {
-    const { invocations, object, id } = this.#call;
-    const command = { kind: "drop" as const, id, attempt };
-    // A failure is harmless: the record stays `running`, and a retry begins a new attempt anyway.
-    invocations.run({ command, place: object ?? id }, () => undefined);
+  #giveWay(conflict: GrpcFailure): GrpcFailure | undefined {
+    if (this.#turn === undefined) return conflict;
+    this.#lease?.release();
+    this.#restarts += 1;
+    this.#isWaiting = true;
+    const passed = this.#turn.giveWay(conflict);
+    if (passed !== undefined) this.#isWaiting = false;
+    return passed;
   }
 
-  /** Commits the result together with the staged writes, unless a later attempt has begun. */
-  #commitResult(attempt: number, result: Uint8Array | GrpcFailure): void {
-    const { id } = this.#call;
-    if (this.#isFromQueue && isGivenUp(this.#call.fn.name, result)) {
-      this.#endAsDeadLetter(attempt, result, { effects: this.#effects() });
-      return;
-    }
-    this.#propose({ kind: "end", id, attempt, result: toStoredResult(result) }, ({ kind }) => {
-      if (this.#queuesCalls()) this.#host.wakeQueue();
-      this.#finish(kind === "done" ? result : supersededFailure(id));
-    });
+  /** Returns a callback that goes on with its value, and ends the run on a failure. */
+  #then<Value>(next: (value: Value) => void): (value: Value | GrpcFailure) => void {
+    return guarded(
+      (value) => (value instanceof GrpcFailure ? this.#finish(value) : next(value)),
+      this.#finish,
+    );
   }
 
-  #queuesCalls(): boolean {
-    const writes = this.#staged?.effects ?? [];
-    return writes.some((one) => one.kind === "mutate" && one.terms?.later !== undefined);
-  }
-
-  #finish(result: Uint8Array | GrpcFailure, repeated = false): void {
-    this.#releaseLock();
-    this.#onEnd(result, repeated);
-  }
-}
-
-/** Limits the size here already, because a Raft command has at most 1 MiB. */
-function toStoredResult(result: Uint8Array | GrpcFailure): InvocationResult {
-  if (!(result instanceof GrpcFailure))
-    return limitResultSize({ kind: "answered", response: result });
-  const { status: code, code: reason, message } = result;
-  return { kind: "failed", code, reason, message };
-}
-
-/** The failure for a request whose idempotency key was already used for a different request. */
-export function keyReused(id: string): GrpcFailure {
-  return refuse("KEY_REUSED", `idempotency key "${id}" was already used for another request`);
-}
-
-/**
- * The failure for an attempt that has been superseded, typically after a leader change. Its code
- * makes the caller retry, and the retry gets the result of the current attempt.
- */
-function supersededFailure(id: string): GrpcFailure {
-  return refuse("NO_LEADER", `another member is running invocation "${id}"`);
+  readonly #finish = (result: Uint8Array | GrpcFailure, repeated = false): void => {
+    const onEnd = this.#onEnd;
+    this.#onEnd = undefined;
+    this.#isWaiting = false;
+    this.#lease?.release();
+    this.#turn?.end();
+    onEnd?.(result, repeated);
+  };
 }

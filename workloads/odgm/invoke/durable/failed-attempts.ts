@@ -13,8 +13,8 @@ interface FailedCall {
 }
 
 /**
- * Counts the failed attempts of stored calls, and remembers the last error of each call. The errors
- * are not stored, so a new leader knows one only after its own first attempt.
+ * Counts the failed attempts of stored calls, and remembers the last error of each call. Call
+ * format 1 does not store the errors, so a new leader knows one only after its own first attempt.
  */
 export class FailedAttempts {
   readonly #count: (collection: string) => void;

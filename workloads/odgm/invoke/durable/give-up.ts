@@ -6,9 +6,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 
 import type { Logger } from "#api/base/index.ts";
 import { joined } from "#api/base/index.ts";
-import { ObjectInvocationRequestSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { ALARM_OPTION } from "#api/workload/write-limits.ts";
-import { isEventPayload } from "#workloads/core/grid/events/index.ts";
+import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import type {
   Invocation,
   InvocationCommand,
@@ -16,13 +14,12 @@ import type {
 } from "#workloads/core/grid/invocations/index.ts";
 import {
   findPendingCall,
-  isFinalStatus,
+  keyOfId,
   letterCommand,
+  letterIdOf,
   readSteps,
   SEND_FUNCTION,
 } from "#workloads/core/grid/invocations/index.ts";
-import { isDamage } from "#workloads/core/grid/store/index.ts";
-import { responseStatus } from "#workloads/core/net/rest/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
@@ -35,7 +32,6 @@ import type { CallingHost } from "../function-call.ts";
 import { KEY_OPTION } from "../inner/send.ts";
 import { deadCallCommand, failureText, LOGGED_MAX } from "./dead-call.ts";
 import type { FailedAttempts } from "./failed-attempts.ts";
-import { SENT_MS } from "./result-ttl.ts";
 import { storedRequestOf } from "./stored-request.ts";
 
 /** A letter that a full log has refused is proposed again for this long. */
@@ -51,60 +47,26 @@ interface DyingCall {
   readonly shard: Shard;
   readonly invocations: ShardInvocations;
   readonly id: string;
-  readonly request: Uint8Array;
   readonly headers: Readonly<Record<string, string>>;
 }
 
 interface LastAttempt extends Omit<InvocationProposal, "place"> {
-  readonly command: Extract<InvocationCommand, { kind: "end" }>;
+  readonly command: Extract<InvocationCommand, { kind: "end" | "cancel" | "hasten" }>;
   readonly failure: Uint8Array | GrpcFailure;
+  /** The letter's last error, if `failure` does not say it all. */
+  readonly why?: string | undefined;
+  /** Steps that the letter leaves out, so that a retry runs them again. */
+  readonly forget?: readonly string[] | undefined;
 }
 
-/**
- * Whether this result of a queued call makes it a dead letter. A client can read an application
- * error, but the result of a send or an alarm has no reader.
- */
-export function isGivenUp(fn: string, result: Uint8Array | GrpcFailure): boolean {
-  if (result instanceof GrpcFailure) return result.code !== "RESULT_NOT_KEPT";
-  const status = responseStatus(result);
-  return fn === SEND_FUNCTION ? status !== ResponseStatus.OKAY : !isFinalStatus(status);
-}
+type Done = (outcome: InvocationOutcome | GrpcFailure) => void;
 
-/**
- * Whether the final response of a durable call also makes it a dead letter: an error that has no
- * reader, or the refusal of an argument with which earlier code has already run steps.
- */
-export function needsLetter({ invocations, id }: DyingCall, response: Uint8Array): boolean {
-  const status = responseStatus(response);
-  if (status === ResponseStatus.OKAY) return false;
-  try {
-    const call = findPendingCall(invocations.reader, id);
-    if (call === undefined) return false;
-    const { payload, options } = storedRequestOf(call);
-    // The key does not identify an event, because the gateway hashes that of another package.
-    // A client may send such a payload too, but the gateway drops its depth if the class has rules.
-    if ((call.durable?.depth ?? 0) > 0 && isEventPayload(payload)) return true;
-    // The time to live is the only mark that a send leaves in the record of its target.
-    if (call.ttlMs >= SENT_MS || ALARM_OPTION in options) return true;
-    return (
-      status === ResponseStatus.INVALID_REQUEST && readSteps(invocations.reader, id).length > 0
-    );
-  } catch (cause: unknown) {
-    // `giveUp` reads the same records, and reports the damage.
-    if (isDamage(cause)) return true;
-    throw cause;
-  }
-}
-
-/**
- * Proposes the letter and then the end of the call, in one turn, so that they normally share a
- * commit. If the end does not apply, the letter is deleted. `done` gets the outcome of the end.
- */
+/** Ends the call and stores its letter in one command. `done` gets the outcome. */
 export function giveUp(
   { log, events, failures }: GivingUpHost,
   call: DyingCall,
   last: LastAttempt,
-  done: (outcome: InvocationOutcome | GrpcFailure) => void,
+  done: Done,
 ): void {
   const { collection, shard, invocations, id } = call;
   const plan = planLetter(call, last);
@@ -112,36 +74,73 @@ export function giveUp(
     done(plan ?? { kind: "superseded" });
     return;
   }
-  const { letter, summary, why, at } = plan;
+  const { letter, dead, summary, at } = plan;
   const { command, effects, outbox = [] } = last;
-  const place = at.object === "" ? id : at.object;
+  const end = {
+    command,
+    place: at.object === "" ? id : at.object,
+    effects,
+    outbox: [...outbox, ...summary],
+  };
   const fields = {
     ...at,
     ...traceFields(call.headers["traceparent"]),
-    why: why.slice(0, LOGGED_MAX),
+    why: letter.why.slice(0, LOGGED_MAX),
   };
-  const logRefusal =
-    (text: string) =>
-    (outcome: InvocationOutcome | GrpcFailure): void => {
+  const onEnded: Done = (outcome) => {
+    if (!(outcome instanceof GrpcFailure) && outcome.kind === "done") {
+      log.error("a call was given up and stored as a dead letter", fields);
+      failures.note(call, letter.why);
+      events.deadCallStored(collection.name, shard, summary.length > 0);
+    }
+    done(outcome);
+  };
+  if (invocations.hasCallFormat()) {
+    invocations.run({ ...end, command: { ...command, letter } }, onEnded);
+    return;
+  }
+  const warn =
+    (text: string): Done =>
+    (outcome) => {
       if (outcome instanceof GrpcFailure) log.warn(text, { ...fields, reason: outcome.code });
     };
-  const logLoss = logRefusal("a dead letter may not be stored");
+  endBesideLetter(
+    invocations,
+    { end, letter: letterCommand(dead, letter.shortRequest, letter.diedAtMs), warn },
+    onEnded,
+  );
+}
+
+interface SeparateLetter {
+  readonly end: InvocationProposal;
+  readonly letter: ReturnType<typeof letterCommand>;
+  readonly warn: (text: string) => Done;
+}
+
+/**
+ * Call format 1 needs two commands. They are proposed in one turn, so they normally share a commit.
+ * If the end does not apply, the letter is deleted.
+ */
+function endBesideLetter(
+  invocations: ShardInvocations,
+  { end, letter, warn }: SeparateLetter,
+  done: Done,
+): void {
+  const { place } = end;
+  const logLoss = warn("a dead letter may not be stored");
   // A nearly full Raft log can refuse the letter and accept the smaller end.
   let isLetterRefused = false;
   invocations.run({ command: letter, place }, (outcome) => {
     isLetterRefused = isOverloaded(outcome);
     if (!isLetterRefused) logLoss(outcome);
   });
-  invocations.run({ command, place, effects, outbox: [...outbox, ...summary] }, (outcome) => {
-    const end = outcome instanceof GrpcFailure ? outcome.code : outcome.kind;
-    if (end === "done") {
+  invocations.run(end, (outcome) => {
+    const kind = outcome instanceof GrpcFailure ? outcome.code : outcome.kind;
+    if (kind === "done") {
       if (isLetterRefused) proposeWithRetries(invocations, { command: letter, place }, logLoss);
-      log.error("a call was given up and stored as a dead letter", fields);
-      failures.note(call, why);
-      events.deadCallStored(collection.name, shard, summary.length > 0);
-    } else if (end !== "OUTCOME_UNKNOWN") {
+    } else if (kind !== "OUTCOME_UNKNOWN") {
       const drop = { kind: "drop" as const, id: letter.id, attempt: 1 };
-      invocations.run({ command: drop, place }, logRefusal("a needless dead letter may remain"));
+      invocations.run({ command: drop, place }, warn("a needless dead letter may remain"));
     }
     done(outcome);
   });
@@ -167,23 +166,37 @@ function isOverloaded(outcome: InvocationOutcome | GrpcFailure): boolean {
 
 /** Undefined if the call was cancelled or replaced; a failure if its records are damaged. */
 function planLetter(
-  { collection, shard, invocations, id, request }: DyingCall,
-  { command, failure }: LastAttempt,
+  { collection, shard, invocations, id }: DyingCall,
+  { command, failure, why = failureText(failure), forget = [] }: LastAttempt,
 ) {
   try {
     const stored = findPendingCall(invocations.reader, id);
     if (stored?.attempt !== command.attempt) return undefined;
     const { object, attempt, durable } = stored;
-    const { clsId, objectId = "", fnId } = storedRequestOf(stored);
-    const nowMs = systemClock.nowMs();
-    const why = failureText(failure);
-    const steps = readSteps(invocations.reader, id);
-    const dead = { id, call: forRetry(stored, failure), steps, why };
-    const letter = letterCommand(dead, encodeRequest({ clsId, objectId, fnId }), nowMs);
-    const at = { cls: collection.name, partition: shard.partition, object, fn: fnId, id, attempt };
-    const about = { ...at, request, why, steps: steps.map(({ name }) => name), letter: letter.id };
-    const summary = durable ? [deadCallCommand({ ...durable, ...about }, nowMs)] : [];
-    return { letter, summary, why, at };
+    const { clsId, objectId = "", fnId, payload } = storedRequestOf(stored);
+    const diedAtMs = systemClock.nowMs();
+    const requestSuffix = keyForRetry(stored, failure);
+    const shortRequest = encodeRequest({ clsId, objectId, fnId });
+    const letter = { why, diedAtMs, shortRequest, requestSuffix, forget };
+    const steps = readSteps(invocations.reader, id).filter(({ name }) => !forget.includes(name));
+    const dead = { id, call: withSuffix(stored, requestSuffix), steps, why };
+    const at = {
+      cls: collection.name,
+      partition: shard.partition,
+      object,
+      fn: fnId,
+      id: keyOfId(id),
+      attempt,
+    };
+    const about = {
+      ...at,
+      payload,
+      why,
+      steps: steps.map(({ name }) => name),
+      letter: letterIdOf(id, object, diedAtMs),
+    };
+    const summary = durable ? [deadCallCommand({ ...durable, ...about }, diedAtMs)] : [];
+    return { letter, dead, summary, at };
   } catch (cause: unknown) {
     return toFailure(cause);
   }
@@ -194,14 +207,19 @@ function planLetter(
  * that error. Otherwise the key stays: an earlier attempt may have succeeded unnoticed. The new key
  * is derived from the old one, because a change of the leader can leave two letters of one send.
  */
-function forRetry(call: Invocation, failure: Uint8Array | GrpcFailure): Invocation {
-  const { fn, work } = call;
+function keyForRetry(call: Invocation, failure: Uint8Array | GrpcFailure): Uint8Array | undefined {
   const hasAnswered = !(failure instanceof GrpcFailure) || failure.code === "FUNCTION_STATUS";
-  if (fn !== SEND_FUNCTION || work === undefined || !hasAnswered) return call;
+  if (call.fn !== SEND_FUNCTION || !hasAnswered) return undefined;
   const used = storedRequestOf(call).options[KEY_OPTION] ?? randomUUID();
-  // The last entry of a protobuf map wins, and the stored principal stays in front.
-  const key = encodeRequest({ options: { [KEY_OPTION]: hash("sha256", used, "base64url") } });
-  return { ...call, work: { ...work, request: joined([work.request, key]) } };
+  return encodeRequest({ options: { [KEY_OPTION]: hash("sha256", used, "base64url") } });
+}
+
+/** The last entry of a protobuf map wins, and the stored principal stays in front. */
+function withSuffix(call: Invocation, suffix: Uint8Array | undefined): Invocation {
+  const { work } = call;
+  return work && suffix
+    ? { ...call, work: { ...work, request: joined([work.request, suffix]) } }
+    : call;
 }
 
 function encodeRequest(fields: MessageInitShape<typeof ObjectInvocationRequestSchema>): Uint8Array {

@@ -2,6 +2,7 @@
 // always reports a failure, and the member that received the call translates it for its caller. So
 // a member that does not know durable functions cannot pass an unfinished call off as a success.
 import { RETRIED_BY_HEADER, stillRunningMessage } from "#api/workload/durable.ts";
+import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/owners.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
@@ -18,6 +19,8 @@ export const METHOD_HEADERS: ReadonlySet<string> = new Set([
   PRINCIPAL_HEADER,
   CALLER_HEADER,
   RETRIED_BY_HEADER,
+  OWNER_HEADER,
+  ORIGIN_HEADER,
 ]);
 
 /** The reason of {@link stillRunning}. It passes only between members. */

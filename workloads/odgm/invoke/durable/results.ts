@@ -10,12 +10,14 @@ import {
   ObjectInvocationRequestSchema,
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
+import { REPORT_HEADER } from "#api/workload/attempts.ts";
 import { STILL_RUNNING_HEADER } from "#api/workload/durable.ts";
 import type { Invocation, InvocationResult } from "#workloads/core/grid/invocations/index.ts";
+import { limitResultSize } from "#workloads/core/grid/invocations/index.ts";
 import { FUNCTION_HEADER, INVOCATION_STATE_HEADER } from "#workloads/core/net/rest/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { xxh128Text } from "#workloads/platform/hash/index.ts";
-import { GrpcFailure } from "#workloads/platform/index.ts";
+import { GrpcFailure, status as GrpcStatus } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
 
@@ -31,6 +33,38 @@ export function withInvocationId(response: Uint8Array, id: string): Uint8Array {
     response,
     new WireWriter().bytes(INVOCATION_ID_FIELD, utf8Encode(id)).finish(),
   ]);
+}
+
+/** Separates the runner's report from an answer, because callers must not see it. */
+export function splitReport(answer: Uint8Array | GrpcFailure): {
+  readonly answer: Uint8Array | GrpcFailure;
+  readonly report?: string | undefined;
+} {
+  if (answer instanceof GrpcFailure) return { answer };
+  try {
+    const response = fromBinary(InvocationResponseSchema, answer);
+    const { [REPORT_HEADER]: report, ...headers } = response.headers;
+    return report === undefined
+      ? { answer }
+      : { answer: toBinary(InvocationResponseSchema, { ...response, headers }), report };
+  } catch (cause: unknown) {
+    return {
+      answer: new GrpcFailure(
+        GrpcStatus.INTERNAL,
+        "INTERNAL",
+        "the answer is not an InvocationResponse",
+        { cause },
+      ),
+    };
+  }
+}
+
+/** Converts a result for a command. Limits its size, because a Raft command has at most 1 MiB. */
+export function toStoredResult(result: Uint8Array | GrpcFailure): InvocationResult {
+  if (!(result instanceof GrpcFailure))
+    return limitResultSize({ kind: "answered", response: result });
+  const { status: code, code: reason, message } = result;
+  return { kind: "failed", code, reason, message };
 }
 
 /** Converts a stored result into the response or failure that a retry of the call receives. */

@@ -26,8 +26,18 @@ const WALL_TIME = {
   },
 };
 
+/** No object has this version. A runner expects it in the write with which it awaits the barrier. */
+const BARRIER_VERSION = Number.MAX_SAFE_INTEGER;
+
+/** What a call may write. */
+export interface StagingLimits {
+  readonly bytesMax: number;
+  /** False while the disk accepts only deletes. Absent if the call may write regardless. */
+  readonly mayGrow?: () => boolean;
+}
+
 /**
- * Buffers the writes that a durable exclusive call makes to its own object. Only that call sees
+ * Buffers the writes that an exclusive call makes to its own object. Only that call sees
  * them. When it ends, they are committed atomically with its result. If the member crashes first,
  * they are lost, and the next attempt starts from the unchanged object.
  */
@@ -35,13 +45,16 @@ export class StagedCall implements ObjectView {
   readonly partition: number;
   /** The staged changes over the stored object. A deletion replaces it with an empty one. */
   #layer: RecordLayer;
-  /** The object's version when the call began; 0 if the object did not exist. */
-  readonly #baseVersion: number;
+  readonly #limits: StagingLimits;
+  /** The object's version under the first accepted write, which sets it; 0 without an object. */
+  #baseVersion: number | undefined;
+  /** True while the only writes have failed because another writer has changed the object. */
+  isOutdated = false;
   /** The writes to commit, in order and without their preconditions. `#write` appends to it. */
   readonly #effects: ObjectWrite[] = [];
   /** The outcomes of the writes that carried a request identity, for replay to their retries. */
   readonly #outcomes = new Map<string, { fingerprint: string; outcome: WriteOutcome }>();
-  /** Estimated size of `#effects`. `#write` rejects a write that would exceed EFFECT_BYTES_MAX. */
+  /** Estimated size of `#effects`. `#write` rejects a write that would exceed the limit. */
   #bytes = 0;
   /**
    * Set by `#write` once a write has passed a precondition, and never reset. The commit then
@@ -49,14 +62,16 @@ export class StagedCall implements ObjectView {
    */
   #isConditional = false;
 
-  constructor(at: {
-    readonly partition: number;
-    readonly reader: RecordReader;
-    readonly object: string;
-  }) {
+  constructor(
+    at: {
+      readonly partition: number;
+      readonly reader: RecordReader;
+    },
+    limits: StagingLimits,
+  ) {
     this.partition = at.partition;
     this.#layer = new RecordLayer(at.reader);
-    this.#baseVersion = readVersion(this.#source, at.object);
+    this.#limits = limits;
   }
 
   get #source(): ObjectSource {
@@ -95,21 +110,28 @@ export class StagedCall implements ObjectView {
 
   /**
    * The staged writes in order. If any of them had a precondition, the first one expects the
-   * object's version from the start of the call. The others are always unconditional.
+   * version on which it was staged. The others are always unconditional.
    */
   get effects(): readonly ObjectWrite[] {
     const [first, ...rest] = this.#effects;
     if (first === undefined || !this.#isConditional) return this.#effects;
-    return [{ ...first, expectedVersion: this.#baseVersion }, ...rest];
+    return [{ ...first, expectedVersion: this.#baseVersion ?? 0 }, ...rest];
   }
 
   #write(write: ObjectWrite, view: boolean): WriteOutcome {
     const bytes = estimateBytes(write);
-    if (this.#bytes + bytes > EFFECT_BYTES_MAX) {
-      return { kind: "refused", failure: refuse("INVALID_REQUEST", EFFECT_TOO_LARGE) };
+    if (this.#bytes + bytes > this.#limits.bytesMax) {
+      const text = EFFECT_TOO_LARGE.replace(`${EFFECT_BYTES_MAX}`, `${this.#limits.bytesMax}`);
+      return { kind: "refused", failure: refuse("INVALID_REQUEST", text) };
     }
     const plan = planWrite(objectReader(this.#layer), write, this.#source.nowMs);
+    this.isOutdated =
+      plan.kind === "version-mismatch" &&
+      plan.expected !== BARRIER_VERSION &&
+      this.#baseVersion === undefined;
     if (plan.kind !== "planned") return plan;
+    if (plan.grows && this.#limits.mayGrow?.() === false) return { kind: "growth-refused" };
+    this.#baseVersion ??= write.expectedVersion ?? readVersion(this.#source, write.id);
     const { expectedVersion, expectedDigest: _, ...plain } = write;
     this.#isConditional ||= expectedVersion !== undefined || dependsOnCurrentState(write);
     const queuesCalls = write.kind === "mutate" && write.terms?.later !== undefined;

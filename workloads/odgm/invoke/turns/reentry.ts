@@ -6,26 +6,25 @@ import type { Cancel, DataCall } from "../../base/call.ts";
 import { refuse } from "../../base/errors.ts";
 import { tokenOf } from "../../base/request-identity.ts";
 import type { CallingHost } from "../function-call.ts";
-import type { ObjectLock } from "../object-locks.ts";
-import type { ObjectLocks } from "../object-locks.ts";
-import { lockNameOf } from "../object-locks.ts";
 import { isDurableCall } from "../call-checks.ts";
 import type { LocalPartition, PlacedJob } from "../plain-call.ts";
 import { releaseBeforeResponse, runPlain } from "../plain-call.ts";
+import type { Turn } from "./turn.ts";
+import type { Turns } from "./turns.ts";
 
 /**
  * Returns the object's lock if the call was made, directly or indirectly, by the call that holds
  * this lock. Throws TOKEN_STALE if the call carries a fencing token for the object but does not
  * belong to the current lock holder.
  */
-export function inheritedLock(
-  locks: ObjectLocks,
+export function inheritedTurn(
+  turns: Turns,
   call: DataCall,
   at: LocalPartition & { readonly object: string | undefined },
-): ObjectLock | undefined {
+): Turn | undefined {
   const { collection, object = "" } = at;
-  const lock = locks.current(lockNameOf(at));
-  if (lock?.isOf(call.headers) === true) return lock;
+  const turn = turns.current(at);
+  if (turn?.isOf(call.headers) === true) return turn;
   if (tokenOf(call, collection.name, object) === undefined) return undefined;
   const text = `the call of "${object}" that this one is part of has ended`;
   throw refuse("TOKEN_STALE", `${text}, or did not forward its tracestate`);
@@ -39,13 +38,13 @@ export function inheritedLock(
 export function runReentrant(
   host: CallingHost,
   job: PlacedJob & { readonly call: DataCall },
-  lock: ObjectLock,
+  turn: Turn,
   respond: Responder,
 ): Cancel {
   const { call, fn, at } = job;
   const text = `"${at.object ?? ""}" is in a call that waits for this one`;
-  if (lock.isFull) throw refuse("CALL_CYCLE", `${text}, and for too many others`);
-  const token = fn.concurrency === "Reentrant" ? lock.token : undefined;
+  if (turn.isFull) throw refuse("CALL_CYCLE", `${text}, and for too many others`);
+  const token = fn.concurrency === "Reentrant" ? turn.token : undefined;
   if (token === undefined) {
     throw refuse(
       "CALL_CYCLE",
@@ -56,7 +55,7 @@ export function runReentrant(
   if (isDurableCall(call, fn, at.collection)) {
     throw refuse("UNSUPPORTED", `${text}, and is recorded with it: omit the idempotency key`);
   }
-  const releaseLock = lock.enter();
+  const releaseLock = turn.enter();
   const headers = { ...call.headers, [EXCLUSIVE_HEADER]: token };
   const cancel = runPlain(
     host,

@@ -1,0 +1,317 @@
+import type { AttemptReport } from "#api/workload/attempts.ts";
+import { ATTEMPT_MS_MAX, parseAttemptReport } from "#api/workload/attempts.ts";
+import { OTHER_VERSION_MESSAGE, STATE_AWAY_MESSAGE } from "#api/workload/function.ts";
+import { OWNER_HEADER } from "#api/workload/owners.ts";
+import { isNotDone } from "#api/workload/reasons.ts";
+import type {
+  AttemptFailure,
+  DurableOrigin,
+  InvocationCommand,
+  InvocationOutcome,
+} from "#workloads/core/grid/invocations/index.ts";
+import { isFinalStatus, keyOfId, readSteps } from "#workloads/core/grid/invocations/index.ts";
+import { responseStatus } from "#workloads/core/net/rest/index.ts";
+import { systemClock } from "#workloads/platform/clock/index.ts";
+import { GrpcFailure, status } from "#workloads/platform/index.ts";
+import { traceFields } from "#workloads/platform/tracing/index.ts";
+
+import { refuse } from "../../base/errors.ts";
+import { mustStayPending } from "../../inspect/letter-limits.ts";
+import { guarded } from "../admission.ts";
+import type { CallFate, Job } from "../function-call.ts";
+import { callFunction } from "../function-call.ts";
+import { durableOwner } from "../sends/call-origin.ts";
+import { isLockConflict } from "../turns/chain.ts";
+import type { Blame } from "./attempt-plan.ts";
+import { isExhausted, planNextAttempt } from "./attempt-plan.ts";
+import { cancelled } from "./cancel.ts";
+import { failureText, LOGGED_MAX } from "./dead-call.ts";
+import { endCommands, superseded } from "./durable-call.ts";
+import { giveUp } from "./give-up.ts";
+import { letterReasonOf } from "./letter-rules.ts";
+import type { BegunAttempt } from "./ordinary-attempt.ts";
+import { attemptJob, effectsOf, endCommand, openStage } from "./ordinary-attempt.ts";
+import { splitReport, withInvocationId } from "./results.ts";
+import type { Stage } from "./stages.ts";
+
+const JITTER = { next: () => Math.random() };
+/** A call that has given way for its callers leaves them this time to release their objects. */
+const GIVEN_WAY_MS = 50;
+/** After giving way this often in a row, an attempt fails, so that the call backs off. */
+const RESTARTS_MAX = 100;
+/** A call that has failed for good asks this often for room among the dead letters. */
+const LETTERS_FULL_MS = 300_000;
+
+type Result = Uint8Array | GrpcFailure;
+
+/**
+ * One attempt of a durable function. A final response is committed with the staged writes and the
+ * triggers. Anything else discards the writes, and stores the next due time or the dead letter.
+ */
+export class DurableAttempt {
+  readonly id: string;
+  /** Counts from 1. */
+  readonly number: number;
+  /** Whether its function is a method, whose runner hears of a cancellation and reports back. */
+  readonly isCancellable: boolean;
+  /** Called when the call is being cancelled or the function has ended. Each removes itself. */
+  readonly polls = new Set<() => void>();
+  readonly #begun: BegunAttempt;
+  readonly #durable: DurableOrigin;
+  /** Those that wait for the end of a cancellation; undefined until `cancel` is called. */
+  #cancellers: (() => void)[] | undefined;
+  /** Both are set by `start` when it calls the function. */
+  #stage: Stage | undefined;
+  #abort: (() => void) | undefined;
+  /** The runner's report, as text and parsed. Set when the function ends. */
+  #reportText: string | undefined;
+  #report: AttemptReport | undefined;
+  /** True from the call of the function until it is known to have done nothing. */
+  #mayHaveEffects = false;
+
+  constructor(begun: BegunAttempt, durable: DurableOrigin) {
+    this.#begun = begun;
+    this.#durable = durable;
+    this.id = begun.call.id;
+    this.number = begun.stored.attempt;
+    this.isCancellable = begun.exclusive?.isLeased === true;
+  }
+
+  get isCancelled(): boolean {
+    return this.#cancellers !== undefined;
+  }
+
+  start(): void {
+    const { host, call, stored, finish } = this.#begun;
+    const { refusal, fn } = call;
+    if (stored.lastError !== undefined && isExhausted(stored, fn.attempts)) {
+      const { why, report } = stored.lastError;
+      this.#noteReport(report);
+      this.#giveUp(new GrpcFailure(status.INTERNAL, "FUNCTION_STATUS", why), why);
+    } else if (refusal !== undefined) {
+      this.#fail(refusal, refusal.code === "FUNCTION_DISABLED" ? "platform" : "workload");
+    } else {
+      this.#mayHaveEffects = true;
+      this.#stage = openStage(this.#begun, this);
+      const onEnd = (answer: Result, fate: CallFate): void => this.#onEnd(answer, fate);
+      this.#abort = callFunction(host, this.#job(), guarded(onEnd, finish));
+    }
+  }
+
+  /** Tells the runner to abort. Once its running steps have ended, the call ends as cancelled. */
+  cancel(done: () => void): void {
+    (this.#cancellers ??= []).push(done);
+    for (const poll of this.polls) poll();
+  }
+
+  /** Aborts the steps of a method if another leader or partition runs the call from now on. */
+  abandonIfStale(): void {
+    const { collection, shard, object = "" } = this.#begun.call;
+    const hasMoved = collection.refusalAt(shard, object)?.code === "WRONG_PARTITION";
+    if (!this.isCancellable || (shard.lead.kind === "here" && !hasMoved)) return;
+    this.#abort?.();
+    this.#close();
+    this.#begun.finish(superseded(this.id));
+  }
+
+  #job(): Job {
+    const { host, call } = this.#begun;
+    const { acceptedAtMs } = this.#durable;
+    const owner = durableOwner(call, acceptedAtMs, host.callers?.namespace);
+    const headers = { ...call.headers, [OWNER_HEADER]: owner };
+    // The runner keeps the method's own timeout, and pauses it while steps run.
+    const { wakeTimeoutMs } = call.fn;
+    const methodMs = this.isCancellable ? call.timeLimitMs - wakeTimeoutMs : undefined;
+    const timeLimitMs = Math.max(
+      call.timeLimitMs,
+      this.isCancellable ? ATTEMPT_MS_MAX + wakeTimeoutMs : 0,
+    );
+    const begun = { ...this.#begun, call: { ...call, headers, timeLimitMs } };
+    return {
+      ...attemptJob(begun, this.#stage, methodMs),
+      durable: { acceptedAtMs, attempt: this.number },
+    };
+  }
+
+  #close(): void {
+    this.#stage?.close();
+    for (const poll of this.polls) poll();
+  }
+
+  #noteReport(text: string | undefined): void {
+    this.#reportText = text;
+    this.#report = parseAttemptReport(text);
+  }
+
+  #onEnd(reported: Result, fate: CallFate): void {
+    this.#close();
+    const { answer, report } = splitReport(reported);
+    this.#noteReport(report);
+    this.#mayHaveEffects =
+      this.#report?.hadEffects ?? (fate !== "undone" || isLockConflict(answer));
+    if (this.isCancelled) this.#endCancelled();
+    else if (answer instanceof Uint8Array) {
+      const response = withInvocationId(answer, keyOfId(this.id));
+      if (isFinalStatus(responseStatus(answer))) this.#commit(response);
+      else this.#fail(response, "function");
+    } else if (answer.code === "LOCK_CONFLICT" && this.#begun.restarts < RESTARTS_MAX)
+      this.#giveWay(answer);
+    else this.#fail(answer, fate === "undone" || isPlatformFault(answer) ? "workload" : "function");
+  }
+
+  /** The call stays the holder, or a second payment that waits behind it could start. */
+  #giveWay(conflict: GrpcFailure): void {
+    const passed = this.#begun.giveWay(conflict);
+    if (passed !== undefined) this.#retry({ dueMs: systemClock.nowMs() + GIVEN_WAY_MS }, passed);
+  }
+
+  #commit(response: Uint8Array): void {
+    const { host, call, stored } = this.#begun;
+    const why = letterReasonOf(stored, response, this.#report, () => this.#hasSteps());
+    if (why !== undefined && this.#waitsForRoom(why)) return;
+    const hasFailed = this.#report?.failure !== undefined;
+    const failure = hasFailed ? this.#failureOf(why ?? failureText(response)) : undefined;
+    const command = { ...endCommand(this.#begun, response), failure };
+    const proposal = {
+      command,
+      effects: effectsOf(call, this.#stage),
+      outbox: endCommands(host, call, response),
+    };
+    const onEnded = (outcome: InvocationOutcome | GrpcFailure): void => {
+      if (!(outcome instanceof GrpcFailure)) this.#finishWith(response, outcome);
+      else if (isNotDone(outcome.code) || outcome.code === "OUTCOME_UNKNOWN")
+        this.#fail(outcome, "platform");
+      else this.#fail(outcome, "workload");
+    };
+    if (why === undefined) call.invocations.run({ ...proposal, place: this.#place }, onEnded);
+    else
+      giveUp(
+        host,
+        call,
+        { ...proposal, failure: response, why, forget: this.#report?.forget },
+        onEnded,
+      );
+  }
+
+  #fail(failure: Result, blame: Blame): void {
+    const { host, call, stored } = this.#begun;
+    const { collection, fn, object } = call;
+    const failed = {
+      stored,
+      durable: this.#durable,
+      attempts: fn.attempts,
+      blame,
+      report: this.#report,
+    };
+    const plan = planNextAttempt(failed, systemClock.nowMs(), JITTER);
+    const why = failureText(failure);
+    if (plan.kind === "give-up") {
+      this.#giveUp(failure, why);
+      return;
+    }
+    host.failures.note(call, why);
+    host.log.warn("a durable call has failed and will be retried", {
+      collection: collection.name,
+      fn: fn.name,
+      object,
+      id: keyOfId(this.id),
+      attempt: this.number,
+      ...traceFields(call.headers["traceparent"]),
+      why: why.slice(0, LOGGED_MAX),
+    });
+    const retry = {
+      dueMs: plan.dueMs,
+      isInterrupted: blame === "platform",
+      failure: this.#failureOf(why, blame === "function"),
+    };
+    this.#retry(retry, refuse("FUNCTION_UNAVAILABLE", why));
+  }
+
+  /** Ends the call with its last failure as the result. */
+  #giveUp(result: Result, why: string): void {
+    const { host, call } = this.#begun;
+    if (this.#waitsForRoom(why)) return;
+    const command = { ...endCommand(this.#begun, result), failure: this.#failureOf(why) };
+    const last = {
+      command,
+      outbox: endCommands(host, call, result),
+      failure: result,
+      why,
+      forget: this.#report?.forget,
+    };
+    giveUp(host, call, last, (outcome) => this.#finishWith(result, outcome));
+  }
+
+  /** Keeps the call pending if there is no room for its letter. */
+  #waitsForRoom(why: string): boolean {
+    const { host, call, stored } = this.#begun;
+    if (!mustStayPending(call, stored)) return false;
+    host.failures.note(call, why);
+    const retry = { dueMs: systemClock.nowMs() + LETTERS_FULL_MS, failure: this.#failureOf(why) };
+    this.#retry(retry, refuse("FUNCTION_UNAVAILABLE", why));
+    return true;
+  }
+
+  #endCancelled(): void {
+    const { host, call, stored } = this.#begun;
+    const failure = cancelled();
+    const command = {
+      ...endCommand(this.#begun, failure),
+      failure: this.#failureOf(failureText(failure)),
+    };
+    const onEnded = (outcome: InvocationOutcome | GrpcFailure): void => {
+      this.#finishWith(failure, outcome);
+      for (const done of this.#cancellers ?? []) done();
+    };
+    const hasEffects =
+      this.#mayHaveEffects || (stored.heldSince ?? this.number) < this.number || this.#hasSteps();
+    if (hasEffects) giveUp(host, call, { command, failure, forget: this.#report?.forget }, onEnded);
+    else call.invocations.run({ command, place: this.#place }, onEnded);
+  }
+
+  #retry(
+    terms: Pick<
+      Extract<InvocationCommand, { kind: "retry" }>,
+      "dueMs" | "isInterrupted" | "failure"
+    >,
+    result: GrpcFailure,
+  ): void {
+    const { call, stored } = this.#begun;
+    const releases =
+      stored.hold === true && !this.#mayHaveEffects && !this.#hasSteps() ? true : undefined;
+    const command = {
+      ...terms,
+      kind: "retry" as const,
+      id: this.id,
+      attempt: this.number,
+      releases,
+    };
+    call.invocations.run({ command, place: this.#place }, (outcome) =>
+      this.#finishWith(result, outcome),
+    );
+  }
+
+  #finishWith(result: Result, outcome: InvocationOutcome | GrpcFailure): void {
+    if (outcome instanceof GrpcFailure) this.#begun.finish(outcome);
+    else this.#begun.finish(outcome.kind === "done" ? result : superseded(this.id));
+  }
+
+  #failureOf(why: string, counts = true): AttemptFailure | undefined {
+    return this.#begun.call.invocations.hasCallFormat()
+      ? { why, report: this.#reportText, counts }
+      : undefined;
+  }
+
+  #hasSteps(): boolean {
+    return readSteps(this.#begun.call.invocations.reader, this.id).length > 0;
+  }
+
+  get #place(): string {
+    return this.#begun.call.object ?? this.id;
+  }
+}
+
+/** Whether the runner has ended the attempt because of its data pods or a rollout. */
+function isPlatformFault({ message }: GrpcFailure): boolean {
+  return message.startsWith(STATE_AWAY_MESSAGE) || message.startsWith(OTHER_VERSION_MESSAGE);
+}

@@ -1,0 +1,187 @@
+// A call on the leader of its partition, and what all ways to run it have in common.
+import type { Logger } from "#api/base/index.ts";
+import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
+import { Method } from "#api/gen/oaas-stream_pb.ts";
+import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
+import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
+import { findInvocation, keyOfId, storedIdOf } from "#workloads/core/grid/invocations/index.ts";
+import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
+import { systemClock } from "#workloads/platform/clock/index.ts";
+import type { Responder } from "#workloads/platform/index.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
+
+import type { DataCall } from "../../base/call.ts";
+import { refuse } from "../../base/errors.ts";
+import type { EndedCall } from "../../events/events.ts";
+import type { ServedCollection } from "../../member/collection.ts";
+import type { ShardInvocations } from "../../shards/invocations.ts";
+import type { Shard } from "../../shards/shard.ts";
+import type { CallingHost, Job } from "../function-call.ts";
+import type { Turns } from "../turns/turns.ts";
+import type { FailedAttempts } from "./failed-attempts.ts";
+import type { InvocationQueue } from "./queue.ts";
+import { resultTtlMsOf } from "./result-ttl.ts";
+import type { Stages } from "./stages.ts";
+
+/** A call on the leader of a partition that records calls. */
+export interface LedCall {
+  readonly collection: ServedCollection;
+  readonly shard: Shard;
+  readonly invocations: ShardInvocations;
+  readonly fn: CollectionFunction;
+  /** The id of its record, if it has a key. Callers and functions know only `keyOfId(id)`. */
+  readonly id?: string | undefined;
+  /** The object that the function is called on; undefined for a call on the class. */
+  readonly object: string | undefined;
+  readonly request: Uint8Array;
+  readonly headers: DataCall["headers"];
+  /** The longest duration of one call of the function, from the start of its turn. */
+  readonly timeLimitMs: number;
+  /** How long the call waits for its turn, unless it is stored. */
+  readonly waitMs?: number | undefined;
+  readonly sending?: Job["sending"];
+}
+
+/** The input for one attempt of a recorded invocation. */
+export interface DurableCall extends LedCall {
+  readonly id: string;
+  /** A method waits for this attempt of a stored call, whose own headers do not show that. */
+  readonly hasNestedCaller?: boolean;
+  /** If set, the function is not called, and this failure is stored as the invocation's result. */
+  readonly refusal?: GrpcFailure | undefined;
+  /**
+   * If true, a call with an unknown outcome (a timeout, for example) ends the invocation with that
+   * failure. Otherwise the attempt is dropped, and the function may be called again.
+   */
+  readonly failsOnUnknownOutcome?: boolean;
+}
+
+/** A recorded call as received from a caller. `ttlMs` is how long its result will be kept. */
+export interface NewDurableCall extends DurableCall {
+  readonly method: Method;
+  readonly ttlMs: number;
+  readonly waitMs: number;
+}
+
+/** The parts of the member that runs depend on. */
+export interface DurableHost extends CallingHost {
+  readonly turns: Turns;
+  readonly stages: Stages;
+  readonly log: Logger;
+  readonly failures: FailedAttempts;
+  readonly queue: Pick<InvocationQueue, "checkOwner" | "take">;
+}
+
+/**
+ * Receives the result of a run. `repeated` is true if the result comes from a run that an earlier
+ * request started.
+ */
+export type DurableEnd = (result: Uint8Array | GrpcFailure, repeated: boolean) => void;
+
+/** The work of this member on one call, from its wait for the turn until its answer. */
+export interface Run {
+  start(): void;
+  /** Ends the run with this failure if it waits for its turn. Otherwise returns false. */
+  withdraw(failure: GrpcFailure): boolean;
+}
+
+/** Describes a received call under the id of its record. */
+export function newDurableCall(
+  { call, fn, timeLimitMs }: Pick<Job, "call" | "fn" | "timeLimitMs">,
+  at: Pick<LedCall, "collection" | "shard" | "invocations" | "object"> & { readonly key: string },
+): NewDurableCall {
+  const { collection, shard, invocations, object, key } = at;
+  const { method, request, headers, timeoutMs: waitMs } = call;
+  const named = { object: object ?? "", key };
+  const id = storedIdOf(
+    invocations.reader,
+    named,
+    invocations.hasCallFormat(),
+    systemClock.nowMs(),
+  );
+  const ttlMs = resultTtlMsOf(fn, headers);
+  return {
+    collection,
+    shard,
+    invocations,
+    fn,
+    id,
+    object,
+    request,
+    headers,
+    timeLimitMs,
+    waitMs,
+    method,
+    ttlMs,
+  };
+}
+
+/** The committed record of a call. */
+export function findStored({
+  invocations,
+  id,
+}: Pick<DurableCall, "invocations" | "id">): Invocation | undefined {
+  return findInvocation(invocations.reader, id, systemClock.nowMs());
+}
+
+/** The call of the function, with these headers and the key. */
+export function jobOf(
+  { collection, fn, id, object, request, timeLimitMs, sending }: LedCall,
+  given: DataCall["headers"],
+  {
+    pipeline,
+    durable,
+    terms,
+    isWanted,
+  }: Pick<Job, "pipeline" | "durable" | "terms"> & Pick<DataCall, "isWanted">,
+): Job {
+  const method = object === undefined ? Method.INVOKE_FN : Method.INVOKE_OBJ;
+  const headers = id === undefined ? given : { ...given, [INVOCATION_HEADER]: keyOfId(id) };
+  const call = { method, request, headers, timeoutMs: timeLimitMs, isWanted };
+  return { call, fn, timeLimitMs, spec: collection.spec, pipeline, durable, terms, sending };
+}
+
+/** The end of a call as triggers see it. */
+export function endedCallOf(
+  { collection, shard, fn, object, headers, timeLimitMs }: LedCall,
+  result: Uint8Array | GrpcFailure,
+): EndedCall {
+  const call = { headers, timeoutMs: timeLimitMs };
+  return { collection, partition: shard.partition, fn: fn.name, object, call, result };
+}
+
+/** Returns the outbox command that fires the triggers on the function's end, if it has any. */
+export function endCommands(
+  { events }: CallingHost,
+  call: LedCall,
+  result: Uint8Array | GrpcFailure,
+): readonly OutboxCommand[] {
+  const command = events.endCommand(endedCallOf(call, result));
+  return command === undefined ? [] : [command];
+}
+
+/** The failure for a request whose idempotency key was already used for a different request. */
+export function keyReused(id: string): GrpcFailure {
+  return refuse(
+    "KEY_REUSED",
+    `idempotency key "${keyOfId(id)}" was already used for another request`,
+  );
+}
+
+/**
+ * The failure for an attempt that has been superseded, typically after a leader change. Its code
+ * makes the caller retry, and the retry gets the result of the current attempt.
+ */
+export function superseded(id: string): GrpcFailure {
+  return refuse("NO_LEADER", `another member is running invocation "${keyOfId(id)}"`);
+}
+
+/** Passes the result of a run to its caller. */
+export function respondWith(
+  respond: Responder,
+  result: Uint8Array | GrpcFailure,
+  repeated: boolean,
+): void {
+  if (result instanceof GrpcFailure) respond.fail(result);
+  else respond.ok([result], { repeated });
+}

@@ -1,0 +1,49 @@
+// The commands that create the record of a call.
+import { eventDepth } from "#workloads/core/grid/events/index.ts";
+import type { InvocationHead } from "#workloads/core/grid/invocations/index.ts";
+import { withPrincipalMark, withStoredPrincipal } from "#workloads/core/grid/invocations/index.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+
+import { principalIn } from "../../meta/principals.ts";
+import { withStoredTrace } from "../../meta/stored-trace.ts";
+import { originOf, ownerOf } from "../sends/call-origin.ts";
+import type { NewDurableCall } from "./durable-call.ts";
+import { invocationFingerprint } from "./results.ts";
+
+/** The fixed fields of the record. A synchronous call stores no principal: a retry brings its own. */
+export function headOf(call: NewDurableCall): InvocationHead & { readonly id: string } {
+  const { id, object, fn, request, ttlMs, method, headers } = call;
+  const hasFormat = call.invocations.hasCallFormat();
+  return {
+    id,
+    fingerprint: invocationFingerprint(method, request),
+    slot: slotOf(xxh3, object ?? id),
+    fn: fn.name,
+    object: object ?? "",
+    ttlMs,
+    origin: hasFormat ? originOf(headers) : undefined,
+    owner: hasFormat ? ownerOf(headers) : undefined,
+  };
+}
+
+/** The command that queues an ordinary call with its trace and its principal. */
+export function queueCommand(call: NewDurableCall) {
+  const { collection, headers, object, ttlMs } = call;
+  const principal = principalIn(collection.spec, headers);
+  const traced = withStoredTrace(call.request, headers);
+  const request = principal === undefined ? traced : withStoredPrincipal(traced, principal);
+  return {
+    ...headOf(call),
+    kind: "open" as const,
+    ttlMs: principal === undefined ? ttlMs : withPrincipalMark(ttlMs),
+    work: { onObject: object !== undefined, request },
+  };
+}
+
+/** The command that stores a call of a durable function likewise, and begins nothing. */
+export function acceptCommand(call: NewDurableCall) {
+  const depth = eventDepth(call.headers);
+  const hold = call.fn.hold && call.invocations.hasCallFormat() ? true : undefined;
+  return { ...queueCommand(call), kind: "accept" as const, depth, hold, begins: false };
+}

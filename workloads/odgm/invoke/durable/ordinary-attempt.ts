@@ -1,0 +1,185 @@
+// A logged attempt of a function that is not durable. A definite result is stored with the staged
+// writes. Without one the attempt is dropped, which permits a retry.
+import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import { eventDepth } from "#workloads/core/grid/events/index.ts";
+import type { Invocation, InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
+import {
+  isCurrentAttempt,
+  keyOfId,
+  queuedRequestOf,
+} from "#workloads/core/grid/invocations/index.ts";
+import { parentOf } from "#workloads/core/grid/turns/index.ts";
+import { responseStatus } from "#workloads/core/net/rest/index.ts";
+import { systemClock } from "#workloads/platform/clock/index.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
+
+import { refuse } from "../../base/errors.ts";
+import { mustStayPending } from "../../inspect/letter-limits.ts";
+import { withPrincipal } from "../../meta/principals.ts";
+import type { CallEffects } from "../../shards/invocations.ts";
+import { effectsOutdated } from "../../shards/invocations.ts";
+import { guarded } from "../admission.ts";
+import type { CallFate, Job } from "../function-call.ts";
+import { callFunction } from "../function-call.ts";
+import { isLockConflict } from "../turns/chain.ts";
+import type { Turn } from "../turns/turn.ts";
+import { failureText } from "./dead-call.ts";
+import type { DurableCall, DurableHost } from "./durable-call.ts";
+import { endedCallOf, jobOf, superseded } from "./durable-call.ts";
+import { giveUp } from "./give-up.ts";
+import { isGivenUp } from "./letter-rules.ts";
+import { toStoredResult, withInvocationId } from "./results.ts";
+import type { Stage } from "./stages.ts";
+
+/** An attempt whose start is committed. It must end by `finish`, or by a restart of `giveWay`. */
+export interface BegunAttempt {
+  readonly host: DurableHost;
+  readonly call: DurableCall;
+  /** The record as the attempt began, with its number. */
+  readonly stored: Invocation;
+  readonly exclusive:
+    { readonly turn: Turn; readonly token: ExclusiveToken; readonly isLeased: boolean } | undefined;
+  /** The attempt begins from the stored call, and not for a waiting caller. */
+  readonly isFromQueue: boolean;
+  /** How often the run has given way. */
+  readonly restarts: number;
+  /** See `Turn.giveWay`. */
+  readonly giveWay: (conflict: GrpcFailure) => GrpcFailure | undefined;
+  readonly finish: (result: Uint8Array | GrpcFailure) => void;
+}
+
+/** Calls the function, records its end for triggers, and commits its result. */
+export function runOrdinaryAttempt(begun: BegunAttempt): void {
+  const { host, call, stored, finish } = begun;
+  if (call.refusal !== undefined) {
+    commitResult(begun, undefined, call.refusal);
+    return;
+  }
+  const stage = openStage(begun);
+  const onEnd = (answer: Uint8Array | GrpcFailure, fate: CallFate): void => {
+    stage?.close();
+    if (isLockConflict(answer)) {
+      dropAttempt(begun);
+      const passed = begun.giveWay(answer);
+      if (passed !== undefined) finish(passed);
+      return;
+    }
+    // No one reads the result of a send, so its sender must be able to repeat it.
+    if (
+      stage?.staged.isOutdated === true &&
+      isFault(answer) &&
+      (stored.origin ?? "client") !== "client"
+    ) {
+      failAttempt(begun, effectsOutdated());
+      return;
+    }
+    const isFinal =
+      fate === "decided" || (fate === "unknown" && call.failsOnUnknownOutcome === true);
+    host.events.recordEnd(endedCallOf(call, answer), (recordFailure) => {
+      if (recordFailure !== undefined) failAttempt(begun, recordFailure);
+      else if (!(answer instanceof GrpcFailure))
+        commitResult(begun, stage, withInvocationId(answer, keyOfId(call.id)));
+      else if (isFinal) commitResult(begun, stage, answer);
+      else failAttempt(begun, answer);
+    });
+  };
+  callFunction(host, attemptJob(begun, stage), guarded(onEnd, finish));
+}
+
+/** Starts staging the writes of an exclusive call, over the committed object. */
+export function openStage(
+  { host, call, exclusive }: BegunAttempt,
+  attempt?: Stage["attempt"],
+): Stage | undefined {
+  const { reader } = call.invocations;
+  return exclusive && host.stages.open(call, { token: exclusive.token, reader, attempt });
+}
+
+/**
+ * The call of the function. A macro uses the request and principal stored when it was queued, so
+ * that every attempt runs the same flow on the same input for one caller.
+ */
+export function attemptJob(
+  { call, stored, exclusive }: BegunAttempt,
+  stage: Stage | undefined,
+  methodMs?: number,
+): Job {
+  const { id, invocations } = call;
+  const { attempt, origin, hold } = stored;
+  const queued = call.fn.macro === "" ? undefined : queuedRequestOf(stored);
+  const own = queued === undefined ? call.headers : withPrincipal(call.headers, queued.principal);
+  const headers = exclusive && stage ? exclusive.turn.headers(own, stage.tokenText) : own;
+  const isNested = call.hasNestedCaller === true || parentOf(call.headers) !== undefined;
+  return jobOf(queued === undefined ? call : { ...call, request: queued.request }, headers, {
+    terms: { holds: hold === true, hasScopedKeys: origin !== undefined, methodMs, isNested },
+    isWanted: () => isCurrentAttempt(invocations.reader, { id, attempt }, systemClock.nowMs()),
+  });
+}
+
+/** The staged writes, to be committed with the end. */
+export function effectsOf(
+  { headers }: DurableCall,
+  stage: Stage | undefined,
+): CallEffects | undefined {
+  return stage && { writes: stage.staged.effects, token: stage.token, depth: eventDepth(headers) };
+}
+
+/** The command that stores the result of the attempt. */
+export function endCommand(
+  { call, stored, exclusive }: BegunAttempt,
+  result: Uint8Array | GrpcFailure,
+) {
+  const admittedBy = exclusive?.turn.admittedBy;
+  return {
+    kind: "end" as const,
+    id: call.id,
+    attempt: stored.attempt,
+    result: toStoredResult(result),
+    admittedBy,
+  };
+}
+
+/** Abandons the attempt without a result. A queued call keeps `cause` as its last error. */
+export function dropAttempt({ call, stored }: BegunAttempt, cause?: GrpcFailure): void {
+  const { invocations, object, id } = call;
+  const isKept = cause !== undefined && stored.work !== undefined && invocations.hasCallFormat();
+  const failure = isKept ? { why: failureText(cause) } : undefined;
+  const command = { kind: "drop" as const, id, attempt: stored.attempt, failure };
+  // A failure is harmless: the record stays `running`, and a retry begins a new attempt anyway.
+  invocations.run({ command, place: object ?? id }, () => undefined);
+}
+
+/** Whether the function has failed in a way that its author has not chosen. */
+export function isFault(answer: Uint8Array | GrpcFailure): boolean {
+  return answer instanceof GrpcFailure || responseStatus(answer) === ResponseStatus.SYSTEM_ERROR;
+}
+
+function failAttempt(begun: BegunAttempt, failure: GrpcFailure): void {
+  dropAttempt(begun, failure);
+  begun.finish(failure);
+}
+
+/** Commits the result together with the staged writes, unless a later attempt has begun. */
+function commitResult(
+  begun: BegunAttempt,
+  stage: Stage | undefined,
+  result: Uint8Array | GrpcFailure,
+): void {
+  const { host, call, stored, finish } = begun;
+  const { invocations, id, object } = call;
+  const proposal = { command: endCommand(begun, result), effects: effectsOf(call, stage) };
+  const onEnded = (outcome: InvocationOutcome | GrpcFailure): void => {
+    if (outcome instanceof GrpcFailure) finish(outcome);
+    else finish(outcome.kind === "done" ? result : superseded(id));
+  };
+  if (!begun.isFromQueue || !isGivenUp(stored, result)) {
+    invocations.run({ ...proposal, place: object ?? id }, onEnded);
+  } else if (mustStayPending(call, stored)) {
+    const text = "the dead letters of the partition are full: retry or cancel some";
+    failAttempt(
+      begun,
+      refuse("OVERLOADED", `${text}; the call has failed with ${failureText(result)}`),
+    );
+  } else giveUp(host, call, { ...proposal, failure: result }, onEnded);
+}

@@ -1,0 +1,65 @@
+// The headers with which a member calls a function. Functions trust them, so no caller may set them.
+import type { AttemptTerms } from "#api/workload/attempts.ts";
+import { renderAttemptTerms, TERMS_HEADER } from "#api/workload/attempts.ts";
+import { hasCallFormat } from "#api/workload/call-format.ts";
+import { DURABLE_HEADER, renderDurableAttempt, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
+import { ORIGIN_HEADER } from "#api/workload/owners.ts";
+import { CALLER_HEADER, SEAL_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { parentOf } from "#workloads/core/grid/turns/index.ts";
+
+import type { DataCall } from "../base/call.ts";
+import { principalIn, withPrincipal } from "../meta/principals.ts";
+import type { Callers, Job } from "./function-call.ts";
+
+/** These describe one call to its member, or one attempt to its function. */
+const NOT_PASSED_ON: ReadonlySet<string> = new Set([
+  DURABLE_HEADER,
+  TERMS_HEADER,
+  ORIGIN_HEADER,
+  SEAL_HEADER,
+]);
+
+/** A copy of the caller's headers without those that no function may get, in any spelling. */
+export function passedOn(headers: DataCall["headers"]): Record<string, string> {
+  const passed: Record<string, string> = {};
+  for (const [name, value] of Object.entries(headers)) {
+    if (!NOT_PASSED_ON.has(name.toLowerCase())) passed[name] = value;
+  }
+  return passed;
+}
+
+/** The terms of a call without a record. `headers` are its caller's, without its own turn. */
+export function termsOf(spec: Job["spec"], headers: DataCall["headers"]): AttemptTerms {
+  return {
+    holds: false,
+    hasScopedKeys: hasCallFormat(spec),
+    isNested: parentOf(headers) !== undefined,
+  };
+}
+
+/**
+ * Returns the headers for a function: the terms of the attempt, the credential of its class and, if
+ * the class is protected, the principal. An external function of a protected class gets no
+ * credential, neither its own nor its caller's, because a credential can act for any user.
+ */
+export function functionHeaders(
+  callers: Callers | undefined,
+  { call, fn, spec, durable, terms }: Job,
+): DataCall["headers"] {
+  const principal = principalIn(spec, call.headers);
+  const headers = passedOn(withPrincipal(call.headers, principal));
+  if (durable !== undefined) {
+    headers[DURABLE_HEADER] = renderDurableAttempt(durable);
+    headers[RETRIED_BY_HEADER] = "durable";
+  }
+  if (fn.protocol !== "Http" && !fn.external) {
+    headers[TERMS_HEADER] = renderAttemptTerms(terms ?? termsOf(spec, call.headers));
+  }
+  if (principal !== undefined && fn.external) {
+    const { [CALLER_HEADER]: _, ...others } = headers;
+    return others;
+  }
+  const credential = callers?.issue(spec.collection);
+  if (credential) headers[CALLER_HEADER] = credential;
+  return headers;
+}

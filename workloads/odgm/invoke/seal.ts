@@ -1,0 +1,59 @@
+// The target's side of a seal (core/grid/demand): a refusal on which a caller is about to act becomes
+// the result of its key, so that no retry of the refused call can commit.
+import { create } from "@bufbuild/protobuf";
+
+import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
+import type { Seal } from "#workloads/core/grid/demand/index.ts";
+import type { Responder } from "#workloads/platform/index.ts";
+
+import type { Cancel, DataCall } from "../base/call.ts";
+import { refuse } from "../base/errors.ts";
+import { invocationIdOf } from "../base/request-identity.ts";
+import type { ServedCollection } from "../member/collection.ts";
+import { forward, toLeader } from "../member/forward.ts";
+import { checkAccess } from "./call-checks.ts";
+import { newDurableCall } from "./durable/durable-call.ts";
+import type { DurableInvocations } from "./durable/durable-invocations.ts";
+import type { CallingHost } from "./function-call.ts";
+
+/** A repeated call that asks for a seal. Its function need not exist. */
+export interface SealRequest {
+  readonly call: DataCall;
+  readonly seal: Seal;
+  readonly collection: ServedCollection;
+  readonly request: { readonly fn: string; readonly partition: number };
+  readonly object: string | undefined;
+}
+
+/**
+ * Answers with the result of the key: the refusal, or an earlier result. Throws UNSUPPORTED if the
+ * partition cannot store a seal.
+ */
+export function answerSeal(
+  host: CallingHost,
+  durable: DurableInvocations,
+  { call, seal, collection, request, object }: SealRequest,
+  respond: Responder,
+): Cancel {
+  const key = invocationIdOf(call);
+  if (key === undefined)
+    throw refuse("INVALID_REQUEST", "a seal needs the idempotency key of its call");
+  const declared = collection.functions.find(request.fn);
+  if (declared !== undefined) checkAccess(host, collection, declared, call);
+  const partition = collection.partitionOf(object ?? key, request.partition);
+  const owner = collection.ownerOf(partition);
+  if (owner.kind === "remote") return forward(host.member, { call, collection, owner }, respond);
+  const { shard } = owner;
+  const { lead, invocations } = shard;
+  if (lead.kind !== "here")
+    return toLeader(host.member, { call, collection, partition, lead }, respond);
+  if (invocations?.hasCallFormat() !== true) {
+    throw refuse("UNSUPPORTED", `class ${collection.name} does not store seals`);
+  }
+  const fn = declared ?? create(CollectionFunctionSchema, { name: request.fn });
+  const sealed = newDurableCall(
+    { call, fn, timeLimitMs: 0 },
+    { collection, shard, invocations, object, key },
+  );
+  return durable.seal(sealed, refuse(seal.reason, seal.message), respond);
+}
