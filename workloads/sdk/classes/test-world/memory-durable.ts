@@ -5,11 +5,13 @@
 // the pod had crashed just before storing them, and the method runs again with the recorded steps.
 // So an effect outside a step happens twice in every test, and a change inside a step is lost.
 import { errorMessage } from "#api/base/index.ts";
+import type { AttemptReport } from "#api/workload/attempts.ts";
+import { parseAttemptReport, REPORT_HEADER } from "#api/workload/attempts.ts";
 import type { DurableAttempt } from "#api/workload/durable.ts";
 import { DURABLE_RETRY_MS } from "#api/workload/durable.ts";
 
 import { FunctionError } from "../../errors.ts";
-import { isOaaSError } from "../errors.ts";
+import type { Answer } from "../../serve.ts";
 import type { LogLevel } from "../api/world.ts";
 
 const FIRST_PAUSE_MS = 1_000;
@@ -24,81 +26,83 @@ export interface DurableRun {
 /** What a durable call needs of its world. */
 export interface DurableHost {
   readonly method: string;
+  readonly holds: boolean;
+  /** The most attempts that the method allows. */
+  readonly attempts: number | undefined;
   /** The time that the test has let pass. */
   readonly passedMs: () => number;
-  readonly run: (run: DurableRun) => Promise<unknown>;
   readonly log: (level: LogLevel, message: string) => void;
 }
 
-/** One durable call, from its acceptance to its result. */
+/** The attempts of one durable call. */
 export class MemoryDurableCall {
-  /** Emptied when the call ends. */
   readonly steps = new Map<string, Uint8Array>();
+  readonly holds: boolean;
   readonly #host: DurableHost;
   readonly #acceptedAtMs = Date.now();
   readonly #startMs: number;
-  #dueMs: number;
   #runs = 0;
   #failures = 0;
   #isRehearsed = false;
-  /** Set once, when the call ends. */
-  #end: { readonly result: unknown } | { readonly error: unknown } | undefined;
 
   constructor(host: DurableHost) {
     this.#host = host;
+    this.holds = host.holds;
     this.#startMs = host.passedMs();
-    this.#dueMs = this.#startMs;
   }
 
-  /** When the next attempt is due, in passed time; undefined if the call has ended. */
-  get dueMs(): number | undefined {
-    return this.#end === undefined ? this.#dueMs : undefined;
+  /** A call that has begun goes on when its callers leave. */
+  get hasBegun(): boolean {
+    return this.#runs > 0;
   }
 
-  /** The result of a call that has ended. Throws its last failure. */
-  result(): unknown {
-    if (this.#end !== undefined && "error" in this.#end) throw this.#end.error;
-    return this.#end?.result;
-  }
-
-  /** Makes an attempt if one is due. The caller holds the object's turn. */
-  async attempt(): Promise<void> {
-    if (this.#end !== undefined || this.#dueMs > this.#host.passedMs()) return;
-    try {
-      if (!this.#isRehearsed) {
-        await this.#run(true).catch((cause: unknown) => {
-          if (!isOaaSError(cause)) throw cause;
-        });
-        this.#isRehearsed = true;
-      }
-      this.#end = { result: await this.#run(false) };
-    } catch (error: unknown) {
-      if (isFinal(error) || !this.#retry(error)) this.#end = { error };
+  /** Makes an attempt. The caller holds the object's turn. */
+  async attempt(run: (run: DurableRun) => Promise<Answer>): Promise<Answer> {
+    if (!this.#isRehearsed) {
+      await run(this.#nextRun()).catch((cause: unknown) => {
+        if (!(cause instanceof FunctionError && cause.code === "APP_ERROR")) throw cause;
+      });
+      this.#isRehearsed = true;
     }
-    if (this.#end !== undefined) this.steps.clear();
+    return await run(this.#nextRun());
   }
 
-  #run(isRehearsal: boolean): Promise<unknown> {
+  /** Whether the call keeps its object after an attempt has ended with this error. */
+  holdsAfter(error: unknown): boolean {
+    return this.holds && reportOf(error)?.hadEffects !== false;
+  }
+
+  /** Counts a failed attempt and returns the pause before the next; undefined if the call ends. */
+  retryAfter(error: unknown): number | undefined {
+    if (error instanceof FunctionError && error.code !== "SYSTEM_ERROR") return undefined;
+    const { method, log } = this.#host;
+    const report = reportOf(error);
+    const backoffMs = Math.min(FIRST_PAUSE_MS * 2 ** this.#failures, PAUSE_MS_MAX);
+    this.#failures += 1;
+    const why = report?.isFatal === true ? "cannot succeed" : this.#exceededLimit();
+    if (why !== undefined) {
+      log("error", `${method} ${why} and is a dead letter: ${errorMessage(error)}`);
+      return undefined;
+    }
+    const pauseMs = report?.retryDelayMs ?? backoffMs;
+    log("warn", `${method} failed and is retried in ${pauseMs} ms: ${errorMessage(error)}`);
+    return pauseMs;
+  }
+
+  #exceededLimit(): string | undefined {
+    const { attempts = Infinity, passedMs } = this.#host;
+    if (this.#failures >= attempts) return `has failed in ${attempts} attempts`;
+    return passedMs() - this.#startMs >= DURABLE_RETRY_MS ? "has failed for a day" : undefined;
+  }
+
+  #nextRun(): DurableRun {
     this.#runs += 1;
     const durable = { acceptedAtMs: this.#acceptedAtMs, attempt: this.#runs };
-    return this.#host.run({ durable, isRehearsal });
-  }
-
-  /** Sets the time of the next attempt. False if the call is a dead letter. */
-  #retry(error: unknown): boolean {
-    const { method, passedMs, log } = this.#host;
-    if (passedMs() - this.#startMs >= DURABLE_RETRY_MS) {
-      log("error", `${method} has failed for a day and is a dead letter: ${errorMessage(error)}`);
-      return false;
-    }
-    const pauseMs = Math.min(FIRST_PAUSE_MS * 2 ** this.#failures, PAUSE_MS_MAX);
-    this.#failures += 1;
-    this.#dueMs = passedMs() + pauseMs;
-    log("warn", `${method} failed and is retried in ${pauseMs} ms: ${errorMessage(error)}`);
-    return true;
+    return { durable, isRehearsal: !this.#isRehearsed };
   }
 }
 
-function isFinal(error: unknown): boolean {
-  return isOaaSError(error) || (error instanceof FunctionError && error.code === "INVALID_REQUEST");
+function reportOf(error: unknown): AttemptReport | undefined {
+  if (!(error instanceof FunctionError)) return undefined;
+  return parseAttemptReport(error.answer.headers?.[REPORT_HEADER]);
 }

@@ -1,0 +1,339 @@
+// The calls of a TestWorld: turns, holds, cycles and results by key. The order of an object's calls
+// and the victim of a cycle are decided by the same code as in a data pod.
+import { AsyncLocalStorage } from "node:async_hooks";
+
+import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/function-spec.funcs.ts";
+import { GrpcCode } from "#api/workload/reasons.ts";
+import type { Seal } from "#workloads/core/grid/demand/index.ts";
+import type { Conflict, Parent, Waiter } from "#workloads/core/grid/turns/index.ts";
+import {
+  findVictims,
+  Line,
+  parseConflict,
+  renderConflict,
+} from "#workloads/core/grid/turns/index.ts";
+import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+
+import { isLockConflict, isUndecided } from "../../errors.ts";
+import type { Answer } from "../../serve.ts";
+import type { Sealed } from "../api/world.ts";
+import { MemoryClock } from "./memory-clock.ts";
+import type { MemoryDurableCall } from "./memory-durable.ts";
+
+/** How a call has ended for one caller. */
+export type Outcome = { readonly answer: Answer } | { readonly error: unknown };
+
+/** One call of a method. */
+export interface CallRequest {
+  /** The text of the object's reference. */
+  readonly object: string;
+  readonly method: string;
+  /** The idempotency key. */
+  readonly id: string;
+  /** False for readonly and stateless methods. */
+  readonly takesTurn: boolean;
+  readonly durable: MemoryDurableCall | undefined;
+  readonly run: () => Promise<Answer>;
+}
+
+/** The test, a method or a send, while it waits for a call. */
+export interface Listener {
+  readonly onEnd: (outcome: Outcome) => void;
+  /** Hears of each failed attempt of a durable call. */
+  readonly onRetry?: () => void;
+}
+
+/** A caller has waited for as long as a call may take. */
+export class WaitTimeout extends GrpcFailure {
+  constructor(message: string) {
+    super(GrpcCode.unavailable, "FUNCTION_UNAVAILABLE", message);
+  }
+}
+
+/** A running method. `turn` is its own, or that of the nearest method above it that has one. */
+interface Run {
+  readonly turn: Parent | undefined;
+  /** Its nested calls that have no outcome yet. */
+  waits: number;
+}
+
+interface Caller extends Listener {
+  readonly id: string;
+  /** Undefined unless a method calls. */
+  readonly from: Run | undefined;
+}
+
+interface Call extends CallRequest {
+  readonly at: Place;
+  readonly callers: Set<Caller>;
+  readonly parent: Parent | undefined;
+  readonly age: string;
+  /** Set when a run gives way after effects. */
+  hasEffects: boolean;
+}
+
+/** The calls of one object. */
+interface Place {
+  readonly line: Line<Call>;
+  readonly pending: Map<string, Call>;
+  readonly results: Map<string, Outcome>;
+  /** Durable calls that keep the object. An admitted call can hold too; the last one counts. */
+  readonly holders: Set<Call>;
+  running?: { readonly call: Call; readonly turn: string } | undefined;
+}
+
+const current = new AsyncLocalStorage<Run>();
+
+/** Runs calls by the contract of docs/guides/contract.md. */
+export class MemoryCalls {
+  readonly clock = new MemoryClock(() => [...this.#runs].every(({ waits }) => waits > 0));
+  readonly #runs = new Set<Run>();
+  readonly #places = new Map<string, Place>();
+  readonly #byTurn = new Map<string, Place>();
+  #names = 0;
+
+  /** Whether the code that asks runs inside a method. */
+  get isInMethod(): boolean {
+    return current.getStore() !== undefined;
+  }
+
+  /** The recorded steps of a pending durable call. */
+  stepsOf(object: string, id: string): Map<string, Uint8Array> | undefined {
+    return this.#placeOf(object).pending.get(id)?.durable?.steps;
+  }
+
+  /** Makes a call for the running method, or for the test, which lets time pass while it waits. */
+  async call(request: CallRequest): Promise<Outcome> {
+    const from = current.getStore();
+    let isOver = false;
+    const ended = new Promise<Outcome>((resolve) => {
+      const onEnd = (outcome: Outcome): void => {
+        isOver = true;
+        resolve(outcome);
+      };
+      const caller = { id: this.#newName(), from, onEnd };
+      const call = this.#join(request, caller);
+      if (call?.callers.has(caller) === true) this.#limitWait(call, caller);
+    });
+    if (from === undefined) await this.clock.until(() => isOver);
+    else this.clock.changed();
+    return await ended;
+  }
+
+  /** Makes the call of a send or an alarm, which waits without a limit. */
+  deliver(request: CallRequest, listener: Listener): void {
+    this.#join(request, { ...listener, id: this.#newName(), from: undefined });
+  }
+
+  /** Makes a refusal the result of its key, unless the call is running or has another result. */
+  seal(object: string, id: string, { reason, message }: Seal): Sealed {
+    const { results, running, pending } = this.#placeOf(object);
+    const known = results.get(id);
+    if (known !== undefined) {
+      const error = "error" in known ? known.error : undefined;
+      return error instanceof GrpcFailure && error.code === reason ? "sealed" : "taken";
+    }
+    if (running?.call.id === id) return "taken";
+    const outcome = { error: new GrpcFailure(GrpcCode.failedPrecondition, reason, message) };
+    results.set(id, outcome);
+    const call = pending.get(id);
+    if (call !== undefined) this.#end(call, outcome);
+    return "sealed";
+  }
+
+  /** Returns undefined if the key has a result, which the caller gets at once. */
+  #join(request: CallRequest, caller: Caller): Call | undefined {
+    const at = this.#placeOf(request.object);
+    const result = at.results.get(request.id);
+    if (result !== undefined) {
+      caller.onEnd(result);
+      return undefined;
+    }
+    const known = at.pending.get(request.id);
+    const parent = caller.from?.turn;
+    const age = parent?.age ?? caller.id;
+    const call = known ?? { ...request, at, callers: new Set(), parent, age, hasEffects: false };
+    at.pending.set(call.id, call);
+    call.callers.add(caller);
+    if (caller.from !== undefined) caller.from.waits += 1;
+    if (!call.takesTurn) this.#run(call, parent);
+    else if (known === undefined || at.line.find(call.id) === call) this.#enqueue(call);
+    if (parent !== undefined) this.#breakCycles(at);
+    return call;
+  }
+
+  /** Only the test's wait for a durable call has no limit, as that of `oaas/client`. */
+  #limitWait(call: Call, caller: Caller): void {
+    const { at, durable, method, object } = call;
+    const isWaiting = (): boolean =>
+      durable === undefined ? at.line.find(call.id) === call : caller.from !== undefined;
+    if (!isWaiting()) return;
+    this.clock.set(caller, DEFAULT_FUNCTION_TIMEOUT_MS, () => {
+      if (!isWaiting()) return;
+      const holder = holderOf(at) ?? at.running?.call;
+      const text =
+        holder === undefined || holder === call
+          ? "has no result yet and is still being retried"
+          : `has waited until its deadline: a call of ${holder.method} holds the object`;
+      this.#refuse(call, caller, new WaitTimeout(`${method} on ${object} ${text}`));
+    });
+  }
+
+  #enqueue(call: Call): void {
+    call.at.line.add(call, nestedCallersOf(call).length > 0);
+    this.#advance(call.at);
+  }
+
+  #advance(at: Place): void {
+    const call = at.running === undefined ? at.line.next(holderOf(at)?.id) : undefined;
+    if (call === undefined) return;
+    const turn = this.#newName();
+    at.line.remove(call);
+    at.running = { call, turn };
+    this.#byTurn.set(turn, at);
+    const isDurable = call.durable !== undefined || call.parent?.isDurable === true;
+    this.#run(call, {
+      namespace: "",
+      cls: call.object,
+      partition: 0,
+      turn,
+      age: call.age,
+      isDurable,
+    });
+  }
+
+  #run(call: Call, turn: Parent | undefined): void {
+    const run = { turn, waits: 0 };
+    const onOutcome = (outcome: Outcome): void => {
+      this.#runs.delete(run);
+      if (call.takesTurn && turn !== undefined) this.#endTurn(call, turn.turn, outcome);
+      else this.#end(call, outcome);
+      this.clock.changed();
+    };
+    this.#runs.add(run);
+    current
+      .run(run, () => Promise.resolve().then(call.run))
+      .then(
+        (answer) => onOutcome({ answer }),
+        (error: unknown) => onOutcome({ error }),
+      );
+  }
+
+  #endTurn(call: Call, turn: string, outcome: Outcome): void {
+    const { at, durable } = call;
+    const error = "error" in outcome ? outcome.error : undefined;
+    if (durable?.holdsAfter(error) === true) at.holders.add(call);
+    const pauseMs =
+      "error" in outcome && !isLockConflict(error) ? durable?.retryAfter(error) : undefined;
+    if (isLockConflict(error)) this.#giveWay(call, turn, parseConflict(error.message));
+    else if (pauseMs !== undefined) this.#retry(call, pauseMs);
+    else {
+      if (durable !== undefined || !isUndecided(error)) at.results.set(call.id, outcome);
+      this.#end(call, outcome);
+    }
+    this.#byTurn.delete(turn);
+    at.running = undefined;
+    this.#advance(at);
+  }
+
+  #retry(call: Call, pauseMs: number): void {
+    this.clock.set(call, pauseMs, () => this.#enqueue(call));
+    for (const { onRetry } of call.callers) onRetry?.();
+  }
+
+  /** Passes the conflict on while it names a turn above this one. Otherwise restarts the call. */
+  #giveWay(call: Call, turn: string, conflict: Conflict): void {
+    call.hasEffects ||= conflict.hasEffects;
+    const above = conflict.releases.filter((release) => release.turn !== turn);
+    const callers = above.length === 0 ? [] : nestedCallersOf(call);
+    for (const caller of callers)
+      this.#refuse(call, caller, conflictOf(call, conflict.text, above));
+    if (callers.length > 0) {
+      if (call.durable !== undefined) this.#retry(call, 0);
+      return;
+    }
+    const admitted = new Set<string | undefined>(conflict.releases.map(({ admit }) => admit));
+    const admits = (other: Call): boolean =>
+      nestedCallersOf(other).some(({ from }) => admitted.has(from?.turn?.turn));
+    call.at.line.addFirst({ call, holder: holderOf(call.at)?.id, admits, isReady: () => true });
+  }
+
+  #breakCycles({ running }: Place): void {
+    if (running === undefined) return;
+    for (const victim of findVictims(running.turn, (turn) => this.#waitersOf(turn))) {
+      const found = this.#waitersOf(victim.behind).find(({ id }) => id === victim.waiter.id);
+      if (found === undefined) continue;
+      const { call, caller } = found;
+      const text = `${call.object} is in a call that waits for this one`;
+      const error =
+        victim.release === undefined
+          ? new GrpcFailure(GrpcCode.failedPrecondition, "CALL_CYCLE", text)
+          : conflictOf(call, text, [victim.release]);
+      this.#refuse(call, caller, error);
+    }
+  }
+
+  #waitersOf(turn: string): (Waiter & { readonly call: Call; readonly caller: Caller })[] {
+    const at = this.#byTurn.get(turn);
+    return [...(at?.pending.values() ?? [])].flatMap((call) =>
+      [...call.callers].flatMap((caller) => {
+        const parent = call.takesTurn ? caller.from?.turn : undefined;
+        const isQueued = call !== at?.running?.call;
+        return parent === undefined ? [] : [{ id: caller.id, parent, isQueued, call, caller }];
+      }),
+    );
+  }
+
+  /** Sends one caller away. Only a durable call that has begun goes on without it. */
+  #refuse(call: Call, caller: Caller, error: Error): void {
+    if (call.durable?.hasBegun === true) this.#answer(call, caller, { error });
+    else this.#end(call, { error });
+  }
+
+  #end(call: Call, outcome: Outcome): void {
+    const { at } = call;
+    at.pending.delete(call.id);
+    at.holders.delete(call);
+    at.line.remove(call);
+    this.clock.cancel(call);
+    for (const caller of call.callers) this.#answer(call, caller, outcome);
+    this.#advance(at);
+  }
+
+  #answer(call: Call, caller: Caller, outcome: Outcome): void {
+    if (!call.callers.delete(caller)) return;
+    this.clock.cancel(caller);
+    if (caller.from !== undefined) caller.from.waits -= 1;
+    caller.onEnd(outcome);
+  }
+
+  #placeOf(object: string): Place {
+    const place = this.#places.get(object) ?? {
+      line: new Line(),
+      pending: new Map(),
+      results: new Map(),
+      holders: new Set(),
+    };
+    this.#places.set(object, place);
+    return place;
+  }
+
+  /** Names sort as text in the order in which they were made. */
+  #newName(): string {
+    return String((this.#names += 1)).padStart(12, "0");
+  }
+}
+
+function holderOf({ holders }: Place): Call | undefined {
+  return [...holders].at(-1);
+}
+
+function nestedCallersOf({ callers }: Call): readonly Caller[] {
+  return [...callers].filter(({ from }) => from?.turn !== undefined);
+}
+
+function conflictOf(call: Call, text: string, releases: Conflict["releases"]): GrpcFailure {
+  const hasEffects = call.hasEffects || call.durable?.hasBegun === true;
+  const message = renderConflict({ text, releases, hasEffects, isReported: false });
+  return new GrpcFailure(GrpcCode.aborted, "LOCK_CONFLICT", message);
+}

@@ -1,0 +1,152 @@
+// Runs the methods of a TestWorld's classes through the runner's host, with the terms that a data
+// pod would send.
+import { errorMessage } from "#api/base/index.ts";
+import type { DurableCalls } from "#api/oaas/v1alpha1/durable-calls.ts";
+import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/function-spec.funcs.ts";
+import { ATTEMPT_MS_MAX } from "#api/workload/attempts.ts";
+import { callTimeoutOf } from "#api/workload/code.ts";
+import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+
+import type { CallContext } from "../../call-context.ts";
+import { runFor } from "../../call-context.ts";
+import { FunctionError, MethodFailure } from "../../errors.ts";
+import type { TargetCall } from "../../object-client.ts";
+import type { Answer, FunctionHandlers, Invocation } from "../../serve.ts";
+import type { MethodOptions } from "../api/decorators.ts";
+import { callableMethods, durableOf, timeoutOf } from "../api/decorators.ts";
+import type { ObjectRef } from "../api/object-ref.ts";
+import type { HostWorld } from "../api/world.ts";
+import { errorOfAnswer } from "../host/error-codec.ts";
+import type { ObjectClass } from "../host/host.ts";
+import { classHandlers } from "../host/host.ts";
+import { classWarnings } from "../host/warnings.ts";
+import type { CallRequest } from "./memory-calls.ts";
+import type { MemoryClock } from "./memory-clock.ts";
+import type { DurableRun } from "./memory-durable.ts";
+import { MemoryDurableCall } from "./memory-durable.ts";
+import { withShiftedDate } from "./shifted-date.ts";
+import { actAs } from "./test-callers.ts";
+
+const NO_HEADERS: CallContext = { deadlineAtMs: Number.POSITIVE_INFINITY, header: () => undefined };
+
+interface TestClass {
+  readonly methods: ReadonlyMap<string, MethodOptions>;
+  readonly handlers: FunctionHandlers;
+  /** The same handlers, which discard their writes. */
+  readonly rehearsals: FunctionHandlers;
+  readonly warnings: readonly string[];
+}
+
+/** One call of a method. */
+export interface TestCall
+  extends Pick<TargetCall, "payload" | "options">, Pick<Invocation, "caller"> {
+  readonly ref: ObjectRef;
+  readonly method: string;
+  readonly id: string;
+  /** A method waits for it. */
+  readonly isNested: boolean;
+}
+
+interface MethodsHost {
+  readonly world: HostWorld;
+  readonly clock: MemoryClock;
+  readonly durableCalls: DurableCalls | undefined;
+}
+
+/** The classes of one TestWorld. */
+export class MemoryMethods {
+  readonly #host: MethodsHost;
+  readonly #classes = new Map<string, TestClass>();
+  /** Added to `Date`. Each rehearsal adds one, because a retry never sees the same time. */
+  #rehearsedMs = 0;
+
+  constructor(classes: Readonly<Record<string, ObjectClass>>, host: MethodsHost) {
+    this.#host = host;
+    for (const [name, target] of Object.entries(classes)) {
+      this.#classes.set(name, {
+        methods: callableMethods(target),
+        handlers: classHandlers(target, host.world),
+        rehearsals: classHandlers(target, host.world, () => Promise.resolve()),
+        warnings: classWarnings(target),
+      });
+    }
+  }
+
+  /** Why this method cannot be called; undefined if it can. */
+  missing(cls: string, method: string): string | undefined {
+    const handlers = this.#classes.get(cls)?.handlers;
+    if (handlers === undefined) return `the test has no class ${cls}`;
+    return method in handlers ? undefined : `${cls} has no method ${method}`;
+  }
+
+  /** `object` names the call's object as it is stored. */
+  requestOf(call: TestCall, object: string): CallRequest {
+    const { world, clock, durableCalls } = this.#host;
+    const { ref, method, id } = call;
+    const options = this.#classes.get(ref.cls)?.methods.get(method);
+    const declared = options && durableOf(options);
+    const holds = declared !== undefined && (declared.hold ?? durableCalls === "Hold");
+    const durable =
+      declared &&
+      new MemoryDurableCall({
+        method,
+        holds,
+        attempts: declared.attempts,
+        passedMs: () => clock.passedMs,
+        log: (level, message) => world.log(level, message, ref),
+      });
+    const once = (run?: DurableRun): Promise<Answer> => this.#run(call, holds, run);
+    const takesTurn =
+      options !== undefined && options.readonly !== true && options.stateless !== true;
+    return { object, method, id, takesTurn, durable, run: () => durable?.attempt(once) ?? once() };
+  }
+
+  async #run(call: TestCall, holds: boolean, durableRun: DurableRun | undefined): Promise<Answer> {
+    const { ref, method, id, payload, options = {}, caller, isNested } = call;
+    const { durable, isRehearsal = false } = durableRun ?? {};
+    const known = this.#classes.get(ref.cls);
+    const handler = (isRehearsal ? known?.rehearsals : known?.handlers)?.[method];
+    if (known === undefined || handler === undefined)
+      throw new Error(this.missing(ref.cls, method));
+    for (const message of known.warnings) this.#host.world.warn(message, ref);
+    const timeoutMs = timeoutOf(known.methods.get(method) ?? {});
+    const callMs = callTimeoutOf(timeoutMs, DEFAULT_FUNCTION_TIMEOUT_MS);
+    const invocation: Invocation = {
+      class: ref.cls,
+      function: method,
+      partition: ref.partition,
+      object: ref.id,
+      caller,
+      id,
+      durable,
+      terms: { holds, hasScopedKeys: true, isNested, methodMs: durable && callMs },
+      options,
+      payload,
+      signal: new AbortController().signal,
+      remainingMs: durable === undefined ? callMs : ATTEMPT_MS_MAX,
+    };
+    const run = async () => await runFor(NO_HEADERS, () => handler(invocation), { caller });
+    try {
+      return await withShiftedDate(
+        () => this.#host.clock.passedMs + this.#rehearsedMs,
+        () => actAs({ cls: ref.cls, caller }, run),
+      );
+    } finally {
+      if (isRehearsal) this.#rehearsedMs += 1;
+    }
+  }
+}
+
+/** The error of a call as a calling method gets it over the wire. */
+export function errorForMethod(error: unknown): Error {
+  if (error instanceof GrpcFailure) return error;
+  const known = error instanceof FunctionError ? error : undefined;
+  return errorOfAnswer(known?.code === "APP_ERROR", errorMessage(error), known?.answer.headers);
+}
+
+/** The error of a call for the test: the one that the method has thrown, with its stack. */
+export function errorForTest(error: unknown): unknown {
+  if (error instanceof MethodFailure) return error.cause;
+  if (!(error instanceof FunctionError && error.code === "APP_ERROR")) return error;
+  return error.cause ?? errorForMethod(error);
+}

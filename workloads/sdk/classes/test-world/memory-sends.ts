@@ -1,0 +1,52 @@
+// The due sends and alarms of a TestWorld.
+import type { CallRequest, MemoryCalls } from "./memory-calls.ts";
+import { WaitTimeout } from "./memory-calls.ts";
+
+/** Delivers the calls of each queue one at a time. */
+export class MemorySends {
+  readonly #calls: MemoryCalls;
+  readonly #onFailure: (error: unknown) => void;
+  /** The sends behind the one in flight. A queue without one in flight has no entry. */
+  readonly #queues = new Map<string, (() => CallRequest)[]>();
+
+  constructor(calls: MemoryCalls, onFailure: (error: unknown) => void) {
+    this.#calls = calls;
+    this.#onFailure = onFailure;
+  }
+
+  /** Appends a call that is due. Its request is made when it is delivered. */
+  add(queue: string, request: () => CallRequest): void {
+    const waiting = this.#queues.get(queue);
+    if (waiting !== undefined) waiting.push(request);
+    else {
+      this.#queues.set(queue, []);
+      this.#deliver(queue, request());
+    }
+  }
+
+  /** A durable target that does not hold its object acknowledges after its first attempt. */
+  #deliver(queue: string, request: CallRequest): void {
+    const { clock } = this.#calls;
+    let isAcknowledged = false;
+    const acknowledge = (): void => {
+      if (isAcknowledged) return;
+      isAcknowledged = true;
+      const next = this.#queues.get(queue)?.shift();
+      if (next === undefined) this.#queues.delete(queue);
+      else clock.set(next, 0, () => this.#deliver(queue, next()));
+    };
+    this.#calls.deliver(request, {
+      onRetry: () => {
+        if (request.durable?.holds === false) acknowledge();
+      },
+      onEnd: (outcome) => {
+        if ("error" in outcome && outcome.error instanceof WaitTimeout && !request.durable) {
+          clock.set(request, 0, () => this.#deliver(queue, request));
+          return;
+        }
+        if ("error" in outcome) this.#onFailure(outcome.error);
+        acknowledge();
+      },
+    });
+  }
+}

@@ -1,0 +1,48 @@
+// On whose behalf the calls of a TestWorld run.
+import { AsyncLocalStorage } from "node:async_hooks";
+
+import { classPrincipal, principalOf } from "#api/workload/principal.ts";
+import { packageOf } from "#workloads/core/grid/demand/index.ts";
+
+import type { Caller } from "../../caller.ts";
+import { frozenCaller } from "../../caller.ts";
+
+/** A caller in a test: an id such as "login:alice", alone or with a namespace and claims. */
+export type TestCaller = string | (Pick<Caller, "id"> & Partial<Caller>);
+
+/** A method of `cls`, or without it the test. */
+interface Actor {
+  readonly cls?: string;
+  readonly caller: Caller | undefined;
+}
+
+const acting = new AsyncLocalStorage<Actor>();
+
+/** Runs code whose calls this actor makes. */
+export function actAs<T>(actor: Actor, run: () => T): T {
+  return acting.run(actor, run);
+}
+
+/** A call within a package keeps its caller; another package sees the calling class. */
+export function callerFor(namespace: string, target: string): Caller | undefined {
+  const { cls, caller } = acting.getStore() ?? {};
+  const isKept = cls === undefined || packageOf(cls) === packageOf(target);
+  return isKept ? caller : classCaller(namespace, cls);
+}
+
+/** The caller that a class is to other packages and to its own alarms. */
+export function classCaller(namespace: string, cls: string): Caller {
+  return frozenCaller(classPrincipal(namespace, cls));
+}
+
+/** Throws for an id that is not "ISSUER:SUBJECT". */
+export function parseTestCaller(who: TestCaller): Caller {
+  const { id, namespace = "", claims = {} } = typeof who === "string" ? { id: who } : who;
+  const [, issuer, subject] = /^([^:]+):(.+)$/s.exec(id) ?? [];
+  if (issuer === undefined || subject === undefined) {
+    throw new Error(
+      `caller ${JSON.stringify(id)}: an id is "ISSUER:SUBJECT", such as "login:alice"`,
+    );
+  }
+  return frozenCaller(principalOf(issuer, subject, { namespace, claims: structuredClone(claims) }));
+}
