@@ -13,7 +13,10 @@ let agent: ObjectProxy;
 beforeEach(async () => {
   model = new MockModel();
   Object.assign(process.env, await model.listen());
-  agent = new TestWorld({ "agent.Agent": Agent }).object("agent.Agent", "anna");
+  agent = new TestWorld({ "agent.Agent": Agent }, { durableCalls: "Hold" }).object(
+    "agent.Agent",
+    "anna",
+  );
   const notes = Array.from({ length: 100 }, (_, at) => ({ role: "user", content: `note ${at}` }));
   await agent.invoke("append", notes);
 });

@@ -16,7 +16,7 @@ let cart: ObjectProxy;
 beforeEach(async () => {
   provider = new MockProvider();
   Object.assign(process.env, await provider.listen());
-  world = new TestWorld({ "shop.Account": Account, "shop.Cart": Cart });
+  world = new TestWorld({ "shop.Account": Account, "shop.Cart": Cart }, { durableCalls: "Hold" });
   account = world.object("shop.Account", "login:alice");
   cart = world.object("shop.Cart", "login:alice");
 });

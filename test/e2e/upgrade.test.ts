@@ -1,12 +1,15 @@
 // A former release is installed from its own commit, filled and put under write load. This release
-// goes over it by the commands of the guide, and then the former one comes back. OAAS_UPGRADE_FROM
-// names another commit to begin with.
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+// goes over it by the commands of the guide, the former one comes back, and this one follows for good.
+// OAAS_UPGRADE_FROM names another commit to begin with.
+import { existsSync } from "node:fs";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
+import { parseAllDocuments } from "yaml";
 
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { deploymentsIn, substituteImages } from "#hack/doors/deploy.ts";
@@ -25,6 +28,7 @@ import { onNode } from "./support/faults.ts";
 import { GatewayClient } from "./support/gateway.ts";
 import { condition, eventually, Kube } from "./support/kube.ts";
 import { openOwnCluster, orLogs } from "./support/own-cluster.ts";
+import { PendingTransfers } from "./support/pending-transfers.ts";
 import { RetryingClient } from "./support/retrying-client.ts";
 import { openGuide } from "./support/runbook.ts";
 import { addTargets } from "./support/targets.ts";
@@ -48,6 +52,8 @@ let former: ReleaseAt;
 let world: World;
 let gateway: GatewayClient;
 let traffic: Traffic | undefined;
+/** Undefined if the former release has no durable methods. */
+let transfers: PendingTransfers | undefined;
 const clients = new Map<string, RetryingClient>();
 
 const say = (line: string): void => void process.stderr.write(`upgrade: ${line}\n`);
@@ -73,6 +79,7 @@ async function loadAsVersion(images: readonly BuiltImage[], version: string): Pr
 
 afterAll(async () => {
   await stopLoad();
+  transfers?.close();
   await cluster?.down();
   await rm(folder, { recursive: true, force: true });
 }, 300_000);
@@ -198,7 +205,11 @@ it("the former release is installed, filled and put under load", async () => {
       nodes: 2,
     });
     await addTargets(world.kube, [TARGET]);
+    if (existsSync(join(former.root, "api/workload/durable.ts")))
+      transfers = new PendingTransfers(world);
+    await transfers?.deploy();
     await settled(former.images);
+    await transfers?.begin();
 
     await withTarget(async (client) => {
       await client.allocate(OST_OBJECT, 1 << 20);
@@ -220,16 +231,46 @@ it("the former release is installed, filled and put under load", async () => {
   });
 });
 
-it("this release goes over it by the commands of the guide", async () => {
+/** Installs this release by the commands of the guide, with these further flags of the operator. */
+async function upgrade(flags: readonly string[]): Promise<void> {
+  const out = join(folder, "release");
+  await rm(out, { recursive: true, force: true });
+  await writeRelease(ROOT, { version: VERSION, registry: REPOSITORY_HOST, out });
+  const path = join(out, "install.yaml");
+  const documents = parseAllDocuments(await readFile(path, "utf8"));
+  const container = ["spec", "template", "spec", "containers", 0];
+  const operator = documents.find((one) =>
+    String(one.getIn([...container, "image"])).includes("/operator-oaas:"),
+  );
+  for (const flag of flags) operator?.addIn([...container, "args"], flag);
+  const manifests = documents.map((one) => one.toString({ directives: true })).join("");
+  await writeFile(path, manifests);
+  await (await openGuide("upgrade", cluster, folder)).run("kubectl apply");
+  await rolledOut(manifests);
+  await settled(["odgm", "ost"].map((name) => ({ name, tag: VERSION })));
+}
+
+/** Waits until the collections of all packages report this format of calls. */
+async function hasCallFormat(format: number): Promise<void> {
+  await eventually(`format ${format} of calls`, MINUTES_8, async () => {
+    const collections = await world.kube.list("odgmcollections");
+    const ofPackages = collections.filter(
+      ({ metadata }) => !["agreed", "merged"].includes(metadata.name),
+    );
+    expect(new Set(ofPackages.map(({ status }) => status?.["callFormat"]))).toEqual(
+      new Set([format]),
+    );
+    return true;
+  });
+}
+
+it("this release goes over it by the commands of the guide, and defers new formats", async () => {
   await orLogs(cluster, async () => {
-    const images = await buildImages();
-    await loadAsVersion(images, VERSION);
-    const out = join(folder, "release");
-    await writeRelease(ROOT, { version: VERSION, registry: REPOSITORY_HOST, out });
-    await (await openGuide("upgrade", cluster, folder)).run("kubectl apply");
-    await rolledOut(await readFile(join(out, "install.yaml"), "utf8"));
-    await settled(images.map(({ name }) => ({ name, tag: VERSION })));
+    await loadAsVersion(await buildImages(), VERSION);
+    await upgrade(["--defer-new-formats"]);
     await served("upgraded");
+    await transfers?.begin();
+    await hasCallFormat(1);
     await hasEverything();
     say(`\n${await world.kube.run("get", "oaas,rawstor", "-A")}`);
   });
@@ -240,6 +281,16 @@ it("the former release comes back", async () => {
     await installFormer();
     await settled(former.images);
     await served("rolled back");
+  });
+});
+
+it("a second upgrade takes the new formats, and the pending calls of both releases end once", async () => {
+  await orLogs(cluster, async () => {
+    await upgrade([]);
+    await hasCallFormat(CALL_FORMAT);
+    await served("new formats");
+    await transfers?.begin();
+    await transfers?.finish();
   });
 });
 

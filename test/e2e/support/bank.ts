@@ -9,6 +9,8 @@ export interface Transfer {
   readonly cents: number;
   /** How the money moves: by a nested call, by one whose failure is refunded, or by a send. */
   readonly by: "invoke" | "refund" | "send";
+  /** A last step charges `-id` cents. */
+  readonly confirms?: boolean;
 }
 
 /** The methods of an account. */
@@ -38,7 +40,7 @@ export default class Account extends OaaSObject {
   balance = ${OPENING_CENTS};
 
   @method({ durable: true })
-  async transfer({ id, to, cents, by }) {
+  async transfer({ id, to, cents, by, confirms }) {
     const receipt = await this.step("charge", (key) => charge(id, key));
     this.balance -= cents;
     try {
@@ -48,6 +50,7 @@ export default class Account extends OaaSObject {
       this.balance += cents;
       return { receipt, isMade: false };
     }
+    if (confirms) await this.step("confirm", (key) => charge(-id, key));
     return { receipt, isMade: true };
   }
 

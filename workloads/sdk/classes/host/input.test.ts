@@ -6,6 +6,7 @@ import { OprcFunction, ObjectInvocationRequestSchema } from "#api/gen/oprc-invok
 import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
 import { create } from "@bufbuild/protobuf";
 
+import { FunctionError } from "../../errors.ts";
 import { serveFunctions } from "../../serve.ts";
 import { classHandlers } from "./host.ts";
 import type { MethodOptions } from "../index.ts";
@@ -55,7 +56,7 @@ it("does not blame the outer caller for the argument of a nested call", async ()
     .invoke("relay")
     .catch((cause: unknown) => cause);
   expect(failure).toMatchObject({ message: expect.stringMatching(/^argument: /) });
-  expect(failure).not.toHaveProperty("code");
+  expect(failure).not.toBeInstanceOf(FunctionError);
 });
 
 it("answers a violation with JSON that has the first 20 issues", async () => {

@@ -200,6 +200,14 @@ it.each<[string, Body, string]>([
     'step "a" is used twice',
   ],
   ["no name", (step) => step("", () => 1), "the name of a step must be a text of 1 to 256 bytes"],
+])("%s fails the attempt", async (_what, wrong, message) => {
+  const { world, job } = open(wrong);
+  await job.send("run");
+  await world.pass();
+  expect(world.lines.map((line) => line.message)).toEqual([expect.stringContaining(message)]);
+});
+
+it.each<[string, Body, string]>([
   ["a large result", (step) => step("a", () => "x".repeat(300_000)), "at most 262144 are allowed"],
   ["NaN", (step) => step("a", () => Number.NaN).catch(() => 0), 'result of step "a" is NaN'],
   [
@@ -208,11 +216,11 @@ it.each<[string, Body, string]>([
       Promise.all(Array.from({ length: STEPS_MAX + 1 }, (_, at) => step(`s${at}`, () => at))),
     "one call has at most 1000 steps",
   ],
-])("%s fails the attempt", async (_what, wrong, message) => {
+])("%s makes a dead letter at once", async (_what, wrong, message) => {
   const { world, job } = open(wrong);
   await job.send("run");
-  await world.pass();
-  expect(world.lines.map((line) => line.message)).toEqual([expect.stringContaining(message)]);
+  await expect(world.pass()).rejects.toThrow(message);
+  expect(world.lines.map((line) => line.message)).toEqual([expect.stringContaining("dead letter")]);
 });
 
 it("a step that cannot be recorded fails the attempt, even if the method catches that", async () => {
