@@ -3,6 +3,8 @@
 // exit code 1 if anything does.
 import { Command, InvalidArgumentError } from "commander";
 
+import { sourcesAt } from "#test/support/release-at.ts";
+
 import { REGRESSION_SEEDS } from "./regressions.ts";
 import type { RunResult } from "./runner.ts";
 import { runSeeds } from "./runner.ts";
@@ -16,6 +18,8 @@ interface Flags {
   readonly steps?: number;
   readonly workers?: number;
   readonly bug?: string;
+  readonly release?: string;
+  readonly shrink: boolean;
   readonly trace: boolean;
   readonly regressions: boolean;
 }
@@ -38,14 +42,21 @@ const command = new Command("sim")
   .option("--workers <count>", "processes; one per core if not given", count)
   .option("--bug <name>", "with a deliberate bug")
   .option("--trace", "print every request of --seed", false)
+  .option("--release <revision>", "calls: run the programs of this commit")
+  .option("--shrink", "calls: trace the smallest program with which --seed fails", false)
   .parse();
 const [name = ""] = command.args;
 const flags = command.opts<Flags>();
+if (name !== "calls" && (flags.release !== undefined || flags.shrink)) {
+  command.error("only the simulation calls takes --release and --shrink");
+}
+const tree = flags.release === undefined ? {} : { sources: await sourcesAt(flags.release) };
 
 /** What follows the seed in the command that runs it again. */
 function rest(): string {
   const steps = flags.steps === undefined ? "" : ` --steps ${flags.steps}`;
-  return `${steps}${flags.bug === undefined ? "" : ` --bug "${flags.bug}"`}`;
+  const release = flags.release === undefined ? "" : ` --release ${flags.release}`;
+  return `${steps}${release}${flags.bug === undefined ? "" : ` --bug "${flags.bug}"`}`;
 }
 
 function tell(report: SeedReport): void {
@@ -59,7 +70,9 @@ async function one(seed: number): Promise<number> {
   const suite = await loadSuite(name);
   const report = await suite.runSeed({
     seed,
-    traceAll: trace,
+    traceAll: trace || flags.shrink,
+    shrinks: flags.shrink,
+    ...tree,
     ...(steps === undefined ? {} : { steps }),
     ...(bug === undefined ? {} : { bug }),
   });
@@ -76,6 +89,7 @@ async function many(): Promise<number> {
   let toldAtMs = performance.now();
   const result = await runSeeds({
     suite: name,
+    ...tree,
     start,
     seeds,
     also: flags.regressions ? (REGRESSION_SEEDS[name] ?? []) : [],

@@ -20,6 +20,10 @@ export interface SeedOptions {
   /** Name of a deliberate bug. */
   readonly bug?: string;
   readonly traceAll?: boolean;
+  /** Only `calls`: the root of another tree whose programs run instead of ours. */
+  readonly sources?: string;
+  /** Only `calls`: reduces a failing seed to its smallest failing program. */
+  readonly shrinks?: boolean;
 }
 
 /** A simulation under `test/simulation/<name>`. Its file exports it as `suite`. */
@@ -34,6 +38,7 @@ export interface Suite {
 
 /** Where the suite of this name is; relative to this file. */
 export const SUITES: Readonly<Record<string, string>> = {
+  calls: "../calls/suite.ts",
   goals: "../goals/suite.ts",
   odgm: "../odgm/suite.ts",
   "odgm-sites": "../odgm/sites/suite.ts",

@@ -17,7 +17,7 @@ process.on("message", (options: SeedOptions) => {
     },
     // An error that escapes is a bug of the simulation and ends the worker, which the runner tells.
     (cause: unknown) => {
-      setImmediate(() => {
+      process.nextTick(() => {
         throw new Error(`seed ${options.seed}`, { cause });
       });
     },

@@ -1,0 +1,118 @@
+// What the invariants derive from a history. A run has committed if its object's final log has it.
+import type { History, Invoke, Run, Span } from "../program/history.ts";
+import { METHOD_MS, TICK } from "../program/interpreter.ts";
+import type { Fault, Plan } from "../program/plan.ts";
+
+/** Elections, reconnections and the return of leadership follow a fault for up to this long. */
+const AFTERMATH_MS = 10_000;
+/** A probe can report a cycle whose waits were this far apart. */
+const PROBE_MS = 100;
+
+/** Queries over the history of one seed. */
+export class Facts {
+  readonly plan: Plan;
+  readonly history: History;
+  /** The runs of each call in the order of their starts, by path. Ticks are left out. */
+  readonly calls: ReadonlyMap<string, readonly Run[]>;
+  /** The calls that clients and methods have made. */
+  readonly invokes: readonly Invoke[];
+
+  constructor(plan: Plan, history: History) {
+    this.plan = plan;
+    this.history = history;
+    this.calls = Map.groupBy(
+      history.runs.filter(({ path }) => path !== TICK),
+      ({ path }) => path,
+    );
+    this.invokes = [...history.requests, ...history.runs.flatMap(({ invokes }) => invokes)];
+  }
+
+  logOf(object: number): readonly number[] {
+    return this.history.objects[object]?.log ?? [];
+  }
+
+  /** The place of a run in its object's log; -1 if it has not committed. */
+  positionOf(run: Run): number {
+    return this.logOf(run.call.object).indexOf(run.id);
+  }
+
+  runsOf(path: string): readonly Run[] {
+    return this.calls.get(path) ?? [];
+  }
+
+  commitsOf(path: string): readonly Run[] {
+    return this.runsOf(path).filter((run) => this.positionOf(run) >= 0);
+  }
+
+  /** Whether the object has had this log. */
+  isCommittedState(object: number, seen: readonly number[]): boolean {
+    const log = this.logOf(object);
+    return seen.every((id, at) => log[at] === id);
+  }
+
+  /** Whether the durable calls of the object keep it between attempts. */
+  holds(object: number): boolean {
+    return this.plan.classes[object % 2]?.holds === true;
+  }
+
+  hasLetter(path: string): boolean {
+    return this.history.listed.some((one) => one.path === path);
+  }
+
+  /** Whether the step of a run has reached the provider, or its nested call has been answered. */
+  hasEffects(run: Run): boolean {
+    return (
+      run.invokes.some(({ result }) => result !== undefined) ||
+      this.history.effects.some((effect) => effect.run === run)
+    );
+  }
+
+  /** Whether a fault, except those `ignored`, can have affected this period. */
+  isDisturbed(fromMs: number, toMs: number, ignored: readonly Fault["kind"][] = []): boolean {
+    return this.history.faults.some(
+      ({ kind, startMs, endMs = Infinity }) =>
+        !ignored.includes(kind) && startMs <= toMs && fromMs <= endMs + AFTERMATH_MS,
+    );
+  }
+
+  hasFault(kind: Fault["kind"]): boolean {
+    return this.history.faults.some((fault) => fault.kind === kind);
+  }
+
+  /** Whether it has lasted about as long as a method may, or has never ended. */
+  isOverdue({ startMs, endMs = Infinity }: Span): boolean {
+    return endMs - startMs >= METHOD_MS - PROBE_MS;
+  }
+
+  /**
+   * Whether the call can have been made under several keys. A durable method repeats a nested call
+   * that has failed as a new call, which makes its own nested calls anew.
+   */
+  isRenewed(path: string): boolean {
+    return this.invokes.some((one) => path.startsWith(`${one.path}/`) && this.hasFailed(one.path));
+  }
+
+  /** Whether the call can have ended with a failure that its durable caller retries. */
+  hasFailed(path: string): boolean {
+    const runs = this.runsOf(path);
+    if (runs[0]?.call.isDurable === true)
+      return this.hasLetter(path) || this.history.cancelled.has(path);
+    return this.invokes.some((one) => one.path === path && one.error?.kind === "failure");
+  }
+
+  /** Whether a chain of waits led from the object into a cycle during this period. */
+  hasCycle(object: number, fromMs: number, toMs: number): boolean {
+    const waits = this.history.runs.flatMap(({ call, invokes }) =>
+      invokes
+        .filter(({ startMs, endMs = Infinity }) => startMs <= toMs && fromMs <= endMs + PROBE_MS)
+        .map((invoke) => ({ from: call.object, to: invoke.object })),
+    );
+    let reached = new Set([object]);
+    // A walk with as many edges as there are objects visits one of them twice.
+    for (let edges = 0; edges < this.history.objects.length; edges += 1) {
+      const last = reached;
+      reached = new Set(waits.filter(({ from }) => last.has(from)).map(({ to }) => to));
+    }
+    return reached.size > 0;
+  }
+}

@@ -1,0 +1,132 @@
+// Injects the faults of a plan. Each is tied to a run, and hits the pods that serve it or its
+// caller, because a fault at a random time and place rarely meets a call.
+import { machine } from "../machine/globals.ts";
+import type { Process } from "../machine/kernel.ts";
+import type { History, Run } from "../program/history.ts";
+import type { Fault } from "../program/plan.ts";
+import { addressOf } from "../program/plan.ts";
+import type { Client } from "./client.ts";
+import type { Cluster } from "./cluster.ts";
+import type { Pod } from "./pod.ts";
+import { orFailure } from "./polling.ts";
+
+/** Longer than every time for which a result is kept without an owner. */
+const OUTAGE_MS = 9 * 24 * 3_600_000;
+/** After an outage, the pods that run get this long to delete what has expired. */
+const SWEEP_MS = 2_500;
+/** Longer than an election. */
+const ISOLATION_MS = 1_600;
+
+/** The faults of one seed. */
+export class Faults {
+  /** Faults that are triggered and not over. */
+  active = 0;
+  readonly #waiting: Set<Fault>;
+  readonly #cluster: Cluster;
+  readonly #client: Client;
+  readonly #history: History;
+  /** The member that has asked for each run. */
+  readonly #leaders = new Map<Run, Process | undefined>();
+
+  constructor(faults: readonly Fault[], cluster: Cluster, client: Client, history: History) {
+    this.#waiting = new Set(faults);
+    this.#cluster = cluster;
+    this.#client = client;
+    this.#history = history;
+  }
+
+  /** Triggers the faults that wait for this moment. Runs in the runner. */
+  onRun(run: Run, on: Fault["on"]): void {
+    const { kernel, network } = machine();
+    if (on === "start") this.#leaders.set(run, network.lastClientOf(kernel.current));
+    for (const fault of this.#waiting) {
+      if (fault.call !== run.call.id || fault.on !== on) continue;
+      this.#waiting.delete(fault);
+      this.active += 1;
+      const caller = this.#history.runs.findLast(({ invokes, sends }) =>
+        [...invokes, ...sends].some(({ path }) => path === run.path),
+      );
+      kernel.at(kernel.nowMs + fault.delayMs, kernel.director, () => {
+        this.#record(fault, fault.hitsCaller ? (caller ?? run) : run).catch(kernel.onCrash);
+      });
+    }
+  }
+
+  async #record(fault: Fault, run: Run): Promise<void> {
+    const { members } = this.#cluster.of(run.call.object);
+    const leader = this.#leaders.get(run)?.name;
+    const member = members.find(({ process }) => process.name === leader) ?? members[0];
+    const span: History["faults"][number] = { kind: fault.kind, startMs: performance.now() };
+    this.#history.faults.push(span);
+    this.#history.note(`FAULT ${fault.kind} at r${run.id}, ${leader}`);
+    try {
+      if (member !== undefined) await this.#inject(fault, run.call.object, member);
+    } finally {
+      span.endMs = performance.now();
+      this.#history.note(`FAULT ${fault.kind} is over`);
+      this.active -= 1;
+    }
+  }
+
+  async #inject({ kind, lastsMs }: Fault, object: number, member: Pod): Promise<unknown> {
+    const { kernel } = machine();
+    const { gateway } = this.#cluster;
+    const { runner, members, operator } = this.#cluster.of(object);
+    const anyPod = [runner, gateway][Math.floor(kernel.between(0, 4))] ?? member;
+    switch (kind) {
+      case "kill-member":
+        return restart([member], () => kernel.sleep(lastsMs));
+      case "kill-runner":
+        return restart([runner], () => kernel.sleep(lastsMs));
+      case "kill-gateway":
+        return restart([gateway], () => kernel.sleep(lastsMs));
+      case "lose-answers":
+        this.#history.note(`${anyPod.process.name} is muted`);
+        return loseAnswers(anyPod, Math.min(lastsMs, 300));
+      case "isolate": {
+        // A Raft leader loses only its peers, so it goes on serving while they elect another.
+        const reaches = (peer: Process): boolean =>
+          members.length > 1 && members.every(({ process }) => process !== peer);
+        member.process.isolation = { untilMs: kernel.nowMs + ISOLATION_MS, reaches };
+        return kernel.sleep(ISOLATION_MS);
+      }
+      case "pause":
+        this.#history.note(`${anyPod.process.name} is paused`);
+        anyPod.process.pausedUntilMs = Math.max(
+          anyPod.process.pausedUntilMs,
+          kernel.nowMs + lastsMs,
+        );
+        return kernel.sleep(lastsMs);
+      case "resign":
+        return operator.resign(members.indexOf(member));
+      case "move":
+        return operator.move(addressOf(object).objectId);
+      case "cancel":
+        return orFailure(this.#client.cancel(object));
+      case "direct-write":
+        return this.#client.write(object);
+      case "outage":
+        // The members of one class are down for days, in which the other class's results expire.
+        return restart(members, async () => {
+          await kernel.sleep(100);
+          kernel.skip(OUTAGE_MS);
+          await kernel.sleep(SWEEP_MS);
+        });
+    }
+  }
+}
+
+async function restart(pods: readonly Pod[], meanwhile: () => Promise<void>): Promise<void> {
+  for (const pod of pods) pod.kill();
+  await meanwhile();
+  for (const pod of pods) pod.start();
+}
+
+/** The pod goes on serving, but its answers are lost until its connections break. */
+async function loseAnswers({ process }: Pod, ms: number): Promise<void> {
+  const { kernel, network } = machine();
+  const sockets = network.acceptedBy(process);
+  for (const socket of sockets) socket.isMuted = true;
+  await kernel.sleep(ms);
+  for (const socket of sockets) socket.destroy();
+}

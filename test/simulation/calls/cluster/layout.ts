@@ -1,0 +1,132 @@
+// The ports, generations and routes of the simulated cluster, as an operator would render them.
+import { create } from "@bufbuild/protobuf";
+
+import type { CollectionSpec, PartitionAssignment } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, PartitionAssignmentSchema } from "#api/gen/oaas-admin_pb.ts";
+import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
+import { ClsRoutingSchema, Partitioning } from "#api/gen/oprc-route_pb.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { callTimeoutOf } from "#api/workload/code.ts";
+import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { STORED_CALLS_OPTION } from "#api/workload/options.ts";
+import { evenSlots } from "#workloads/core/grid/slots/index.ts";
+
+import { METHOD_MS } from "../program/interpreter.ts";
+import type { ClassPlan, Plan } from "../program/plan.ts";
+import { CLASSES } from "../program/plan.ts";
+
+/** The namespace of both packages. */
+export const NAMESPACE = "default";
+/** The address of the gateway. */
+export const GATEWAY = "127.0.0.1:900";
+/** The ordinal that stands for a Service over all members of a class. */
+export const ANY_MEMBER = 9;
+
+const PORTS = { data: 10, link: 20, admin: 30, runner: 40 } as const;
+
+/** A port of the class with this index. */
+export function portOf(index: number, kind: keyof typeof PORTS, ordinal = 0): number {
+  return 1000 * (index + 1) + PORTS[kind] + ordinal;
+}
+
+/** {@link portOf} as HOST:PORT. */
+export function endpointOf(...port: Parameters<typeof portOf>): string {
+  return `127.0.0.1:${portOf(...port)}`;
+}
+
+/** The ordinals of the members of a class. */
+export function ordinalsOf({ members }: ClassPlan): readonly number[] {
+  return Array.from({ length: members }, (_, ordinal) => ordinal);
+}
+
+/** The incarnation of a member's store. */
+export function incarnationOf(index: number, ordinal: number): string {
+  return `00000000-0000-4000-8000-0000000000${index}${ordinal}`;
+}
+
+/** The members of a partition. Partitions beyond those of the plan get their slots by a move. */
+export function assignmentOf(
+  index: number,
+  cls: ClassPlan,
+  partition: number,
+): PartitionAssignment {
+  const isRaft = cls.shardType === "Raft";
+  const rotated = ordinalsOf(cls).map((ordinal) => (ordinal + partition) % cls.members);
+  return create(PartitionAssignmentSchema, {
+    partition,
+    members: (isRaft ? rotated : rotated.slice(0, 1)).map((ordinal) => BigInt(ordinal + 1)),
+    founders: isRaft ? rotated.map((ordinal) => incarnationOf(index, ordinal)) : [],
+    unslotted: partition >= cls.partitions,
+  });
+}
+
+/** The first generation of a class. */
+export function specOf(
+  index: number,
+  cls: ClassPlan,
+  { hasTinyLimits, isDev }: Plan,
+): CollectionSpec {
+  const collection = CLASSES[index] ?? "";
+  const method = {
+    url: `http://${endpointOf(index, "runner")}`,
+    access: "Public",
+    method: true,
+    timeoutMs: callTimeoutOf(METHOD_MS, 0),
+    concurrency: "Exclusive",
+  };
+  return create(CollectionSpecSchema, {
+    collection,
+    package: collection.slice(0, collection.indexOf(".")),
+    generation: 1n,
+    partitioning: "Hashed",
+    hashVersion: ODGM_SLOTS.hashVersion,
+    shardType: cls.shardType,
+    objectIds: "Exact",
+    persistent: true,
+    callFormat: CALL_FORMAT,
+    options: hasTinyLimits ? { logEntriesMax: "8", [STORED_CALLS_OPTION]: "2" } : {},
+    members: ordinalsOf(cls).map((ordinal) => ({
+      id: BigInt(ordinal + 1),
+      ordinal,
+      incarnation: incarnationOf(isDev ? 0 : index, ordinal),
+      linkAddress: endpointOf(index, "link", ordinal),
+    })),
+    partitions: Array.from({ length: cls.partitions }, (_, at) => assignmentOf(index, cls, at)),
+    slots: [...evenSlots(cls.partitions)],
+    functions: [
+      { ...method, name: "ordinary" },
+      { ...method, name: "tick" },
+      { ...method, name: "durable", durable: true, hold: cls.holds },
+      { ...method, name: "read", immutable: true, concurrency: "Shared" },
+    ],
+  });
+}
+
+/** The gateway's entry for a generation. */
+export function routeOf(spec: CollectionSpec, index: number): ClsRouting {
+  const linkOf = (member = 1n): string => endpointOf(index, "link", Number(member) - 1);
+  return create(ClsRoutingSchema, {
+    name: spec.collection,
+    namespace: NAMESPACE,
+    package: spec.package,
+    generation: spec.generation,
+    codeRevision: "1",
+    shardType: spec.shardType,
+    partitions: spec.partitions.length,
+    partitioning: Partitioning.HASHED,
+    slots: spec.slots.map(({ first, last, partition }) => ({ first, last, partition })),
+    linkAddress: endpointOf(index, "link", ANY_MEMBER),
+    exactIds: {},
+    routing: spec.partitions.map(({ members }) => ({
+      data: { linkAddress: linkOf(members[0]) },
+      replicas: members.map((member) => ({ member, linkAddress: linkOf(member) })),
+    })),
+    functions: spec.functions.map(({ name, url, immutable, durable, timeoutMs }) => ({
+      name,
+      url,
+      immutable,
+      durable,
+      timeoutMs,
+    })),
+  });
+}

@@ -1,0 +1,110 @@
+// Gives the members of one class their generations, over the admin service.
+import { create } from "@bufbuild/protobuf";
+
+import { assert } from "#api/base/index.ts";
+import type { CollectionSpec, ShardStatus } from "#api/gen/oaas-admin_pb.ts";
+import {
+  OdgmAdmin,
+  SlotMoveProgress,
+  SlotMoveSchema,
+  SlotMoveState,
+} from "#api/gen/oaas-admin_pb.ts";
+import { slotOf } from "#workloads/core/grid/slots/index.ts";
+import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
+import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+import { SerialQueue } from "#workloads/platform/serial/index.ts";
+
+import type { ClassPlan, Plan } from "../program/plan.ts";
+import { assignmentOf, endpointOf, ordinalsOf, specOf } from "./layout.ts";
+import { eventually } from "./polling.ts";
+
+const CALL = { timeoutMs: 2_000 };
+
+/** Runs in the director. */
+export class Operator {
+  /** The newest generation that all members have. */
+  spec: CollectionSpec;
+  readonly #index: number;
+  readonly #class: ClassPlan;
+  readonly #publish: () => void;
+  readonly #admins: readonly GrpcClient<typeof OdgmAdmin>[];
+  readonly #moves = new SerialQueue();
+
+  /** `publish` tells the gateway that `spec` has changed. */
+  constructor(index: number, cls: ClassPlan, plan: Plan, publish: () => void) {
+    this.spec = specOf(index, cls, plan);
+    this.#index = index;
+    this.#class = cls;
+    this.#publish = publish;
+    this.#admins = ordinalsOf(cls).map((ordinal) =>
+      createGrpcClient(OdgmAdmin, { address: endpointOf(index, "admin", ordinal) }),
+    );
+  }
+
+  /** Applies the first generation, and waits for the leaders. */
+  async start(): Promise<void> {
+    await this.#apply(this.spec);
+    if (this.#class.shardType === "Basic") return;
+    await eventually(
+      "leaders",
+      async () => (await this.#leaders()).length === this.#class.partitions,
+    );
+  }
+
+  /** Makes a member hand over the partitions that it leads. */
+  async resign(ordinal: number): Promise<void> {
+    await eventually("a resignation", async () =>
+      this.#admins[ordinal]?.resign({ seconds: 1 }, CALL),
+    );
+  }
+
+  /** Adds a partition, and moves to it the object's slot and those above it in its range. */
+  move(objectId: string): Promise<void> {
+    return this.#moves.run(async () => {
+      const { slots, partitions, generation: id } = this.spec;
+      const first = slotOf(xxh3, objectId);
+      const range = slots.find((one) => one.first <= first && first <= one.last);
+      assert(range !== undefined, "every slot is assigned");
+      const { partition: from, last } = range;
+      const to = partitions.length;
+      const advance = async (state: SlotMoveState, goal: SlotMoveProgress, change = {}) => {
+        const move = create(SlotMoveSchema, { id, from, to, slots: [{ first, last }], state });
+        await this.#change({ ...change, moves: [move] });
+        await eventually(`stage ${goal} of a move`, async () => {
+          const source = (await this.#leaders()).find(({ partition }) => partition === from);
+          return source?.moves.some((one) => one.id === id && one.progress >= goal) ?? false;
+        });
+      };
+      await advance(SlotMoveState.COPYING, SlotMoveProgress.COPIED, {
+        partitions: [...partitions, assignmentOf(this.#index, this.#class, to)],
+      });
+      await advance(SlotMoveState.CUT_OVER, SlotMoveProgress.ACTIVATED);
+      const parts = [
+        { ...range, last: first - 1 },
+        { ...range, first, partition: to },
+      ].filter((one) => one.first <= one.last);
+      await advance(SlotMoveState.ACTIVATED, SlotMoveProgress.CLEANED, {
+        slots: slots.flatMap((one) => (one === range ? parts : [one])),
+      });
+      await this.#change({ moves: [] });
+    });
+  }
+
+  async #change(change: Partial<CollectionSpec>): Promise<void> {
+    await this.#apply({ ...this.spec, ...change, generation: this.spec.generation + 1n });
+    this.#publish();
+  }
+
+  async #apply(spec: CollectionSpec): Promise<void> {
+    await Promise.all(
+      this.#admins.map((admin) => eventually("a generation", () => admin.apply({ spec }, CALL))),
+    );
+    this.spec = spec;
+  }
+
+  async #leaders(): Promise<readonly ShardStatus[]> {
+    const statuses = await Promise.all(this.#admins.map((admin) => admin.getStatus({}, CALL)));
+    return statuses.flatMap(({ shards }) => shards.filter(({ leader }) => leader));
+  }
+}

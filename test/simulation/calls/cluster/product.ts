@@ -1,0 +1,72 @@
+// The programs under test, loaded from this tree or from that of a release. This file has all that
+// the simulation replaces inside them.
+import { existsSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+
+import type * as GatewayEnv from "#api/workload/gateway.ts";
+import type * as OdgmEnv from "#api/workload/odgm.ts";
+import type * as Gateway from "#workloads/gateway/program.ts";
+import type * as Table from "#workloads/gateway/routing/table.ts";
+import type * as RandomText from "#workloads/odgm/base/random-text.ts";
+import type * as Odgm from "#workloads/odgm/process/odgm.ts";
+import type * as Ballast from "#workloads/odgm/storage/ballast.ts";
+import type * as DataDir from "#workloads/odgm/storage/data-dir.ts";
+import type * as Clock from "#workloads/platform/clock/index.ts";
+import type * as World from "#workloads/sdk/classes/host/grid-world.ts";
+import type * as Host from "#workloads/sdk/classes/host/host.ts";
+import type * as Classes from "#workloads/sdk/classes/index.ts";
+import type * as Expose from "#workloads/sdk/classes/testing/expose.ts";
+import type * as Serve from "#workloads/sdk/serve.ts";
+
+import { machine } from "../machine/globals.ts";
+import type { Task } from "../machine/kernel.ts";
+
+/** The entry points of one version. */
+export type Product = Awaited<ReturnType<typeof loadProduct>>;
+
+/** Loads the tree at `root`. Call it once per tree, before anything else imports its programs. */
+export async function loadProduct(root: string) {
+  const load = <T>(path: string): Promise<T> => {
+    // Releases up to 28b0dd5a have no folder `host`.
+    const found = existsSync(join(root, path)) ? path : path.replace("/host/", "/");
+    return import(join(root, found)) as Promise<T>;
+  };
+  // Each call would start monitors of the real process that never end.
+  const metrics = createRequire(join(root, "package.json"))("prom-client") as object;
+  Object.assign(metrics, { collectDefaultMetrics: () => undefined });
+  const ballast = await load<typeof Ballast>("workloads/odgm/storage/ballast.ts");
+  ballast.Ballast.prototype.load = () => Promise.resolve();
+  divideDeadlines(await load<typeof Clock>("workloads/platform/clock/index.ts"));
+  const { randomText } = await load<typeof RandomText>("workloads/odgm/base/random-text.ts");
+  return {
+    ...(await load<typeof OdgmEnv>("api/workload/odgm.ts")),
+    ...(await load<typeof GatewayEnv>("api/workload/gateway.ts")),
+    ...(await load<typeof Odgm>("workloads/odgm/process/odgm.ts")),
+    ...(await load<typeof DataDir>("workloads/odgm/storage/data-dir.ts")),
+    ...(await load<typeof Gateway>("workloads/gateway/program.ts")),
+    ...(await load<typeof Table>("workloads/gateway/routing/table.ts")),
+    ...(await load<typeof Serve>("workloads/sdk/serve.ts")),
+    ...(await load<typeof Classes>("workloads/sdk/classes/index.ts")),
+    ...(await load<typeof Host>("workloads/sdk/classes/host/host.ts")),
+    ...(await load<typeof World>("workloads/sdk/classes/host/grid-world.ts")),
+    ...(await load<typeof Expose>("workloads/sdk/classes/testing/expose.ts")),
+    /** Discards the pooled random bytes of the last seed. */
+    emptyPools: (): void => void randomText(4096),
+  };
+}
+
+const TASK = Symbol("task");
+type Deadline = Clock.Timed & { [TASK]?: Task };
+
+/** The timing wheel is one per real process, so each deadline becomes a task of its owner. */
+function divideDeadlines({ systemDeadlines }: typeof Clock): void {
+  systemDeadlines.add = (item: Deadline) => {
+    const { kernel } = machine();
+    const atMs = item.endsAtMs + kernel.between(0, 10);
+    item[TASK] = kernel.at(atMs, kernel.current, () => item.expire());
+  };
+  systemDeadlines.delete = ({ [TASK]: task }: Deadline) => {
+    if (task !== undefined) task.run = undefined;
+  };
+}

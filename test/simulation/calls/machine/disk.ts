@@ -1,0 +1,117 @@
+// A member's store in memory. A sync takes time, and a crash keeps a random prefix of the commits
+// that are not synced. The real engine runs in the simulation `odgm`.
+import { ropeBytes } from "#api/base/index.ts";
+import type {
+  CommitOptions,
+  ScanOptions,
+  Store,
+  StoreItem,
+  StoreRange,
+  StoreUsage,
+  StoreWrite,
+} from "#workloads/core/grid/store/index.ts";
+import { byteText, SortedMap } from "#workloads/core/grid/store/sorted.ts";
+
+import type { Kernel } from "./kernel.ts";
+
+/** Keys with their new records; undefined deletes. */
+type Changes = readonly (readonly [string, StoreItem | undefined])[];
+
+/** The store of one member across its lives. */
+export class Disk implements Store {
+  readonly #kernel: Kernel;
+  readonly #syncMs: number;
+  readonly #items = new SortedMap<StoreItem>();
+  /** Commits that readers do not see yet, the oldest first. */
+  readonly #queued: Changes[] = [];
+  /** What undoes each visible commit since the last sync, the oldest first. */
+  readonly #undo: Changes[] = [];
+  #freeAtMs = 0;
+
+  constructor(kernel: Kernel, syncMs: number) {
+    this.#kernel = kernel;
+    this.#syncMs = syncMs;
+  }
+
+  get(key: Uint8Array): StoreItem | undefined {
+    const item = this.#items.get(byteText(key));
+    return item !== undefined && isLive(item) ? item : undefined;
+  }
+
+  scan({ start, end }: StoreRange, options: ScanOptions = {}): readonly StoreItem[] {
+    const range = { start: byteText(start), end: byteText(end) };
+    const page = this.#items.page(range, { reverse: options.reverse ?? false, limit: Infinity });
+    return page
+      .map(([, item]) => item)
+      .filter(isLive)
+      .slice(0, options.limit);
+  }
+
+  commit(writes: readonly StoreWrite[], { sync = true }: CommitOptions = {}): Promise<void> {
+    const kernel = this.#kernel;
+    this.#queued.push(writes.map((write) => [byteText(write.key), itemOf(write)]));
+    const takesMs = sync ? kernel.between(0.2, this.#syncMs) : 0.01;
+    this.#freeAtMs = Math.max(this.#freeAtMs, kernel.nowMs) + takesMs;
+    return new Promise((resolve) => {
+      kernel.at(this.#freeAtMs, kernel.current, () => {
+        this.#undo.push(this.#apply(this.#queued.shift() ?? []));
+        if (sync) this.#undo.length = 0;
+        resolve();
+      });
+    });
+  }
+
+  /** Call it when the member is killed. */
+  crash(): void {
+    for (const changes of this.#queued.splice(0)) this.#undo.push(this.#apply(changes));
+    const kept = Math.floor(this.#kernel.between(0, this.#undo.length + 1));
+    for (const changes of this.#undo.splice(0).slice(kept).reverse()) this.#apply(changes);
+  }
+
+  usage(): StoreUsage {
+    return { liveBytes: 0, fileBytes: 0 };
+  }
+
+  close(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  whenFailed(): void {
+    // This store never fails.
+  }
+
+  /** Reads hide expired records, so none is deleted. */
+  sweep(): Promise<number> {
+    return Promise.resolve(0);
+  }
+
+  scrub(): Promise<{ checked: number; damaged: number }> {
+    return Promise.resolve({ checked: this.#items.size, damaged: 0 });
+  }
+
+  /** Returns what undoes the changes. */
+  #apply(changes: Changes): Changes {
+    const undo = changes.map(([key]) => [key, this.#items.get(key)] as const);
+    for (const [key, item] of changes) {
+      if (item === undefined) this.#items.delete(key);
+      else this.#items.set(key, item);
+    }
+    return undo;
+  }
+}
+
+function isLive({ expiresAtMs }: StoreItem): boolean {
+  return expiresAtMs === undefined || expiresAtMs > Date.now();
+}
+
+function itemOf(write: StoreWrite): StoreItem | undefined {
+  const { key, value } = write;
+  if (value === undefined) return undefined;
+  const bytes = Buffer.concat(value instanceof Uint8Array ? [value] : value, ropeBytes(value));
+  return { ...write, key: plain(Buffer.from(key)), value: plain(bytes) };
+}
+
+/** `slice` copies a Uint8Array, but not a Buffer. */
+function plain({ buffer, byteOffset, length }: Buffer): Uint8Array {
+  return new Uint8Array(buffer, byteOffset, length);
+}

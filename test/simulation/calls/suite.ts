@@ -1,0 +1,62 @@
+// `npm run sim -- calls`: random programs against the contract of calls. See README.md.
+import { hash } from "node:crypto";
+import { join } from "node:path";
+
+import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
+import { violationsOf } from "./check/index.ts";
+import type { Product } from "./cluster/product.ts";
+import { loadProduct } from "./cluster/product.ts";
+import { replaceGlobals } from "./machine/globals.ts";
+import { describePlan } from "./program/describe.ts";
+import { generatePlan } from "./program/generate.ts";
+import type { Plan } from "./program/plan.ts";
+import { FAULT_KINDS } from "./program/plan.ts";
+import { shrink } from "./program/shrink.ts";
+
+const ROOT = join(import.meta.dirname, "..", "..", "..");
+const products = new Map<string, Product>();
+
+// The order matters: modules keep references to what these two calls replace.
+replaceGlobals();
+const own = await loadProduct(ROOT);
+const { runPlan } = await import("./cluster/scenario.ts");
+
+async function productAt(root: string): Promise<Product> {
+  const product = products.get(root) ?? (await loadProduct(root));
+  products.set(root, product);
+  return product;
+}
+
+/** The smallest plan that violates the invariant which this one violates first. */
+async function smallest(product: Product, plan: Plan): Promise<Plan> {
+  const violated = async (one: Plan) =>
+    violationsOf(one, await runPlan(product, one)).map((text) => text.split(":")[0]);
+  const [first] = await violated(plan);
+  if (first === undefined) return plan;
+  return shrink(plan, async (one) => (await violated(one)).includes(first));
+}
+
+async function runSeed(options: SeedOptions): Promise<SeedReport> {
+  const { seed, steps, sources, traceAll = false } = options;
+  const product = sources === undefined ? own : await productAt(sources);
+  const drawn = generatePlan(seed, steps);
+  const plan = options.shrinks === true ? await smallest(product, drawn) : drawn;
+  const history = await runPlan(product, plan, traceAll);
+  const faults: Record<string, number> = {};
+  for (const { kind } of history.faults) faults[kind] = (faults[kind] ?? 0) + 1;
+  const course = history.runs.map(({ path, startMs, endMs }) => [path, startMs, endMs]);
+  return {
+    seed,
+    violations: violationsOf(plan, history),
+    trace: traceAll ? [...describePlan(plan), ...history.trace] : [],
+    faults,
+    writes: history.objects.flatMap(({ log }) => log).length,
+    digest: hash("sha256", JSON.stringify([course, history.objects])).slice(0, 16),
+  };
+}
+
+/** The simulation for the runner. Loading it takes over the timers and sockets of its process. */
+export const suite: Suite = {
+  faultsPerThousand: Object.fromEntries(FAULT_KINDS.map((kind) => [kind, 50])),
+  runSeed,
+};
