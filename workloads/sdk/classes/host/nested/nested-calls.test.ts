@@ -1,0 +1,210 @@
+// What a run does when its nested calls are refused or have no known outcome, in virtual time.
+import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
+
+import type { Reason } from "#api/workload/reasons.ts";
+import { REASON_ROWS } from "#api/workload/reasons.ts";
+import { parseConflict, renderConflict } from "#workloads/core/grid/turns/index.ts";
+import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
+
+import { isLockConflict } from "../../../errors.ts";
+import type { Ended, Tools } from "../../testing/scripted-call.ts";
+import { ScriptedCall } from "../../testing/scripted-call.ts";
+import { after, driveTimers } from "../../testing/virtual-time.ts";
+
+let stopTimers: () => Promise<void>;
+beforeEach(() => {
+  jest.useFakeTimers({ doNotFake: ["nextTick", "queueMicrotask", "setImmediate"] });
+  stopTimers = driveTimers(() => jest.advanceTimersToNextTimer());
+});
+afterEach(async () => {
+  await stopTimers();
+  jest.useRealTimers();
+});
+
+type Body = (tools: Tools) => unknown;
+
+const refusal = (reason: Reason, text = "no") =>
+  new GrpcFailure(REASON_ROWS[reason].code, reason, text);
+const conflict = (hasEffects = false) => {
+  const releases = [{ turn: "a", admit: "b" }];
+  return refusal(
+    "LOCK_CONFLICT",
+    renderConflict({ text: "cycle", releases, hasEffects, isReported: false }),
+  );
+};
+
+function outcomeOf({ error }: Ended): string {
+  if (!isLockConflict(error)) return error === undefined ? "returns" : "fails";
+  return parseConflict(error.message).hasEffects ? "gives way after effects" : "gives way";
+}
+
+const transfer: Body = async ({ call }) => {
+  await call("debit");
+  await call("credit").catch(() => call("refund"));
+};
+
+describe.each([{}, { durable: true }])("a method with %j", (options) => {
+  /** Its call of "credit" fails with this error, and all others succeed after a while. */
+  function open(body: Body, error: () => Error = conflict): ScriptedCall {
+    const job = new ScriptedCall(options, body);
+    job.answer = (method) => (method === "credit" ? error() : after(10, null));
+    return job;
+  }
+
+  it.each<[string, string, Body, string[]]>([
+    ["has done nothing else", "gives way", ({ call }) => call("credit").catch(() => 0), ["credit"]],
+    [
+      "lets the refusal escape",
+      "gives way after effects",
+      ({ call }) => call("debit").then(() => call("credit")),
+      ["debit", "credit"],
+    ],
+    [
+      "has an open call",
+      "gives way after effects",
+      ({ call }) => Promise.all([call("debit").then(() => call("late")), call("credit")]),
+      ["debit", "credit"],
+    ],
+    ["compensates", "returns", transfer, ["debit", "credit", "seal credit", "refund", "commit"]],
+    [
+      "catches after an effect",
+      "returns",
+      ({ call }) => call("debit").then(() => call("credit").catch(() => 0)),
+      ["debit", "credit", "seal credit", "commit"],
+    ],
+    [
+      "writes in finally",
+      "fails",
+      ({ call, self }) => call("credit").finally(() => self.object("p.C/0/other").set("a", 1)),
+      ["credit", "seal credit", "write"],
+    ],
+  ])("in a cycle, that %s, %s", async (_what, outcome, body, requests) => {
+    const job = open(body);
+    expect([outcomeOf(await job.attempt()), job.requests]).toEqual([outcome, requests]);
+  });
+
+  it("counts the effects of a refused call's descendants", async () => {
+    const job = open(
+      ({ call }) => call("credit").catch(() => 0),
+      () => conflict(true),
+    );
+    await job.attempt();
+    expect(job.requests).toEqual(["credit", "seal credit", "commit"]);
+  });
+
+  it.each([
+    { error: conflict(), sealed: "taken", code: "LOCK_CONFLICT" },
+    { error: conflict(), sealed: "unsupported", code: "LOCK_CONFLICT" },
+    { error: refusal("LOCK_CONFLICT", "wait-die"), sealed: "sealed", code: "LOCK_CONFLICT" },
+    { error: refusal("NO_FUNCTION"), sealed: "taken", code: "FUNCTION_UNAVAILABLE" },
+  ] as const)("does not compensate for $error.message if a seal is $sealed", async (row) => {
+    const job = open(transfer, () => row.error);
+    job.sealed = row.sealed;
+    expect((await job.attempt()).error).toMatchObject({ code: row.code });
+    await after(100);
+    expect(job.requests.filter((one) => one !== "seal credit")).toEqual(["debit", "credit"]);
+  });
+
+  it("seals a missing method before it compensates", async () => {
+    const job = open(transfer, () => refusal("NO_FUNCTION"));
+    await job.attempt();
+    expect(job.requests).toEqual(["debit", "credit", "seal credit", "refund", "commit"]);
+  });
+
+  it.each(["OVERLOADED", "OUTCOME_UNKNOWN", "LINK_LOST", "RESULT_NOT_KEPT", "INTERNAL"] as const)(
+    "never catches %s",
+    async (reason) => {
+      const caught = jest.fn();
+      const job = open(
+        ({ call }) => call("credit").catch(caught),
+        () => refusal(reason),
+      );
+      expect(outcomeOf(await job.attempt())).toBe("fails");
+      await after(100);
+      expect([caught.mock.calls, job.requests]).toEqual([[], ["credit"]]);
+    },
+  );
+
+  it("starts no request after its timeout", async () => {
+    const job = open(async ({ call, self }) => {
+      await after(40_000);
+      await Promise.all([call("late"), self.object("p.C/0/other").set("a", 1)]);
+    });
+    expect(outcomeOf(await job.attempt())).toBe("fails");
+    await after(60_000);
+    expect(job.requests).toEqual([]);
+  });
+
+  it.each<[string, Body]>([
+    [
+      "changes an argument",
+      ({ call, attempt }) => call("debit", attempt).then(() => call("credit")),
+    ],
+    [
+      "returns early",
+      ({ call, attempt }) => attempt > 1 || call("debit").then(() => call("credit")),
+    ],
+  ])("fails before any new effect if its rerun %s", async (_what, body) => {
+    const job = open(body);
+    await job.attempt();
+    const { error } = await job.attempt();
+    expect(String(error)).toContain("did not repeat its call of debit on p.C/0/other");
+    expect(job.requests).toEqual(["debit", "credit"]);
+    expect(job.lines).toEqual([expect.stringContaining("use send")]);
+  });
+
+  it("may repeat its concurrent calls in another order", async () => {
+    const job = open(({ call, attempt }) =>
+      Promise.all([
+        after(attempt === 1 ? 1 : 90).then(() => call("debit")),
+        after(30)
+          .then(() => call("credit"))
+          .then(() => call("mail")),
+      ]),
+    );
+    await job.attempt();
+    job.answer = () => null;
+    expect([outcomeOf(await job.attempt()), new Set(job.keys).size]).toEqual(["returns", 3]);
+  });
+});
+
+it("a durable method gets a refusal again that no target can seal", async () => {
+  const job = new ScriptedCall({ durable: true }, transfer);
+  job.answer = (method) => (method === "credit" ? refusal("ACCESS_DENIED") : null);
+  await job.attempt();
+  await job.attempt();
+  expect(job.requests).toEqual(["debit", "credit", "refund", "commit", "commit"]);
+});
+
+it("a step that has caught a refusal seals it before its result is recorded", async () => {
+  const job = new ScriptedCall({ durable: true }, ({ step, call }) =>
+    step("try", () => call("credit").catch(() => "refused")),
+  );
+  [job.answer, job.sealed] = [() => conflict(), "taken"];
+  expect([outcomeOf(await job.attempt()), job.records.size]).toEqual([
+    "gives way after effects",
+    0,
+  ]);
+});
+
+it("an ordinary method may return with an open call", async () => {
+  const job = new ScriptedCall({}, ({ call }) => void call("slow"));
+  job.answer = () => new Promise(() => undefined);
+  await job.attempt();
+  expect(job.requests).toEqual(["slow", "commit"]);
+});
+
+describe("the keys of an ordinary method's calls", () => {
+  it("differ between equal calls, objects and classes, and survive a move", async () => {
+    const job = new ScriptedCall({}, ({ call }) => Promise.all([call("inc"), call("inc")]));
+    for (const more of [{}, { object: "b" }, { class: "p.D" }, { partition: 7 }])
+      await job.attempt(more);
+    expect([new Set(job.keys).size, job.keys.slice(-2)]).toEqual([6, job.keys.slice(0, 2)]);
+  });
+
+  it("are those of release 28b0dd5a until the member switches them", async () => {
+    const job = new ScriptedCall({}, ({ call }) => Promise.all([call("p", 1), call("q")]));
+    await job.attempt({ terms: { holds: false, hasScopedKeys: false } });
+    expect(job.keys).toEqual(["call.1.aDanxSEjTFQKwFwKeLetr6", "call.2.Wef90HkUFpjhU5XOPQg4YE"]);
+  });
+});

@@ -1,0 +1,114 @@
+// One call whose attempts a test starts by hand, in a world whose answers the test scripts.
+import type { AttemptReport, AttemptTerms } from "#api/workload/attempts.ts";
+import { parseAttemptReport, REPORT_HEADER } from "#api/workload/attempts.ts";
+
+import { FunctionError } from "../../errors.ts";
+import type { Batch } from "../../object-client.ts";
+import type { Invocation } from "../../serve.ts";
+import type { MethodOptions } from "../api/decorators.ts";
+import { OaaSObject } from "../api/oaas-object.ts";
+import type { Step } from "../api/step.ts";
+import type { HostWorld, Sealed } from "../api/world.ts";
+import { classHandlers } from "../host/host.ts";
+import { expose } from "./expose.ts";
+import { callHandler } from "./invocation.ts";
+
+/** What the method under test works with. `call` invokes a method of another object. */
+export interface Tools {
+  readonly step: Step;
+  readonly call: (method: string, payload?: unknown) => Promise<unknown>;
+  readonly self: OaaSObject & { list: unknown[] };
+  readonly attempt: number;
+}
+
+/** How an attempt has ended. */
+export interface Ended {
+  readonly result?: unknown;
+  readonly error?: unknown;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly report: AttemptReport | undefined;
+}
+
+const unscripted = (): Promise<never> => Promise.reject(new Error("the test has no such request"));
+
+/** A call of the method "run". A test may replace the fields that are not readonly. */
+export class ScriptedCall {
+  /** "METHOD" for each nested call, "seal METHOD", "write" and "commit", in their order. */
+  readonly requests: string[] = [];
+  /** The keys of the nested calls. */
+  readonly keys: (string | undefined)[] = [];
+  readonly records = new Map<string, Uint8Array>();
+  readonly commits: Batch[] = [];
+  readonly lines: string[] = [];
+  terms: AttemptTerms | undefined = { holds: true, hasScopedKeys: true };
+  /** The result of a nested call. An error is thrown. */
+  answer: (method: string) => unknown = () => null;
+  sealed: Sealed = "sealed";
+  readonly world: HostWorld = {
+    namespace: "default",
+    read: () => Promise.resolve(undefined),
+    write: (ref, batch) => {
+      if (ref.id !== "other") this.commits.push(batch);
+      return Promise.resolve(void this.requests.push(ref.id === "other" ? "write" : "commit"));
+    },
+    invoke: async (_ref, method, _payload, key) => {
+      this.requests.push(method);
+      this.keys.push(key);
+      const answer = await this.answer(method);
+      if (answer instanceof Error) throw answer;
+      return answer;
+    },
+    seal: (_ref, method) => {
+      this.requests.push(`seal ${method}`);
+      return Promise.resolve(this.sealed);
+    },
+    listSteps: () => Promise.resolve(new Map(this.records)),
+    recordStep: (_ref, _id, name, bytes) => {
+      if (!this.records.has(name)) this.records.set(name, bytes);
+      return Promise.resolve({ isCancelled: false });
+    },
+    refusalOf: () => Promise.resolve(undefined),
+    log: (_level, message) => void this.lines.push(message),
+    warn: (message) => void this.lines.push(message),
+    readEntry: unscripted,
+    listEntries: unscripted,
+    delete: unscripted,
+    send: unscripted,
+    signUpload: unscripted,
+    signDownload: unscripted,
+  };
+  readonly #handlers: ReturnType<typeof classHandlers>;
+  readonly #isDurable: boolean;
+  #attempts = 0;
+
+  constructor(options: MethodOptions, body: (tools: Tools) => unknown) {
+    const attempts = (): number => this.#attempts;
+    class Scripted extends OaaSObject {
+      declare step: Step;
+      list: unknown[] = [];
+      run(): unknown {
+        const other = this.object("p.C/0/other");
+        const call: Tools["call"] = (method, payload) => other.invoke(method, payload);
+        return body({ step: this.step, call, self: this, attempt: attempts() });
+      }
+    }
+    expose(Scripted, { run: options });
+    this.#handlers = classHandlers(Scripted, this.world);
+    this.#isDurable = options.durable !== undefined;
+  }
+
+  /** Makes the next attempt, even after one that has succeeded, as a crash would cause. */
+  async attempt(more: Partial<Invocation> = {}): Promise<Ended> {
+    this.#attempts += 1;
+    const durable = this.#isDurable ? { acceptedAtMs: 1, attempt: this.#attempts } : undefined;
+    const call = { id: "call", durable, terms: this.terms, ...more };
+    try {
+      const { payload, headers = {} } = (await callHandler(this.#handlers, "run", call)) ?? {};
+      const result: unknown = JSON.parse(String(payload));
+      return { result, headers, report: parseAttemptReport(headers[REPORT_HEADER]) };
+    } catch (error: unknown) {
+      const { headers = {} } = error instanceof FunctionError ? error.answer : {};
+      return { error, headers, report: parseAttemptReport(headers[REPORT_HEADER]) };
+    }
+  }
+}
