@@ -2,9 +2,10 @@
 // calls, and decides after the method what the outcome of the run is.
 import type { AttemptReport } from "#api/workload/attempts.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
+import { EFFECT_TOO_LARGE } from "#api/workload/write-limits.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
-import { FunctionError, isLockConflict, notNow } from "../../errors.ts";
+import { FunctionError, isLockConflict, notNow, ObjectError } from "../../errors.ts";
 import type { ObjectRef } from "../api/object-ref.ts";
 import type { Step } from "../api/step.ts";
 import { isOaaSError } from "../errors.ts";
@@ -14,6 +15,7 @@ import { NestedCalls } from "./nested/nested-calls.ts";
 import { Halt, Run, shielded } from "./run.ts";
 import { refusingStep } from "./steps/options.ts";
 import { Steps } from "./steps/steps.ts";
+import { readYield, recordYield } from "./steps/yields.ts";
 
 /** Unreached steps that a report names. */
 const UNREACHED_MAX = 10;
@@ -56,6 +58,7 @@ export class Attempt {
 
   async openSteps(): Promise<void> {
     this.#steps = await Steps.open(this.#what, this.run, this.#nested);
+    this.#nested.resume(readYield(this.#steps.journal));
   }
 
   /** A request without an effect. */
@@ -132,7 +135,7 @@ export class Attempt {
     }
     const hasRecords = steps === undefined ? call.durable?.attempt !== 1 : !steps.journal.isEmpty;
     const hadEffects = this.run.hasEffects || hasRecords;
-    const isFatal = this.run.abandonment?.kind === "fatal";
+    const isFatal = this.run.abandonment?.kind === "fatal" || isWriteTooLarge(thrown?.error);
     const report = { hadEffects, isFatal, unreached, forget: [] };
     if (thrown === undefined) return report;
     const failed = steps?.failures.reportOf(thrown.error) ?? { failure: failureOf(thrown.error) };
@@ -152,12 +155,17 @@ export class Attempt {
     const steps = this.#steps;
     await steps?.drain();
     const isRetried = steps !== undefined && thrown !== undefined && !isFinalError(thrown.error);
-    await this.#nested.settle(thrown, isRetried);
+    await this.#nested.settle(thrown, isRetried).finally(() => this.#recordYield());
     if (!isRetried || this.run.abandonment !== undefined) return;
     const holds = this.#what.call.terms?.holds === true;
     if (await steps.failures.escape(thrown.error, holds)) {
       this.run.abandon(standing(thrown.error), "fatal");
     }
+  }
+
+  async #recordYield(): Promise<void> {
+    if (this.#steps === undefined || !isLockConflict(this.run.abandonment?.error)) return;
+    await recordYield(this.#steps.journal, this.#nested.summary);
   }
 
   /** Without its member the attempt can record nothing, and would overlap with the next one. */
@@ -172,6 +180,11 @@ export class Attempt {
 
 function isFinalError(error: unknown): boolean {
   return isOaaSError(error) || (error instanceof FunctionError && error.code !== "SYSTEM_ERROR");
+}
+
+/** The limit has no reason of its own. */
+function isWriteTooLarge(error: unknown): boolean {
+  return error instanceof ObjectError && error.message === EFFECT_TOO_LARGE;
 }
 
 /** A sealed conflict is an ordinary failure. As LOCK_CONFLICT it would make the call run again. */

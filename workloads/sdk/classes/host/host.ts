@@ -182,7 +182,7 @@ async function callOnObject(
   const own: Own = { stored, later: new Later(ref, world, alarms), isWritten: false };
   bindOwn(what, object, attempt, own);
   const warn = (message: string): void => world.warn(message, ref);
-  const entries = entrySourceOf(world, ref, run.waits);
+  const entries = entrySourceOf(world, ref, attempt);
   const state = new CallState(object, { stored, system, migrations, entries, warn });
   const close = (): void => {
     own.later.close();

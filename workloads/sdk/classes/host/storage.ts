@@ -11,7 +11,6 @@ import type { ObjectRef } from "../api/object-ref.ts";
 import { isRowKey, isTableMarker } from "../state/row-keys.ts";
 import type { EntrySource } from "../state/rows.ts";
 import { encodeSystemEntry, parseSystemEntry } from "../state/system-entry.ts";
-import type { Waits } from "./waits.ts";
 import type { HostWorld, ReadOptions, World } from "../api/world.ts";
 
 /** What a method leaves to be stored. */
@@ -48,10 +47,14 @@ export async function loadObject(
 }
 
 /** Where the tables of an object read their rows, which are never older than its fields. */
-export function entrySourceOf(world: HostWorld, ref: ObjectRef, waits: Waits): EntrySource {
+export function entrySourceOf(
+  world: HostWorld,
+  ref: ObjectRef,
+  attempt: { read<T>(request: () => Promise<T>): Promise<T> },
+): EntrySource {
   return {
-    read: (key) => waits.track(world.readEntry(ref, key, { newest: true })),
-    list: (range) => waits.track(world.listEntries(ref, range)),
+    read: (key) => attempt.read(() => world.readEntry(ref, key, { newest: true })),
+    list: (range) => attempt.read(() => world.listEntries(ref, range)),
   };
 }
 

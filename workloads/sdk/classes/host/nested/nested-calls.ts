@@ -15,6 +15,7 @@ import type { Run } from "../run.ts";
 import { Halt } from "../run.ts";
 import { identityOf, keysOf } from "./keys.ts";
 import { outcomeOf, sealFor } from "./outcomes.ts";
+import type { EarlierRun } from "./reruns.ts";
 import { RunLog } from "./reruns.ts";
 
 /** A call with a copy of its argument, which the method may change while the call waits. */
@@ -50,7 +51,8 @@ interface Refusal {
 export class NestedCalls {
   readonly #what: MethodCall;
   readonly #run: Run;
-  readonly #log: RunLog;
+  /** `resume` replaces it before the method starts. */
+  #log: RunLog;
   readonly #open = new Set<Promise<unknown>>();
   /** The refusals that are not sealed yet. */
   readonly #refusals = new Set<Refusal>();
@@ -68,6 +70,16 @@ export class NestedCalls {
   /** Whether an earlier run has made calls that this one has yet to repeat. */
   get isBehind(): boolean {
     return this.#log.missing !== undefined;
+  }
+
+  /** What a rerun must repeat. */
+  get summary(): EarlierRun {
+    return this.#log.summary();
+  }
+
+  /** Compares this run with the recorded one of a durable call. */
+  resume(earlier: EarlierRun | undefined): void {
+    this.#log = new RunLog(earlier);
   }
 
   /** Throws for an argument that cannot be sent. */
@@ -151,9 +163,9 @@ export class NestedCalls {
 
   /** The failure with which a run that was abandoned for a conflict ends. */
   giveWay(): GrpcFailure {
-    const { world, ref, name, reruns } = this.#what;
-    const identity = identityOf(this.#what);
-    const earlier = this.#log.close();
+    const { world, ref, name, reruns, call } = this.#what;
+    const identity = call.durable === undefined ? identityOf(this.#what) : undefined;
+    const earlier = this.summary;
     const [title] = earlier.made.values();
     if (title !== undefined) {
       if (identity !== undefined) reruns.keep(identity, earlier);

@@ -1,6 +1,7 @@
 // A method that has given way runs again, and must repeat the nested calls that it has made: one
-// with another argument, such as the current time, would take effect a second time. The process
-// remembers those calls, so it can check a rerun that comes back to it.
+// with another argument, such as the current time, would take effect a second time. A durable call
+// records those calls. For an ordinary one the process remembers them, and so can check only a rerun
+// that comes back to it.
 import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
 
 /** Runs that a class remembers. */
@@ -62,11 +63,10 @@ export class RunLog {
   }
 
   /** What the next run is compared with. */
-  close(): EarlierRun {
-    const endMs = performance.now();
+  summary(): EarlierRun {
     const begun = new Set([...this.#known, ...this.#begun]);
-    const durationMs = Math.max(this.#earlierMs, endMs - this.#startMs);
-    return { begun, made: this.#made, durationMs, endMs };
+    const durationMs = Math.max(this.#earlierMs, performance.now() - this.#startMs);
+    return { begun, made: this.#made, durationMs };
   }
 }
 
@@ -75,14 +75,12 @@ export interface EarlierRun {
   readonly begun: ReadonlySet<string>;
   readonly made: ReadonlyMap<string, string>;
   readonly durationMs: number;
-  /** As of performance.now(). */
-  readonly endMs: number;
 }
 
-/** The runs of one class that have given way, by the identity of their call. */
+/** The ordinary runs of one class that have given way, by the identity of their call. */
 export class Reruns {
   /** The oldest is first. A run whose rerun goes to another process stays until it expires. */
-  readonly #runs = new Map<string, EarlierRun>();
+  readonly #runs = new Map<string, EarlierRun & { readonly endMs: number }>();
 
   get isEmpty(): boolean {
     return this.#runs.size === 0;
@@ -90,7 +88,7 @@ export class Reruns {
 
   keep(identity: string, run: EarlierRun): void {
     this.#runs.delete(identity);
-    this.#runs.set(identity, run);
+    this.#runs.set(identity, { ...run, endMs: performance.now() });
     this.#trim();
   }
 

@@ -5,7 +5,9 @@ import { ATTEMPT_MS_MAX } from "#api/workload/attempts.ts";
 import { SYSTEM_ENTRY } from "#api/workload/code.ts";
 import { STEPS_MAX } from "#api/workload/durable.ts";
 import { parseStepRecord } from "#api/workload/step-records.ts";
+import { EFFECT_TOO_LARGE } from "#api/workload/write-limits.ts";
 
+import { ObjectError } from "../../../errors.ts";
 import { OaaSError } from "../../errors.ts";
 import { ALARM_OPTION } from "../../state/alarms.ts";
 import { encodeSystemEntry, parseSystemEntry } from "../../state/system-entry.ts";
@@ -250,6 +252,12 @@ it.each<[string, (tools: Tools) => Promise<unknown>]>([
     isFatal: true,
     failure: { message: expect.stringContaining(message) },
   });
+});
+
+it("changes that exceed the limit of a write are fatal", async () => {
+  const job = durable(() => null);
+  job.world.write = () => Promise.reject(new ObjectError("INVALID_ARGUMENT", EFFECT_TOO_LARGE, {}));
+  expect((await job.attempt()).report?.isFatal).toBe(true);
 });
 
 it.each([

@@ -1,0 +1,43 @@
+// A durable call records what it has done when it gives way, so that any runner can check the rerun
+// (nested/reruns.ts). The records are named "$~1", "$~2" and so on, and the last one counts.
+import { countOf, fieldsOf, parseFields, textsOf } from "#api/workload/json-fields.ts";
+
+import type { EarlierRun } from "../nested/reruns.ts";
+import type { Journal } from "./journal.ts";
+import { RESERVED_PREFIX } from "./options.ts";
+
+const TITLE = "giving way in a cycle";
+
+/** The runs that have given way after a nested call; undefined if there is none. */
+export function readYield(journal: Journal): EarlierRun | undefined {
+  const fields = parseFields(journal.get(nameOf(countYields(journal)))?.json);
+  if (fields === undefined) return undefined;
+  const made = Object.entries(fieldsOf(fields["made"]) ?? {});
+  return {
+    begun: new Set(textsOf(fields["begun"])),
+    made: new Map(made.map(([name, title]) => [name, String(title)])),
+    durationMs: countOf(fields["durationMs"]) ?? 0,
+  };
+}
+
+/** Records a run, unless it has made no call that the last record lacks. */
+export async function recordYield(journal: Journal, run: EarlierRun): Promise<void> {
+  if (run.made.size === (readYield(journal)?.made.size ?? 0)) return;
+  const json = JSON.stringify({
+    made: Object.fromEntries(run.made),
+    begun: [...run.begun],
+    durationMs: Math.ceil(run.durationMs),
+  });
+  const name = nameOf(countYields(journal) + 1);
+  await journal.add(name, TITLE, { kind: "yielded", note: "", json, step: TITLE });
+}
+
+function countYields(journal: Journal): number {
+  let count = 0;
+  while (journal.get(nameOf(count + 1)) !== undefined) count += 1;
+  return count;
+}
+
+function nameOf(count: number): string {
+  return `${RESERVED_PREFIX}~${count}`;
+}
