@@ -1,4 +1,4 @@
-// Errors as JSON, for the records of steps and the answers to nested calls. An error keeps its name,
+// Errors as JSON, for step records and the answers to nested calls. An error keeps its name,
 // class, `code`, `data` and causes. Of its other fields an OaaSError keeps all, and any other error
 // only those of a primitive type, because libraries attach whole requests to their errors.
 import { cutText } from "#api/base/index.ts";

@@ -1,6 +1,6 @@
 // A method that has given way runs again, and must repeat the nested calls that it has made: one
 // with another argument, such as the current time, would take effect a second time. A durable call
-// records those calls. For an ordinary one the process remembers them, and so can check only a rerun
+// records those calls. For an ordinary one the process remembers them, and can check only a rerun
 // that comes back to it.
 import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
 

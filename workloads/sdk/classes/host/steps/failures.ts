@@ -119,7 +119,7 @@ export class Failures {
   }
 
   /**
-   * The method has thrown an error other than OaaSError. Returns whether a retry is useless, because
+   * The method threw an error other than OaaSError. Returns whether a retry is useless, because
    * the error is a recorded failure. A call that does not hold its object withdraws that record, or
    * the last one if the error is the method's own.
    */

@@ -1,4 +1,4 @@
-// Checks the name and the options of a step. The source of a class is compiled without a type check.
+// Checks the name and options of a step. The source of a class is compiled without a type check.
 import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
 import { DURABLE_RETRY_MS, STEP_NAME_BYTES_MAX } from "#api/workload/durable.ts";
 
