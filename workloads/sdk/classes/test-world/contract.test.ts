@@ -1,17 +1,17 @@
 // The rules of docs/guides/contract.md in a TestWorld, with concurrent callers.
 import { describe, expect, it } from "@jest/globals";
 
-import type { TestWorldOptions } from "../index.ts";
+import type { Step, TestWorldOptions } from "../index.ts";
 import { OaaSError, OaaSObject, TestWorld } from "../index.ts";
 import { expose } from "../testing/expose.ts";
 
-type Body = (self: OaaSObject & { count: number; log: unknown[] }, argument: string) => unknown;
+type Body = (self: OaaSObject & { count: number; notes: unknown[] }, argument: string) => unknown;
 
 /** A class whose methods `run`, `durable`, `interleaved` and `limited` all have this body. */
 function open(body: Body, options: TestWorldOptions = { durableCalls: "Hold" }) {
   class Item extends OaaSObject {
     count = 0;
-    log: unknown[] = [];
+    notes: unknown[] = [];
     run(argument: string): unknown {
       return body(this, argument);
     }
@@ -29,7 +29,7 @@ function open(body: Body, options: TestWorldOptions = { durableCalls: "Hold" }) 
     }
     note(text: string): void {
       if (text === "bad") throw new OaaSError("bad note");
-      this.log.push(text);
+      this.notes.push(text);
     }
     show(): number {
       return this.count;
@@ -50,6 +50,7 @@ function open(body: Body, options: TestWorldOptions = { durableCalls: "Hold" }) 
   return { world, item, counts };
 }
 
+const stepOf = (self: OaaSObject) => self["step"] as Step;
 const other = (self: OaaSObject, id: string) => self.object(`p.Item/0/${id}`);
 
 function failing(times: number): () => void {
@@ -87,8 +88,8 @@ describe("a durable call", () => {
     const [keys, mail] = [new Set<string>(), failing(3)];
     const pay: Body = async (self) => {
       if (self.count > 0) throw new OaaSError("paid already");
-      await self.step?.("charge", (key) => void keys.add(key));
-      await self.step?.("mail", mail);
+      await stepOf(self)("charge", (key) => void keys.add(key));
+      await stepOf(self)("mail", mail);
       self.count += 1;
     };
     const { item, counts } = open(pay, { durableCalls });
@@ -97,7 +98,7 @@ describe("a durable call", () => {
   });
 
   it("is named to a caller that waits until its deadline", async () => {
-    const { world, item } = open((self) => self.step?.("mail", failing(1)));
+    const { world, item } = open((self) => stepOf(self)("mail", failing(1)));
     await item("a").send("durable");
     await world.pass();
     await expect(item("a").invoke("add")).rejects.toThrow("a call of durable holds the object");
@@ -112,7 +113,7 @@ describe("a durable call", () => {
 
   it("releases its object after its last attempt", async () => {
     let runs = 0;
-    const { item } = open((self) => self.step?.("mail", () => ((runs += 1), failing(1)())));
+    const { item } = open((self) => stepOf(self)("mail", () => ((runs += 1), failing(1)())));
     await expect(item("a").invoke("limited")).rejects.toThrow("mail is down");
     expect([runs, await item("a").invoke("add")]).toEqual([3, 1]);
   });
@@ -121,7 +122,7 @@ describe("a durable call", () => {
 it("sends keep their order behind a retried one, and go on after a failed one", async () => {
   const mail = failing(2);
   const { world, item } = open(async (self, text) => {
-    if (text !== "start") return [mail(), self.log.push(text)];
+    if (text !== "start") return [mail(), self.notes.push(text)];
     await other(self, "b").send("note", "delayed", { after: 10 });
     await other(self, "b").send("durable", "first");
     await other(self, "b").send("note", "bad");
@@ -130,7 +131,7 @@ it("sends keep their order behind a retried one, and go on after a failed one", 
   await item("a").invoke("run", "start");
   await expect(world.pass(60_000)).rejects.toThrow("bad note");
   await world.pass();
-  expect(await item("b").get("log")).toEqual(["first", "second", "delayed"]);
+  expect(await item("b").get("notes")).toEqual(["first", "second", "delayed"]);
 });
 
 describe.each(["run", "durable"])("a cycle of calls of %s", (method) => {
