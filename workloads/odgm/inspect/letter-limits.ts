@@ -44,6 +44,8 @@ interface Tally {
 
 /** The letters that are never displaced. Each pass sets it, and `mustStayPending` adds to it. */
 const tallies = new WeakMap<Letters["shard"], Tally>();
+/** By letter, from the last pass. Decoding 16 MiB in every pass would stall the member. */
+const displaceability = new WeakMap<Letters["shard"], ReadonlyMap<string, boolean>>();
 
 /** Whether the partition has no room for another letter. Room that is freed counts after a pass. */
 export function areLettersFull(at: Letters): boolean {
@@ -73,12 +75,15 @@ export function trimLetters(at: Letters): TrimmedLetters {
   const kept: string[] = [];
   const lasting = { count: 0, bytes: 0 };
   const displaceable = { count: 0, bytes: 0 };
+  const known = displaceability.get(at.shard);
+  const sorted = new Map<string, boolean>();
+  displaceability.set(at.shard, sorted);
   let hasDeleted = false;
   for (const { id, slot, bytes } of letters) {
     if (ledger?.isOnItsWay(slot) === true) continue;
     const hasMoved = ledger?.markOf(slot).kind === "gone";
-    const call = deadCallOf(findInvocation(at.invocations.reader, id, 0))?.call;
-    const tally = call !== undefined && isDisplaceable(call) ? displaceable : lasting;
+    sorted.set(id, known?.get(id) ?? isDisplaceableLetter(at, id));
+    const tally = sorted.get(id) === true ? displaceable : lasting;
     if (!hasMoved) add(tally, bytes);
     const isBeyond = tally.count > DEAD_LETTERS_MAX || tally.bytes > LETTERS_BYTES_MAX;
     if (hasMoved || (tally === displaceable && isBeyond)) {
@@ -98,6 +103,11 @@ function isDisplaceable(call: Invocation): boolean {
   const { fn, durable, origin = "client" } = call;
   if (origin === "event") return queuedRequestOf(call)?.principal === ANONYMOUS;
   return fn !== SEND_FUNCTION && durable === undefined && origin === "client";
+}
+
+function isDisplaceableLetter({ invocations }: Letters, id: string): boolean {
+  const dead = deadCallOf(findInvocation(invocations.reader, id, 0));
+  return dead !== undefined && isDisplaceable(dead.call);
 }
 
 function tallyOf(at: Letters): Tally {
