@@ -15,6 +15,7 @@ import {
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
 import { ClsRoutingTableSchema } from "#api/gen/oprc-route_pb.ts";
+import { ORIGIN_HEADER } from "#api/workload/owners.ts";
 import { encodePrincipal, OBJECT_TRIGGER, principalOf } from "#api/workload/principal.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import type { OidcProvider } from "#test/support/oidc-provider.ts";
@@ -306,11 +307,12 @@ describe("the trigger of an object in another package", () => {
 
   it.each([
     ["a class with rules", "slow.Closed", [{ state: "dead" }]],
-    ["an open class", "lib.Open", []],
+    ["an open class", "lib.Open", [{ state: "dead" }]],
     ["a client", undefined, []],
   ])("of %s (%s) leaves %j if a durable method refuses it", async (_name, cls, calls) => {
     const url = `${gateway.url}/api/class/shop.Cart/0/objects/${cls ?? "client"}`;
-    const headers = cls === undefined ? event : await sentBy(cls);
+    const delivery = { [ORIGIN_HEADER]: "event", "idempotency-key": "event" };
+    const headers = { ...(cls === undefined ? event : await sentBy(cls)), ...delivery };
     const body = JSON.stringify({ event_info: { source_cls_id: "slow.Closed" } });
     const { answer } = fn;
     fn.answer = () => ResponseStatus.INVALID_REQUEST;

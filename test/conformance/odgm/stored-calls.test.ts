@@ -6,6 +6,7 @@ import { status } from "@grpc/grpc-js";
 import type { ListCallsRequestSchema, StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { ORIGIN_HEADER } from "#api/workload/owners.ts";
 import { encodePrincipal, PRINCIPAL_HEADER, principalOf } from "#api/workload/principal.ts";
 import { ALARM_OPTION } from "#api/workload/write-limits.ts";
 import { waitUntil } from "#test/support/wait.ts";
@@ -356,13 +357,20 @@ it("keeps a refused durable call as a letter if it has steps or no caller", asyn
     await calls.write("trigger", { set: { bill: "1" } });
     const event = await shop.fn.attempt("trigger", 1);
     event.answer("no", ResponseStatus.APP_ERROR);
-    // The gateway replaces the key of another package's event, and drops the depth of a client.
+    // Only the origin marks an event. The step of a macro can have an event's depth and payload.
     for (const [object, payload, tracestate] of [
       ["foreign", event.payload, "oaas=d1"],
+      ["macro", event.payload, "oaas=d1"],
       ["client", event.payload, "vendor=1"],
       ["nested", "{}", "oaas=d1"],
     ] as const) {
-      const headers = { ...calls.alice, traceparent: event.header("traceparent"), tracestate };
+      const origin = object === "foreign" ? { [ORIGIN_HEADER]: "event" } : {};
+      const headers = {
+        ...calls.alice,
+        ...origin,
+        traceparent: event.header("traceparent"),
+        tracestate,
+      };
       const answered = shop.call(object, { key: object, payload, headers });
       (await shop.fn.attempt(object, 1)).answer("no", ResponseStatus.APP_ERROR);
       await answered;

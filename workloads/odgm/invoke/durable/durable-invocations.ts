@@ -22,8 +22,6 @@ import { acceptCommand, headOf, queueCommand } from "./first-commands.ts";
 import { acceptedResponse, replayResult, toStoredResult } from "./results.ts";
 import type { Stage } from "./stages.ts";
 
-export type { NewDurableCall } from "./durable-call.ts";
-
 /** An invocation that this member is running, with the callbacks that await its result. */
 interface ActiveRun {
   /** Empty if the run was started from the stored record. */

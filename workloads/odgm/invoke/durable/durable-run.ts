@@ -19,8 +19,6 @@ import type { BegunAttempt } from "./ordinary-attempt.ts";
 import { dropAttempt, runOrdinaryAttempt } from "./ordinary-attempt.ts";
 import { replayResult } from "./results.ts";
 
-export type { DurableCall, DurableEnd } from "./durable-call.ts";
-
 /**
  * A run whose start is logged: that of a stored call, or of a keyed call of a function that is not a
  * method. It goes through these steps:

@@ -18,7 +18,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 import { refuse } from "../../base/errors.ts";
 import { nodeTimers } from "../../base/timers.ts";
 import { PAGE_MAX } from "../schedule/due-index.ts";
-import type { DurableEnd } from "./durable-run.ts";
+import type { DurableEnd } from "./durable-call.ts";
 import type { QueueHost } from "./queue.ts";
 import { InvocationQueue } from "./queue.ts";
 import { storedRequestOf } from "./stored-request.ts";

@@ -20,9 +20,8 @@ import { ownerAsker, serveOwners } from "../sends/owner-questions.ts";
 import { Receipts } from "../sends/receipts.ts";
 import { SendPositions } from "../sends/send-positions.ts";
 import type { Leaders } from "../turns/leaders.ts";
-import type { NewDurableCall } from "./durable-invocations.ts";
 import { runKey } from "./durable-invocations.ts";
-import type { DurableCall } from "./durable-run.ts";
+import type { DurableCall, NewDurableCall } from "./durable-call.ts";
 
 export type { QueuedAt };
 

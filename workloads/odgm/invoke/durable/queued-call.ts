@@ -12,7 +12,7 @@ import { storedTraceOf } from "../../meta/stored-trace.ts";
 import type { QueuedAt } from "./queue.ts";
 import type { CallingHost } from "../function-call.ts";
 import { needsObjectLock } from "../function-call.ts";
-import { chained } from "../lock-conflicts.ts";
+import { chained } from "../turns/chain.ts";
 import { ownPrincipal, withPrincipal } from "../../meta/principals.ts";
 import { hasWorkload, timeLimitMsOf } from "../call-checks.ts";
 

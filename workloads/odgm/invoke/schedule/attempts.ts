@@ -21,7 +21,7 @@ import { failureText } from "../durable/dead-call.ts";
 import type { DurableInvocations } from "../durable/durable-invocations.ts";
 import { runKey } from "../durable/durable-invocations.ts";
 import type { DurableMethods } from "../durable/durable-methods.ts";
-import type { DurableCall } from "../durable/durable-run.ts";
+import type { DurableCall } from "../durable/durable-call.ts";
 import type { FailedAttempts } from "../durable/failed-attempts.ts";
 import type { CallingHost } from "../function-call.ts";
 import type { Sending } from "../sends/call-origin.ts";
@@ -83,7 +83,7 @@ function attemptOrdinary(host: AttemptHost, attempt: Attempt): void {
     if (!isStillDue(attempt)) end();
     else end(result instanceof GrpcFailure ? noteFailure(host, attempt, result) : BACKOFF.baseMs);
   };
-  const adoption = call?.fn.durable === true ? adoptCommand(id, stored) : undefined;
+  const adoption = call?.fn.durable === true ? adoptCommand(call, stored) : undefined;
   if (adoption !== undefined) {
     invocations.run({ command: adoption, place: stored.object }, onEnd);
     return;
@@ -142,9 +142,13 @@ function noteFailure(
 }
 
 /** The command that makes a call durable which was queued before its function became durable. */
-function adoptCommand(id: string, invocation: Invocation): InvocationCommand | undefined {
+function adoptCommand(
+  { id, fn: { hold } }: DurableCall,
+  invocation: Invocation,
+): InvocationCommand | undefined {
   const { fingerprint, slot, fn, object, ttlMs, work, origin, owner } = invocation;
   if (work?.onObject !== true) return undefined;
   const head = { fingerprint, slot, fn, object, ttlMs, origin, owner };
-  return { kind: "accept", id, ...head, work, depth: 0, begins: false };
+  const holding = hold && origin !== undefined ? { hold } : {};
+  return { kind: "accept", id, ...head, ...holding, work, depth: 0, begins: false };
 }

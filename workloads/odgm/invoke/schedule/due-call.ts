@@ -9,7 +9,7 @@ import {
 } from "#workloads/core/grid/invocations/index.ts";
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
 
-import type { DurableCall } from "../durable/durable-run.ts";
+import type { DurableCall } from "../durable/durable-call.ts";
 import { needsObjectLock } from "../function-call.ts";
 import type { AttemptKind } from "./budget.ts";
 

@@ -9,7 +9,8 @@ import type { Responder } from "#workloads/platform/index.ts";
 import { toFailure } from "../../base/errors.ts";
 import type { Time } from "../../base/timers.ts";
 import { areLettersFull } from "../../inspect/letter-limits.ts";
-import type { DurableInvocations, NewDurableCall } from "../durable/durable-invocations.ts";
+import type { NewDurableCall } from "../durable/durable-call.ts";
+import type { DurableInvocations } from "../durable/durable-invocations.ts";
 import { runKey } from "../durable/durable-invocations.ts";
 import { needsObjectLock } from "../function-call.ts";
 import { isSend, UNFINISHED_HEADER } from "./call-origin.ts";
@@ -57,7 +58,7 @@ export class Acknowledgements {
       ok: () => (isOrdered ? this.#await(call, waitMs, respond) : respond.ok([ACKNOWLEDGED])),
       fail: (failure) => respond.fail(failure),
     };
-    const accept = (): void => this.#host.durable.accept(call, accepted, () => undefined);
+    const accept = (): void => this.#host.durable.accept(call, accepted);
     if (stored !== undefined) accept();
     else this.#host.receipts.check(call, (failure) => (failure ? respond.fail(failure) : accept()));
     return true;

@@ -7,7 +7,7 @@ import { refuse } from "../../base/errors.ts";
 import type { Time } from "../../base/timers.ts";
 import type { Shard } from "../../shards/shard.ts";
 import type { DamageGuard } from "../../storage/damage-guard.ts";
-import type { DurableCall } from "../durable/durable-run.ts";
+import type { DurableCall } from "../durable/durable-call.ts";
 import type { LedPartition } from "../schedule/due-call.ts";
 import { isSend } from "./call-origin.ts";
 import type { AskOwners, OwnerState } from "./owner-questions.ts";
