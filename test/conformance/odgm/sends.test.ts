@@ -13,15 +13,16 @@ import { CallerCredentials } from "#workloads/platform/tls/index.ts";
 import { ObjectClient } from "#workloads/sdk/index.ts";
 
 import { ASYNC, DurableBed, JUMPING } from "./durable-bed.ts";
-import { eventually } from "./durable-function.ts";
-import { COLLECTION, MEMBER, options } from "./members.ts";
+import { DurableFunction, eventually } from "./durable-function.ts";
+import { Expander } from "./expansion.ts";
+import { COLLECTION, Grid, MEMBER, options } from "./members.ts";
 import { clearAll } from "./odgm-process.ts";
 
 const refOf = (object: string) => ({ class: COLLECTION, partition: 0, object });
 
 /** Writes to an object, and queues a send for each "function payload" as a method does. */
 async function write(
-  shop: DurableBed,
+  shop: Pick<DurableBed, "address">,
   [from, to]: [string, string],
   sends: string[],
   headers = {},
@@ -39,7 +40,12 @@ async function write(
 }
 
 /** Waits until the stored calls of an object have these states. */
-async function whenStored(shop: DurableBed, objectId: string, want: string[], headers = {}) {
+async function whenStored(
+  shop: Pick<DurableBed, "address">,
+  objectId: string,
+  want: string[],
+  headers = {},
+) {
   const client = createGrpcClient(StoredCalls, { address: shop.address() });
   const query = { clsId: COLLECTION, objectId, states: ["waiting", "running", "failing", "dead"] };
   const isSo = async (): Promise<boolean> => {
@@ -74,7 +80,7 @@ describe.each([
 
   it("retries a send in its place, and goes on after one that became a letter", async () => {
     await write(shop, ["a", "list"], ["plain 1", "plain 2", "plain 3"], own);
-    await write(shop, ["a", "LIST"], ["plain 4", "plain 5"], own);
+    await write(shop, ["a", "list"], ["plain 4", "plain 5"], own);
     (await shop.fn.attempt("list", 1)).fail(status.UNAVAILABLE);
     (await shop.fn.attempt("list", 2)).answer();
     (await shop.fn.attempt("list", 3)).answer("no", ResponseStatus.APP_ERROR);
@@ -142,6 +148,50 @@ describe.each([
     expect(seen("log")).toBe("12234");
   });
 });
+
+it("keeps the order while partitions are added", async () => {
+  const [grid, fn] = [await Grid.make(), new DurableFunction()];
+  await Promise.all([grid.start(0), fn.start()]);
+  const routes = [{ name: "plain", url: fn.url, concurrency: "Exclusive" } as const];
+  const expander = new Expander(grid, await grid.format(), {
+    shape: {
+      shardType: "Basic",
+      replicas: 1,
+      partitions: 2,
+      options: {},
+      resolvedClassJson: "",
+      routes,
+    },
+    onGeneration: () => undefined,
+  });
+  const credentials = new CallerCredentials(await grid.tls(MEMBER), systemClock);
+  const own = { [CALLER_HEADER]: credentials.issue(COLLECTION) };
+  const shop = { address: () => grid.pod(0).odgm.at("grpc") };
+  const targets = Array.from({ length: 12 }, (_, at) => `to-${at}`);
+  const sendToAll = (sends: string[]) =>
+    Promise.all(targets.map((to) => write(shop, [`from-${to}`, to], sends, own)));
+  const taken = new Map<string, string>();
+  try {
+    // A timeout is retried, and does not open the circuit breaker.
+    fn.onAttempt = (attempt) => attempt.fail(status.DEADLINE_EXCEEDED);
+    expander.start();
+    await waitUntil(() => expander.isDone, eventually("two partitions"));
+    await sendToAll(["plain 1", "plain 2", "plain 3"]);
+    expander.want({ partitions: 4 });
+    await waitUntil(() => expander.isDone, eventually("four partitions"));
+    await sendToAll(["plain 4"]);
+    fn.onAttempt = (attempt) => {
+      taken.set(attempt.object, (taken.get(attempt.object) ?? "") + attempt.payload);
+      attempt.answer();
+    };
+    await whenStored(shop, "", [], own);
+    expect([...taken.values()]).toEqual(targets.map(() => "1234"));
+  } finally {
+    await expander.stop();
+    grid.close();
+    fn.close();
+  }
+}, 120_000);
 
 describe("one member", () => {
   let shop: DurableBed;

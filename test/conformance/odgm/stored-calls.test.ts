@@ -250,6 +250,8 @@ describe.each([
     await next;
     const data = new DataClient(shop.address(), COLLECTION, 0, calls.own);
     expect(await data.get("cart").finally(() => data.close())).toBeUndefined();
+    // Its step has had an effect, so it leaves a letter.
+    await calls.ask("cancelCall", await calls.one("cart", "dead"));
   });
 
   it("keeps dead letters over a restart, and retries each once with its principal", async () => {

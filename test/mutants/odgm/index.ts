@@ -13,6 +13,7 @@ import { MOVES_MUTANTS } from "./moves.ts";
 import { MST_MUTANTS } from "./mst.ts";
 import { RAFT_MUTANTS } from "./raft.ts";
 import { RUNNER_CALL_MUTANTS } from "./runner-calls.ts";
+import { SEND_MUTANTS } from "./sends.ts";
 import { SITE_MUTANTS } from "./sites.ts";
 
 /** All of them. */
@@ -28,5 +29,6 @@ export const ODGM_MUTANTS: readonly Mutant[] = [
   ...MST_MUTANTS,
   ...RAFT_MUTANTS,
   ...RUNNER_CALL_MUTANTS,
+  ...SEND_MUTANTS,
   ...SITE_MUTANTS,
 ];
