@@ -1,0 +1,172 @@
+// Two classes of different packages and namespaces as on a cluster: each has its own members and
+// runner, they reach each other through a gateway, and all links use mutual TLS.
+import { join } from "node:path";
+
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { create } from "@bufbuild/protobuf";
+
+import type { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema, OdgmAdmin } from "#api/gen/oaas-admin_pb.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { renderFunctionEnv } from "#api/workload/function.ts";
+import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { freePorts } from "#test/support/free-ports.ts";
+import { evenSlots } from "#workloads/core/grid/slots/index.ts";
+import { createGrpcClient, openTlsFolder, silentLogger } from "#workloads/platform/index.ts";
+import { checkSource } from "#workloads/runner/check.ts";
+
+import type { GatewayProgram } from "../gateway/support/process.ts";
+import { startGatewayProgram, startProgram } from "../gateway/support/process.ts";
+import { hashedClass, writeRoutes } from "../gateway/support/routes.ts";
+import { makeAuthority, writeLeaf } from "../odgm/certificates.ts";
+import { GATEWAY, OPERATOR, options } from "../odgm/members.ts";
+import type { OdgmProcess } from "../odgm/odgm-process.ts";
+import { clearAll, scratch, startOdgm } from "../odgm/odgm-process.ts";
+
+const ROOT = join(import.meta.dirname, "..", "..", "..");
+
+/** What both classes run. */
+export interface TwoClassesOptions {
+  readonly source: string;
+  readonly methods: readonly {
+    name: string;
+    timeoutMs: number;
+    durable?: boolean;
+    hold?: boolean;
+  }[];
+  /** The gateway has rules for both, which admit everyone. */
+  readonly hasRules: boolean;
+  /** The sources of a release that the bank's member and runner come from. */
+  readonly bankRoot?: string;
+}
+
+/** "shop.Account" on two members, and "bank.Account" on one. Each has two partitions. */
+export interface TwoClasses {
+  readonly gateway: GatewayProgram;
+  /** What the members have logged. */
+  log(): string;
+  stop(): Promise<void>;
+}
+
+interface Surroundings extends TwoClassesOptions {
+  readonly home: string;
+  readonly gateway: string;
+}
+
+const identityOf = (name: string): string => `spiffe://c/ns/${name}/odgm/account`;
+
+/** Starts all programs. */
+export async function startTwoClasses(given: TwoClassesOptions): Promise<TwoClasses> {
+  const home = scratch();
+  const by = await makeAuthority("test");
+  const uris = {
+    operator: OPERATOR,
+    gateway: GATEWAY,
+    shop: identityOf("shop"),
+    bank: identityOf("bank"),
+  };
+  for (const [name, uri] of Object.entries(uris)) await writeLeaf(join(home, name), { uri, by });
+  await checkSource(given.source, "account.ts", join(home, "class.mjs"));
+  const [port = 0, shop = 0, bank = 0] = await freePorts(3);
+  const around = { ...given, home, gateway: `127.0.0.1:${port}` };
+  const classes = await Promise.all([
+    startClass(around, { name: "shop", port: shop, ordinals: [0, 1], root: ROOT }),
+    startClass(around, { name: "bank", port: bank, ordinals: [0], root: given.bankRoot ?? ROOT }),
+  ]);
+  const routes = join(home, "routes.json");
+  await writeRoutes(
+    routes,
+    classes.map(({ route }) => route),
+  );
+  const args = ["--listen", around.gateway, "--tls-dir", join(home, "gateway"), "--routes", routes];
+  const gateway = await startGatewayProgram(args);
+  return {
+    gateway,
+    log: () => classes.flatMap(({ members }) => members.map((member) => member.log())).join("\n"),
+    stop: async () => {
+      await Promise.all([gateway.kill(), ...classes.map(({ runner }) => runner.kill())]);
+      await clearAll();
+    },
+  };
+}
+
+async function startClass(
+  { home, gateway, methods, hasRules }: Surroundings,
+  { name, port, ordinals, root }: { name: string; port: number; ordinals: number[]; root: string },
+) {
+  const cls = `${name}.Account`;
+  const mainOf = (program: string): string => join(root, "workloads", program, "main.ts");
+  const argsOf = (ordinal: number): string[] => [
+    ...["--member", cls, "--ordinal", String(ordinal), "--data", scratch()],
+    ...["", "link-", "admin-", "health-"].flatMap((kind) => [`--${kind}listen`, "127.0.0.1:0"]),
+    ...["--tls-dir", join(home, name), "--admin-identity", OPERATOR],
+    ...["--link-identities", `${identityOf(name)},${GATEWAY}`],
+  ];
+  const members = await Promise.all(
+    ordinals.map((ordinal) =>
+      startOdgm({ main: mainOf("odgm"), args: argsOf(ordinal), env: { ODGM_GATEWAY: gateway } }),
+    ),
+  );
+  const url = `http://127.0.0.1:${port}`;
+  await rollOut(
+    home,
+    name,
+    members,
+    methods.map((method) => ({ ...method, url, concurrency: "Exclusive" })),
+  );
+  const config = { port, host: "127.0.0.1", odgmService: members[0]?.at("grpc") ?? "", class: cls };
+  const env = { ...renderFunctionEnv(config), [RUNNER_ENV.gateway]: gateway };
+  const runner = await startProgram(
+    "runner",
+    ["serve", home],
+    "functions are served",
+    env,
+    mainOf("runner"),
+  );
+  const [first = "", second = first] = members.map((member) => member.at("link"));
+  const open = { namespace: name, linkIdentity: identityOf(name), functions: [...methods] };
+  const more = hasRules ? { ...open, disabled: true, protection: { call: "true" } } : open;
+  return { members, runner, route: hashedClass(cls, [first, second], more) };
+}
+
+async function rollOut(
+  home: string,
+  name: string,
+  members: readonly OdgmProcess[],
+  functions: MessageInitShape<typeof CollectionFunctionSchema>[],
+): Promise<void> {
+  const collection = `${name}.Account`;
+  const folder = await openTlsFolder(join(home, "operator"), { log: silentLogger });
+  const tls = { folder, serverIdentity: identityOf(name) };
+  const admins = members.map((one) =>
+    createGrpcClient(OdgmAdmin, { address: one.at("admin"), tls }),
+  );
+  const wanted = create(CollectionSpecSchema, {
+    collection,
+    package: name,
+    partitioning: "Hashed",
+    hashVersion: 1,
+    shardType: "Basic",
+    persistent: true,
+    callFormat: CALL_FORMAT,
+    functions,
+    members: members.map((member, ordinal) => ({
+      id: BigInt(ordinal + 1),
+      environment: "default",
+      ordinal,
+      linkAddress: member.at("link"),
+      dataUrl: `http://${member.at("grpc")}`,
+    })),
+    partitions: [1, members.length].map((id, partition) => ({ partition, members: [BigInt(id)] })),
+    slots: [...evenSlots(2)],
+  });
+  for (const [ordinal, admin] of admins.entries()) {
+    await admin.format({ collection, ordinal, identity: name }, options);
+  }
+  await admins[0]?.propose({ expectedGeneration: 0n, wanted }, options);
+  for (const admin of admins) {
+    await admin.apply({ spec: { ...wanted, generation: 1n } }, options);
+    admin.close();
+  }
+  folder.close();
+}
