@@ -112,7 +112,7 @@ async function startClass(
     home,
     name,
     members,
-    methods.map((method) => ({ ...method, url, concurrency: "Exclusive" })),
+    methods.map((method) => ({ ...method, url, concurrency: "Exclusive", method: true })),
   );
   const config = { port, host: "127.0.0.1", odgmService: members[0]?.at("grpc") ?? "", class: cls };
   const env = { ...renderFunctionEnv(config), [RUNNER_ENV.gateway]: gateway };
