@@ -10,7 +10,7 @@ const inSessions = testsOf("workloads/gateway/calls/sessions.test.ts");
 const inDemand = testsOf("workloads/core/grid/demand/demand.test.ts");
 const inPieces = testsOf("workloads/platform/stream/pieces.test.ts");
 const inTokens = testsOf("workloads/odgm/shards/basic/exclusive.test.ts");
-const inLocks = testsOf("workloads/odgm/invoke/object-locks.test.ts");
+const inTurns = testsOf("workloads/odgm/invoke/turns/turns.test.ts");
 
 /** Links, retries and exactly once. */
 export const LINKS_MUTANTS: readonly Mutant[] = [
@@ -125,17 +125,17 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
   {
     id: "turn-ends-twice",
     breaks: "two exclusive calls of one object run at once",
-    file: "workloads/odgm/invoke/object-locks.ts",
+    file: "workloads/odgm/invoke/turns/turn.ts",
     find: "      if (isOver) return;\n",
     replace: "",
-    killers: [inLocks("object locks last until what has come back to the object has ended, too")],
+    killers: [inTurns("turns last until the calls that have come back have ended")],
   },
   {
     id: "turn-of-strangers",
     breaks: "whoever calls an object that is to be alone runs beside the call that has it",
-    file: "workloads/odgm/invoke/object-locks.ts",
+    file: "workloads/odgm/invoke/turns/turn.ts",
     find: "    return lockNames(headers).includes(this.#name);\n",
     replace: "    return lockNames(headers).length >= 0;\n",
-    killers: [inLocks("object locks last until what has come back to the object has ended, too")],
+    killers: [inTurns("turns last until the calls that have come back have ended")],
   },
 ];

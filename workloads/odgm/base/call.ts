@@ -21,13 +21,6 @@ export interface DataCall extends CallExtras {
   readonly isAsyncIfDurable?: boolean | undefined;
   /** Asked before each retry. False: a move or a restore has taken away the cause of the call. */
   readonly isWanted?: (() => boolean) | undefined;
-  /**
-   * The `unsynced` of a shard. If that shard serves this read, the read sees its unsynced writes.
-   * Only a call of a runner sets it.
-   */
-  readonly unsynced?: object | undefined;
-  /** See `WriteOptions.onAccepted`. */
-  readonly onAccepted?: (() => boolean) | undefined;
   /** Marks of the caller's session, of any partition; counts beside the demand's own. */
   readonly session?: readonly PlacedMark[] | undefined;
 }

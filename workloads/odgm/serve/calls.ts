@@ -39,7 +39,7 @@ import { answerGroup } from "../member/group-answer.ts";
 import type { Member } from "../member/member.ts";
 import { answerMove } from "../moves/move-target.ts";
 import { readTables } from "../shards/objects.ts";
-import type { ReadWish, Shard, UnsyncedState } from "../shards/shard.ts";
+import type { ReadWish, Shard } from "../shards/shard.ts";
 import { VersionPolls } from "../watch/version-polls.ts";
 import type { ObjectAccess } from "./answers.ts";
 import { answerRead, answerWrite, forCaller } from "./answers.ts";
@@ -243,8 +243,7 @@ export class Calls {
     const wished = wishOf({ call, collection, partition: shard.partition, read });
     // A replica that is behind may not know yet that the slot was given up and written elsewhere.
     const wish = collection.isMoving(read.id) ? { ...wished, strong: true } : wished;
-    const unsynced = call.unsynced === shard.unsynced ? shard.unsynced : undefined;
-    const work = { collection, shard, hidden, read, wish, unsynced };
+    const work = { collection, shard, hidden, read, wish };
     return this.#orAtLeader(call, work, respond, readHere);
   };
 
@@ -293,7 +292,6 @@ export class Calls {
       identity,
       token,
       depth: eventDepth(call.headers),
-      onAccepted: call.onAccepted,
     };
     const work = { collection, shard, hidden, write: traced, options };
     const written: Responder = {
@@ -405,14 +403,13 @@ function checkConditional({ spec }: ServedCollection, shard: Shard, call: DataCa
 interface ShardRead extends ObjectAccess<Shard> {
   readonly read: ObjectRead;
   readonly wish: ReadWish;
-  readonly unsynced: UnsyncedState | undefined;
 }
 
 function readHere(work: ShardRead, answer: Responder): void {
-  const { collection, shard, read, wish, unsynced } = work;
+  const { collection, shard, read, wish } = work;
   whenReadable(shard, wish, answer, () => {
     const elsewhere = collection.refusalAt(shard, read.id);
     if (elsewhere !== undefined) throw elsewhere;
-    return answerRead(unsynced ? { ...work, shard: unsynced.view(read.id) } : work, read);
+    return answerRead(work, read);
   });
 }
