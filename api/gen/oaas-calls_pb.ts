@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file oaas-calls.proto.
  */
 export const file_oaas_calls: GenFile = /*@__PURE__*/
-  fileDesc("ChBvYWFzLWNhbGxzLnByb3RvEgRvYWFzIpgBChBMaXN0Q2FsbHNSZXF1ZXN0Eg4KBmNsc19pZBgBIAEoCRIUCgxwYXJ0aXRpb25faWQYAiABKA0SEQoJb2JqZWN0X2lkGAQgASgJEg4KBnN0YXRlcxgFIAMoCRINCgVraW5kcxgGIAMoCRINCgVmbl9pZBgHIAEoCRINCgVsaW1pdBgIIAEoDRIOCgZjdXJzb3IYCSABKAkiSQoRTGlzdENhbGxzUmVzcG9uc2USHwoFY2FsbHMYASADKAsyEC5vYWFzLlN0b3JlZENhbGwSEwoLbmV4dF9jdXJzb3IYAiABKAkiVwoLQ2FsbFJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYBCABKAkSDwoHY2FsbF9pZBgFIAEoCSINCgtDYWxsQ2hhbmdlZCLfAgoKU3RvcmVkQ2FsbBIKCgJpZBgBIAEoCRIMCgRraW5kGAIgASgJEg0KBXN0YXRlGAMgASgJEhEKCXBhcnRpdGlvbhgEIAEoDRIRCglvYmplY3RfaWQYBSABKAkSDQoFZm5faWQYBiABKAkSFQoNdGFyZ2V0X2Nsc19pZBgHIAEoCRIYChB0YXJnZXRfb2JqZWN0X2lkGAggASgJEgwKBG5hbWUYCSABKAkSEAoIYXR0ZW1wdHMYCiABKA0SFgoOYWNjZXB0ZWRfYXRfbXMYCyABKAQSEQoJZHVlX2F0X21zGAwgASgEEikKCmxhc3RfZXJyb3IYDSABKAsyFS5vYWFzLlN0b3JlZENhbGxFcnJvchInCghhcmd1bWVudBgOIAEoCzIVLm9hYXMuU3RvcmVkQ2FsbFZhbHVlEiMKBXN0ZXBzGA8gAygLMhQub2Fhcy5TdG9yZWRDYWxsU3RlcCI/Cg9TdG9yZWRDYWxsRXJyb3ISDAoEY29kZRgBIAEoCRIPCgdtZXNzYWdlGAIgASgJEg0KBWF0X21zGAMgASgEIi8KD1N0b3JlZENhbGxWYWx1ZRINCgVzdGFydBgBIAEoDBINCgVieXRlcxgCIAEoDSJFCg5TdG9yZWRDYWxsU3RlcBIMCgRuYW1lGAEgASgJEiUKBnJlc3VsdBgCIAEoCzIVLm9hYXMuU3RvcmVkQ2FsbFZhbHVlMuIBCgtTdG9yZWRDYWxscxI8CglMaXN0Q2FsbHMSFi5vYWFzLkxpc3RDYWxsc1JlcXVlc3QaFy5vYWFzLkxpc3RDYWxsc1Jlc3BvbnNlEi4KB0dldENhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhAub2Fhcy5TdG9yZWRDYWxsEjIKCkNhbmNlbENhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhEub2Fhcy5DYWxsQ2hhbmdlZBIxCglSZXRyeUNhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhEub2Fhcy5DYWxsQ2hhbmdlZGIGcHJvdG8z");
+  fileDesc("ChBvYWFzLWNhbGxzLnByb3RvEgRvYWFzIpgBChBMaXN0Q2FsbHNSZXF1ZXN0Eg4KBmNsc19pZBgBIAEoCRIUCgxwYXJ0aXRpb25faWQYAiABKA0SEQoJb2JqZWN0X2lkGAQgASgJEg4KBnN0YXRlcxgFIAMoCRINCgVraW5kcxgGIAMoCRINCgVmbl9pZBgHIAEoCRINCgVsaW1pdBgIIAEoDRIOCgZjdXJzb3IYCSABKAkiSQoRTGlzdENhbGxzUmVzcG9uc2USHwoFY2FsbHMYASADKAsyEC5vYWFzLlN0b3JlZENhbGwSEwoLbmV4dF9jdXJzb3IYAiABKAkiVwoLQ2FsbFJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYBCABKAkSDwoHY2FsbF9pZBgFIAEoCSINCgtDYWxsQ2hhbmdlZCKsAwoKU3RvcmVkQ2FsbBIKCgJpZBgBIAEoCRIMCgRraW5kGAIgASgJEg0KBXN0YXRlGAMgASgJEhEKCXBhcnRpdGlvbhgEIAEoDRIRCglvYmplY3RfaWQYBSABKAkSDQoFZm5faWQYBiABKAkSFQoNdGFyZ2V0X2Nsc19pZBgHIAEoCRIYChB0YXJnZXRfb2JqZWN0X2lkGAggASgJEgwKBG5hbWUYCSABKAkSEAoIYXR0ZW1wdHMYCiABKA0SFgoOYWNjZXB0ZWRfYXRfbXMYCyABKAQSEQoJZHVlX2F0X21zGAwgASgEEikKCmxhc3RfZXJyb3IYDSABKAsyFS5vYWFzLlN0b3JlZENhbGxFcnJvchInCghhcmd1bWVudBgOIAEoCzIVLm9hYXMuU3RvcmVkQ2FsbFZhbHVlEiMKBXN0ZXBzGA8gAygLMhQub2Fhcy5TdG9yZWRDYWxsU3RlcBITCgtlbmRlZF9hdF9tcxgQIAEoBBINCgVob2xkcxgRIAEoCBIRCglob2xkZXJfaWQYEiABKAkSFAoMaG9sZGVyX2ZuX2lkGBMgASgJImMKD1N0b3JlZENhbGxFcnJvchIMCgRjb2RlGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSDQoFYXRfbXMYAyABKAQSIgoEc3RlcBgEIAEoCzIULm9hYXMuU3RvcmVkQ2FsbFN0ZXAiLwoPU3RvcmVkQ2FsbFZhbHVlEg0KBXN0YXJ0GAEgASgMEg0KBWJ5dGVzGAIgASgNIoEBCg5TdG9yZWRDYWxsU3RlcBIMCgRuYW1lGAEgASgJEiUKBnJlc3VsdBgCIAEoCzIVLm9hYXMuU3RvcmVkQ2FsbFZhbHVlEg4KBmZhaWxlZBgDIAEoCBIVCg1zdGFydGVkX2F0X21zGAQgASgEEhMKC2VuZGVkX2F0X21zGAUgASgEMuIBCgtTdG9yZWRDYWxscxI8CglMaXN0Q2FsbHMSFi5vYWFzLkxpc3RDYWxsc1JlcXVlc3QaFy5vYWFzLkxpc3RDYWxsc1Jlc3BvbnNlEi4KB0dldENhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhAub2Fhcy5TdG9yZWRDYWxsEjIKCkNhbmNlbENhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhEub2Fhcy5DYWxsQ2hhbmdlZBIxCglSZXRyeUNhbGwSES5vYWFzLkNhbGxSZXF1ZXN0GhEub2Fhcy5DYWxsQ2hhbmdlZGIGcHJvdG8z");
 
 /**
  * @generated from message oaas.ListCallsRequest
@@ -40,7 +40,7 @@ export type ListCallsRequest = Message<"oaas.ListCallsRequest"> & {
   objectId: string;
 
   /**
-   * An empty filter admits all.
+   * An empty filter admits all, except for the state "finished".
    *
    * @generated from field: repeated string states = 5;
    */
@@ -156,6 +156,10 @@ export const CallChangedSchema: GenMessage<CallChanged> = /*@__PURE__*/
   messageDesc(file_oaas_calls, 3);
 
 /**
+ * Gateways of every release hide `argument`, the `message` of an error and the `result` of a step from
+ * callers who may only read, and pass unknown fields on. So no other field may hold a value or an
+ * error's text.
+ *
  * @generated from message oaas.StoredCall
  */
 export type StoredCall = Message<"oaas.StoredCall"> & {
@@ -233,6 +237,8 @@ export type StoredCall = Message<"oaas.StoredCall"> & {
   lastError?: StoredCallError | undefined;
 
   /**
+   * Of a finished call, which keeps no argument: its result.
+   *
    * @generated from field: oaas.StoredCallValue argument = 14;
    */
   argument?: StoredCallValue | undefined;
@@ -241,6 +247,32 @@ export type StoredCall = Message<"oaas.StoredCall"> & {
    * @generated from field: repeated oaas.StoredCallStep steps = 15;
    */
   steps: StoredCallStep[];
+
+  /**
+   * Of a finished call.
+   *
+   * @generated from field: uint64 ended_at_ms = 16;
+   */
+  endedAtMs: bigint;
+
+  /**
+   * It keeps its object until it ends.
+   *
+   * @generated from field: bool holds = 17;
+   */
+  holds: boolean;
+
+  /**
+   * Only from GetCall: the id and function of another call that holds the object.
+   *
+   * @generated from field: string holder_id = 18;
+   */
+  holderId: string;
+
+  /**
+   * @generated from field: string holder_fn_id = 19;
+   */
+  holderFnId: string;
 };
 
 /**
@@ -260,6 +292,8 @@ export type StoredCallError = Message<"oaas.StoredCallError"> & {
   code: string;
 
   /**
+   * Further lines name its source line and its causes.
+   *
    * @generated from field: string message = 2;
    */
   message: string;
@@ -268,6 +302,13 @@ export type StoredCallError = Message<"oaas.StoredCallError"> & {
    * @generated from field: uint64 at_ms = 3;
    */
   atMs: bigint;
+
+  /**
+   * The step or nested call that has failed, without `result`.
+   *
+   * @generated from field: oaas.StoredCallStep step = 4;
+   */
+  step?: StoredCallStep | undefined;
 };
 
 /**
@@ -306,6 +347,8 @@ export const StoredCallValueSchema: GenMessage<StoredCallValue> = /*@__PURE__*/
  */
 export type StoredCallStep = Message<"oaas.StoredCallStep"> & {
   /**
+   * The name that the author gave, or "METHOD on TARGET" for a nested call.
+   *
    * @generated from field: string name = 1;
    */
   name: string;
@@ -316,6 +359,23 @@ export type StoredCallStep = Message<"oaas.StoredCallStep"> & {
    * @generated from field: oaas.StoredCallValue result = 2;
    */
   result?: StoredCallValue | undefined;
+
+  /**
+   * It has thrown, and `result` describes the error.
+   *
+   * @generated from field: bool failed = 3;
+   */
+  failed: boolean;
+
+  /**
+   * @generated from field: uint64 started_at_ms = 4;
+   */
+  startedAtMs: bigint;
+
+  /**
+   * @generated from field: uint64 ended_at_ms = 5;
+   */
+  endedAtMs: bigint;
 };
 
 /**
@@ -340,7 +400,8 @@ export const StoredCalls: GenService<{
     output: typeof ListCallsResponseSchema;
   },
   /**
-   * These three answer NO_CALL if the call has ended or does not belong to `object_id`.
+   * These three answer NO_CALL if the call has ended or does not belong to `object_id`. A finished
+   * durable call has a new id, which only GetCall accepts.
    *
    * @generated from rpc oaas.StoredCalls.GetCall
    */

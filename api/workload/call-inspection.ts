@@ -13,18 +13,35 @@ export type CallKind = (typeof CALL_KINDS)[number];
  * - `waiting`: no attempt has failed, and the call waits for its time or its turn.
  * - `failing`: the last attempt failed, and another one will follow.
  * - `dead`: the call was given up, and is kept as a dead letter.
+ * - `finished`: a durable call has ended, and its result is still kept. Listed only on request.
  */
-export const CALL_STATES = ["running", "waiting", "failing", "dead"] as const;
+export const CALL_STATES = ["running", "waiting", "failing", "dead", "finished"] as const;
 /** One of {@link CALL_STATES}. */
 export type CallState = (typeof CALL_STATES)[number];
 
-/** Why the last attempt failed. */
+/** A step or nested call. Its times are by the runner's clock, and absent from older records. */
+export interface CallStep {
+  /** The name that the author gave, or "METHOD on TARGET" for a nested call. */
+  readonly name: string;
+  /** It has thrown, and `result` describes the error. */
+  readonly failed?: boolean;
+  readonly started_at?: string;
+  readonly ended_at?: string;
+  readonly result?: CallValue;
+}
+
+/** Why the last attempt failed, or the error with which a finished call has ended. */
 export interface CallError {
   /** A code of the REST reference, such as SYSTEM_ERROR. */
   readonly code: string;
-  /** Absent if the class is protected and `allow.write` refuses the caller. */
+  /**
+   * Further lines name the source line and the causes. Absent if the class is protected and
+   * `allow.write` refuses the caller.
+   */
   readonly message?: string;
   readonly at?: string;
+  /** The step that has failed, without `result`. */
+  readonly step?: CallStep;
 }
 
 /** One call in a listing. */
@@ -46,6 +63,9 @@ export interface CallSummary {
   readonly accepted_at?: string;
   /** When the next attempt is due. */
   readonly due_at?: string;
+  readonly ended_at?: string;
+  /** It keeps its object until it ends. */
+  readonly holds?: boolean;
   readonly last_error?: CallError;
 }
 
@@ -61,12 +81,25 @@ export interface CallValue {
 /** One call in full. Values are absent under the same condition as the message of an error. */
 export interface CallDetail extends CallSummary {
   readonly argument?: CallValue;
-  readonly steps: readonly { readonly name: string; readonly result?: CallValue }[];
+  /** Of a finished call, which keeps neither its argument nor its steps. */
+  readonly result?: CallValue;
+  /** In the order of their completion. */
+  readonly steps: readonly CallStep[];
+  /** Another call that holds the object, and for which this one must wait. */
+  readonly held_by?: { readonly id: string; readonly function: string };
 }
 
-/** Why a call shows no argument or step result. Only events and dead letters can lack one. */
+/** How long a step has run, such as "40 ms" or "2.5 s"; undefined if it is not known. */
+export function durationOf({ started_at: start, ended_at: end }: CallStep): string | undefined {
+  if (start === undefined || end === undefined) return undefined;
+  const ms = Math.max(0, Date.parse(end) - Date.parse(start));
+  return ms < 1000 ? `${ms} ms` : `${(ms / 1000).toFixed(1)} s`;
+}
+
+/** Why a call shows no argument or result. Only events and calls that have ended can lack one. */
 export function absenceOf({ kind, state }: CallSummary): string {
-  const mayLack = state === "dead" || kind === "trigger" || kind === "timer";
+  const mayLack =
+    state === "dead" || state === "finished" || kind === "trigger" || kind === "timer";
   const needs = "it needs allow.read and allow.write or, without rules, a Public function";
   return `${mayLack ? "not recorded, or hidden" : "hidden"} from this caller: ${needs}`;
 }

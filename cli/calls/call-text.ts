@@ -2,10 +2,11 @@
 import type {
   CallDetail,
   CallError,
+  CallStep,
   CallSummary,
   CallValue,
 } from "#api/workload/call-inspection.ts";
-import { absenceOf } from "#api/workload/call-inspection.ts";
+import { absenceOf, durationOf } from "#api/workload/call-inspection.ts";
 
 import { printable, printableLines } from "../printable.ts";
 
@@ -27,9 +28,9 @@ export function renderCalls(calls: readonly CallSummary[], nowMs: number): strin
     call.object ?? ABSENT,
     call.kind,
     call.function,
-    call.state,
+    call.holds === true ? `${call.state} (holds)` : call.state,
     String(call.attempts),
-    call.due_at === undefined ? ABSENT : relativeTime(call.due_at, nowMs),
+    nextText(call, nowMs),
     call.last_error === undefined ? ABSENT : shortError(call.last_error),
     call.id,
   ]);
@@ -38,13 +39,12 @@ export function renderCalls(calls: readonly CallSummary[], nowMs: number): strin
 
 /** One call, a field per line. Further lines of a value are indented. */
 export function renderCall(call: CallDetail, nowMs: number): string {
-  const { target, last_error: error } = call;
+  const { target, last_error: error, held_by: holder } = call;
   const time = (at: string | undefined): string | undefined =>
     at && `${at} (${relativeTime(at, nowMs)})`;
-  const steps = call.steps.map(({ name, result }) => [
-    name,
-    result ? valueText(result) : "(not shown)",
-  ]);
+  const shown = (value: CallValue | undefined): string =>
+    value ? valueText(value) : `(${absenceOf(call)})`;
+  const isFinished = call.state === "finished";
   const fields = {
     Id: call.id,
     Kind: call.kind,
@@ -53,13 +53,18 @@ export function renderCall(call: CallDetail, nowMs: number): string {
     Partition: String(call.partition),
     Target: target && target.class + (target.object === undefined ? "" : `/${target.object}`),
     Function: call.function,
-    Argument: call.argument ? valueText(call.argument) : `(${absenceOf(call)})`,
+    Argument: isFinished ? undefined : shown(call.argument),
+    Result: isFinished && error === undefined ? shown(call.result) : undefined,
     State: call.state,
+    Holds: call.holds === true ? "its object, so other writing calls wait" : undefined,
+    "Held by": holder && `${holder.function}, call ${holder.id}`,
     Attempts: String(call.attempts),
     Accepted: time(call.accepted_at),
     Next: time(call.due_at),
-    Steps: renderTable(steps),
+    Ended: time(call.ended_at),
+    Steps: renderSteps(call.steps),
     Failed: time(error?.at),
+    "In step": error?.step && renderTable([[error.step.name, timesText(error.step)]]),
     Error: error && `${error.code}: ${error.message ?? "(the message needs allow.write)"}`,
   };
   const indent = `\n${" ".repeat(LABEL_WIDTH)}`;
@@ -69,6 +74,28 @@ export function renderCall(call: CallDetail, nowMs: number): string {
       return text === "" ? [] : [`${label}:`.padEnd(LABEL_WIDTH) + text];
     })
     .join("\n");
+}
+
+function nextText({ due_at: due, ended_at: ended }: CallSummary, nowMs: number): string {
+  if (ended !== undefined) return `ended ${relativeTime(ended, nowMs)}`;
+  return due === undefined ? ABSENT : relativeTime(due, nowMs);
+}
+
+/** A line per step, and more for the source and causes of a failed one. */
+function renderSteps(steps: readonly CallStep[]): string {
+  const hasTimes = steps.some((step) => timesText(step) !== "");
+  const rows = steps.flatMap((step) => {
+    const text = step.result ? valueText(step.result) : "(not shown)";
+    const lines = step.failed === true ? `failed: ${text}`.split("\n") : [text];
+    const head = hasTimes ? [step.name, timesText(step)] : [step.name];
+    return lines.map((line, at) => [...head.map((cell) => (at === 0 ? cell : "")), line]);
+  });
+  return renderTable(rows);
+}
+
+function timesText(step: CallStep): string {
+  const duration = durationOf(step);
+  return duration === undefined ? "" : `${step.started_at} for ${duration}`;
 }
 
 function renderTable(rows: readonly (readonly string[])[]): string {

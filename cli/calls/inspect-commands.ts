@@ -18,6 +18,7 @@ const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 100_000;
 const OWNER = `\nobject: ${OBJECT}
 For a send it is the sender. Write CLASS alone for a call without an object.`;
+const FINISHED_HINT = "; --state finished lists the durable calls that have ended";
 const ACTIONS = [
   ["cancel", "cancelled", "ends calls without another attempt, or removes dead letters"],
   ["retry", "retrying", "runs waiting or failing calls now, or queues dead letters again"],
@@ -56,7 +57,7 @@ export function addInspectCommands(calls: Command): void {
 function addList(calls: Command): void {
   const list = calls
     .command("list <class-or-object>")
-    .description("prints stored calls that have not ended, alarms and dead letters")
+    .description("prints pending calls, alarms and dead letters, or finished durable calls")
     .addOption(listOption("--state <states>", CALL_STATES))
     .addOption(listOption("--kind <kinds>", CALL_KINDS))
     .option("--function <name>", "only calls of this method or function")
@@ -70,7 +71,7 @@ function addList(calls: Command): void {
       const page = await listCalls(gateway, name, options);
       if (options.json) print(JSON.stringify(page, undefined, 2));
       else if (page.calls.length > 0) print(renderCalls(page.calls, Date.now()));
-      else process.stderr.write("no calls found\n");
+      else process.stderr.write(`no calls found${options.state ? "" : FINISHED_HINT}\n`);
       if (page.next_cursor === undefined) return;
       const cursor = printable(page.next_cursor);
       process.stderr.write(`more calls may follow: raise --limit, or add --cursor=${cursor}\n`);

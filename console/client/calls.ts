@@ -85,5 +85,9 @@ export async function listCalls(
 
 /** The gateway's order changes with each attempt, which would move buttons under the pointer. */
 function byObjectAndId(a: CallSummary, b: CallSummary): number {
-  return (a.object ?? "").localeCompare(b.object ?? "") || a.id.localeCompare(b.id);
+  return (
+    (a.object ?? "").localeCompare(b.object ?? "") ||
+    (b.ended_at ?? "").localeCompare(a.ended_at ?? "") ||
+    a.id.localeCompare(b.id)
+  );
 }

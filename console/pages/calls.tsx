@@ -1,5 +1,5 @@
 // The calls of all classes with filters, and one call with its argument and steps.
-import { Alert, Group, NativeSelect, TextInput } from "@mantine/core";
+import { Alert, Group, NativeSelect, Text, TextInput } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
 import type { ReactNode } from "react";
 
@@ -7,7 +7,9 @@ import {
   absenceOf,
   CALL_KINDS,
   CALL_STATES,
+  durationOf,
   type CallDetail,
+  type CallError,
   type CallValue,
 } from "#api/workload/call-inspection.ts";
 
@@ -19,7 +21,7 @@ import { classesOf, classKeyOf, hasData, selectClass, type ClassRef } from "../m
 import { classHref, hrefOf, objectHref } from "../model/routes.ts";
 import { formatBytes } from "../model/values.ts";
 import { useCallActions } from "../parts/call-actions.tsx";
-import { CallList } from "../parts/call-list.tsx";
+import { callHref, CallList } from "../parts/call-list.tsx";
 import { emptyTextOf } from "../parts/items.tsx";
 import { Facts, Note, Page, Section } from "../parts/layout.tsx";
 import { Gaps, Loaded, State, useLastError } from "../parts/status.tsx";
@@ -69,6 +71,14 @@ export function CallsPage(): ReactNode {
           filter={{ state: query["state"], kind: query["kind"], function: fn }}
         />
       )}
+      {classes.length > 0 && !query["state"] && (query["kind"] || "durable") === "durable" && (
+        <CallList
+          title="Finished durable calls"
+          classes={classes}
+          object={object || undefined}
+          filter={{ state: "finished", function: fn }}
+        />
+      )}
     </Page>
   );
 }
@@ -89,7 +99,7 @@ export function CallPage({ cls, id }: { readonly cls: ClassRef; readonly id: str
         [cls.id, classHref(cls)],
       ]}
       badge={call && <State state={call.state} />}
-      actions={call && buttonsOf({ cls, call })}
+      actions={call && call.state !== "finished" && buttonsOf({ cls, call })}
     >
       {feedback}
       {isGone ? (
@@ -97,7 +107,7 @@ export function CallPage({ cls, id }: { readonly cls: ClassRef; readonly id: str
           This call is not pending. It has ended or was cancelled, or it has a new id because it
           became a dead letter or was queued again.{" "}
           <a className="hint-link" href={hrefOf(["calls"], { class: classKeyOf(cls), object })}>
-            Show the pending calls
+            Show the pending and finished calls
           </a>
         </Alert>
       ) : (
@@ -107,28 +117,52 @@ export function CallPage({ cls, id }: { readonly cls: ClassRef; readonly id: str
   );
 }
 
+function LastError({ error }: { readonly error: CallError }): ReactNode {
+  const { code, at, step, message } = error;
+  const title = (
+    <>
+      {code}
+      {step && ` in step “${step.name}”`}
+      {at && (
+        <>
+          , <When time={at} />
+        </>
+      )}
+    </>
+  );
+  return (
+    <Alert color="red" title={title}>
+      <Value text={message ?? "Only callers that allow.write admits see the message."} />
+      {step?.started_at && (
+        <Text size="sm">
+          The step began at {step.started_at} and ran for {durationOf(step)}.
+        </Text>
+      )}
+      <a className="hint-link" href={hrefOf(["runbooks", "failing-calls"])}>
+        Runbook
+      </a>
+    </Alert>
+  );
+}
+
 function Detail({ cls, call }: { readonly cls: ClassRef; readonly call: CallDetail }): ReactNode {
-  const { object, target, last_error: error } = call;
+  const { object, target, last_error: error, held_by: holder } = call;
+  const isFinished = call.state === "finished";
   return (
     <>
-      {error && (
-        <Alert
-          color="red"
-          title={
-            <>
-              {error.code}
-              {error.at && (
-                <>
-                  , <When time={error.at} />
-                </>
-              )}
-            </>
-          }
-        >
-          <Value text={error.message ?? "Only callers that allow.write admits see the message."} />
-          <a className="hint-link" href={hrefOf(["runbooks", "failing-calls"])}>
-            Runbook
+      {error && <LastError error={error} />}
+      {call.holds && (
+        <Alert color="gray">
+          This call holds its object. Other writing calls wait until it ends or is cancelled.
+        </Alert>
+      )}
+      {holder && (
+        <Alert color="gray">
+          The object is held by a call of{" "}
+          <a className="hint-link" href={callHref({ cls, call: { ...call, id: holder.id } })}>
+            {holder.function}
           </a>
+          . This call cannot run until that one ends.
         </Alert>
       )}
       <Facts
@@ -139,10 +173,24 @@ function Detail({ cls, call }: { readonly cls: ClassRef; readonly call: CallDeta
           Partition: call.partition,
           Attempts: call.attempts,
           Accepted: <When time={call.accepted_at} />,
-          Due: <When time={call.due_at} />,
+          [isFinished ? "Ended" : "Due"]: <When time={call.ended_at ?? call.due_at} />,
           Id: <Value text={call.id} />,
         }}
       />
+      {!isFinished && <Work call={call} />}
+      {isFinished && !error && (
+        <Section title="Result">
+          <Recorded call={call} value={call.result} />
+        </Section>
+      )}
+      {isFinished && <Note>A finished call keeps neither its argument nor its steps.</Note>}
+    </>
+  );
+}
+
+function Work({ call }: { readonly call: CallDetail }): ReactNode {
+  return (
+    <>
       <Section title="Argument">
         <Recorded call={call} value={call.argument} />
       </Section>
@@ -151,7 +199,16 @@ function Detail({ cls, call }: { readonly cls: ClassRef; readonly call: CallDeta
         rows={call.steps}
         empty="No step has been recorded."
         columns={[
-          ["Step", ({ name }) => name],
+          [
+            "Step",
+            ({ name, failed }) => (
+              <>
+                {name} {failed && <State state="failed" color="red" />}
+              </>
+            ),
+          ],
+          ["Began", (step) => <When time={step.started_at} />],
+          ["Took", durationOf],
           ["Result", ({ result }) => <Recorded call={call} value={result} />],
         ]}
       />

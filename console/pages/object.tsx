@@ -70,6 +70,12 @@ export function ObjectPage({ cls, id }: Props): ReactNode {
         classes={[{ ...cls, isExplicit: cls.partition !== undefined }]}
         object={id}
       />
+      <CallList
+        title="Finished durable calls"
+        classes={[{ ...cls, isExplicit: cls.partition !== undefined }]}
+        object={id}
+        filter={{ state: "finished" }}
+      />
     </Page>
   );
 }

@@ -26,6 +26,7 @@ export function OverviewPage(): ReactNode {
   const classes = classesOf(cluster);
   // In a cluster, a condition says which classes have such calls, so the others are not polled.
   const failing = classes.filter((cls) => hasData(cls) && (isDev || hasFailingCalls(cluster, cls)));
+  // Under `oaas dev` no condition tells of failing calls, so an empty list would claim too much.
   return (
     <Page title="Overview">
       <Gaps kinds={installed(cluster)} />
@@ -36,20 +37,22 @@ export function OverviewPage(): ReactNode {
           ))}
         </div>
       )}
-      <ItemList
-        title="Needs attention"
-        items={troubled}
-        {...(!isDev && { search: ({ kind }) => [kind] })}
-        empty={
-          isComplete(cluster)
-            ? "Every resource is Ready."
-            : "No fault is known, but some kinds have not been read."
-        }
-        columns={[
-          ["Kind", ({ kind }) => kind],
-          ["Since", (item) => <When time={healthOf(cluster, item).since} />],
-        ]}
-      />
+      {(!isDev || troubled.length > 0) && (
+        <ItemList
+          title="Needs attention"
+          items={troubled}
+          {...(!isDev && { search: ({ kind }) => [kind] })}
+          empty={
+            isComplete(cluster)
+              ? "Every resource is Ready."
+              : "No fault is known, but some kinds have not been read."
+          }
+          columns={[
+            ["Kind", ({ kind }) => kind],
+            ["Since", (item) => <When time={healthOf(cluster, item).since} />],
+          ]}
+        />
+      )}
       {failing.length > 0 && (
         <CallList
           title="Failing calls and dead letters"

@@ -64,8 +64,8 @@ export function useCallActions(size: "compact-xs" | "sm"): CallActions {
       )}
       <Modal opened={asked !== undefined} onClose={close} title="Cancel this call?">
         <Text size="sm" className="stored">
-          The call of {asked && describe(asked)} will be removed and cannot be retried. Steps that
-          have already run are not undone.
+          The call of {asked && describe(asked)} will not run again. Steps that have already run are
+          not undone.
         </Text>
         <Group justify="end" mt="md">
           <Button variant="default" data-autofocus onClick={close}>

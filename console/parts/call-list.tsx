@@ -18,7 +18,8 @@ import { Failure, Loaded, State } from "./status.tsx";
 import { Pager, Rows, usePaging, type Column } from "./tables.tsx";
 import { When } from "./values.tsx";
 
-function callHref({ cls, call }: PlacedCall): string {
+/** The page of a call. */
+export function callHref({ cls, call }: PlacedCall): string {
   return hrefOf(["calls", cls.namespace, cls.id, call.id], {
     object: call.object,
     partition: cls.partition,
@@ -42,7 +43,15 @@ const COLUMNS: readonly Column<PlacedCall>[] = [
       </>
     ),
   ],
-  ["State", ({ call }) => <State state={call.state} />],
+  [
+    "State",
+    ({ call }) => (
+      <>
+        <State state={call.state} />
+        {call.holds && <small className="below">holds its object</small>}
+      </>
+    ),
+  ],
   [
     "Object",
     ({ cls, call: { object } }) => (
@@ -57,23 +66,35 @@ const COLUMNS: readonly Column<PlacedCall>[] = [
     ),
   ],
   ["Attempts", ({ call }) => call.attempts],
-  ["Due", ({ call }) => <When time={call.due_at} />],
-  [
-    "Last error",
-    ({ call: { last_error: error } }) =>
-      error && (
-        <div className="stored message clamped">
-          <b>{error.code}</b> {error.message}
-        </div>
-      ),
-  ],
 ];
+const PENDING_COLUMNS: readonly Column<PlacedCall>[] = [
+  ...COLUMNS,
+  ["Due", ({ call }) => <When time={call.due_at} />],
+  ["Last error", errorCell],
+];
+const FINISHED_COLUMNS: readonly Column<PlacedCall>[] = [
+  ...COLUMNS,
+  ["Ended", ({ call }) => <When time={call.ended_at} />],
+  ["Outcome", (placed) => errorCell(placed) ?? "Succeeded"],
+];
+
+function errorCell({ call: { last_error: error } }: PlacedCall): ReactNode {
+  return (
+    error && (
+      <div className="stored message clamped">
+        <b>
+          {error.code}
+          {error.step && ` in ${error.step.name}`}
+        </b>{" "}
+        {error.message}
+      </div>
+    )
+  );
+}
 
 function emptyTextOf({ failures, unsupported, next }: CallListing): string {
   if (next !== undefined) return "None on this page. More may follow.";
-  return failures.length + unsupported.length > 0
-    ? "None that could be read."
-    : "None. Calls that have ended are not listed.";
+  return failures.length + unsupported.length > 0 ? "None that could be read." : "None.";
 }
 
 /** A section with the selected calls, and buttons to retry and cancel them. */
@@ -109,7 +130,11 @@ export function CallList({
               title={title}
               rows={listing.calls}
               rowKey={callHref}
-              columns={[...COLUMNS, ["Actions", buttonsOf]]}
+              columns={
+                filter?.["state"] === "finished"
+                  ? FINISHED_COLUMNS
+                  : [...PENDING_COLUMNS, ["Actions", buttonsOf]]
+              }
               empty={emptyTextOf(listing)}
             />
           </>

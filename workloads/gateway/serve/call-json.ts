@@ -1,7 +1,12 @@
 // Decodes the answers of oaas.StoredCalls into the JSON of the REST routes.
 import { fromBinary } from "@bufbuild/protobuf";
 
-import type { StoredCall, StoredCallError, StoredCallValue } from "#api/gen/oaas-calls_pb.ts";
+import type {
+  StoredCall,
+  StoredCallError,
+  StoredCallStep,
+  StoredCallValue,
+} from "#api/gen/oaas-calls_pb.ts";
 import { ListCallsResponseSchema, StoredCallSchema } from "#api/gen/oaas-calls_pb.ts";
 import type {
   CallDetail,
@@ -9,6 +14,7 @@ import type {
   CallKind,
   CallPage,
   CallState,
+  CallStep,
   CallSummary,
   CallValue,
 } from "#api/workload/call-inspection.ts";
@@ -25,12 +31,22 @@ export function decodeCallPage(response: Uint8Array): CallPage {
 /** Throws if the bytes are no oaas.StoredCall. */
 export function decodeCallDetail(response: Uint8Array): CallDetail {
   const call = fromBinary(StoredCallSchema, response);
+  const value = call.argument && valueOf(call.argument);
   return {
     ...summaryOf(call),
-    ...(call.argument === undefined ? {} : { argument: valueOf(call.argument) }),
-    steps: call.steps.map(({ name, result }) =>
-      result === undefined ? { name } : { name, result: valueOf(result) },
-    ),
+    ...(value && (call.state === "finished" ? { result: value } : { argument: value })),
+    steps: call.steps.map(stepOf),
+    ...(call.holderId === "" ? {} : { held_by: { id: call.holderId, function: call.holderFnId } }),
+  };
+}
+
+function stepOf({ name, failed, startedAtMs, endedAtMs, result }: StoredCallStep): CallStep {
+  return {
+    name,
+    ...(failed ? { failed } : {}),
+    ...(startedAtMs === 0n ? {} : { started_at: timeOf(startedAtMs) }),
+    ...(endedAtMs === 0n ? {} : { ended_at: timeOf(endedAtMs) }),
+    ...(result === undefined ? {} : { result: valueOf(result) }),
   };
 }
 
@@ -52,15 +68,18 @@ function summaryOf(call: StoredCall): CallSummary {
     attempts: call.attempts,
     ...(acceptedAtMs === 0n ? {} : { accepted_at: timeOf(acceptedAtMs) }),
     ...(dueAtMs === 0n ? {} : { due_at: timeOf(dueAtMs) }),
+    ...(call.endedAtMs === 0n ? {} : { ended_at: timeOf(call.endedAtMs) }),
+    ...(call.holds ? { holds: true } : {}),
     ...(lastError === undefined ? {} : { last_error: errorOf(lastError) }),
   };
 }
 
-function errorOf({ code, message, atMs }: StoredCallError): CallError {
+function errorOf({ code, message, atMs, step }: StoredCallError): CallError {
   return {
     code,
     ...(message === "" ? {} : { message }),
     ...(atMs === 0n ? {} : { at: timeOf(atMs) }),
+    ...(step === undefined ? {} : { step: stepOf(step) }),
   };
 }
 

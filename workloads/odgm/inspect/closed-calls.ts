@@ -8,7 +8,7 @@ import { refuse } from "../base/errors.ts";
 import { callerIn } from "../invoke/function-call.ts";
 import { isProtected } from "../meta/protection.ts";
 import type { Inquiry } from "./at-leader.ts";
-import type { Found } from "./found.ts";
+import type { Listed } from "./found.ts";
 
 /** What one caller may do. It knows only the functions of the classes that this member serves. */
 export class ClosedCalls {
@@ -25,7 +25,7 @@ export class ClosedCalls {
   }
 
   /** Removes the values that the caller may not see. `found` is needed for a call in full. */
-  hideValues(call: StoredCall, found?: Found): void {
+  hideValues(call: StoredCall, found?: Listed): void {
     // The argument of a trigger on a function's end is the result of that function.
     const source = found !== undefined && "stored" in found ? found.stored.event.fn : undefined;
     if (source !== undefined && this.#whyClosed("", source) !== undefined) delete call.argument;

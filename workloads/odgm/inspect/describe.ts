@@ -1,18 +1,16 @@
 // Turns a record, and what the leader knows of its attempts, into an oaas.StoredCall.
-import { create } from "@bufbuild/protobuf";
+import { create, fromBinary } from "@bufbuild/protobuf";
 
-import type { StoredCall, StoredCallValue } from "#api/gen/oaas-calls_pb.ts";
-import {
-  StoredCallSchema,
-  StoredCallStepSchema,
-  StoredCallValueSchema,
-} from "#api/gen/oaas-calls_pb.ts";
+import { cutUtf8 } from "#api/base/index.ts";
+import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
+import { StoredCallSchema } from "#api/gen/oaas-calls_pb.ts";
+import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { CallKind, CallState } from "#api/workload/call-inspection.ts";
-import { readableStepResult } from "#api/workload/durable.ts";
 import { ALARM_NAME_PREFIX } from "#api/workload/write-limits.ts";
 import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import {
+  holderOf,
   isAlarm,
   laterId,
   parseLetterId,
@@ -20,16 +18,17 @@ import {
   SEND_FUNCTION,
 } from "#workloads/core/grid/invocations/index.ts";
 
-import type { LastFailure } from "../base/last-failure.ts";
 import { lastFailureOf } from "../base/last-failure.ts";
 import { storedRequestOf } from "../invoke/durable/stored-request.ts";
-import type { Found } from "./found.ts";
+import type { KeptStep, ReportedFailure } from "./describe-steps.ts";
+import { errorOf, stepsOf, valueOf } from "./describe-steps.ts";
+import type { Listed } from "./found.ts";
 import { callIdOf, isCallSummary, objectOf } from "./found.ts";
 import type { LedPartition } from "./partition.ts";
 
-/** Bytes that are shown of an argument, and of the result of each step. */
+/** Bytes that are shown of an argument or result, and of an error's message in a listing. */
 const ARGUMENT_BYTES_MAX = 16_384;
-const RESULT_BYTES_MAX = 1_024;
+const LISTED_MESSAGE_BYTES_MAX = 1_024;
 
 /** What is called. */
 interface Subject {
@@ -46,11 +45,33 @@ interface Progress {
   readonly state: CallState;
   readonly attempts: number;
   readonly dueAtMs?: number;
-  readonly failure: LastFailure | undefined;
+  readonly failure: ReportedFailure | undefined;
 }
 
 /** A call without its argument and steps. */
-export function summaryOf(at: LedPartition, found: Found): StoredCall {
+export function summaryOf(at: LedPartition, found: Listed): StoredCall {
+  const call = headOf(at, found);
+  const { lastError: error } = call;
+  if (error !== undefined) error.message = cutUtf8(error.message, LISTED_MESSAGE_BYTES_MAX);
+  return call;
+}
+
+/** A call in full. */
+export function detailOf(at: LedPartition, found: Listed): StoredCall {
+  const { argument, steps } = contentOf(at, found);
+  const call = headOf(at, found);
+  if (argument !== undefined) call.argument = valueOf(argument, ARGUMENT_BYTES_MAX);
+  call.steps = stepsOf(steps);
+  // A send is stored with its sender, and does not wait for that object.
+  if (found.kind !== "pending" || call.kind === "send") return call;
+  const holder = holderOf(at.invocations.reader, call.objectId);
+  if (holder === undefined || holder.id === found.id) return call;
+  call.holderId = callIdOf({ kind: "pending", ...holder }, call.partition);
+  call.holderFnId = holder.call.fn;
+  return call;
+}
+
+function headOf(at: LedPartition, found: Listed): StoredCall {
   const { partition } = at.shard;
   const { state, attempts, dueAtMs = 0, failure } = progressOf(at, found);
   const subject =
@@ -65,35 +86,18 @@ export function summaryOf(at: LedPartition, found: Found): StoredCall {
     state,
     attempts,
     dueAtMs: BigInt(state === "running" ? 0 : dueAtMs),
+    endedAtMs: BigInt(found.kind === "finished" ? (found.call.endedAtMs ?? 0) : 0),
+    holds: found.kind === "pending" && found.call.heldSince !== undefined,
     ...(failure === undefined ? {} : { lastError: errorOf(failure) }),
   });
-}
-
-/** A call in full. */
-export function detailOf(at: LedPartition, found: Found): StoredCall {
-  const { argument, steps } = contentOf(at, found);
-  const call = summaryOf(at, found);
-  if (argument !== undefined) call.argument = valueOf(argument, ARGUMENT_BYTES_MAX);
-  call.steps = steps.map(({ name, result }) =>
-    create(
-      StoredCallStepSchema,
-      result ? { name, result: valueOf(readableStepResult(result), RESULT_BYTES_MAX) } : { name },
-    ),
-  );
-  return call;
-}
-
-/** Splits "CODE: message". A text without a code is a refusal of the member itself. */
-export function errorOf({ why, atMs }: LastFailure) {
-  const [head = "", code = "INVALID_REQUEST"] = /^([A-Z0-9_]{1,64}): /.exec(why) ?? [];
-  return { code, message: why.slice(head.length), atMs: BigInt(atMs) };
 }
 
 function callSubject({ id, call }: { readonly id: string; readonly call: Invocation }): Subject {
   const { fn, durable, atMs, object } = call;
   if (fn !== SEND_FUNCTION) {
     const acceptedAtMs = BigInt(durable?.acceptedAtMs ?? atMs);
-    return { kind: durable ? "durable" : "queued", fnId: fn, acceptedAtMs };
+    const isDurable = durable !== undefined || call.endedAtMs !== undefined;
+    return { kind: isDurable ? "durable" : "queued", fnId: fn, acceptedAtMs };
   }
   const { clsId, objectId = "", fnId } = storedRequestOf(call);
   return isAlarm(id, call)
@@ -114,7 +118,10 @@ function eventSubject(stored: StoredEvent): Subject {
   };
 }
 
-function progressOf({ host, collection, shard, dispatcher }: LedPartition, found: Found): Progress {
+function progressOf(
+  { host, collection, shard, dispatcher }: LedPartition,
+  found: Listed,
+): Progress {
   switch (found.kind) {
     case "pending": {
       const { attempt, atMs, fn } = found.call;
@@ -127,11 +134,22 @@ function progressOf({ host, collection, shard, dispatcher }: LedPartition, found
       const attempts = isEarly ? 0 : attempt;
       const pauseMs = host.queue.pauseMsOf(run);
       const dueAtMs = Math.max(atMs, pauseMs > 0 ? host.time.clock.nowMs() + pauseMs : 0);
-      const failure = attempts > (isRunning ? 1 : 0) ? host.failures.lastOf(run) : undefined;
+      const noted = attempts > (isRunning ? 1 : 0) ? host.failures.lastOf(run) : undefined;
+      const failure = found.call.lastError ?? noted;
       return { state: stateOf(isRunning, attempts), attempts, dueAtMs, failure };
     }
+    case "finished": {
+      const { attempt: attempts, endedAtMs = 0 } = found.call;
+      const { why } = outcomeOf(found.call);
+      const failure = why === undefined ? undefined : finalFailure(found.call, why, endedAtMs);
+      return { state: "finished", attempts, failure };
+    }
     case "letter": {
-      const failure = lastFailureOf(found.dead.why, parseLetterId(found.id).diedAtMs);
+      const failure = finalFailure(
+        found.dead.call,
+        found.dead.why,
+        parseLetterId(found.id).diedAtMs,
+      );
       return { state: "dead", attempts: found.dead.call.attempt, failure };
     }
     case "event": {
@@ -161,16 +179,17 @@ function stateOf(isRunning: boolean, attempts: number): CallState {
 
 interface Content {
   readonly argument?: Uint8Array | undefined;
-  readonly steps: readonly { readonly name: string; readonly result?: Uint8Array }[];
+  readonly steps: readonly KeptStep[];
 }
 
-function contentOf({ invocations }: LedPartition, found: Found): Content {
+function contentOf({ invocations }: LedPartition, found: Listed): Content {
   if (found.kind === "pending") {
     return {
       argument: storedRequestOf(found.call).payload,
       steps: readSteps(invocations.reader, found.id),
     };
   }
+  if (found.kind === "finished") return { argument: outcomeOf(found.call).payload, steps: [] };
   if (found.kind === "letter") {
     const { call, steps, isWhole } = found.dead;
     if (isWhole) return { argument: storedRequestOf(call).payload, steps };
@@ -184,9 +203,25 @@ function contentOf({ invocations }: LedPartition, found: Found): Content {
   };
 }
 
-function valueOf(value: Uint8Array, bytesMax: number): StoredCallValue {
-  return create(StoredCallValueSchema, {
-    start: value.subarray(0, bytesMax),
-    bytes: value.byteLength,
-  });
+/** The result of a finished call: its payload, or its error as "CODE: message". */
+function outcomeOf({ result }: Invocation): {
+  readonly payload?: Uint8Array;
+  readonly why?: string;
+} {
+  if (result?.kind === "failed") return { why: `${result.reason}: ${result.message}` };
+  if (result?.kind !== "answered") return {};
+  const { status, payload = new Uint8Array(0) } = fromBinary(
+    InvocationResponseSchema,
+    result.response,
+  );
+  if (status === ResponseStatus.OKAY) return { payload };
+  const text = Buffer.from(payload.subarray(0, LISTED_MESSAGE_BYTES_MAX)).toString();
+  return { why: `${ResponseStatus[status] ?? "SYSTEM_ERROR"}: ${text}` };
+}
+
+/** The error that has ended a call. The stored report counts only if it is of that error. */
+function finalFailure({ lastError }: Invocation, why: string, atMs: number): ReportedFailure {
+  const isSame =
+    lastError !== undefined && (why.startsWith(lastError.why) || lastError.why.startsWith(why));
+  return { ...lastFailureOf(why, atMs), report: isSame ? lastError.report : undefined };
 }

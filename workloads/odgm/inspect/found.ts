@@ -1,9 +1,9 @@
-// The four kinds of records that are shown as calls, and their public ids:
+// The five kinds of records that are shown as calls, and their public ids:
 //
 //   source letter | partition | "-" | stamp | "-" | key as base64url
 //
-// The key of a send, an alarm or a letter leaves out the object, which the request names. The stamp
-// tells a call from a later one under the same key, such as an alarm that was set again.
+// The key leaves out the object, which the request names. The stamp tells a call from a later one
+// under the same key, such as an alarm that was set again.
 import type { DeadLetter, StoredEvent } from "#workloads/core/grid/events/index.ts";
 import {
   decodeDeadLetter,
@@ -19,9 +19,11 @@ import {
   deadPrefixOf,
   findInvocation,
   findPendingCall,
+  keyOfId,
   laterId,
   parseLetterId,
   SEND_FUNCTION,
+  storedIdOf,
 } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { xxh128Text } from "#workloads/platform/hash/index.ts";
@@ -38,8 +40,19 @@ export type Found =
   | { readonly kind: "event"; readonly stored: StoredEvent }
   | { readonly kind: "dead-event"; readonly stored: DeadLetter };
 
-const SOURCES = { keyed: "c", later: "s", letter: "d", event: "e", "dead-event": "x" } as const;
-const CALL_ID = /^([csdex])(\d{1,5})-([0-9a-f]{8})-([\w-]{1,1000})$/;
+/** A call that can be changed, or a durable call that has ended. */
+export type Listed =
+  Found | { readonly kind: "finished"; readonly id: string; readonly call: Invocation };
+
+const SOURCES = {
+  keyed: "c",
+  finished: "f",
+  later: "s",
+  letter: "d",
+  event: "e",
+  "dead-event": "x",
+} as const;
+const CALL_ID = /^([cfsdex])(\d{1,5})-([0-9a-f]{8})-([\w-]{1,1000})$/;
 
 /** A parsed id, together with the object under which it was asked for. */
 export interface CallAddress {
@@ -52,7 +65,7 @@ export interface CallAddress {
 }
 
 /** The public id of a call. */
-export function callIdOf(found: Found, partition: number): string {
+export function callIdOf(found: Listed, partition: number): string {
   const [source, key] = keyOf(found);
   return `${source}${partition}-${stampOf(found)}-${key.toString("base64url")}`;
 }
@@ -75,18 +88,18 @@ export function placeOfAddress({ source, key, object }: CallAddress): string | u
   if (source === SOURCES["dead-event"]) return undefined;
   if (object !== "") return object;
   if (source === SOURCES.letter) return parseLetterId(deadPrefixOf("") + key.toString()).name;
-  return source === SOURCES.keyed ? key.toString() : undefined;
+  return source === SOURCES.keyed || source === SOURCES.finished ? key.toString() : undefined;
 }
 
 /** The same for a record. */
-export function placeOf(found: Found): string | undefined {
+export function placeOf(found: Listed): string | undefined {
   if ("stored" in found) return found.kind === "event" ? found.stored.event.object : undefined;
   if (found.call.object !== "") return found.call.object;
   return found.kind === "letter" ? found.dead.id : found.id;
 }
 
 /** The object that stores the call; empty for the class. */
-export function objectOf(found: Found): string {
+export function objectOf(found: Listed): string {
   return "stored" in found ? (found.stored.event.object ?? "") : found.call.object;
 }
 
@@ -95,7 +108,7 @@ export function findCall(
   reader: RecordReader,
   address: CallAddress,
   nowMs: number,
-): Found | undefined {
+): Listed | undefined {
   const found = readRecord(reader, address, nowMs);
   const isSame = found && objectOf(found) === address.object && stampOf(found) === address.stamp;
   return isSame === true ? found : undefined;
@@ -129,9 +142,14 @@ function readRecord(
   reader: RecordReader,
   { source, key, object }: CallAddress,
   nowMs: number,
-): Found | undefined {
+): Listed | undefined {
   const name = key.toString();
-  if (source === SOURCES.keyed) return foundPending(reader, name);
+  if (source === SOURCES.keyed || source === SOURCES.finished) {
+    const id = storedIdOf(reader, { object, key: name }, true, nowMs);
+    if (source === SOURCES.keyed) return foundPending(reader, id);
+    const call = findInvocation(reader, id, nowMs);
+    return call?.endedAtMs === undefined ? undefined : { kind: "finished", id, call };
+  }
   if (source === SOURCES.later) return foundPending(reader, laterId(object, name));
   if (source === SOURCES.letter) return foundLetter(reader, deadPrefixOf(object) + name, nowMs);
   const id = decodeEventId(key);
@@ -144,18 +162,18 @@ function readRecord(
   return { kind: "event", stored: { id, event: decodeEvent(value) } };
 }
 
-function keyOf(found: Found): readonly [source: string, key: Buffer] {
+function keyOf(found: Listed): readonly [source: string, key: Buffer] {
   if ("stored" in found) return [SOURCES[found.kind], Buffer.from(encodeEventId(found.stored.id))];
   const { fn, object } = found.call;
   const after = (prefix: string): Buffer => Buffer.from(found.id.slice(prefix.length));
   if (found.kind === "letter") return [SOURCES.letter, after(deadPrefixOf(object))];
-  return fn === SEND_FUNCTION
-    ? [SOURCES.later, after(laterId(object, ""))]
-    : [SOURCES.keyed, after("")];
+  if (fn === SEND_FUNCTION) return [SOURCES.later, after(laterId(object, ""))];
+  const source = found.kind === "finished" ? SOURCES.finished : SOURCES.keyed;
+  return [source, Buffer.from(keyOfId(found.id))];
 }
 
 /** The due time of a send or an alarm can change, but its request has a random key. */
-function stampOf(found: Found): string {
+function stampOf(found: Listed): string {
   if ("stored" in found) return digestOf(Buffer.from(String(found.stored.event.atMs)));
   const { fn, work, durable, atMs } = found.call;
   if (fn === SEND_FUNCTION && work !== undefined) return digestOf(work.request);

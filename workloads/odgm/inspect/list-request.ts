@@ -8,7 +8,9 @@ import { FIRST_POSITION } from "./page.ts";
 
 const LIMIT_DEFAULT = 100;
 const LIMIT_MAX = 1_000;
-const CURSOR = /^(\d{1,5})-(\d)-([\w-]{0,1700})$/;
+const CURSOR = /^(\d{1,5})-(\d)-([\w-]{0,2700})$/;
+/** Finished calls are listed only on request, so an empty listing means that all work is done. */
+const DEFAULT_STATES = CALL_STATES.filter((state) => state !== "finished");
 
 /** Returns the query and the partition in which it begins. Throws the refusal. */
 export function parseListRequest(
@@ -17,7 +19,8 @@ export function parseListRequest(
 ): PageQuery & { readonly partition: number } {
   if (request.limit > LIMIT_MAX) throw refuse("INVALID_REQUEST", `limit is at most ${LIMIT_MAX}`);
   const limit = request.limit === 0 ? LIMIT_DEFAULT : request.limit;
-  const states = parseWords("state", request.states, CALL_STATES);
+  const states =
+    request.states.length === 0 ? DEFAULT_STATES : parseWords("state", request.states, CALL_STATES);
   const kinds = parseWords("kind", request.kinds, CALL_KINDS);
   const filter = { object, fn: request.fnId, states, kinds };
   if (request.cursor === "") return { filter, limit, partition: 0, from: FIRST_POSITION };

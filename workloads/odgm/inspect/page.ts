@@ -5,7 +5,7 @@ import type { StoreItem } from "#workloads/core/grid/store/index.ts";
 import { compareBytes } from "#workloads/core/grid/store/index.ts";
 
 import { summaryOf } from "./describe.ts";
-import type { Found } from "./found.ts";
+import type { Listed } from "./found.ts";
 import { objectOf, placeOf } from "./found.ts";
 import type { LedPartition } from "./partition.ts";
 import type { CallFilter, Section } from "./sections.ts";
@@ -92,12 +92,14 @@ function readSection(
   return undefined;
 }
 
-function workOf({ value }: StoreItem, found: Found | undefined): number {
+function workOf({ value }: StoreItem, found: Listed | undefined): number {
   const request = found?.kind === "pending" ? found.call.work?.request : undefined;
-  return workOfBytes((request ?? value).byteLength);
+  const result = found?.kind === "finished" ? found.call.result : undefined;
+  const response = result?.kind === "answered" ? result.response : undefined;
+  return workOfBytes((request ?? response ?? value).byteLength);
 }
 
-function admitted(at: LedPartition, found: Found, filter: CallFilter): StoredCall | undefined {
+function admitted(at: LedPartition, found: Listed, filter: CallFilter): StoredCall | undefined {
   if (filter.object !== "" && objectOf(found) !== filter.object) return undefined;
   const place = placeOf(found);
   if (place !== undefined && at.collection.refusalAt(at.shard, place)) return undefined;

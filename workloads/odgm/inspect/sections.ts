@@ -5,6 +5,8 @@ import { decodeEvent, EVENT_RECORD, eventIdOf } from "#workloads/core/grid/event
 import {
   DEAD_PREFIX,
   deadPrefixOf,
+  finishedCallAt,
+  finishedRange,
   INVOCATION_KINDS,
   LATER_PREFIX,
   laterId,
@@ -17,7 +19,7 @@ import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
 import { parseKey } from "#workloads/core/grid/store/index.ts";
 
-import type { Found } from "./found.ts";
+import type { Found, Listed } from "./found.ts";
 import { foundDeadEvent, foundLetter, foundPending } from "./found.ts";
 
 /** Which calls are listed. An empty object or function admits all. */
@@ -35,7 +37,7 @@ export interface Section {
   readonly isWanted: boolean;
   /** If its keys name calls of other objects: the length of the time with which each begins. */
   readonly timeBytes?: number | undefined;
-  read(item: StoreItem): Found | undefined;
+  read(item: StoreItem): Listed | undefined;
 }
 
 /** A call that an earlier leader took for due may lie this far in the future of this clock. */
@@ -52,7 +54,7 @@ export function sectionsOf(
   const { waiting, durableWaiting } = INVOCATION_KINDS;
   const has = (...some: CallKind[]): boolean => some.some((kind) => kinds.includes(kind));
   const wantsDead = states.includes("dead");
-  const wantsPending = states.some((state) => state !== "dead");
+  const wantsPending = states.some((state) => state !== "dead" && state !== "finished");
   const isOfObject = object !== "";
   const timeBytes = isOfObject ? TIME_DIGITS : undefined;
   const readsLaterByTime = !isOfObject && has("send", "alarm");
@@ -93,6 +95,14 @@ export function sectionsOf(
       isWanted: wantsPending && (readsLaterByTime || has("queued")),
       timeBytes,
       read: ({ key }) => readIndexed(reader, key, readsLaterByTime),
+    },
+    {
+      range: finishedRange(number, isOfObject ? object : undefined),
+      isWanted: states.includes("finished") && has("durable"),
+      read: ({ key }) => {
+        const stored = finishedCallAt(reader, key, nowMs);
+        return stored && { kind: "finished", ...stored };
+      },
     },
   ];
 }

@@ -66,9 +66,14 @@ export class CallInspection {
   ): Scope {
     const host = this.#host;
     const isOfClass = objectId === "";
-    const collection = isOfClass
-      ? host.member.collection(clsId)
-      : calledCollection(host.member, call, clsId);
+    // The calls of a disabled class cannot run, but they can be read and cancelled.
+    const disabled =
+      call.method === Method.RETRY_CALL
+        ? undefined
+        : host.member.collections.find(({ name, spec }) => name === clsId && spec.disabled);
+    const collection =
+      disabled ??
+      (isOfClass ? host.member.collection(clsId) : calledCollection(host.member, call, clsId));
     if (collection.spec.shardType === "Mst") {
       const text = "it stores no calls, and each replica delivers its own events";
       throw refuse("UNSUPPORTED", `class ${clsId} is Mst: ${text}`);
@@ -106,6 +111,7 @@ export class CallInspection {
         closed.hideValues(detail, found);
         return toBinary(StoredCallSchema, detail);
       }
+      if (found.kind === "finished") throw noCall(scope);
       if (call.method === Method.RETRY_CALL) closed.checkRetry(summaryOf(at, found));
       await this.#steer(at, found, call.method === Method.CANCEL_CALL ? "cancel" : "retry");
       return EMPTY_RESPONSE;

@@ -129,16 +129,26 @@ export const SCHEMAS: Parts = {
       name: TEXT,
       accepted_at: TIME,
       due_at: TIME,
-      last_error: record({ code: TEXT }, { message: TEXT, at: TIME }),
+      ended_at: TIME,
+      holds: FLAG,
+      last_error: record({ code: TEXT }, { message: TEXT, at: TIME, step: schemaRef("CallStep") }),
     },
   ),
   CallValue: record({ text: TEXT, bytes: COUNT, truncated: FLAG }),
+  CallStep: record(
+    { name: TEXT },
+    { failed: FLAG, started_at: TIME, ended_at: TIME, result: schemaRef("CallValue") },
+  ),
   CallDetail: {
     allOf: [
       schemaRef("CallSummary"),
       record(
-        { steps: listOf(record({ name: TEXT }, { result: schemaRef("CallValue") })) },
-        { argument: schemaRef("CallValue") },
+        { steps: listOf(schemaRef("CallStep")) },
+        {
+          argument: schemaRef("CallValue"),
+          result: schemaRef("CallValue"),
+          held_by: record({ id: TEXT, function: TEXT }),
+        },
       ),
     ],
   },

@@ -1,0 +1,88 @@
+// Turns the records of steps, and the runner's report of a failure, into parts of oaas.StoredCall.
+import { create } from "@bufbuild/protobuf";
+
+import { cutUtf8 } from "#api/base/index.ts";
+import type { StoredCallError, StoredCallStep, StoredCallValue } from "#api/gen/oaas-calls_pb.ts";
+import {
+  StoredCallErrorSchema,
+  StoredCallStepSchema,
+  StoredCallValueSchema,
+} from "#api/gen/oaas-calls_pb.ts";
+import type { Failure } from "#api/workload/attempts.ts";
+import { parseAttemptReport } from "#api/workload/attempts.ts";
+import type { StepFacts, StepRecord } from "#api/workload/step-records.ts";
+import { parseStepRecord, stepTitleOf } from "#api/workload/step-records.ts";
+
+import type { LastFailure } from "../base/last-failure.ts";
+
+/** Bytes that are shown of the result of each step, and of its name. */
+const RESULT_BYTES_MAX = 1_024;
+const NAME_BYTES_MAX = 512;
+
+/** A failure, with the runner's report of its attempt if that was stored. */
+export interface ReportedFailure extends LastFailure {
+  readonly report?: string | undefined;
+}
+
+/** A step as it is stored. A dead letter may have kept only the name. */
+export interface KeptStep {
+  readonly name: string;
+  readonly result?: Uint8Array;
+}
+
+/** Splits "CODE: message". A text without a code is a refusal of the member itself. */
+export function errorOf({ why, atMs, report }: ReportedFailure): StoredCallError {
+  const [head = "", code = "INVALID_REQUEST"] = /^([A-Z0-9_]{1,64}): /.exec(why) ?? [];
+  const failure = parseAttemptReport(report)?.failure;
+  const message = withOrigin(why.slice(head.length), failure);
+  const error = create(StoredCallErrorSchema, { code, message, atMs: BigInt(atMs) });
+  if (failure?.step !== undefined) error.step = timedStep(failure.step, failure, true);
+  return error;
+}
+
+/** The steps in the order of their completion. Records without a number come first. */
+export function stepsOf(kept: readonly KeptStep[]): StoredCallStep[] {
+  return kept
+    .map((step) => ({ ...step, record: step.result && parseStepRecord(step.result) }))
+    .filter(({ record }) => record?.kind !== "retried")
+    .sort((a, b) => (a.record?.number ?? 0) - (b.record?.number ?? 0))
+    .map(({ name, result, record }) => {
+      const failed = record !== undefined && record.kind !== "value";
+      const step = timedStep(stepTitleOf(name, record), record ?? {}, failed);
+      const shown = record === undefined ? result : Buffer.from(resultText(record));
+      if (shown !== undefined) step.result = valueOf(shown, RESULT_BYTES_MAX);
+      return step;
+    });
+}
+
+/** The start of a value, with its whole size. */
+export function valueOf(value: Uint8Array, bytesMax: number): StoredCallValue {
+  return create(StoredCallValueSchema, {
+    start: value.subarray(0, bytesMax),
+    bytes: value.byteLength,
+  });
+}
+
+function timedStep(
+  name: string,
+  { startedAtMs = 0, endedAtMs = 0 }: StepFacts,
+  failed: boolean,
+): StoredCallStep {
+  return create(StoredCallStepSchema, {
+    name: cutUtf8(name, NAME_BYTES_MAX),
+    failed,
+    startedAtMs: BigInt(startedAtMs),
+    endedAtMs: BigInt(endedAtMs),
+  });
+}
+
+function resultText({ failure, json }: StepRecord): string {
+  return failure === undefined ? json : withOrigin(`${failure.name}: ${failure.message}`, failure);
+}
+
+/** A message, followed by a line for its source and one for each cause. */
+function withOrigin(message: string, failure: Failure | undefined): string {
+  const source = failure?.source === undefined ? [] : [`  at ${failure.source}`];
+  const causes = failure?.causes.map((cause) => `caused by: ${cause}`) ?? [];
+  return [message, ...source, ...causes].join("\n");
+}
