@@ -1,7 +1,7 @@
 import { expect, it } from "@jest/globals";
 import { build } from "esbuild";
 
-import { refuseRenaming, renamingWarning, servedName } from "./generated-names.ts";
+import { refuseRenaming, renameWarnings, renamingWarning, servedName } from "./generated-names.ts";
 
 const cls = (name: string, source: string) => ({ name, code: { source } });
 const CART = "export default class Cart { limit = Cart.LIMIT }";
@@ -34,4 +34,13 @@ it("a warning names the fix for objects under a generated name", () => {
   const isStored = (id: string) => id === "shop._Cart";
   expect(renamingWarning("shop.Cart", isStored)).toContain('@service("_Cart")');
   expect(renamingWarning("shop._Cart", isStored)).toBeUndefined();
+});
+
+it("a deploy warns of a rename only if one class goes and another comes", () => {
+  const [cart, basket] = [cls("Cart", CART), cls("Basket", CART)];
+  expect(renameWarnings([cart], [basket])).toEqual([
+    expect.stringMatching(/^if Cart was renamed to Basket, .* pending calls .*@service\("Cart"\)/),
+  ]);
+  expect(renameWarnings([cart], [cart, basket])).toEqual([]);
+  expect(renameWarnings([cart, basket], [cart])).toEqual([]);
 });

@@ -148,7 +148,11 @@ it.each([
   const call = findPendingCall(partition.records, id);
   assert(call !== undefined, "a send");
   const letters = Array.from({ length: count }, (_, at) =>
-    letterCommand({ id, call, steps: [], why: "" }, new Uint8Array(0), at),
+    letterCommand(
+      { id, call: { ...call, fn: "queued" }, steps: [], why: "" },
+      new Uint8Array(0),
+      at,
+    ),
   );
   for (const letter of letters) partition.run(letter);
   expect(trimLetters(partition.at).hasDeleted).toBe(true);
@@ -170,7 +174,7 @@ it("shows a dead durable call that has only its summary, and refuses to retry it
   const [call] = partition.pages({}).flatMap(({ calls }) => calls);
   expect(call).toMatchObject({ kind: "durable", state: "dead", attempts: 300 });
   const found = partition.find(call?.id, "a");
-  assert(found !== undefined, "a dead letter");
+  assert(found?.kind === "dead-event", "a dead letter");
   await expect(steer(partition.at, found, "retry")).rejects.toMatchObject({
     code: "NOT_RETRYABLE",
   });

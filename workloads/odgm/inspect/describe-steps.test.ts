@@ -1,0 +1,39 @@
+import { expect, it } from "@jest/globals";
+
+import type { StepRecord } from "#api/workload/step-records.ts";
+import { encodeStepRecord } from "#api/workload/step-records.ts";
+
+import { errorOf, stepsOf } from "./describe-steps.ts";
+
+const FAILURE = { name: "Error", message: "down", causes: ["reset"], source: "pay.ts:7" };
+
+it("shows steps in their order of completion, and records of other writers as they are", () => {
+  const kept = (name: string, facts: Partial<StepRecord>) => ({
+    name,
+    result: encodeStepRecord({ kind: "value", note: "", json: "1", ...facts }),
+  });
+  const steps = stepsOf([
+    kept("$a", { number: 2, target: "bank.Account/0/shop", method: "add" }),
+    kept("$b", { number: 3, kind: "handled", step: "mail", failure: FAILURE }),
+    kept("$c", { kind: "retried", step: "mail" }),
+    kept("charge", { number: 1 }),
+    { name: "foreign", result: Buffer.from("raw") },
+  ]);
+  const textOf = (bytes: Uint8Array | undefined) => Buffer.from(bytes ?? []).toString();
+  expect(steps.map(({ name, failed, result }) => [name, failed, textOf(result?.start)])).toEqual([
+    ["foreign", false, "raw"],
+    ["charge", false, "1"],
+    ["add on bank.Account/0/shop", false, "1"],
+    ["mail", true, "Error: down\n  at pay.ts:7\ncaused by: reset"],
+  ]);
+});
+
+it("puts source and causes into the message, which gateways hide from readers", () => {
+  const report = JSON.stringify({
+    failure: { ...FAILURE, step: "mail", startedAtMs: 3, endedAtMs: 5 },
+  });
+  const { message, step } = errorOf({ why: "SYSTEM_ERROR: down", atMs: 6, report });
+  expect(message).toBe("down\n  at pay.ts:7\ncaused by: reset");
+  expect(step).toMatchObject({ name: "mail", startedAtMs: 3n, endedAtMs: 5n });
+  expect(step?.result).toBeUndefined();
+});
