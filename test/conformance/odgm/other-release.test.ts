@@ -74,6 +74,8 @@ describe.each(RELEASES)("members that began on %s", (commit) => {
         return { ...member, incarnation: incarnations[member.ordinal] ?? "" };
       }),
       shardType: "Raft",
+      // A rollback needs the deferred format.
+      callFormat: 0,
       resolvedClassJson: JSON.stringify({ consistency: "Strong" }),
       partitions: [
         {

@@ -7,6 +7,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, OdgmAdmin } from "#api/gen/oaas-admin_pb.ts";
 import { firstOrdinalOf, siteIdentityOf } from "#api/workload/odgm-sites.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import type { GrpcClient, TlsFolder } from "#workloads/platform/index.ts";
 import { createGrpcClient, openTlsFolder, silentLogger } from "#workloads/platform/index.ts";
 
@@ -143,6 +144,7 @@ export function specOver(
     partitioning: "Explicit",
     shardType: "Mst",
     persistent: true,
+    callFormat: CALL_FORMAT,
     members: sites.map(({ member }) => member),
     sites: sites.map(({ entry }) => entry),
     nextSite: 10,

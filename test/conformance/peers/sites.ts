@@ -9,6 +9,7 @@ import { CollectionSpecSchema, OdgmAdmin, RaftRole, ShardState } from "#api/gen/
 import type { HostPort } from "#api/workload/gateway.ts";
 import { formatHostPort } from "#api/workload/gateway.ts";
 import { firstOrdinalOf } from "#api/workload/odgm-sites.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import { freePortRange } from "#test/support/free-ports.ts";
 import type { LinkShape } from "#test/support/slow-link.ts";
 import { SlowLink } from "#test/support/slow-link.ts";
@@ -215,6 +216,7 @@ function generationOf(
     hashVersion: 1,
     shardType,
     persistent: true,
+    callFormat: CALL_FORMAT,
     options,
     resolvedClassJson: JSON.stringify({ consistency: isRaft ? "Strong" : "None" }),
     sites: sites.map(({ number, cluster: { uid } }) => {

@@ -231,7 +231,7 @@ describe("the runner's check", () => {
     await rm(join(folder, "node_modules"), { recursive: true });
     expect(await check({ reference, parts })).toMatchObject({
       code: 0,
-      stdout: "methods go::70000\n",
+      stdout: "methods go::70000:f2\n",
     });
   }, 240_000);
 
@@ -263,7 +263,9 @@ describe("the runner's check", () => {
     const bundle = pack(
       await moduleOf(ORDER.replace("method()", "method({ durable: true })"), MONEY),
     );
-    expect((await check(bundle, { [RUNNER_ENV.shardType]: "Raft" })).stdout).toBe("methods go:d\n");
+    expect((await check(bundle, { [RUNNER_ENV.shardType]: "Raft" })).stdout).toBe(
+      "methods go:d::f2\n",
+    );
     expect(await check(bundle, { [RUNNER_ENV.shardType]: "Mst" })).toMatchObject({
       code: 1,
       stdout: expect.stringContaining("Mst shards do not support durable methods"),

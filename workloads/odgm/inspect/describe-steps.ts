@@ -44,7 +44,7 @@ export function errorOf({ why, atMs, report }: ReportedFailure): StoredCallError
 export function stepsOf(kept: readonly KeptStep[]): StoredCallStep[] {
   return kept
     .map((step) => ({ ...step, record: step.result && parseStepRecord(step.result) }))
-    .filter(({ record }) => record?.kind !== "retried")
+    .filter(({ record }) => record?.kind !== "retried" && record?.kind !== "yielded")
     .sort((a, b) => (a.record?.number ?? 0) - (b.record?.number ?? 0))
     .map(({ name, result, record }) => {
       const failed = record !== undefined && record.kind !== "value";

@@ -19,6 +19,7 @@ import {
 } from "#workloads/core/grid/invocations/index.ts";
 
 import { lastFailureOf } from "../base/last-failure.ts";
+import { failureText } from "../invoke/durable/dead-call.ts";
 import { storedRequestOf } from "../invoke/durable/stored-request.ts";
 import type { KeptStep, ReportedFailure } from "./describe-steps.ts";
 import { errorOf, stepsOf, valueOf } from "./describe-steps.ts";
@@ -214,9 +215,7 @@ function outcomeOf({ result }: Invocation): {
     InvocationResponseSchema,
     result.response,
   );
-  if (status === ResponseStatus.OKAY) return { payload };
-  const text = Buffer.from(payload.subarray(0, LISTED_MESSAGE_BYTES_MAX)).toString();
-  return { why: `${ResponseStatus[status] ?? "SYSTEM_ERROR"}: ${text}` };
+  return status === ResponseStatus.OKAY ? { payload } : { why: failureText(result.response) };
 }
 
 /** The error that has ended a call. The stored report counts only if it is of that error. */
