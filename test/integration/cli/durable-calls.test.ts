@@ -51,7 +51,7 @@ beforeAll(async () => {
   port = await freePort();
   dev = new OaasDev(folder, port);
   gateway = new GatewayClient(`http://127.0.0.1:${port}`, undefined);
-  await dev.prints("call a method");
+  await dev.prints("is live");
 });
 
 afterAll(async () => {
