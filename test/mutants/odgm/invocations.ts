@@ -3,6 +3,7 @@
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
+import { LEASE_MUTANTS } from "./leases.ts";
 
 const INVOCATIONS = "workloads/core/grid/invocations/state-machine.ts";
 const RECORDS = "workloads/core/grid/invocations/records.ts";
@@ -23,6 +24,7 @@ const LEAVES = inMachine(
 
 /** Everything in workloads/core/grid/invocations, and who runs it. */
 export const INVOCATION_MUTANTS: readonly Mutant[] = [
+  ...LEASE_MUTANTS,
   {
     id: "any-attempt-ends-an-invocation",
     breaks: "a call that was given up long ago says what came of a later one",

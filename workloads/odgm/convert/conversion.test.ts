@@ -221,3 +221,14 @@ it("leaves a partition with a damaged record in service", async () => {
   expect(await obstacleOf(partition, { store })).toContain("wrong checksum");
   expect((await write(partition, "more")).kind).toBe("done");
 });
+
+it("founds the group at the level of the calls that the partition stores", async () => {
+  const { store, shard, host } = await openPartition(memoryBackend());
+  shard.callFormat.isAllowed = true;
+  const head = { id: "a", fingerprint: "f", slot: 1, fn: "pay", object: "o", ttlMs: 1 };
+  const work = { onObject: true, request: Uint8Array.of(1) };
+  const command = { kind: "accept" as const, ...head, work, depth: 0, begins: true, hold: true };
+  await new Promise((done) => shard.invocations.run({ command, place: "o" }, done));
+  await new Conversion(host, shard).run(() => shard);
+  expect(BASE.level).toBe(CALL_FORMAT_LEVEL);
+});

@@ -245,3 +245,27 @@ describe("group commit", () => {
     expect(shard.objects).toBe(1);
   });
 });
+
+it("tells the store that a commit is alone only after a row of single callers", async () => {
+  const { store, committer } = makeCommitter();
+  let isAlone: boolean | undefined;
+  store.commit = (_, options?: { readonly isAlone?: boolean }) => {
+    isAlone = options?.isAlone;
+    return Promise.resolve();
+  };
+  const member = { sealBatch: () => [], batchDurable: () => undefined };
+  const after = async (batches: number, callers: number, isIdleDuringSync = true) => {
+    for (let batch = 0; batch < batches; batch += 1) {
+      committer.add({ ...member, isIdleDuringSync }, []);
+      await Promise.all(Array.from({ length: callers }, () => committer.drain()));
+    }
+    return isAlone;
+  };
+  const seen = [
+    await after(20, 1),
+    await after(1, 2),
+    await after(1, 1),
+    await after(20, 1, false),
+  ];
+  expect(seen).toEqual([true, false, false, false]);
+});

@@ -9,6 +9,8 @@ import { systemClock } from "#workloads/platform/clock/index.ts";
 
 /** What takes part in a commit. */
 export interface CommitMember {
+  /** True if it has nothing to do during a sync, unlike a replica, which exchanges messages. */
+  readonly isIdleDuringSync?: boolean;
   /** The member's own records, asked for once just before its batch is committed. */
   sealBatch(batch: number): readonly StoreWrite[];
   /**
@@ -51,6 +53,10 @@ const PROCESS: CommitTimers = {
 };
 /** How long a batch waits for announced writes, in all. */
 const DELAY_MS_MAX = 2;
+/** After this many batches in a row with a single caller, no other caller is expected. */
+const LONE_BATCHES = 8;
+/** A larger batch takes too long to sync on the event loop. */
+const LONE_BYTES_MAX = 16 * 1024;
 /** Write bytes not yet durable beyond which {@link Committer.isOverloaded}. */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
 
@@ -63,6 +69,8 @@ export class Committer {
   #open = newBatch(1);
   #inflight: Batch | undefined;
   #scheduled = false;
+  /** Counted by `#flush`. Reset there, and by a write that is added during a commit. */
+  #loneBatches = 0;
   /** After a failed commit or {@link close}, no batch is committed. */
   #isStopped = false;
 
@@ -99,6 +107,7 @@ export class Committer {
   add(member: CommitMember, writes: readonly StoreWrite[], options: CommitOptions = {}): void {
     const batch = this.#open;
     if (options.sync !== false) batch.sync = true;
+    if (this.#inflight !== undefined) this.#loneBatches = 0;
     batch.expectsWrite = false;
     batch.members.add(member);
     for (const write of writes) {
@@ -171,9 +180,11 @@ export class Committer {
         batch.writes.set(byteText(write.key), write);
       }
     }
+    this.#loneBatches = isLone(batch) ? this.#loneBatches + 1 : 0;
+    const isAlone = this.#loneBatches > LONE_BATCHES;
     const startedAtMs = this.#timers.monotonicMs();
     try {
-      await this.#store.commit([...batch.writes.values()], { sync: batch.sync });
+      await this.#store.commit([...batch.writes.values()], { sync: batch.sync, isAlone });
     } catch (cause: unknown) {
       // The store has failed and its guard ends the process; no waiter is answered.
       this.#isStopped = true;
@@ -186,6 +197,12 @@ export class Committer {
     this.#flushOrDelay();
     for (const waiter of batch.waiters) waiter();
   }
+}
+
+function isLone({ members, waiters, bytes }: Batch): boolean {
+  if (members.size > 1 || waiters.length > 1 || bytes > LONE_BYTES_MAX) return false;
+  const [member] = members;
+  return member?.isIdleDuringSync === true;
 }
 
 function newBatch(number: number): Batch {

@@ -37,11 +37,13 @@ import { expiryRecords, sweepExpired } from "./expiry.ts";
 import { checkKeys, clipped } from "./key-rules.ts";
 import type { SegmentLog } from "./segment-log.ts";
 import { restoreSnapshot, takeSnapshot } from "./snapshots.ts";
+import { SyncSpeed } from "./sync-speed.ts";
 
 /** Something that waits for its place in the log. */
 interface Pending {
   readonly writes: readonly StoreWrite[];
   readonly sync: boolean;
+  readonly isAlone?: boolean;
   /** Called in the turn in which the writes can be read. */
   readonly applied: () => void;
   readonly failed: (cause: StoreError) => void;
@@ -81,6 +83,7 @@ export class LogEngine implements KvEngine {
   #isEnding = false;
   #isClosed = false;
   #lastSyncMs = 0;
+  readonly #speed = new SyncSpeed();
   #damagedValues = 0;
 
   constructor(parts: EngineParts) {
@@ -148,7 +151,7 @@ export class LogEngine implements KvEngine {
   commit(writes: readonly StoreWrite[], options: CommitOptions = {}): Promise<void> {
     return new Promise((resolve, reject) => {
       checkKeys(writes);
-      this.#enqueue(writes, options.sync !== false, resolve, reject);
+      this.#enqueue(writes, options, resolve, reject);
     });
   }
 
@@ -160,15 +163,14 @@ export class LogEngine implements KvEngine {
     return new Promise((resolve, reject) => {
       checkKeys(writes);
       this.#assertWell();
-      const sync = options.sync !== false;
       for (const condition of conditions) {
         const actual = this.#acceptedIndex(condition.key);
         if (actual === condition.index) continue;
         // What the refusal rests on is durable before it is told.
-        this.#enqueue([], sync, () => resolve({ kind: "refused", condition, actual }), reject);
+        this.#enqueue([], options, () => resolve({ kind: "refused", condition, actual }), reject);
         return;
       }
-      this.#enqueue(writes, sync, () => resolve({ kind: "committed" }), reject);
+      this.#enqueue(writes, options, () => resolve({ kind: "committed" }), reject);
     });
   }
 
@@ -274,13 +276,13 @@ export class LogEngine implements KvEngine {
   /** For the engine's own keys: no check of what they are. */
   commitReserved(writes: readonly StoreWrite[], options: CommitOptions = {}): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#enqueue(writes, options.sync !== false, resolve, reject);
+      this.#enqueue(writes, options, resolve, reject);
     });
   }
 
   #enqueue(
     writes: readonly StoreWrite[],
-    sync: boolean,
+    { sync = true, isAlone = false }: CommitOptions,
     applied: () => void,
     failed: (cause: StoreError) => void,
   ): void {
@@ -288,7 +290,7 @@ export class LogEngine implements KvEngine {
     assert(!this.#isClosed, "nothing is committed to a closed store");
     const all = expiryRecords(writes);
     if (this.#accepted !== undefined) note(this.#accepted, all);
-    this.#push({ writes: all, sync, applied, failed });
+    this.#push({ writes: all, sync, isAlone, applied, failed });
   }
 
   /** Syncs all accepted commits of a store that accepts no more. */
@@ -308,7 +310,7 @@ export class LogEngine implements KvEngine {
 
   async #run(): Promise<void> {
     // All commits of this turn share a frame.
-    await this.#turn();
+    await (this.#queue[0]?.isAlone === true ? Promise.resolve() : this.#turn());
     try {
       while (this.#queue.length > 0) await this.#flush();
     } catch (cause: unknown) {
@@ -354,8 +356,12 @@ export class LogEngine implements KvEngine {
   async #sync(): Promise<void> {
     const { monotonicMs } = this.#parts.timers;
     const startedMs = monotonicMs();
-    await this.#log.sync();
+    // A checkpoint keeps the disk busy.
+    const isAlone = !this.#isMaintaining && this.#inflight.every((one) => one.isAlone);
+    const isInline = isAlone && this.#speed.isFast(startedMs);
+    await this.#log.sync(isInline);
     this.#lastSyncMs = monotonicMs() - startedMs;
+    this.#speed.note(this.#lastSyncMs, startedMs + this.#lastSyncMs, isInline);
   }
 
   /** Waits while the log runs away from the checkpoint. */
@@ -374,7 +380,7 @@ export class LogEngine implements KvEngine {
     this.#cancelMark = this.#parts.timers.schedule(this.#parts.limits.markMs, () => {
       this.#cancelMark = undefined;
       if (this.#broken !== undefined || this.#isEnding || this.#log.isMarked) return;
-      this.#enqueue([], false, NOTHING, NOTHING);
+      this.#enqueue([], { sync: false }, NOTHING, NOTHING);
     });
   }
 
@@ -385,7 +391,7 @@ export class LogEngine implements KvEngine {
         atMoment();
         resolve();
       };
-      this.#enqueue([], true, applied, reject);
+      this.#enqueue([], { sync: true }, applied, reject);
     });
   }
 

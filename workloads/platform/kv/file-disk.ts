@@ -2,6 +2,7 @@
 import {
   closeSync,
   constants,
+  fdatasyncSync,
   fstatSync,
   ftruncate,
   mkdirSync,
@@ -106,6 +107,14 @@ class OpenFile implements DiskFile {
 
   sync(): Promise<void> {
     return syncData(this.#fd);
+  }
+
+  syncInline(): void {
+    try {
+      fdatasyncSync(this.#fd);
+    } catch (cause: unknown) {
+      throw toFilesError("fdatasync", cause);
+    }
   }
 
   async truncate(length: number): Promise<void> {

@@ -135,10 +135,12 @@ export class SegmentLog {
   }
 
   /** Everything appended before is durable when it resolves. Never called again after a failure. */
-  async sync(): Promise<void> {
+  async sync(isInline = false): Promise<void> {
     const { end } = this;
     if (end === this.#synced) return;
-    await this.#current.file.sync();
+    const { file } = this.#current;
+    if (isInline && file.syncInline !== undefined) file.syncInline();
+    else await file.sync();
     this.#synced = end;
   }
 

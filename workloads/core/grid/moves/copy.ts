@@ -11,6 +11,7 @@ import {
   objectKey,
   parseKey,
   RECORD_KIND,
+  textBytes,
 } from "#workloads/core/grid/store/index.ts";
 
 import type { PartChange } from "./commands.ts";
@@ -72,10 +73,11 @@ export class SlotCopy {
   private isScanned = false;
   /** Objects written since the last `queueChanges`. Their new values may not be readable yet. */
   private readonly changedIds = new Map<string, ChangedEntries>();
-  private readonly changedKeys = new Map<string, Uint8Array>();
+  /** The same for bookkeeping records, each key as its `byteText`. */
+  private readonly changedKeys = new Set<string>();
   /** Objects to resend. `queueChanges` adds them; `resendChanged` removes each when it is done. */
   private resendIds: (readonly [string, ChangedEntries])[] = [];
-  private resendKeys: Uint8Array[] = [];
+  private resendKeys: string[] = [];
   /**
    * The key at which to resume the last object of `resendIds` if it did not fit into one step. Set
    * and reset by `resendObject`; undefined between objects.
@@ -124,7 +126,7 @@ export class SlotCopy {
   /** Reports a write to one of the shard's bookkeeping records. Only those to resend are tracked. */
   recordChanged(key: Uint8Array, value: Uint8Array | undefined): void {
     if (value === undefined || !this.movesWithSlots(key, value)) return;
-    this.changedKeys.set(byteText(key), key);
+    this.changedKeys.add(byteText(key));
   }
 
   /**
@@ -133,7 +135,7 @@ export class SlotCopy {
    */
   queueChanges(): void {
     this.resendIds = [...this.resendIds, ...this.changedIds];
-    for (const key of this.changedKeys.values()) this.resendKeys.push(key);
+    for (const key of this.changedKeys) this.resendKeys.push(key);
     this.changedIds.clear();
     this.changedKeys.clear();
   }
@@ -198,8 +200,9 @@ export class SlotCopy {
 
   private resendChanged(reader: RecordReader, builder: PartBuilder): void {
     while (!builder.isFull) {
-      const key = this.resendKeys.pop();
-      if (key === undefined) break;
+      const text = this.resendKeys.pop();
+      if (text === undefined) break;
+      const key = textBytes(text);
       const stored = reader.get(key);
       if (stored !== undefined && this.movesWithSlots(key, stored.value))
         builder.put(key, stored.value);

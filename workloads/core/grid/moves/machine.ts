@@ -1,5 +1,5 @@
 import type { Hasher } from "#api/base/index.ts";
-import { assertNever, utf8Encode } from "#api/base/index.ts";
+import { assertNever } from "#api/base/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import type {
   ScanOrder,
@@ -19,6 +19,7 @@ import {
   objectRange,
   parseKey,
   RECORD_KIND,
+  recordKey,
 } from "#workloads/core/grid/store/index.ts";
 
 import type { MoveCommand, MoveOutcome, PartChange } from "./commands.ts";
@@ -247,12 +248,7 @@ export function ledgerKey(shard: number): Uint8Array {
 
 /** Returns the key of a shard's bookkeeping record, which is stored under the empty object id. */
 export function recordKeyOf(shard: number, kind: number, name: string): Uint8Array {
-  const bytes = utf8Encode(name);
-  const key = new Uint8Array(6 + bytes.byteLength);
-  new DataView(key.buffer).setUint32(0, shard);
-  key[5] = kind;
-  key.set(bytes, 6);
-  return key;
+  return recordKey(shard, "", kind, name);
 }
 
 function exists(reader: RecordReader, key: Uint8Array): 0 | 1 {

@@ -13,6 +13,8 @@ export interface DiskFile {
   write(at: number, bytes: Uint8Array): Promise<void>;
   /** Everything written before is durable when it resolves. Never called again after a failure. */
   sync(): Promise<void>;
+  /** The same on the calling thread, where that is cheaper. */
+  syncInline?(): void;
   /** Cuts the file; what was there reads as zeros if it grows again. */
   truncate(length: number): Promise<void>;
   close(): void;

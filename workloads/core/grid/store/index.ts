@@ -22,6 +22,7 @@ export {
   objectRange,
   parseKey,
   RECORD_KIND,
+  recordKey,
   rememberedKey,
   shardKey,
   SYSTEM_SHARD,

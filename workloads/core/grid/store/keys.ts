@@ -12,9 +12,6 @@ import { assert, shortLivedBytes, utf8Decode, utf8Encode } from "#api/base/index
 /** Kinds of records of an object, and of a shard. */
 export const RECORD_KIND = { object: 0, entry: 1, event: 2, remembered: 3, due: 13 } as const;
 
-/** One of {@link RECORD_KIND}. */
-export type RecordKind = (typeof RECORD_KIND)[keyof typeof RECORD_KIND];
-
 /** The shard number that no collection gets. */
 export const SYSTEM_SHARD = 0xffff_ffff;
 
@@ -168,17 +165,13 @@ export function compareText(a: string, b: string): number {
   return a.length - b.length;
 }
 
-function recordKey(shard: number, id: string, kind: RecordKind, entry = ""): Uint8Array {
+/** Key of a record of any kind. Those of the shard itself have the empty id. */
+export function recordKey(shard: number, id: string, kind: number, entry = ""): Uint8Array {
   return plainKey(shard, id, kind, entry) ?? encodedKey(shard, id, kind, entry);
 }
 
 /** A key whose texts are ASCII, as nearly all are: an encoder costs microseconds. */
-function plainKey(
-  shard: number,
-  id: string,
-  kind: RecordKind,
-  entry: string,
-): Uint8Array | undefined {
+function plainKey(shard: number, id: string, kind: number, entry: string): Uint8Array | undefined {
   const key = shortLivedBytes(6 + id.length + entry.length);
   for (let at = 0; at < id.length; at += 1) {
     const unit = id.charCodeAt(at);
@@ -195,7 +188,7 @@ function plainKey(
   return key;
 }
 
-function encodedKey(shard: number, id: string, kind: RecordKind, entry: string): Uint8Array {
+function encodedKey(shard: number, id: string, kind: number, entry: string): Uint8Array {
   const idBytes = utf8Encode(id);
   const entryBytes = utf8Encode(entry);
   const key = new Uint8Array(6 + idBytes.byteLength + entryBytes.byteLength);

@@ -70,6 +70,11 @@ export interface CommitOptions {
    * true.
    */
   readonly sync?: boolean;
+  /**
+   * True if the caller expects no other work until this commit ends. The store then waits for no
+   * other commits, and may block the event loop for the sync if the disk is fast.
+   */
+  readonly isAlone?: boolean;
 }
 
 /**

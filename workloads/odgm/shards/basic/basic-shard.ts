@@ -220,6 +220,7 @@ export class BasicShard implements Shard, CommitMember {
   readonly standing: Standing = { kind: "ready" };
   /** There are no other replicas. */
   readonly lagMs = 0;
+  readonly isIdleDuringSync = true;
   readonly lead: Lead = { kind: "here" };
 
   readonly unsynced: UnsyncedState = {

@@ -17,6 +17,7 @@ import {
   slotOfInvocationRecord,
 } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordSlots } from "#workloads/core/grid/moves/index.ts";
+import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import type { KeyRecord, SessionHeader, SessionRecords } from "#workloads/core/grid/raft/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
@@ -55,7 +56,7 @@ export function requestKey(shard: number, key: string): Uint8Array {
 
 /** Key of an object's newest token. */
 export function tokenKey(shard: number, id: string): Uint8Array {
-  return recordKey(shard, TOKEN, utf8Encode(id));
+  return recordKeyOf(shard, TOKEN, id);
 }
 
 /** Bytes of a session's record. */
