@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, it } from "@jest/globals";
 import { ConversionState } from "#api/gen/oaas-admin_pb.ts";
 import { Backup } from "#api/gen/oaas-backup_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { GrpcClient } from "#workloads/platform/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
@@ -31,11 +32,15 @@ let durable: DurableFunction;
 let client: DataClient;
 let invoker: GrpcClient<typeof OprcFunction>;
 let incarnation: string;
+/** A test begins in call format 1, in which only the conversion raises the format of the store. */
+let callFormat: number;
+let generation: bigint;
 
 function specOf(shardType: string, founders: string[]) {
   const call = { url: held.url, timeoutMs: PATIENT.timeoutMs };
   return grid.spec(1, {
     shardType,
+    callFormat,
     resolvedClassJson: JSON.stringify({ consistency: "Strong" }),
     members: grid.spec(1).members.map((member) => ({ ...member, incarnation })),
     partitions: [{ partition: 0, members: [1n], founders }],
@@ -48,6 +53,7 @@ function specOf(shardType: string, founders: string[]) {
 }
 
 beforeEach(async () => {
+  [callFormat, generation] = [0, 1n];
   held = await HeldFunction.start();
   durable = new DurableFunction();
   await durable.start();
@@ -69,9 +75,16 @@ afterEach(async () => {
 });
 
 const shard = async () => (await grid.pod(0).admin.getStatus({}, options)).shards[0];
-const mark = () => grid.rollOut(1n, specOf("Basic", [incarnation]));
+const mark = () => grid.rollOut(generation, specOf("Basic", [incarnation]));
 const formatOf = (): unknown =>
   JSON.parse(readFileSync(join(grid.pod(0).dataDir, "format.json"), "utf8"));
+
+async function useCallFormat(format: number): Promise<void> {
+  if (format === callFormat) return;
+  callFormat = format;
+  await grid.rollOut(generation, specOf("Basic", []));
+  generation += 1n;
+}
 
 async function paused(): Promise<void> {
   await waitUntil(() => grid.pod(0).odgm.log().includes("held before"), soon("the last commit"));
@@ -115,72 +128,82 @@ it("converts Basic data when a founder receives a Raft generation", async () => 
   expect(formatOf()).toMatchObject({ formatVersion: 4 });
 }, 60_000);
 
-it("lets running calls finish, each with one effect", async () => {
-  const ended = await begin("alone", "superseded");
-  ended.call.answer();
-  await ended.answer;
-  const exclusive = await begin("alone", "superseded");
-  const staged = await begin("alone", "staged", { "idempotency-key": "staged" });
-  await write("staged", staged.call.token);
-  const keyed = await begin("shared", "keyed", { "idempotency-key": "keyed" });
-  const queued = await begin("shared", "queued", {
-    "idempotency-key": "q",
-    prefer: "respond-async",
-  });
-  await queued.answer;
-  await client.set("read", { k: "1" });
+it.each([0, CALL_FORMAT])(
+  "lets running calls finish, each with one effect (callFormat %d)",
+  async (format) => {
+    await useCallFormat(format);
+    const ended = await begin("alone", "superseded");
+    ended.call.answer();
+    await ended.answer;
+    const exclusive = await begin("alone", "superseded");
+    const staged = await begin("alone", "staged", { "idempotency-key": "staged" });
+    await write("staged", staged.call.token);
+    const keyed = await begin("shared", "keyed", { "idempotency-key": "keyed" });
+    const queued = await begin("shared", "queued", {
+      "idempotency-key": "q",
+      prefer: "respond-async",
+    });
+    await queued.answer;
+    await client.set("read", { k: "1" });
 
-  await mark();
-  await paused();
-  for (const { call } of [staged, keyed, queued]) call.answer("done");
-  const waiting = [write("superseded", exclusive.call.token), client.set("read", { k: "2" })];
-  expect((await shard())?.conversion?.state).toBe(ConversionState.PAUSED);
-  expect(await client.get("read")).toEqual({ k: "1" });
-  await finish();
+    await mark();
+    await paused();
+    for (const { call } of [staged, keyed, queued]) call.answer("done");
+    const waiting = [write("superseded", exclusive.call.token), client.set("read", { k: "2" })];
+    expect((await shard())?.conversion?.state).toBe(ConversionState.PAUSED);
+    expect(await client.get("read")).toEqual({ k: "1" });
+    await finish();
 
-  await Promise.all(waiting);
-  expect(await failureOf(write("superseded", ended.call.token))).toMatchObject({
-    code: "TOKEN_STALE",
-  });
-  exclusive.call.answer();
-  await exclusive.answer;
-  for (const { answer, send } of [staged, keyed]) {
-    for (const { payload } of [await answer, await send()]) {
-      expect(textOf(payload)).toBe("done");
+    await Promise.all(waiting);
+    expect(await failureOf(write("superseded", ended.call.token))).toMatchObject({
+      code: "TOKEN_STALE",
+    });
+    exclusive.call.answer();
+    await exclusive.answer;
+    for (const { answer, send } of [staged, keyed]) {
+      for (const { payload } of [await answer, await send()]) {
+        expect(textOf(payload)).toBe("done");
+      }
     }
-  }
-  const headers = { "idempotency-key": "q" };
-  const request = { clsId: COLLECTION, fnId: "shared", objectId: "queued" };
-  const { payload } = await invoker.invokeObj(request, { ...options, headers });
-  expect(textOf(payload)).toBe("done");
-  expect(held.begun).toHaveLength(5);
-  expect([await client.version("staged"), await client.version("superseded")]).toEqual([1n, 1n]);
-}, 120_000);
+    const headers = { "idempotency-key": "q" };
+    const request = { clsId: COLLECTION, fnId: "shared", objectId: "queued" };
+    const { payload } = await invoker.invokeObj(request, { ...options, headers });
+    expect(textOf(payload)).toBe("done");
+    expect(held.begun).toHaveLength(5);
+    expect([await client.version("staged"), await client.version("superseded")]).toEqual([1n, 1n]);
+  },
+  120_000,
+);
 
-it("keeps durable calls, their steps and their callers", async () => {
-  const address = grid.pod(0).odgm.at("grpc");
-  const pay = (objectId: string) =>
-    invoker.invokeObj({ clsId: COLLECTION, fnId: "pay", objectId }, PATIENT);
-  const answers = [pay("finishes"), pay("retried")];
-  const finishes = await durable.attempt("finishes", 1);
-  const retried = await durable.attempt("retried", 1);
-  await retried.record(address, "charge", "before");
-  await finishes.count(address);
+it.each([0, CALL_FORMAT])(
+  "keeps durable calls, their steps and their callers (callFormat %d)",
+  async (format) => {
+    await useCallFormat(format);
+    const address = grid.pod(0).odgm.at("grpc");
+    const pay = (objectId: string) =>
+      invoker.invokeObj({ clsId: COLLECTION, fnId: "pay", objectId }, PATIENT);
+    const answers = [pay("finishes"), pay("retried")];
+    const finishes = await durable.attempt("finishes", 1);
+    const retried = await durable.attempt("retried", 1);
+    await retried.record(address, "charge", "before");
+    await finishes.count(address);
 
-  await mark();
-  await paused();
-  const recorded = retried.record(address, "ship", "during");
-  finishes.answer("first");
-  await finish();
-  await recorded;
-  retried.crash();
-  const again = await durable.attempt("retried", 2);
-  expect(await again.steps(address)).toEqual({ charge: "before", ship: "during" });
-  again.answer("second");
-  const payloads = (await Promise.all(answers)).map(({ payload }) => textOf(payload));
-  expect(payloads).toEqual(["first", "second"]);
-  expect([durable.of("finishes").length, await client.get("finishes")]).toEqual([1, { n: "1" }]);
-}, 120_000);
+    await mark();
+    await paused();
+    const recorded = retried.record(address, "ship", "during");
+    finishes.answer("first");
+    await finish();
+    await recorded;
+    retried.crash();
+    const again = await durable.attempt("retried", 2);
+    expect(await again.steps(address)).toEqual({ charge: "before", ship: "during" });
+    again.answer("second");
+    const payloads = (await Promise.all(answers)).map(({ payload }) => textOf(payload));
+    expect(payloads).toEqual(["first", "second"]);
+    expect([durable.of("finishes").length, await client.get("finishes")]).toEqual([1, { n: "1" }]);
+  },
+  120_000,
+);
 
 it("rejects the tokens of calls that began before a crash", async () => {
   const { call, answer } = await begin("alone", "a");
@@ -207,6 +230,10 @@ it("waits for a restore, and refuses a new one while writes are paused", async (
   const tls = { folder: await grid.tls(MEMBER), serverIdentity: MEMBER };
   const backup = createGrpcClient(Backup, { address: grid.pod(0).odgm.at("link"), tls });
   const restore = { collection: COLLECTION, partition: 0, restore: 1n, attempt: 1n };
+  const deferred = await failureOf(
+    backup.checkImport({ ...restore, withCallFormat: true }, options),
+  );
+  expect(deferred.message).toContain("does not store call format 2 yet");
   const { parts } = await backup.beginImport(restore, options);
   await mark();
   expect((await shard())?.conversion).toMatchObject({

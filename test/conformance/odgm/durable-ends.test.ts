@@ -86,7 +86,7 @@ describe.each([
     const names = await readdir(target.path, { recursive: true });
     const manifest = names.find((name) => name.endsWith("manifest.json")) ?? "";
     expect(JSON.parse(await readFile(join(target.path, manifest), "utf8"))).toMatchObject({
-      format: 3,
+      format: 4,
       collections: [{ files: [{ pendingCalls: 1, durableCalls: 1 }] }],
     });
 
@@ -106,7 +106,7 @@ describe.each([
     expect(second.header(PRINCIPAL_HEADER)).toBe(alice);
     expect(await second.steps(restored.address())).toEqual({ charge: "receipt" });
     const format = await readFile(join(restored.bed.grid.pod(0).dataDir, "format.json"), "utf8");
-    expect(JSON.parse(format)).toMatchObject({ formatVersion: otherType === "Basic" ? 4 : 2 });
+    expect(JSON.parse(format)).toMatchObject({ formatVersion: 6 });
   }, 90_000);
 });
 

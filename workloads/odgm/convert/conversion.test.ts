@@ -6,6 +6,7 @@ import { expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { ConversionState } from "#api/gen/oaas-admin_pb.ts";
+import type { GroupId } from "#workloads/core/grid/raft/index.ts";
 import type { Store } from "#workloads/core/grid/store/index.ts";
 import {
   objectKey,
@@ -24,9 +25,11 @@ import { VirtualTimers } from "#workloads/platform/kv/testing/virtual-timers.ts"
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { stateRanges, withNumber } from "../raft/keys.ts";
+import { GroupLog } from "../raft/log.ts";
 import { decodeStateRecord, GroupState } from "../raft/state.ts";
 import { BasicShard } from "../shards/basic/basic-shard.ts";
 import { IDEMPOTENCY_TTL_MS } from "../shards/basic/idempotency-records.ts";
+import { CALL_FORMAT_LEVEL } from "../shards/raft/raft-commands.ts";
 import { decodeSealed, readSessions } from "../shards/raft/raft-records.ts";
 import type { WriteOutcome } from "../shards/shard.ts";
 import { Committer } from "../storage/committer.ts";
@@ -230,5 +233,5 @@ it("founds the group at the level of the calls that the partition stores", async
   const command = { kind: "accept" as const, ...head, work, depth: 0, begins: true, hold: true };
   await new Promise((done) => shard.invocations.run({ command, place: "o" }, done));
   await new Conversion(host, shard).run(() => shard);
-  expect(BASE.level).toBe(CALL_FORMAT_LEVEL);
+  expect(GroupLog.find(store, NUMBER as GroupId)?.log.base().level).toBe(CALL_FORMAT_LEVEL);
 });

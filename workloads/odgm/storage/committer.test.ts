@@ -6,6 +6,7 @@ import type { Store, StoreValue, StoreWrite } from "#workloads/core/grid/store/i
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { BasicShard } from "../shards/basic/basic-shard.ts";
+import type { ObjectLease } from "../shards/invocations.ts";
 import { Committer } from "./committer.ts";
 
 /** Commits wait for {@link ManualStore.release}. */
@@ -99,15 +100,12 @@ function makeDelaying() {
   const { shard, done, set } = make({ store, committer });
   /** A call of "a" ends, and the next one begins unless it was the last. */
   const endCall = async ({ isLast = false, isPatient = true } = {}): Promise<void> => {
-    shard.write(
-      { kind: "mutate", id: "a", sets: [{ key: "k", value }], deletes: [], create: true },
-      { mayGrow: true, view: false, onAccepted: () => isPatient },
-      () => done.push("call"),
-    );
-    if (!isLast) shard.unsynced.whenDurable(() => undefined);
+    committer.add(shard, []);
+    committer.whenDurable(() => done.push("call"), isPatient);
+    if (!isLast) committer.expectWrite();
     await turn();
   };
-  return { store, delays, done, set, endCall };
+  return { store, shard, delays, done, set, endCall };
 }
 
 describe("a batch of pipelined calls", () => {
@@ -120,6 +118,40 @@ describe("a batch of pipelined calls", () => {
     expect([store.commits.length, delays.size, done]).toEqual([1, 0, []]);
     await store.release();
     expect(done).toEqual(["call", "call", "call"]);
+  });
+
+  it("waits for a method that has begun under a lease, until that asks for the sync", async () => {
+    const { store, shard } = makeDelaying();
+    const { invocations } = shard;
+    shard.callFormat.isAllowed = true;
+    const withLease = (run: (lease: ObjectLease) => void): void =>
+      invocations.lease("a", (lease) => {
+        if (!("token" in lease)) throw lease;
+        run(lease);
+      });
+    const finish = ({ token }: ObjectLease): void => {
+      const write = {
+        kind: "mutate" as const,
+        id: "a",
+        sets: [{ key: "k", value }],
+        deletes: [],
+        create: true,
+      };
+      const effects = { token, depth: 0, writes: [write] };
+      invocations.run({ command: { kind: "finish" }, place: "a", effects }, () => undefined);
+    };
+    // The first commit stores the term, and the second the first call.
+    withLease(finish);
+    await turn();
+    await store.release();
+    await turn();
+    withLease(finish);
+    const third = await new Promise(withLease);
+    await store.release();
+    expect(store.commits).toHaveLength(2);
+    third.confirm(() => undefined);
+    await turn();
+    expect(store.commits).toHaveLength(3);
   });
 
   it("is committed when its delay ends, even if calls go on", async () => {

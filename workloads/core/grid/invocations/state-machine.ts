@@ -34,10 +34,6 @@ import {
 } from "./records.ts";
 import { deleteSteps, putStep } from "./steps.ts";
 
-export { deleteQueued, findPendingCall, putQueued };
-export { INVOCATION_KINDS } from "./keys.ts";
-export type { ListedInvocation } from "./keys.ts";
-
 /** A `finish` sweeps in one of this many milliseconds, because the scan costs more than it does. */
 const FINISH_SWEEP_MS = 7;
 /** Most expired invocations that one command deletes. */

@@ -39,13 +39,11 @@ import {
 } from "../objects.ts";
 import type {
   Lead,
-  ObjectView,
   PageOf,
   ReadWish,
   Shard,
   Standing,
   StoredObject,
-  UnsyncedState,
   ValuesPage,
   WriteOptions,
   WriteOutcome,
@@ -118,12 +116,10 @@ export class BasicShard implements Shard, CommitMember {
   #durableIndex: number;
   #durableObjects: number;
   /**
-   * The last batch with a new term, or with records that `#pending` does not show, such as those of
-   * a move. `issueToken` and `#add` set it. No call begins before `#durableBatch` has reached it.
+   * The last batch with a new term, or with records of a move, which `#pending` does not show.
+   * No lease begins before `#durableBatch` has reached it.
    */
   #barrierBatch = 0;
-  /** The same for leases, which wait only for a new term and for the records of moves. */
-  #leaseBatch = 0;
   #durableBatch = 0;
 
   constructor(options: {
@@ -170,7 +166,7 @@ export class BasicShard implements Shard, CommitMember {
       format,
       callFormat: this.callFormat,
       add: (writes) => {
-        this.#leaseBatch = this.#committer.openBatch;
+        this.#barrierBatch = this.#committer.openBatch;
         this.#add(writes);
         this.#committer.whenDurable(() => this.invocations.announce(writes));
       },
@@ -201,7 +197,7 @@ export class BasicShard implements Shard, CommitMember {
       callFormat: this.callFormat,
       ledger: () => this.slots.ledger,
       leaseToken: (id, isHeld, done) => {
-        const token = this.#tokenAfter(this.#leaseBatch, id, isHeld);
+        const token = this.#tokenAtOnce(id, isHeld);
         if (token === undefined) this.issueToken(id, done, isHeld);
         else done(token);
       },
@@ -222,13 +218,6 @@ export class BasicShard implements Shard, CommitMember {
   readonly lagMs = 0;
   readonly isIdleDuringSync = true;
   readonly lead: Lead = { kind: "here" };
-
-  readonly unsynced: UnsyncedState = {
-    issueToken: (id, isHeld) => this.#tokenAfter(this.#barrierBatch, id, isHeld),
-    has: (id) => this.#pending.has(id),
-    view: (id) => (this.#pending.has(id) ? viewOf(this.partition, this.#newestState(id)) : this),
-    whenDurable: (done) => this.#awaitWithNextWrite(done),
-  };
 
   get mark(): SessionMark {
     return { incarnation: this.#incarnation, index: this.#durableIndex };
@@ -265,9 +254,9 @@ export class BasicShard implements Shard, CommitMember {
     done(undefined);
   }
 
-  /** A token, if the term and this batch are durable and the object is served here. */
-  #tokenAfter(batch: number, id: string, isHeld?: () => boolean): ExclusiveToken | undefined {
-    const isSettled = this.#term === this.#tokens.term && batch <= this.#durableBatch;
+  /** A token, if `#barrierBatch` is durable and the object is served here. */
+  #tokenAtOnce(id: string, isHeld?: () => boolean): ExclusiveToken | undefined {
+    const isSettled = this.#term === this.#tokens.term && this.#barrierBatch <= this.#durableBatch;
     const refusal = this.gate.refusal ?? refusalOfMark(this.slots.markOf(id), this.partition);
     return isSettled && refusal === undefined ? this.#tokens.issue(id, isHeld) : undefined;
   }
@@ -286,7 +275,7 @@ export class BasicShard implements Shard, CommitMember {
     if (this.#term < token.term) {
       // Once durable, no later life of the shard begins with this term.
       this.#term = token.term;
-      this.#barrierBatch = this.#leaseBatch = this.#committer.openBatch;
+      this.#barrierBatch = this.#committer.openBatch;
       this.#committer.add(this, []);
     }
     this.#committer.whenDurable(() => done(token));
@@ -393,7 +382,7 @@ export class BasicShard implements Shard, CommitMember {
 
   #write(
     write: ObjectWrite,
-    { mayGrow, view, identity, token, depth = 0, onAccepted }: WriteOptions,
+    { mayGrow, view, identity, token, depth = 0 }: WriteOptions,
     done: (outcome: WriteOutcome) => void,
   ): void {
     if (token !== undefined && this.#tokens.isStale(write.id, token)) {
@@ -420,13 +409,7 @@ export class BasicShard implements Shard, CommitMember {
             object: view ? readMerged(this.#newestState(write.id), write.id) : undefined,
           };
     if (identity?.kind === "key") this.#remember(identity, outcome);
-    const isPatient = outcome.kind === "done" && onAccepted?.() === true;
-    this.#committer.whenDurable(() => done(outcome), isPatient);
-  }
-
-  #awaitWithNextWrite(done: () => void): void {
-    this.#committer.expectWrite();
-    this.#committer.whenDurable(done, true);
+    this.#committer.whenDurable(() => done(outcome));
   }
 
   /** A key in Raft's form has no copy of the object, so its answer has the present state. */
@@ -465,7 +448,6 @@ export class BasicShard implements Shard, CommitMember {
   /** Records of a move. */
   #add(writes: readonly Omit<StoreWrite, "index">[]): void {
     assert(!this.gate.isClosed, "a shard that is being converted does not write");
-    this.#barrierBatch = this.#committer.openBatch;
     this.#index += 1;
     const index = this.#index;
     const indexed = writes.map((write) => ({ ...write, index }));
@@ -557,15 +539,6 @@ export class BasicShard implements Shard, CommitMember {
     for (const change of changesOf(id, this.#pending.get(id))) keepChange(change, state);
     return timedSource({ state }, this.#source);
   }
-}
-
-function viewOf(partition: number, source: ObjectSource): ObjectView {
-  return {
-    partition,
-    get: (id, omits) => readObject(source, id, omits),
-    getValue: (id, key) => readValue(source, id, key),
-    listValues: (id, page) => listValues(source, id, page),
-  };
 }
 
 /** The shard's durable records, read at the time of the wall clock. */
