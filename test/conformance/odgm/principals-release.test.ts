@@ -24,7 +24,7 @@ it("the former release runs calls that were stored with a principal", async () =
   await target.start();
   target.stop();
   const program = { main: ODGM_MAIN };
-  const shape = { shardType: "Raft", members: 1, partitions: 1 } as const;
+  const shape = { shardType: "Raft", members: 1, partitions: 1, callFormat: 0 } as const;
   const resolvedClassJson = JSON.stringify({ allow: {} });
   const functions = functionsAt(target.url);
   bed = await BackupBed.start({ ...shape, resolvedClassJson, functions }, program);

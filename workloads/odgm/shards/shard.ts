@@ -57,29 +57,6 @@ export interface WriteOptions {
   readonly depth?: number;
   /** Mst only: a restore writes, which fires no triggers. */
   readonly isRestore?: boolean;
-  /**
-   * Basic only: called before `write` returns if the write is certain unless the process ends.
-   * Returns whether its sync may wait for the write of the object's next call.
-   */
-  readonly onAccepted?: (() => boolean) | undefined;
-}
-
-/** The writes that a shard has accepted, and that are not durable yet. */
-export interface UnsyncedState {
-  /**
-   * As {@link Shard.issueToken}, without waiting for earlier writes of objects. Undefined if the
-   * token must wait for something else, or is refused.
-   */
-  issueToken(id: string, isHeld?: () => boolean): ExclusiveToken | undefined;
-  /** Whether the object has such writes. */
-  has(id: string): boolean;
-  /** The object after them. Nothing read here may leave the class before `whenDurable`. */
-  view(id: string): ObjectView;
-  /**
-   * Calls back when all of them are durable; never, if the sync fails. It is for a call that begins
-   * on them: their sync may wait briefly for its write.
-   */
-  whenDurable(done: () => void): void;
 }
 
 /** What a read has to see, and how long it may wait for it. */
@@ -143,8 +120,6 @@ export interface Shard {
   readonly invocations?: ShardInvocations;
   /** Present if the shard honors `WriteTerms.conditions`; no other may be given such a write. */
   readonly checksConditions?: true;
-  /** Present if the shard decides writes before they are durable. */
-  readonly unsynced?: UnsyncedState;
   /** The replica that takes writes; the others refuse them with NOT_LEADER or NO_LEADER. */
   readonly lead: Lead;
   /**

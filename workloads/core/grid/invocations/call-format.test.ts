@@ -147,7 +147,8 @@ describe("a holder", () => {
     expect(partition.holder).toBeUndefined();
     partition.run(start("a"), start("a"), { ...retry("a", 3), releases: true });
     expect(partition.holder).toBe("a");
-    partition.run({ kind: "cancel", id: "a", attempt: 3, atMs: 1 });
+    partition.run({ kind: "cancel", id: "a", attempt: 3, atMs: 1, refusal });
+    expect(partition.find("a")?.result).toEqual(refusal);
     partition.passYear();
     expect(partition.kept).toEqual([]);
   });

@@ -5,7 +5,7 @@ import type { ByteReader } from "#workloads/core/grid/raft/index.ts";
 import { ByteWriter, decodeKind } from "#workloads/core/grid/raft/index.ts";
 
 import { isScopedId } from "./call-ids.ts";
-import type { AttemptFailure, LetterTerms } from "./details.ts";
+import type { AttemptFailure, LetterTerms, StoredRefusal } from "./details.ts";
 import { detailBitsOf, readDetails, writeDetails } from "./details.ts";
 import type { InvocationHead, InvocationResult, InvocationWork } from "./invocation.ts";
 import { readHead, readResult, readWork, writeHead, writeResult, writeWork } from "./invocation.ts";
@@ -100,6 +100,8 @@ export type InvocationCommand =
       readonly id: string;
       readonly attempt: number;
       readonly atMs: number;
+      /** Becomes the result instead of CALL_CANCELLED. */
+      readonly refusal?: StoredRefusal | undefined;
       readonly letter?: LetterTerms | undefined;
     }
   /**

@@ -47,6 +47,13 @@ export interface LetterTerms {
   readonly forget?: readonly string[] | undefined;
 }
 
+/** A gRPC failure as the result of a call. */
+export interface StoredRefusal {
+  readonly code: number;
+  readonly reason: string;
+  readonly message: string;
+}
+
 interface Values {
   origin: CallOrigin;
   owner: string;
@@ -58,6 +65,7 @@ interface Values {
   releases: boolean;
   failure: AttemptFailure;
   letter: LetterTerms;
+  refusal: StoredRefusal;
 }
 
 /** Any record or command, as far as it has these fields. */
@@ -124,6 +132,18 @@ const CODECS: { readonly [Name in keyof Values]: Codec<Values[Name]> } = {
       shortRequest: reader.bytes(reader.remaining),
       requestSuffix: reader.bytes(reader.remaining),
       forget: Array.from({ length: reader.varint() }, () => TEXT.read(reader)),
+    }),
+  },
+  refusal: {
+    write: (writer, value) => {
+      writer.varint(value.code);
+      writer.text(value.reason);
+      writer.text(value.message);
+    },
+    read: (reader) => ({
+      code: reader.varint(),
+      reason: TEXT.read(reader),
+      message: TEXT.read(reader),
     }),
   },
 };

@@ -9,10 +9,10 @@ import { findUnscoped } from "./call-ids.ts";
 import type { InvocationCommand, InvocationOutcome } from "./commands.ts";
 import { putKeyedResult, seal } from "./commits.ts";
 import { deadCallOf } from "./dead-calls.ts";
-import type { AttemptFailure } from "./details.ts";
+import type { AttemptFailure, StoredRefusal } from "./details.ts";
 import { releaseObject } from "./holder-records.ts";
 import { enterObject } from "./holders.ts";
-import type { Invocation, InvocationResult } from "./invocation.ts";
+import type { Invocation } from "./invocation.ts";
 import { indexKey, KIND, parseIndexKey, queueKey } from "./keys.ts";
 import { putLetter } from "./letters.ts";
 import { expiredKeys } from "./listings.ts";
@@ -40,8 +40,7 @@ const FINISH_SWEEP_MS = 7;
 const SWEPT_MAX = 32;
 /** A durable call that is overdue by this much was interrupted, for example by a restore. */
 const INTERRUPTED_MS = 3_600_000;
-const CANCELLED: InvocationResult = {
-  kind: "failed",
+const CANCELLED: StoredRefusal = {
   code: REASON_ROWS.CALL_CANCELLED.code,
   reason: "CALL_CANCELLED",
   message: "the call was cancelled",
@@ -193,7 +192,14 @@ function withFailure(
 }
 
 function steer(
-  { kind, id, attempt, atMs, letter }: Extract<InvocationCommand, { kind: "cancel" | "hasten" }>,
+  {
+    kind,
+    id,
+    attempt,
+    atMs,
+    letter,
+    refusal = CANCELLED,
+  }: Extract<InvocationCommand, { kind: "cancel" | "hasten" }>,
   writer: RecordWriter,
   nowMs: number,
 ): InvocationOutcome {
@@ -201,7 +207,7 @@ function steer(
   if (call?.attempt !== attempt || call.atMs !== atMs) return { kind: "superseded" };
   if (kind === "cancel") {
     if (letter !== undefined) putLetter({ id, call }, letter, writer, nowMs);
-    storeResult({ id, result: CANCELLED }, call, writer, nowMs);
+    storeResult({ id, result: { ...refusal, kind: "failed" } }, call, writer, nowMs);
   } else if (atMs > nowMs) {
     writer.set(queueKey(writer.number, id, call), undefined);
     enqueue(writer, id, { ...call, atMs: nowMs });
