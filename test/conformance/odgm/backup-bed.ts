@@ -32,6 +32,8 @@ export interface BedShape {
   /** Default Folded. */
   readonly objectIds?: "Exact" | "";
   readonly resolvedClassJson?: string;
+  /** Default: the newest. */
+  readonly callFormat?: number;
   /** Functions of the class. */
   readonly functions?: readonly { readonly name: string; readonly url: string }[];
 }

@@ -53,7 +53,18 @@ export class DurableBed {
     const pay = { ...plain, name: "pay", durable: true, timeoutMs: 600_000 };
     const hold = { ...pay, name: "hold", hold: true };
     const shared = { name: "shared", url: fn.url };
-    const functions = [plain, shared, pay, hold, { ...pay, name: "brief", timeoutMs: 1_000 }];
+    const methods = [
+      { ...plain, name: "method", method: true },
+      { ...hold, name: "thrice", method: true, attempts: 3 },
+    ];
+    const functions = [
+      plain,
+      shared,
+      pay,
+      hold,
+      ...methods,
+      { ...pay, name: "brief", timeoutMs: 1_000 },
+    ];
     return new DurableBed(await BackupBed.start({ ...shape, functions }, program), fn);
   }
 

@@ -6,6 +6,8 @@ import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { Steps } from "#api/gen/oaas-steps_pb.ts";
 import type { InvocationResponse, ObjectInvocationRequest } from "#api/gen/oprc-invoke_pb.ts";
 import { InvocationResponseSchema, OprcFunction, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import type { AttemptReport } from "#api/workload/attempts.ts";
+import { renderAttemptReport, REPORT_HEADER } from "#api/workload/attempts.ts";
 import { DURABLE_HEADER, parseDurableAttempt } from "#api/workload/durable.ts";
 import { serviceDefinition } from "#operators/oaas/grpc/definition.ts";
 import { waitUntil } from "#test/support/wait.ts";
@@ -61,6 +63,27 @@ export class Attempt {
   /** Answers as a runner does for an exception. */
   crash(text = "provider down"): void {
     this.answer(text, ResponseStatus.SYSTEM_ERROR);
+  }
+
+  /** Answers as a runner does, with a report. By default the attempt has failed after effects. */
+  report(
+    report: Partial<AttemptReport>,
+    status: ResponseStatus = ResponseStatus.SYSTEM_ERROR,
+  ): void {
+    const whole = { hadEffects: true, isFatal: false, unreached: [], forget: [], ...report };
+    const headers = { [REPORT_HEADER]: renderAttemptReport(whole) };
+    this.#done(
+      null,
+      create(InvocationResponseSchema, { payload: Buffer.from("down"), status, headers }),
+    );
+  }
+
+  /** Resolves with true when the call is being cancelled. */
+  async awaitCancel(address: string): Promise<boolean> {
+    const { cancelled } = await this.#withSteps(address, (client, place, sent) =>
+      client.listSteps({ ...place, awaitCancel: true }, sent),
+    );
+    return cancelled;
   }
 
   fail(code: number): void {

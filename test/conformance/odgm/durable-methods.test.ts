@@ -61,11 +61,6 @@ describe.each([
     await objects.batchSet(ref(from), { set: { a: "1" }, later }).finally(() => objects.close());
   }
 
-  async function formatVersion(): Promise<unknown> {
-    const text = await readFile(join(shop.bed.grid.pod(0).dataDir, "format.json"), "utf8");
-    return (JSON.parse(text) as { formatVersion: unknown }).formatVersion;
-  }
-
   beforeAll(async () => {
     const resolvedClassJson = JSON.stringify({ triggers: TRIGGERS });
     shop = await DurableBed.start({
@@ -83,7 +78,7 @@ describe.each([
     await clearAll();
   });
 
-  it("raises the format of a Basic store, which an ordinary call does not", async () => {
+  it("may record steps, which an ordinary call may not", async () => {
     const plain = shop.call("first", { fn: "plain", key: "first-1", at });
     const ordinary = await shop.fn.attempt("first", 1);
     expect(ordinary.durable).toBeUndefined();
@@ -92,10 +87,9 @@ describe.each([
     });
     ordinary.answer();
     await plain;
-    expect(await formatVersion()).toBe(2);
     const paid = shop.call("first", { at });
     const attempt = await shop.fn.attempt("first", 2);
-    expect(await formatVersion()).toBe(shardType === "Basic" ? 4 : 2);
+    await attempt.record(other, "s", "r");
     attempt.answer("paid");
     expect(await paid).toMatchObject({ invocationId: attempt.id });
   });
@@ -308,7 +302,7 @@ describe.each([
     expect(await shop.object("killed", at)).toEqual({ n: "1" });
   }, 90_000);
 
-  it("delays no alarm, however many fail or hang, and takes half of the queue", async () => {
+  it("delays no alarm, however many fail or hang", async () => {
     await chooseMember();
     const isHanging = ({ object, durable }: (typeof shop.fn.attempts)[number]): boolean =>
       object.startsWith("stuck-") && durable?.attempt === 2;
@@ -320,10 +314,35 @@ describe.each([
       await Promise.all(ids.map((id) => shop.call(id, { headers: ASYNC, at })));
     }
     const hanging = (): number => shop.fn.attempts.filter(isHanging).length;
-    await waitUntil(() => hanging() >= 32, eventually("32 hanging calls"));
+    await waitUntil(() => hanging() >= 300, eventually("300 hanging calls"));
     await send("clock", [{ fn: "plain", object: "woken" }]);
     (await shop.fn.attempt("woken", 1)).answer();
-    // A new leader would start 32 more.
-    if (members === 1) expect(hanging()).toBe(32);
+  }, 90_000);
+});
+
+describe.each(["Basic", "Raft"] as const)("under call format 1 on %s", (shardType) => {
+  afterAll(clearAll);
+
+  it("only a durable call on Basic raises the store's format, and no seal is stored", async () => {
+    const shop = await DurableBed.start({ shardType, members: 1, partitions: 1, callFormat: 0 });
+    const formatVersion = async (): Promise<unknown> => {
+      const text = await readFile(join(shop.bed.grid.pod(0).dataDir, "format.json"), "utf8");
+      return (JSON.parse(text) as { formatVersion: unknown }).formatVersion;
+    };
+    shop.fn.onAttempt = (attempt) =>
+      attempt.durable?.attempt === 1 ? attempt.crash() : attempt.answer();
+    try {
+      await shop.call("first", { fn: "method", key: "first-1" });
+      const caller = shop.fn.attempts[0]?.header("x-oprc-caller") ?? "";
+      const headers = { "x-oprc-caller": caller, "x-oprc-seal": "CALL_CYCLE refused" };
+      expect(await failureOf(shop.call("first", { key: "first-2", headers }))).toMatchObject({
+        code: "UNSUPPORTED",
+      });
+      expect(await formatVersion()).toBe(2);
+      await shop.call("first", { fn: "thrice" });
+      expect(await formatVersion()).toBe(shardType === "Basic" ? 4 : 2);
+    } finally {
+      shop.close();
+    }
   }, 90_000);
 });

@@ -144,6 +144,36 @@ it.each<[string, Partial<Shape>]>([
   expect(Number(await bed.call(id, "read"))).toBeGreaterThanOrEqual(load.highest());
 });
 
+it("on Raft, the calls behind a commit that fails run again, and show nothing of it", async () => {
+  bed = await CounterBed.start(HOLDING, { shardType: "Raft" });
+  await bed.serve(counterSource());
+  await bed.ready();
+  expect(await bed.call("o", "add")).toBe("1");
+  const { odgm } = bed.members.grid.pod(0);
+  const proposals = async (): Promise<string | undefined> => {
+    const text = await (await fetch(`http://${odgm.at("health")}/metrics`)).text();
+    return text.match(/^odgm_raft_proposals_total.*$/gm)?.join();
+  };
+  await bed.holdCommits(true);
+  const before = await proposals();
+  // This write gives the object the version that the first call proposes too.
+  const written = bed.members.data.set("o", { count: "10" });
+  await waitUntil(async () => (await proposals()) !== before, { what: "the write", ...PATIENT });
+  const answers: Promise<string>[] = [];
+  for (const [method, count, key] of [
+    ["add", 2, "a"],
+    ["add", 3],
+    ["tell", 3, "b"],
+  ] as const) {
+    answers.push(bed.call("o", method, "", key));
+    await bed.logs(`ran ${method} o ${count}`);
+  }
+  await bed.holdCommits(false);
+  await written;
+  expect(await Promise.all(answers)).toEqual(["11", "12", '"told"']);
+  expect(bed.heard).toEqual(["12"]);
+});
+
 it("triggers fire once for each call, after the sync", async () => {
   const target = { function: "note", object: "$source" };
   const triggers = [

@@ -133,13 +133,17 @@ describe("while a write is not synced", () => {
     expect(bed.heard).toEqual(["1"]);
   });
 
-  it("a call with a key waits", async () => {
-    const { answers } = await beginUnsynced("d", [["add", 1]]);
-    const keyed = bed.call("d", "add", "", "later");
+  it("a call with a key runs once, and its duplicate waits with it", async () => {
+    const { answers, answered } = await beginUnsynced("d", [["add", 1]]);
+    const keyed = () => bed.call("d", "add", "", "later").finally(() => answered.push("keyed"));
+    const first = keyed();
+    await bed.logs("ran add d 2");
+    const second = keyed();
     await readTwice("d");
-    const ran = bed.logged("ran add d");
+    const early = [...answered];
     await bed.holdCommits(false);
-    expect([ran, await answers, await keyed]).toEqual([["ran add d 1"], ["1"], "2"]);
+    expect([early, await answers, await first, await second]).toEqual([[], ["1"], "2", "2"]);
+    expect(bed.logged("ran add d")).toHaveLength(2);
   });
 
   it("a crash fails every call that was built on it", async () => {

@@ -13,9 +13,9 @@ export const RUNNER_CALL_MUTANTS: readonly Mutant[] = [
   {
     id: "answer-shows-unsynced-write",
     breaks: "a call that writes nothing answers with state that a crash can lose",
-    file: ATTEMPT,
-    find: "this.#whenSynced(() => this.#done(result, maybeSent));",
-    replace: "this.#done(result, maybeSent);",
+    file: "workloads/odgm/invoke/method-run.ts",
+    find: "pipeline.isConfirmed && ",
+    replace: "",
     killers: [whileUnsynced("later calls run, and no answer shows it")],
   },
   {

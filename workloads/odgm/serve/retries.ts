@@ -3,7 +3,8 @@
 // elected. Nothing of such a call was done, so every kind of call may be asked again. Members and
 // gateways route by themselves and are told instead.
 import { isPassing } from "#api/workload/reasons.ts";
-import type { GrpcFailure, ReplyExtras, Responder } from "#workloads/platform/index.ts";
+import type { ReplyExtras, Responder } from "#workloads/platform/index.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
 import { withPartition } from "#workloads/core/net/rest/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
@@ -27,7 +28,15 @@ export function withRetries(
 ): Cancel {
   if (call.isFromMember) return run(call, respond);
   const retried = new RetriedCall(waits, call, respond, run);
-  retried.start(call);
+  try {
+    retried.start(call);
+  } catch (cause: unknown) {
+    // A stored call keeps the partition that it was accepted in, because its keys may depend on it.
+    const mayBeOutdated = call.token !== undefined || call.isOwn === true;
+    if (!mayBeOutdated || !(cause instanceof GrpcFailure) || cause.code !== "WRONG_PARTITION")
+      throw cause;
+    retried.fail(cause);
+  }
   return () => retried.cancel();
 }
 

@@ -1,5 +1,6 @@
 // A logged attempt of a function that is not durable. A definite result is stored with the staged
 // writes. Without one the attempt is dropped, which permits a retry.
+import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import { eventDepth } from "#workloads/core/grid/events/index.ts";
@@ -8,9 +9,11 @@ import {
   isCurrentAttempt,
   keyOfId,
   queuedRequestOf,
+  SEND_FUNCTION,
 } from "#workloads/core/grid/invocations/index.ts";
+import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
 import { parentOf } from "#workloads/core/grid/turns/index.ts";
-import { responseStatus } from "#workloads/core/net/rest/index.ts";
+import { responseStatus, withPartition } from "#workloads/core/net/rest/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -21,7 +24,7 @@ import type { CallEffects } from "../../shards/invocations.ts";
 import { effectsOutdated } from "../../shards/invocations.ts";
 import { guarded } from "../admission.ts";
 import type { CallFate, Job } from "../function-call.ts";
-import { callFunction } from "../function-call.ts";
+import { callFunction, needsObjectLock } from "../function-call.ts";
 import { isLockConflict } from "../turns/chain.ts";
 import type { Turn } from "../turns/turn.ts";
 import { failureText } from "./dead-call.ts";
@@ -111,10 +114,26 @@ export function attemptJob(
   const own = queued === undefined ? call.headers : withPrincipal(call.headers, queued.principal);
   const headers = exclusive && stage ? exclusive.turn.headers(own, stage.tokenText) : own;
   const isNested = call.hasNestedCaller === true || parentOf(call.headers) !== undefined;
-  return jobOf(queued === undefined ? call : { ...call, request: queued.request }, headers, {
-    terms: { holds: hold === true, hasScopedKeys: origin !== undefined, methodMs, isNested },
-    isWanted: () => isCurrentAttempt(invocations.reader, { id, attempt }, systemClock.nowMs()),
-  });
+  return jobOf(
+    { ...call, request: withPresentPartition(call, queued?.request ?? call.request) },
+    headers,
+    {
+      terms: { holds: hold === true, hasScopedKeys: origin !== undefined, methodMs, isNested },
+      isWanted: () => isCurrentAttempt(invocations.reader, { id, attempt }, systemClock.nowMs()),
+    },
+  );
+}
+
+/**
+ * A stored request can name a partition that its object has left. Requests with a token follow the
+ * move by themselves, and the request of a send names its target.
+ */
+function withPresentPartition({ fn, object, shard }: DurableCall, request: Uint8Array): Uint8Array {
+  if (needsObjectLock(fn) || fn.name === SEND_FUNCTION || object === undefined) return request;
+  const named = decodeInvokeRequest(request)?.partition ?? 0;
+  return named === 0 || named === shard.partition
+    ? request
+    : withPartition(Method.INVOKE_OBJ, request, shard.partition);
 }
 
 /** The staged writes, to be committed with the end. */
@@ -143,6 +162,8 @@ export function endCommand(
 /** Abandons the attempt without a result. A queued call keeps `cause` as its last error. */
 export function dropAttempt({ call, stored }: BegunAttempt, cause?: GrpcFailure): void {
   const { invocations, object, id } = call;
+  // A record of call format 1 tells a retry under format 2 which keys its nested calls have used.
+  if (stored.origin === undefined && stored.work === undefined) return;
   const isKept = cause !== undefined && stored.work !== undefined && invocations.hasCallFormat();
   const failure = isKept ? { why: failureText(cause) } : undefined;
   const command = { kind: "drop" as const, id, attempt: stored.attempt, failure };
