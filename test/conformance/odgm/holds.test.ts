@@ -99,7 +99,9 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
     first.report(PAUSED);
     await requestOf("held", "failing");
     await shop.strike(0);
-    expect(await show("held", "failing")).toMatchObject({ lastError: "SYSTEM_ERROR: down" });
+    expect(await show("held", "failing")).toMatchObject({
+      lastError: { code: "SYSTEM_ERROR", message: "down" },
+    });
     await expectHeld("held");
     await steer("retryCall", "held", "failing");
     (await shop.fn.attempt("held", 2)).answer();
@@ -129,9 +131,9 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
   });
 
   it.each([
-    ["fatal", { isFatal: true }, ResponseStatus.SYSTEM_ERROR, /^SYSTEM_ERROR: down$/],
-    ["sold", { unreached: ["charge"] }, ResponseStatus.APP_ERROR, /^APP_ERROR: down; .*"charge"/],
-    ["early", { unreached: ["charge"] }, ResponseStatus.OKAY, /^OKAY: .*"charge"/],
+    ["fatal", { isFatal: true }, ResponseStatus.SYSTEM_ERROR, /^down$/],
+    ["sold", { unreached: ["charge"] }, ResponseStatus.APP_ERROR, /^down; .*"charge"/],
+    ["early", { unreached: ["charge"] }, ResponseStatus.OKAY, /returned; .*"charge"/],
   ])("the report %s %j leaves a letter at once", async (object, report, status, why) => {
     const called = shop.call(object, { fn: "thrice" });
     const attempt = await shop.fn.attempt(object, 1);
@@ -139,7 +141,7 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
     attempt.report({ ...report, forget: ["mail"] }, status);
     expect(await called).toMatchObject({ status });
     expect(await show(object, "dead")).toMatchObject({
-      lastError: expect.stringMatching(why),
+      lastError: { message: expect.stringMatching(why) },
       steps: [{ name: "charge" }],
     });
   });
@@ -194,6 +196,37 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
     for (const fn of ["method", "thrice"])
       expect(await failureOf(shop.call("sealed", { fn, key: fn }))).toMatchObject(refused);
     expect(shop.fn.of("sealed")).toHaveLength(1);
+  });
+
+  it.each([
+    [[], "CALL_CYCLE", "dead"],
+    [["charge"], "LOCK_CONFLICT", "failing"],
+  ])("a seal between attempts with the steps %j answers %s", async (steps, code, state) => {
+    const attempt = await begin(state);
+    for (const step of steps) await attempt.record(shop.address(), step, "done");
+    attempt.report(PAUSED);
+    await requestOf(state, "failing");
+    const headers = {
+      [CALLER_HEADER]: attempt.header(CALLER_HEADER),
+      [SEAL_HEADER]: renderSeal({ reason: "CALL_CYCLE", message: "refused" }),
+    };
+    expect(
+      await failureOf(shop.call(state, { fn: "thrice", key: "first", headers })),
+    ).toMatchObject({ code });
+    expect(await list(state, state)).toHaveLength(1);
+  });
+
+  it.each([
+    ["awaited", {}],
+    ["queued", ASYNC],
+  ])("a method that fails after its write changes nothing: %s", async (object, headers) => {
+    const called = shop.call(object, { fn: "method", key: "first", headers });
+    const attempt = await shop.fn.attempt(object, 1);
+    await attempt.count(shop.address());
+    attempt.crash();
+    await called;
+    await shop.ended(object, "first");
+    expect(await shop.object(object)).toBeUndefined();
   });
 
   it.each([

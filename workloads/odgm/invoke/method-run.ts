@@ -196,7 +196,8 @@ export class MethodRun implements Run {
       head === undefined || hasFailed ? answer : withInvocationId(answer, keyOfId(head.id));
     const result = isOutrun ? effectsOutdated() : named;
     const keyed = head && isDecided ? { ...head, result: toStoredResult(result) } : undefined;
-    const writes = isDecided ? stage.staged.effects : [];
+    // A runner can fail after it has staged a large write, or the first half of a deletion.
+    const writes = isFault(answer) ? [] : stage.staged.effects;
     const outbox = isOutrun ? [] : endCommands(this.#host, call, answer);
     if (!keyed && writes.length + outbox.length === 0 && pipeline.isConfirmed && !isFault(answer)) {
       this.#finish(result);

@@ -35,8 +35,8 @@ import { splitReport, withInvocationId } from "./results.ts";
 import type { Stage } from "./stages.ts";
 
 const JITTER = { next: () => Math.random() };
-/** A call that has given way for its callers leaves them this time to release their objects. */
-const GIVEN_WAY_MS = 50;
+/** A call that has given way for its caller waits this long for it to come back or to seal it. */
+export const GIVEN_WAY_MS = 1_000;
 /** After giving way this often in a row, an attempt fails, so that the call backs off. */
 const RESTARTS_MAX = 100;
 /** A call that has failed for good asks this often for room among the dead letters. */

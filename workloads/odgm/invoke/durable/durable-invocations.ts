@@ -19,8 +19,9 @@ import type { DurableCall, DurableEnd, DurableHost, NewDurableCall, Run } from "
 import { findStored, keyReused, respondWith, superseded } from "./durable-call.ts";
 import { DurableRun } from "./durable-run.ts";
 import { acceptCommand, headOf, queueCommand } from "./first-commands.ts";
-import { acceptedResponse, replayResult, toStoredResult } from "./results.ts";
+import { acceptedResponse, replayResult } from "./results.ts";
 import type { Stage } from "./stages.ts";
+import { maySeal, proposeSeal } from "./stored-seal.ts";
 
 /** An invocation that this member is running, with the callbacks that await its result. */
 interface ActiveRun {
@@ -116,21 +117,19 @@ export class DurableInvocations {
   }
 
   /**
-   * Stores `refusal` as the result of an unused key, and responds with the key's result. Responds
-   * with LOCK_CONFLICT if the call runs or is stored, because it may then still commit.
+   * Stores `refusal` as the result of a key, and responds with the key's result. Throws
+   * LOCK_CONFLICT if the call runs or has recorded steps, because it then goes on.
    */
   seal(call: NewDurableCall, refusal: GrpcFailure, respond: Responder): Cancel {
-    const { invocations, id, object } = call;
+    const { id } = call;
     const name = runKey(call);
     const head = headOf(call);
     const stored = findStored(call);
     if (stored?.result !== undefined) return this.answer(call, stored, respond);
     const goesOn = refuse("LOCK_CONFLICT", `invocation "${keyOfId(id)}" has begun and goes on`);
-    if (stored?.work !== undefined) throw goesOn;
     const running = this.#running.get(name);
-    if (running !== undefined && running.fingerprint !== head.fingerprint) throw keyReused(id);
-    if (running?.run.withdraw(goesOn) === false) throw goesOn;
-    const command = { ...head, kind: "seal" as const, result: toStoredResult(refusal) };
+    if ((stored ?? running ?? head).fingerprint !== head.fingerprint) throw keyReused(id);
+    if (!maySeal(call, stored) || running?.run.withdraw(goesOn) === false) throw goesOn;
     const resultOf = (outcome: InvocationOutcome | GrpcFailure): Uint8Array | GrpcFailure => {
       if (outcome instanceof GrpcFailure) return outcome;
       if (outcome.kind === "reused") return keyReused(id);
@@ -139,10 +138,12 @@ export class DurableInvocations {
     };
     // The seal counts as the run of its key, so that a late duplicate joins it and runs nothing.
     const runOf = (onEnd: DurableEnd): Run => {
-      const end = (outcome: InvocationOutcome | GrpcFailure): void =>
+      const end = (outcome: InvocationOutcome | GrpcFailure): void => {
         onEnd(resultOf(outcome), false);
+        this.#host.turns.wake(call);
+      };
       const start = (): void =>
-        invocations.run({ command, place: object ?? id }, guarded(end, end));
+        proposeSeal(this.#host, { call, stored, refusal }, guarded(end, end));
       return { start, withdraw: () => false };
     };
     this.#run(name, head.fingerprint, runOf, (result) => respondWith(respond, result, false));

@@ -13,6 +13,7 @@ import type { Cancel } from "../../base/call.ts";
 import { refuse, toFailure } from "../../base/errors.ts";
 import type { Time } from "../../base/timers.ts";
 import { holderAt } from "../admission.ts";
+import { GIVEN_WAY_MS } from "./durable-attempt.ts";
 import type { DurableCall, DurableEnd, DurableHost, NewDurableCall } from "./durable-call.ts";
 import { keyReused, superseded } from "./durable-call.ts";
 import type { DurableInvocations } from "./durable-invocations.ts";
@@ -100,6 +101,7 @@ export class DurableMethods {
     );
     const leave = (): void => void this.#leave(waiter);
     if ((stored?.result ?? stored?.durable ?? running) !== undefined) {
+      if (waiter.isNested) this.#startForNested(call, GIVEN_WAY_MS);
       this.#check(runKey(call));
       return leave;
     }
@@ -140,15 +142,16 @@ export class DurableMethods {
 
   /**
    * Queues a due call for its turn, even if its object is held or no place is free. Its caller has a
-   * turn itself, and a call that gives way can admit only those that are queued.
+   * turn itself, and a call that gives way can admit only those that are queued. `earlyMs` ends
+   * the pause of a call that has given way for this caller.
    */
-  #startForNested({ collection, shard, invocations, id }: DurableCall): void {
+  #startForNested({ collection, shard, invocations, id }: DurableCall, earlyMs = 0): void {
     const { durable, time, prepare } = this.#host;
     const at = { collection, shard, invocations, id };
     if (durable.runningFingerprint(at) !== undefined || !collection.ownShards.includes(shard))
       return;
     const stored = this.#find(at);
-    if (stored?.durable === undefined || stored.atMs > time.clock.nowMs()) return;
+    if (stored?.durable === undefined || stored.atMs > time.clock.nowMs() + earlyMs) return;
     const call = { ...prepare(at, stored), ...at };
     const release = this.#host.queue.take(call) ?? (() => undefined);
     this.start(call, { kind: "start", id, atMs: stored.atMs }, release);

@@ -189,7 +189,10 @@ function commitResult(
 ): void {
   const { host, call, stored, finish } = begun;
   const { invocations, id, object } = call;
-  const proposal = { command: endCommand(begun, result), effects: effectsOf(call, stage) };
+  // A method that fails changes nothing. Any other function keeps what it has written.
+  const isDiscarded = begun.exclusive?.isLeased === true && isFault(result);
+  const effects = isDiscarded ? undefined : effectsOf(call, stage);
+  const proposal = { command: endCommand(begun, result), effects };
   const onEnded = (outcome: InvocationOutcome | GrpcFailure): void => {
     if (outcome instanceof GrpcFailure) finish(outcome);
     else finish(outcome.kind === "done" ? result : superseded(id));
