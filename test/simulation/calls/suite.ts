@@ -4,11 +4,11 @@ import { join } from "node:path";
 
 import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
 import { violationsOf } from "./check/index.ts";
-import type { Product } from "./cluster/product.ts";
+import type { Product, Versions } from "./cluster/product.ts";
 import { loadProduct } from "./cluster/product.ts";
 import { replaceGlobals } from "./machine/globals.ts";
 import { describePlan } from "./program/describe.ts";
-import { generatePlan } from "./program/generate.ts";
+import { asUpgrade, generatePlan } from "./program/generate.ts";
 import type { Plan } from "./program/plan.ts";
 import { FAULT_KINDS } from "./program/plan.ts";
 import { shrink } from "./program/shrink.ts";
@@ -28,9 +28,9 @@ async function productAt(root: string): Promise<Product> {
 }
 
 /** The smallest plan that violates the invariant which this one violates first. */
-async function smallest(product: Product, plan: Plan): Promise<Plan> {
+async function smallest(versions: Versions, plan: Plan): Promise<Plan> {
   const violated = async (one: Plan) =>
-    violationsOf(one, await runPlan(product, one)).map((text) => text.split(":")[0]);
+    violationsOf(one, await runPlan(versions, one)).map((text) => text.split(":")[0]);
   const [first] = await violated(plan);
   if (first === undefined) return plan;
   return shrink(plan, async (one) => (await violated(one)).includes(first));
@@ -38,10 +38,11 @@ async function smallest(product: Product, plan: Plan): Promise<Plan> {
 
 async function runSeed(options: SeedOptions): Promise<SeedReport> {
   const { seed, steps, sources, traceAll = false } = options;
-  const product = sources === undefined ? own : await productAt(sources);
-  const drawn = generatePlan(seed, steps);
-  const plan = options.shrinks === true ? await smallest(product, drawn) : drawn;
-  const history = await runPlan(product, plan, traceAll);
+  const versions = { own, first: sources === undefined ? own : await productAt(sources) };
+  const generated = generatePlan(seed, steps);
+  const drawn = options.upgrades === true ? asUpgrade(generated) : generated;
+  const plan = options.shrinks === true ? await smallest(versions, drawn) : drawn;
+  const history = await runPlan(versions, plan, traceAll);
   const faults: Record<string, number> = {};
   for (const { kind } of history.faults) faults[kind] = (faults[kind] ?? 0) + 1;
   const course = history.runs.map(({ path, startMs, endMs }) => [path, startMs, endMs]);

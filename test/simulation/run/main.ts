@@ -19,6 +19,7 @@ interface Flags {
   readonly workers?: number;
   readonly bug?: string;
   readonly release?: string;
+  readonly upgrade: boolean;
   readonly shrink: boolean;
   readonly trace: boolean;
   readonly regressions: boolean;
@@ -43,6 +44,7 @@ const command = new Command("sim")
   .option("--bug <name>", "with a deliberate bug")
   .option("--trace", "print every request of --seed", false)
   .option("--release <revision>", "calls: run the programs of this commit")
+  .option("--upgrade", "calls: upgrade from --release during each seed", false)
   .option("--shrink", "calls: trace the smallest program with which --seed fails", false)
   .parse();
 const [name = ""] = command.args;
@@ -50,13 +52,18 @@ const flags = command.opts<Flags>();
 if (name !== "calls" && (flags.release !== undefined || flags.shrink)) {
   command.error("only the simulation calls takes --release and --shrink");
 }
-const tree = flags.release === undefined ? {} : { sources: await sourcesAt(flags.release) };
+if (flags.upgrade && flags.release === undefined) command.error("--upgrade needs --release");
+const tree =
+  flags.release === undefined
+    ? {}
+    : { sources: await sourcesAt(flags.release), upgrades: flags.upgrade };
 
 /** What follows the seed in the command that runs it again. */
 function rest(): string {
   const steps = flags.steps === undefined ? "" : ` --steps ${flags.steps}`;
   const release = flags.release === undefined ? "" : ` --release ${flags.release}`;
-  return `${steps}${release}${flags.bug === undefined ? "" : ` --bug "${flags.bug}"`}`;
+  const upgrade = flags.upgrade ? " --upgrade" : "";
+  return `${steps}${release}${upgrade}${flags.bug === undefined ? "" : ` --bug "${flags.bug}"`}`;
 }
 
 function tell(report: SeedReport): void {
@@ -115,7 +122,8 @@ async function many(): Promise<number> {
   for (const [fault, times] of Object.entries(result.faults).sort()) {
     console.log(`  ${fault.padEnd(18)} ${times}`);
   }
-  const rare = bug === undefined && steps === undefined ? await tooRare(result) : [];
+  const rare =
+    bug === undefined && steps === undefined && !flags.upgrade ? await tooRare(result) : [];
   for (const line of rare) console.log(line);
   return failed + rare.length === 0 ? 0 : 1;
 }

@@ -22,6 +22,8 @@ export interface SeedOptions {
   readonly traceAll?: boolean;
   /** Only `calls`: the root of another tree whose programs run instead of ours. */
   readonly sources?: string;
+  /** Only `calls`: the programs of `sources` are replaced by ours during each seed. */
+  readonly upgrades?: boolean;
   /** Only `calls`: reduces a failing seed to its smallest failing program. */
   readonly shrinks?: boolean;
 }

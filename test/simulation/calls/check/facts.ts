@@ -1,5 +1,5 @@
 // What the invariants derive from a history. A run has committed if its object's final log has it.
-import type { History, Invoke, Run, Span } from "../program/history.ts";
+import type { History, Invoke, Run } from "../program/history.ts";
 import { METHOD_MS, TICK } from "../program/interpreter.ts";
 import type { Fault, Plan } from "../program/plan.ts";
 
@@ -80,8 +80,8 @@ export class Facts {
   }
 
   /** Whether it has lasted about as long as a method may, or has never ended. */
-  isOverdue({ startMs, endMs = Infinity }: Span): boolean {
-    return endMs - startMs >= METHOD_MS - PROBE_MS;
+  isOverdue({ startMs, answeredMs = Infinity }: Run): boolean {
+    return answeredMs - startMs >= METHOD_MS - PROBE_MS;
   }
 
   /**
@@ -102,9 +102,9 @@ export class Facts {
 
   /** Whether a chain of waits led from the object into a cycle during this period. */
   hasCycle(object: number, fromMs: number, toMs: number): boolean {
-    const waits = this.history.runs.flatMap(({ call, invokes }) =>
+    const waits = this.history.runs.flatMap(({ call, invokes, answeredMs = Infinity }) =>
       invokes
-        .filter(({ startMs, endMs = Infinity }) => startMs <= toMs && fromMs <= endMs + PROBE_MS)
+        .filter(({ startMs, endMs = answeredMs }) => startMs <= toMs && fromMs <= endMs + PROBE_MS)
         .map((invoke) => ({ from: call.object, to: invoke.object })),
     );
     let reached = new Set([object]);

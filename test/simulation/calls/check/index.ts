@@ -1,11 +1,12 @@
 // The checker. It knows the contract of calls and a history, and nothing of the implementation.
 import type { History } from "../program/history.ts";
 import type { Plan } from "../program/plan.ts";
+import { isUpgrade } from "../program/plan.ts";
 import { Facts } from "./facts.ts";
 import { holds, linearizable, once, reruns, visibility } from "./objects.ts";
 import { errors, money, progress } from "./outcomes.ts";
 import { order, sends } from "./sends.ts";
-import { races, steps } from "./steps.ts";
+import { keys, races, steps } from "./steps.ts";
 
 const INVARIANTS = {
   linearizable,
@@ -13,6 +14,7 @@ const INVARIANTS = {
   money,
   errors,
   holds,
+  keys,
   steps,
   races,
   sends,
@@ -22,12 +24,15 @@ const INVARIANTS = {
   progress,
 };
 
+/** The contract holds once all pods are upgraded. These hold on the way there, too. */
+const DURING_UPGRADE = { linearizable, once, keys, sends, visibility };
+
 /** The first violation of each invariant, as `<invariant>: <what>`. */
 export function violationsOf(plan: Plan, history: History): readonly string[] {
   // After a crash or without an end, the final state is unknown.
   if (history.problems.length > 0) return [...new Set(history.problems)];
   const facts = new Facts(plan, history);
-  return Object.entries(INVARIANTS).flatMap(([name, check]) => {
+  return Object.entries(isUpgrade(plan) ? DURING_UPGRADE : INVARIANTS).flatMap(([name, check]) => {
     const [first] = check(facts);
     return first === undefined ? [] : [`${name}: ${first}`];
   });

@@ -54,9 +54,12 @@ export function* reruns(facts: Facts): Iterable<string> {
       if (next === undefined || facts.isRenewed(path) || facts.isOverdue(run)) continue;
       if (facts.isDisturbed(run.startMs, next.startMs)) continue;
       const conflict = run.invokes.find(({ error }) => error?.kind === "conflict");
+      // A step with attempts left ends its run without an error in the body.
+      const spans =
+        run.endMs === undefined ? facts.history.effects.filter((one) => one.run === run) : [run];
       const isJustified =
         conflict === undefined
-          ? run.error !== undefined && run.error.kind !== "refusal"
+          ? spans.some(({ error }) => error !== undefined && error.kind !== "refusal")
           : facts.hasCycle(run.call.object, conflict.startMs, conflict.endMs ?? Infinity);
       if (!isJustified) yield `${path} ran again after r${run.id}, without a failure or a cycle`;
     }

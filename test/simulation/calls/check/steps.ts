@@ -2,14 +2,26 @@
 import type { Effect, Run } from "../program/history.ts";
 import type { Facts } from "./facts.ts";
 
-/** A step has one key, repeats a success only after a fault, and is never dropped in silence. */
-export function* steps(facts: Facts): Iterable<string> {
+function nameOf({ run, step }: Effect): string {
+  return `${step} of ${run.path}`;
+}
+
+/** The provider sees one key per step. */
+export function* keys(facts: Facts): Iterable<string> {
   const { effects } = facts.history;
-  const nameOf = ({ run, step }: Effect): string => `${step} of ${run.path}`;
   for (const sharing of Map.groupBy(effects, ({ key }) => key).values()) {
     const names = [...new Set(sharing.map(nameOf))];
     if (names.length > 1) yield `${names.join(" and ")} share a key`;
   }
+  const kept = effects.filter(({ run }) => !facts.isRenewed(`${run.path}/`));
+  for (const [name, tries] of Map.groupBy(kept, nameOf)) {
+    if (new Set(tries.map(({ key }) => key)).size > 1) yield `${name} has had several keys`;
+  }
+}
+
+/** A successful step repeats only after a fault, and is never dropped in silence. */
+export function* steps(facts: Facts): Iterable<string> {
+  const { effects } = facts.history;
   for (const [path, ofCall] of Map.groupBy(effects, ({ run }) => run.path)) {
     if (facts.isRenewed(`${path}/`)) continue;
     for (const [name, tries] of Map.groupBy(ofCall, nameOf)) {
@@ -24,7 +36,6 @@ function problemOf(
   tries: readonly Effect[],
   ofCall: readonly Effect[],
 ): string | undefined {
-  if (new Set(tries.map(({ key }) => key)).size > 1) return "has had several keys";
   for (const [at, { run, step, startMs, error }] of tries.entries()) {
     const undo = ofCall.find((other) => other.step === `undo-${step}`);
     if (undo !== undefined && undo.startMs < startMs && facts.holds(run.call.object)) {

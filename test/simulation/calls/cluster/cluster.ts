@@ -9,7 +9,7 @@ import type { Embedding } from "#workloads/gateway/program.ts";
 import { Disk } from "../machine/disk.ts";
 import { machine } from "../machine/globals.ts";
 import type { Stage } from "../program/interpreter.ts";
-import { interpreterOf } from "../program/interpreter.ts";
+import { interpreterOf, withAnswerTimes } from "../program/interpreter.ts";
 import type { ClassPlan, Plan } from "../program/plan.ts";
 import { CLASSES } from "../program/plan.ts";
 import { folderOf } from "./folder.ts";
@@ -25,7 +25,7 @@ import {
 } from "./layout.ts";
 import { Operator } from "./operator.ts";
 import { Pod } from "./pod.ts";
-import type { Product } from "./product.ts";
+import type { Product, Versions } from "./product.ts";
 
 /** The pods and the operator of one class. */
 export interface Deployment {
@@ -54,15 +54,17 @@ const GATEWAY_CALLERS: Embedding["callers"] = {
 export class Cluster {
   readonly gateway: Pod;
   readonly deployments: readonly Deployment[];
-  readonly #product: Product;
+  readonly #versions: Versions;
+  /** The names of the pods that `upgrade` has replaced. */
+  readonly #upgraded = new Set<string>();
   readonly #plan: Plan;
   readonly #stage: Stage;
   readonly #log: Logger;
   /** The table of the gateway's current life. */
   #table: Embedding["table"] | undefined;
 
-  constructor(product: Product, plan: Plan, stage: Stage, log: Logger) {
-    this.#product = product;
+  constructor(versions: Versions, plan: Plan, stage: Stage, log: Logger) {
+    this.#versions = versions;
     this.#plan = plan;
     this.#stage = stage;
     this.#log = log;
@@ -83,6 +85,33 @@ export class Cluster {
     const deployment = this.deployments[object % CLASSES.length];
     assert(deployment !== undefined, "every class is deployed");
     return deployment;
+  }
+
+  /** Replaces the pods with those of this tree in a random order, and then allows its records. */
+  async upgrade(pauseMs: number): Promise<void> {
+    const { kernel } = machine();
+    const pods = [
+      ...new Set([
+        this.gateway,
+        ...this.deployments.flatMap(({ runner, members }) => [runner, ...members]),
+      ]),
+    ];
+    while (pods.length > 0) {
+      for (const pod of pods.splice(Math.floor(kernel.between(0, pods.length)), 1)) {
+        this.#stage.history.note(`${pod.process.name} is upgraded`);
+        this.#upgraded.add(pod.process.name);
+        pod.kill();
+        pod.start();
+      }
+      await kernel.sleep(kernel.between(0, pauseMs));
+    }
+    await Promise.all(this.deployments.map(({ operator }) => operator.allowCallFormat()));
+  }
+
+  /** The version of the pod that is starting. */
+  get #product(): Product {
+    const { first, own } = this.#versions;
+    return this.#upgraded.has(machine().kernel.current.name) ? own : first;
   }
 
   #deploy(cls: ClassPlan, index: number, standalone: Pod | undefined): Deployment {
@@ -155,7 +184,7 @@ export class Cluster {
     });
     const handlers = product.classHandlers(interpreterOf(product, this.#stage, index), world);
     const port = portOf(index, "runner");
-    return product.serveFunctions(handlers, {
+    return product.serveFunctions(withAnswerTimes(handlers), {
       host: "127.0.0.1",
       port,
       log,

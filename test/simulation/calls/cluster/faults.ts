@@ -105,6 +105,8 @@ export class Faults {
         return orFailure(this.#client.cancel(object));
       case "direct-write":
         return this.#client.write(object);
+      case "upgrade":
+        return this.#cluster.upgrade(lastsMs);
       case "outage":
         // The members of one class are down for days, in which the other class's results expire.
         return restart(members, async () => {

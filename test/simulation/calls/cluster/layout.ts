@@ -60,7 +60,7 @@ export function assignmentOf(
   });
 }
 
-/** The first generation of a class. */
+/** The first generation of a class, without the fields of {@link callFormatOf}. */
 export function specOf(
   index: number,
   cls: ClassPlan,
@@ -70,7 +70,6 @@ export function specOf(
   const method = {
     url: `http://${endpointOf(index, "runner")}`,
     access: "Public",
-    method: true,
     timeoutMs: callTimeoutOf(METHOD_MS, 0),
     concurrency: "Exclusive",
   };
@@ -83,7 +82,6 @@ export function specOf(
     shardType: cls.shardType,
     objectIds: "Exact",
     persistent: true,
-    callFormat: CALL_FORMAT,
     options: hasTinyLimits ? { logEntriesMax: "8", [STORED_CALLS_OPTION]: "2" } : {},
     members: ordinalsOf(cls).map((ordinal) => ({
       id: BigInt(ordinal + 1),
@@ -96,10 +94,20 @@ export function specOf(
     functions: [
       { ...method, name: "ordinary" },
       { ...method, name: "tick" },
-      { ...method, name: "durable", durable: true, hold: cls.holds },
+      { ...method, name: "durable", durable: true },
       { ...method, name: "read", immutable: true, concurrency: "Shared" },
     ],
   });
+}
+
+/** What a generation gains once all members and runners of its class are upgraded. */
+export function callFormatOf(spec: CollectionSpec, { holds }: ClassPlan): Partial<CollectionSpec> {
+  const functions = spec.functions.map((fn) => ({
+    ...fn,
+    method: true,
+    hold: fn.durable && holds,
+  }));
+  return { callFormat: CALL_FORMAT, functions };
 }
 
 /** The gateway's entry for a generation. */

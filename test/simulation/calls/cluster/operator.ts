@@ -16,7 +16,8 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import type { ClassPlan, Plan } from "../program/plan.ts";
-import { assignmentOf, endpointOf, ordinalsOf, specOf } from "./layout.ts";
+import { isUpgrade } from "../program/plan.ts";
+import { assignmentOf, callFormatOf, endpointOf, ordinalsOf, specOf } from "./layout.ts";
 import { eventually } from "./polling.ts";
 
 const CALL = { timeoutMs: 2_000 };
@@ -33,7 +34,8 @@ export class Operator {
 
   /** `publish` tells the gateway that `spec` has changed. */
   constructor(index: number, cls: ClassPlan, plan: Plan, publish: () => void) {
-    this.spec = specOf(index, cls, plan);
+    const spec = specOf(index, cls, plan);
+    this.spec = isUpgrade(plan) ? spec : { ...spec, ...callFormatOf(spec, cls) };
     this.#index = index;
     this.#class = cls;
     this.#publish = publish;
@@ -50,6 +52,11 @@ export class Operator {
       "leaders",
       async () => (await this.#leaders()).length === this.#class.partitions,
     );
+  }
+
+  /** Ends an upgrade. */
+  allowCallFormat(): Promise<void> {
+    return this.#change(callFormatOf(this.spec, this.#class));
   }
 
   /** Makes a member hand over the partitions that it leads. */

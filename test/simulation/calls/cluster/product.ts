@@ -25,6 +25,12 @@ import type { Task } from "../machine/kernel.ts";
 /** The entry points of one version. */
 export type Product = Awaited<ReturnType<typeof loadProduct>>;
 
+/** The version with which the pods start, and that of this tree. */
+export interface Versions {
+  readonly first: Product;
+  readonly own: Product;
+}
+
 /** Loads the tree at `root`. Call it once per tree, before anything else imports its programs. */
 export async function loadProduct(root: string) {
   const load = <T>(path: string): Promise<T> => {

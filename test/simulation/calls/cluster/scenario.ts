@@ -16,7 +16,7 @@ import { Cluster } from "./cluster.ts";
 import { Faults } from "./faults.ts";
 import { loggerOf } from "./pod.ts";
 import { eventually } from "./polling.ts";
-import type { Product } from "./product.ts";
+import type { Versions } from "./product.ts";
 
 const HOUR_MS = 3_600_000;
 const LETTER_MS = 30 * 24 * HOUR_MS;
@@ -25,23 +25,23 @@ const ALL_KEYS = { start: Uint8Array.of(0), end: Uint8Array.of(0xff) };
 const RAFT_LOG_KIND = 0xf0;
 
 /** Runs a plan. With `showsLogs`, the trace includes the warnings of the pods. */
-export async function runPlan(product: Product, plan: Plan, showsLogs = false): Promise<History> {
+export async function runPlan(versions: Versions, plan: Plan, showsLogs = false): Promise<History> {
   const history = new History();
   const kernel: Kernel = new Kernel(seededRng(plan.seed), (cause) => {
     history.problems.push(`crash: ${kernel.current.name}: ${errorReasons(cause)}`);
     if (showsLogs && cause instanceof Error) history.note(cause.stack ?? "");
   });
   enter({ kernel, network: new Network(kernel) });
-  product.emptyPools();
+  for (const product of new Set([versions.first, versions.own])) product.emptyPools();
   await kernel
-    .run(() => direct(product, plan, history, showsLogs))
+    .run(() => direct(versions, plan, history, showsLogs))
     .catch((cause: unknown) => history.problems.push(`ending: ${errorReasons(cause)}`));
   history.note(`end after ${kernel.tasks} tasks`);
   return history;
 }
 
 async function direct(
-  product: Product,
+  versions: Versions,
   plan: Plan,
   history: History,
   showsLogs: boolean,
@@ -56,7 +56,7 @@ async function direct(
     onRun: (run, on) => faults.onRun(run, on),
   };
   const log = loggerOf(showsLogs ? (line) => history.note(line) : undefined);
-  const cluster = new Cluster(product, plan, stage, log);
+  const cluster = new Cluster(versions, plan, stage, log);
   const client = new Client(history);
   const faults = new Faults(plan.faults, cluster, client, history);
   await cluster.ready();

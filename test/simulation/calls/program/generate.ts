@@ -42,6 +42,17 @@ export function generatePlan(seed: number, requests?: number): Plan {
   return new Generator(seededRng(Math.imul(seed, 0x9e3779b1))).plan(seed, requests);
 }
 
+/** The same programs with an upgrade as their only fault, and with keys that a release accepts. */
+export function asUpgrade(plan: Plan): Plan {
+  const { on = "start", delayMs = 0, lastsMs = 100 } = plan.faults[0] ?? {};
+  return {
+    ...plan,
+    isDev: false,
+    requests: plan.requests.map((request, at) => ({ ...request, key: `key-${at}` })),
+    faults: [{ kind: "upgrade", call: 1, on, delayMs, lastsMs, hitsCaller: false }],
+  };
+}
+
 class Generator {
   readonly #rng: Rng;
   readonly #kinds: readonly Kind[];

@@ -26,6 +26,8 @@ export interface Run extends Span {
   readonly call: Call;
   /** The object's log when the body began. */
   readonly seen: readonly number[];
+  /** Set when the runner answers. The body of a run that the host abandons never ends. */
+  answeredMs?: number;
   readonly invokes: Invoke[];
   /** The names of the steps that it has asked for. */
   readonly steps: string[];

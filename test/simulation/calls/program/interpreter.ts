@@ -1,7 +1,10 @@
 // The one class of the simulation. Its methods interpret the bodies of a plan through the public API
 // of the SDK, and note in the history what they observe.
+import { AsyncLocalStorage } from "node:async_hooks";
+
 import { assert, errorMessage } from "#api/base/index.ts";
 import type { OaaSObject } from "#workloads/sdk/classes/index.ts";
+import type { FunctionHandler, FunctionHandlers } from "#workloads/sdk/serve.ts";
 
 import type { Product } from "../cluster/product.ts";
 import type { Kernel } from "../machine/kernel.ts";
@@ -36,6 +39,25 @@ type Step = (
   effect: (key: string) => Promise<string>,
   options?: object,
 ) => Promise<string>;
+
+/** The runs that the current request to the runner has started. */
+const started = new AsyncLocalStorage<Run[]>();
+
+/** The same handlers, which note in each run when its request was answered. */
+export function withAnswerTimes(handlers: FunctionHandlers): FunctionHandlers {
+  const timed = Object.entries(handlers).map(([name, handler]): [string, FunctionHandler] => [
+    name,
+    async (call) => {
+      const runs: Run[] = [];
+      try {
+        return await started.run(runs, handler, call);
+      } finally {
+        for (const run of runs) run.answeredMs = performance.now();
+      }
+    },
+  ]);
+  return Object.fromEntries(timed);
+}
 
 /** The method that interprets a call. */
 export function methodOf({ isDurable }: Call): string {
@@ -101,6 +123,7 @@ class Execution {
       winners: new Map(),
     };
     runs.push(this.#run);
+    started.getStore()?.push(this.#run);
   }
 
   async complete(): Promise<object> {
@@ -237,6 +260,8 @@ class Execution {
   }
 
   #proxy(object: number) {
+    // The own reference names a partition, which a move outdates.
+    if (object === this.#run.call.object) return this.#self.object(this.#self.ref);
     const { clsId, objectId } = addressOf(object);
     return this.#self.object(`${clsId}/0/${objectId}`);
   }

@@ -72,7 +72,7 @@ export interface Request {
   readonly key: string | undefined;
 }
 
-/** All kinds of faults; `cluster/faults.ts` describes them. */
+/** The faults that seeds draw; `cluster/faults.ts` describes them. */
 export const FAULT_KINDS = [
   "kill-member",
   "kill-runner",
@@ -89,7 +89,7 @@ export const FAULT_KINDS = [
 
 /** A fault that begins `delayMs` after the first run of a call has started or ended. */
 export interface Fault {
-  readonly kind: (typeof FAULT_KINDS)[number];
+  readonly kind: (typeof FAULT_KINDS)[number] | "upgrade";
   readonly call: number;
   readonly on: "start" | "end";
   readonly delayMs: number;
@@ -122,6 +122,11 @@ export interface Plan {
   readonly awaitsExpiry: boolean;
   readonly requests: readonly Request[];
   readonly faults: readonly Fault[];
+}
+
+/** Whether the pods begin with an older release and are upgraded during the calls. */
+export function isUpgrade({ faults }: Plan): boolean {
+  return faults.some(({ kind }) => kind === "upgrade");
 }
 
 /** The actions of a body, including those in branches. */

@@ -1,5 +1,6 @@
 // Reduces a failing plan by removing one part at a time, for as long as it still fails.
 import type { Action, Call, Plan } from "./plan.ts";
+import { isUpgrade } from "./plan.ts";
 
 /** A smaller plan has other timings, so each is tried with this many seeds of delays. */
 const TIMINGS = 3;
@@ -25,7 +26,10 @@ function smallerPlans(plan: Plan): readonly Plan[] {
   });
   return [
     ...classes.map((list) => ({ ...plan, classes: list })),
-    ...smallerLists(plan.faults, () => []).map((faults) => ({ ...plan, faults })),
+    ...smallerLists(isUpgrade(plan) ? [] : plan.faults, () => []).map((faults) => ({
+      ...plan,
+      faults,
+    })),
     ...requests.map((list) => ({ ...plan, requests: list })),
     ...(plan.hasTinyLimits ? [{ ...plan, hasTinyLimits: false }] : []),
   ];
