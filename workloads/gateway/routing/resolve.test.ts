@@ -147,6 +147,7 @@ describe("resolveCall", () => {
 });
 
 describe("the requests of classes", () => {
+  const caller = { cls: "q.D", namespace: "", isTrusted: true };
   const question = { method: Method.ASK_LEADER, object: "" };
   const seal = { method: Method.INVOKE_OBJ, object: high, invocation: "key", isSeal: true };
 
@@ -157,6 +158,12 @@ describe("the requests of classes", () => {
       "a question for a moved object",
       { ...question, partition: 7, object: low },
       "m0:8081/0 or any",
+    ],
+    ["a reference to a moved object", { caller, partition: 1, object: low }, "m0:8081/0 or any"],
+    [
+      "a stranger's wrong partition",
+      { caller: { ...caller, isTrusted: false }, partition: 1, object: low },
+      "WRONG_PARTITION",
     ],
     ["the seal of a missing function", { ...seal, fn: "gone" }, "m1:8081/1 or any"],
     ["the seal of a disabled function", { ...seal, fn: "off" }, "m1:8081/1 or any"],

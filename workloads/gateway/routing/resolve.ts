@@ -220,8 +220,9 @@ function resolveOwner(
 ): Destination {
   const none = subject.zeroIsNone && subject.partition === 0 && route.slots !== undefined;
   const isQuestion = subject.method === Method.ASK_LEADER;
-  // The object of a question may have moved since its partition was noted.
-  const followsObject = isQuestion && subject.object !== "" && route.slots !== undefined;
+  // Classes and their members store references, whose partition is outdated after a move.
+  const isStored = isQuestion || subject.caller?.isTrusted === true;
+  const followsObject = isStored && subject.object !== "" && route.slots !== undefined;
   const given = none || followsObject ? undefined : subject.partition;
   if (given !== undefined && given >= route.partitionCount) {
     const message = `class "${route.name}" has partitions 0 to ${route.partitionCount - 1}`;
