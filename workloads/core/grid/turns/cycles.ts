@@ -1,5 +1,5 @@
-// Finds cycles in a wait-for graph and chooses their victims. The graph is read backwards: each turn
-// lists the calls that wait for it, and each of those names the turn that has made it.
+// Finds cycles in a wait-for graph and chooses their victims. The graph is read backwards: each
+// turn lists the calls that wait for it, and each of those names the turn that has made it.
 import type { Release } from "./conflict.ts";
 import type { Parent } from "./parent.ts";
 

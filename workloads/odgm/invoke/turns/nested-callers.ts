@@ -1,6 +1,6 @@
 // The nested callers of one object, which are its edges of the wait-for graph, and when they probe.
 //
-// Only a new waiter can close a cycle, because a turn that has just begun waits for nothing. So each
+// Only a new waiter can close a cycle, because a new turn waits for nothing. So each
 // waiter probes once, on arrival. Probes can be lost, so a turn that lasts is probed again for all
 // its waiters together. A hot object with short turns thus costs at most one question per call.
 import type { CancelTimer } from "#api/base/index.ts";
