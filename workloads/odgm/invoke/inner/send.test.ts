@@ -1,4 +1,4 @@
-import { create } from "@bufbuild/protobuf";
+import { create, fromBinary } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
 import { CollectionFunctionSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
@@ -78,6 +78,20 @@ it.each([
     fates.push(fate),
   );
   expect(fates).toEqual([want]);
+});
+
+it("follows a target that has left the partition which the call names", () => {
+  const asked: number[] = [];
+  const host = hostOf(({ request }, respond) => {
+    const { partitionId } = fromBinary(ObjectInvocationRequestSchema, request);
+    asked.push(partitionId);
+    return void respond.fail(refuse("WRONG_PARTITION", "moved"));
+  });
+  const fates: string[] = [];
+  send(host, { ...job, request: { ...job.request, partitionId: 1 } }, (_, fate) =>
+    fates.push(fate),
+  );
+  expect([asked, fates]).toEqual([[1, 0], ["undone"]]);
 });
 
 const TRACE_PARENT = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";

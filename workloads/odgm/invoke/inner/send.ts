@@ -29,12 +29,13 @@ const PASSING_REASONS: ReadonlySet<string> = new Set([
   "VERSION_MISMATCH",
   "TOKEN_STALE",
   "LOCK_CONFLICT",
+  "WRONG_PARTITION",
 ]);
 
 /** Calls the target, of whatever class, until it acknowledges; see ../sends/acknowledgements.ts. */
 export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => void {
   const { routes, log } = host;
-  const call = invocationOf(host, job);
+  let call = invocationOf(host, job);
   const { cls, fn, object } = call;
   const invoker = routes.serves(cls, job.spec.collection) ? routes.local : routes.gateway;
   const target = { cls, function: fn, object, ...traceFields(job.call.headers["traceparent"]) };
@@ -46,6 +47,12 @@ export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => voi
   const onOutcome = (outcome: OwnOutcome): void => {
     if (outcome.kind === "failed") {
       const { failure } = outcome;
+      if (failure.code === "WRONG_PARTITION" && call.partition !== 0) {
+        // The target has moved since the call was stored. Partition 0 finds it by its id.
+        call = { ...call, partition: 0 };
+        invoker.invoke(call, onOutcome);
+        return;
+      }
       const isTransient = outcome.isTransient || mayPass(host, job, failure);
       if (!isTransient) {
         log.error("a sent call was refused", { ...target, reason: failure.message });

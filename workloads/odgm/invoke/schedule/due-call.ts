@@ -67,8 +67,10 @@ function standingOfSend(
   const kind = isAlarm(listed.id, call) ? "alarm" : "ordinary";
   const request = decodeInvokeRequest(queuedRequestOf(call)?.request ?? new Uint8Array(0));
   if (!request?.id) return { kind, ...WITHOUT_TURN };
-  const target = { cls: request.cls, partition: request.partition, object: request.id };
-  const fn = findClass(target.cls)?.functions.find(request.fn);
+  const served = findClass(request.cls);
+  const partition = served?.isHashed === true ? 0 : request.partition;
+  const target = { cls: request.cls, partition, object: request.id };
+  const fn = served?.functions.find(request.fn);
   const takesTurn = fn === undefined ? sendQueueOf(listed) !== undefined : needsObjectLock(fn);
   return takesTurn
     ? { kind, lane: `${kind} to ${nameOf(target)}`, target }
