@@ -111,19 +111,23 @@ describe.each([{}, { durable: true }])("a method with %j", (options) => {
     expect(job.requests).toEqual(["debit", "credit", "seal credit", "refund", "commit"]);
   });
 
-  it.each(["OVERLOADED", "OUTCOME_UNKNOWN", "LINK_LOST", "RESULT_NOT_KEPT", "INTERNAL"] as const)(
-    "never catches %s",
-    async (reason) => {
-      const caught = jest.fn();
-      const job = open(
-        ({ call }) => call("credit").catch(caught),
-        () => refusal(reason),
-      );
-      expect(outcomeOf(await job.attempt())).toBe("fails");
-      await after(100);
-      expect([caught.mock.calls, job.requests]).toEqual([[], ["credit"]]);
-    },
-  );
+  it.each([
+    "OVERLOADED",
+    "OUTCOME_UNKNOWN",
+    "LINK_LOST",
+    "RESULT_NOT_KEPT",
+    "WRONG_PARTITION",
+    "INTERNAL",
+  ] as const)("never catches %s", async (reason) => {
+    const caught = jest.fn();
+    const job = open(
+      ({ call }) => call("credit").catch(caught),
+      () => refusal(reason),
+    );
+    expect(outcomeOf(await job.attempt())).toBe("fails");
+    await after(100);
+    expect([caught.mock.calls, job.requests]).toEqual([[], ["credit"]]);
+  });
 
   it("starts no request after its timeout", async () => {
     const job = open(async ({ call, self }) => {
