@@ -63,12 +63,3 @@ export function parseDurableAttempt(text: string | undefined): DurableAttempt | 
   if (attempt === undefined) return undefined;
   return { acceptedAtMs: Number(acceptedAtMs), attempt: Number(attempt) };
 }
-
-/** The part of a step's record that is shown to people: the JSON of a value, or else all of it. */
-export function readableStepResult(result: Uint8Array): Uint8Array {
-  const head = "value\n";
-  if (String.fromCharCode(...result.subarray(0, head.length)) !== head) return result;
-  const start = result.indexOf(0x0a, head.length) + 1;
-  const end = result.indexOf(0x0a, start);
-  return result.subarray(start, end < 0 ? undefined : end);
-}
