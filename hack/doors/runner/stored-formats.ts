@@ -17,6 +17,7 @@ export const STORED_FORMATS: readonly string[] = [
   ...inFolder("workloads/core/grid", "events/commands", "invocations/commands", "moves/commands"),
   ...inFolder(
     "workloads/core/grid/invocations",
+    ...["call-ids", "details", "holder-records", "keys", "letters", "records"],
     "dead-calls",
     "invocation",
     "later",
@@ -29,6 +30,7 @@ export const STORED_FORMATS: readonly string[] = [
   ...inFolder("workloads/odgm", "raft/commands", "shards/raft/raft-commands"),
   ...inFolder("workloads/odgm", "convert/records", "raft/state-digest", "shards/raft/raft-records"),
   ...inFolder("workloads/odgm", "member/grid-classes", "member/fixed-member", "meta/fixed-layout"),
+  "workloads/odgm/shards/basic/basic-records.ts",
   "workloads/odgm/meta/stored-trace.ts",
   ...inFolder("workloads/s3/index", "local-index", "odgm-messages"),
   "workloads/s3/sweeper/records.ts",

@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, jest } from "@jes
 import { Partitioning } from "#api/gen/oprc-route_pb.ts";
 import type { CallPage, CallSummary } from "#api/workload/call-inspection.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
-import { RELEASES } from "#test/support/releases.ts";
+import { EARLY_RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { DurableBed } from "../odgm/durable-bed.ts";
@@ -264,7 +264,7 @@ describe("one data pod", () => {
     expect(await outcome("auditor", "GET /calls")).toMatch(/^501 UNSUPPORTED: .*Mst/);
   });
 
-  it.each(RELEASES)("of release %s is reported as not upgraded", async (commit) => {
+  it.each(EARLY_RELEASES)("of release %s is reported as not upgraded", async (commit) => {
     await start({}, { main: join(await sourcesAt(commit), "workloads", "odgm", "main.ts") });
     await startGateway(grid, {});
     for (const request of ["GET /calls", "POST /calls/a/cancel", "GET /objects/a/changes"]) {

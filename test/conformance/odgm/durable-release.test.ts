@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
-import { RELEASES } from "#test/support/releases.ts";
+import { EARLY_RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
@@ -21,7 +21,7 @@ const UNKNOWN_LEVEL = /a newer release has written|what this release does not kn
 afterEach(clearAll);
 
 describe.each(["Basic", "Raft"] as const)("a %s partition with a durable call", (shardType) => {
-  it.each(RELEASES)(
+  it.each(EARLY_RELEASES)(
     "is refused by %s",
     async (commit) => {
       const former = join(await sourcesAt(commit), "workloads", "odgm", "main.ts");
@@ -53,7 +53,7 @@ describe.each(["Basic", "Raft"] as const)("a %s partition with a durable call", 
   );
 });
 
-it.each(RELEASES)(
+it.each(EARLY_RELEASES)(
   "a dead letter does not keep %s from serving a Raft partition",
   async (commit) => {
     const program = { main: ODGM_MAIN };

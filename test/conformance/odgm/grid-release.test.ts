@@ -5,7 +5,7 @@ import { afterEach, expect, it } from "@jest/globals";
 
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
-import { RELEASES } from "#test/support/releases.ts";
+import { EARLY_RELEASES } from "#test/support/releases.ts";
 
 import { failureOf } from "./data-client.ts";
 import { Grid, options } from "./members.ts";
@@ -13,7 +13,7 @@ import { clearAll, ODGM_MAIN } from "./odgm-process.ts";
 
 afterEach(clearAll);
 
-it.each(RELEASES)(
+it.each(EARLY_RELEASES)(
   "a member of %s refuses a grid",
   async (commit) => {
     const former = join(await sourcesAt(commit), "workloads", "odgm", "main.ts");

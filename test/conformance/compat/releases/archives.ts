@@ -1,6 +1,8 @@
 // The folders that released versions wrote; README.md describes their content.
 import { execFileSync } from "node:child_process";
+import { statSync } from "node:fs";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 
 import type { Release } from "#test/support/releases.ts";
 
@@ -14,4 +16,20 @@ export function unpack(release: Release, name: string, parent: string): string {
   const archive = releaseData(release, `${name}.tgz`);
   execFileSync("tar", ["-xzf", archive, "--no-same-owner", "-C", parent]);
   return join(parent, name);
+}
+
+/**
+ * An option for Node that sets a program's clock to an hour after the unpacked store was written.
+ * Stored calls and results expire, so with the real clock a test would depend on its date.
+ */
+export function clockAfter(dataDir: string): string {
+  const offsetMs =
+    Math.round(statSync(join(dataDir, "store.mdb")).mtimeMs) + 3_600_000 - Date.now();
+  const source = `const now = Date.now; Date.now = () => now() + ${offsetMs};`;
+  return `--import=data:text/javascript,${encodeURIComponent(source)}`;
+}
+
+/** Loads a module from the sources of a release. The caller states its type. */
+export async function importFrom<Module>(root: string, path: string): Promise<Module> {
+  return (await import(pathToFileURL(join(root, path)).href)) as Module;
 }

@@ -1,4 +1,4 @@
-// Writes raft.tgz, mst.tgz and volume.tgz of a release by running the programs of its commit:
+// Writes the archives of a release by running the programs of its commit:
 // `node hack/bootstrap.mjs test/conformance/compat/releases/main.ts RELEASE`.
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync } from "node:fs";
@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 
 import { sourcesAt } from "#test/support/release-at.ts";
 import type { Release } from "#test/support/releases.ts";
-import { RELEASES } from "#test/support/releases.ts";
+import { LATER_RELEASES, RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { BackupBed } from "../../odgm/backup-bed.ts";
@@ -15,8 +15,11 @@ import { COLLECTION } from "../../odgm/members.ts";
 import { clearAll, scratch, stopOdgm } from "../../odgm/odgm-process.ts";
 import { keyFile, startOst } from "../../ost/ost-process.ts";
 import { releaseData } from "./archives.ts";
+import { recordCalls } from "./calls.ts";
 import { readAll, RECORDED, RECORDED_TYPES } from "./contents.ts";
+import { recordS3 } from "./s3.ts";
 import { connectVolume, VOLUME, VOLUME_WRITE } from "./volume.ts";
+import { recordWholeVolume } from "./whole-volumes.ts";
 
 /** A clean stop lies between the two series of writes, and SIGKILL after the second. */
 async function fill(bed: BackupBed): Promise<void> {
@@ -95,6 +98,13 @@ try {
   }
   // The first release has no volumes.
   if (release !== "c029429") await record(release, "volume", recordVolume);
+  if (LATER_RELEASES.some((one) => one === release)) {
+    await record(release, "calls", recordCalls);
+    await record(release, "s3", recordS3);
+    for (const kind of ["snapshots", "encrypted"] as const) {
+      await record(release, kind, (root) => recordWholeVolume(root, kind));
+    }
+  }
 } finally {
   await clearAll();
 }

@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
+import { RELEASES } from "#test/support/releases.ts";
 import type { ObjectId, VolumeId } from "#workloads/core/rawstor/ost/index.ts";
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 import { connectVolumeTarget, OstClient } from "#workloads/rawstor/index.ts";
@@ -70,9 +71,9 @@ describe.each(["c029429", "f6dca688"] as const)("a disk of format 1 from %s", (r
   });
 });
 
-it("a disk of format 2 from f6dca688 has its volume's record, bytes and dirty marks", async () => {
+it.each(RELEASES.slice(1))("a disk of format 2 from %s has its whole volume", async (release) => {
   const folder = scratch.folder();
-  const dataDir = unpack("f6dca688", "volume", folder);
+  const dataDir = unpack(release, "volume", folder);
   const superblock: unknown = JSON.parse(readFileSync(join(dataDir, "superblock"), "utf8"));
   expect(superblock).toMatchObject({ rawstorOst: { formatVersion: 2 } });
   const ost = await startOst({ dataDir, noFormat: true, args: ["--key-file", keyFile(folder)] });

@@ -1,0 +1,65 @@
+// The calls that calls.ts has recorded, continued by today's odgm program.
+import { cp, rm } from "node:fs/promises";
+import { join } from "node:path";
+
+import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
+
+import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
+import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
+import { LATER_RELEASES } from "#test/support/releases.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import { createGrpcClient } from "#workloads/platform/index.ts";
+
+import { DurableBed } from "../../odgm/durable-bed.ts";
+import { eventually, textOf } from "../../odgm/durable-function.ts";
+import { COLLECTION, options } from "../../odgm/members.ts";
+import { clearAll, scratch } from "../../odgm/odgm-process.ts";
+import { clockAfter, unpack } from "./archives.ts";
+import { CALLS_SHAPE, moveFunctions } from "./calls.ts";
+
+let shop: DurableBed;
+let folder: string;
+
+async function expectCallsToContinue(): Promise<void> {
+  const attempt = await shop.fn.attempt("Pending", 1);
+  expect([attempt.id, attempt.payload]).toEqual(["pending-1", "500"]);
+  expect(await attempt.steps(shop.address())).toEqual({ charge: "receipt 2" });
+  await attempt.count(shop.address());
+  attempt.answer("receipt 2");
+  expect((await shop.ended("Pending", "pending-1")).state).toBe(InvocationState.DONE);
+  expect(await shop.object("Pending")).toEqual({ n: "1" });
+  expect(await shop.object("Paid")).toEqual({ n: "1" });
+  const client = createGrpcClient(StoredCalls, { address: shop.address() });
+  const listed = client.listCalls({ clsId: COLLECTION }, options).finally(() => client.close());
+  expect((await listed).calls).toMatchObject([{ kind: "queued", state: "dead" }]);
+}
+
+describe.each(LATER_RELEASES)("the calls of %s", (release) => {
+  beforeEach(async () => {
+    folder = unpack(release, "calls", scratch());
+    shop = await DurableBed.start(CALLS_SHAPE, { nodeArgs: [clockAfter(join(folder, "store"))] });
+  });
+
+  afterEach(async () => {
+    shop.close();
+    await clearAll();
+  });
+
+  it("continue in its Raft store, and a finished one is not run again", async () => {
+    const { grid } = shop.bed;
+    await shop.strike(0, async () => {
+      await rm(grid.pod(0).dataDir, { recursive: true });
+      await cp(join(folder, "store"), grid.pod(0).dataDir, { recursive: true });
+    });
+    await waitUntil(() => moveFunctions(grid, shop.fn.url), eventually("a new generation"));
+    await expectCallsToContinue();
+    expect(textOf((await shop.call("Paid", { key: "paid-1" })).payload)).toBe("receipt 1");
+    expect(shop.fn.attempts).toHaveLength(1);
+  });
+
+  it("continue after a restore of its backup", async () => {
+    const source = { kind: "folder", path: join(folder, "backup") } as const;
+    expect(await shop.bed.run(source, { restore: 1 })).toMatchObject({ kind: "done", objects: 1 });
+    await expectCallsToContinue();
+  });
+});
