@@ -8,7 +8,7 @@ import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { constants } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 import { caches, ensureNode, fail, locked, NODE_VERSION, runNpm, say } from "../bin/node.mjs";
@@ -17,7 +17,7 @@ import { heavyCommand, takeMachineLock } from "./machine-lock.mjs";
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 
 /** node_modules as the lock file says; the stamp is written last. */
-async function ensureDependencies(node) {
+async function ensureDependencies() {
   const stampFile = join(root, "node_modules", ".oaas-stamp");
   const lock = readFileSync(join(root, "package-lock.json"), "utf8");
   const wanted = `${NODE_VERSION} ${createHash("sha256").update(lock).digest("hex")}\n`;
@@ -26,9 +26,8 @@ async function ensureDependencies(node) {
   await locked(join(root, "node_modules"), async () => {
     if (isDone()) return;
     if (!isInstalled(lock)) {
-      const env = { ...process.env, PATH: `${dirname(node)}:${process.env.PATH ?? ""}` };
       say("installing the dependencies of package-lock.json");
-      await runNpm(["ci", "--no-audit", "--no-fund"], { cwd: root, what: "npm ci", env });
+      await runNpm(["ci", "--no-audit", "--no-fund"], { cwd: root, what: "npm ci" });
     }
     writeFileSync(stampFile, wanted);
   });
@@ -59,7 +58,6 @@ function runScript(node, script, args) {
       ...process.env,
       OAAS_CACHE_DIR: caches,
       NODE_NO_WARNINGS: "1",
-      PATH: `${dirname(node)}:${process.env.PATH ?? ""}`,
     },
   });
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
@@ -79,5 +77,7 @@ if (Number(process.versions.node.split(".")[0]) < 20) {
 const heavy = heavyCommand(script, args);
 if (heavy !== undefined) await takeMachineLock(heavy, say);
 const node = await ensureNode();
-await ensureDependencies(node);
+// Assigned, because Windows spells the name in its own way.
+process.env.PATH = [dirname(node), process.env.PATH ?? ""].join(delimiter);
+await ensureDependencies();
 runScript(node, script, args);

@@ -19,7 +19,7 @@ const isNoListing = (args) => !args.includes("--list");
 /** For each script that can be heavy: its npm script, and the arguments that make it heavy. */
 const HEAVY = new Map([
   ["hack/doors/test.ts", ["test", isNoListing]],
-  ["hack/doors/start.ts", ["start", always]],
+  ["hack/doors/start.ts", ["start", (args) => !args.includes("--embedded")]],
   ["hack/doors/check.ts", ["check", isNoListing]],
   ["hack/doors/e2e.ts", ["e2e", always]],
   ["hack/doors/unit.ts", ["unit", hasNoPath]],

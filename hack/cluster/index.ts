@@ -7,6 +7,7 @@ import type { Cluster, ClusterEngine, ClusterSpec, EngineName } from "./engine.t
 import { kindEngine } from "./engines/kind.ts";
 import { kubeconfigEngine } from "./engines/kubeconfig.ts";
 import { localEngine } from "./engines/local/engine.ts";
+import { missingPrivilege } from "./engines/local/privileges.ts";
 import { hostFiles } from "./files.ts";
 export { startMetricsServer, startPrometheus } from "./engines/local/monitoring.ts";
 import { clusterNames, clustersOf, stateBase } from "./engines/local/state.ts";
@@ -90,7 +91,8 @@ async function fittingEngine(options: EngineChoice, runner: CommandRunner): Prom
   const { name } = options;
   if (name !== undefined && clusterNames(stateBase()).includes(name)) return "local";
   const linux = process.platform === "linux";
-  if (linux && (process.getuid?.() === 0 || options.controlPlaneOnly === true)) return "local";
+  if (linux && (missingPrivilege() === undefined || options.controlPlaneOnly === true))
+    return "local";
   const docker = await runner.run(["docker", "info"], { timeoutMs: 10_000 });
   return docker.code === 0 ? "kind" : "local";
 }

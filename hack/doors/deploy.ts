@@ -1,5 +1,6 @@
 // Puts the system onto a cluster that is up: images, kinds, operators, gateway. Used by `npm start`
 // and by the end-to-end tests, so that both run the very same manifests.
+import { readFileSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
@@ -39,6 +40,14 @@ export function substituteImages(
     result = result.replaceAll(`${repository}:dev`, `${target}:${tag}`);
   }
   return result;
+}
+
+/** The packages that `npm start` applies and `npm run down` removes. */
+export const SAMPLES: readonly string[] = ["quickstart", "guestbook"];
+
+/** The manifest of one of {@link SAMPLES}. */
+export function readSample(name: string): string {
+  return readFileSync(join(ROOT, "config", "samples", `${name}.yaml`), "utf8");
 }
 
 /** Namespaced names of the Deployments in a stream of YAML documents. */

@@ -1,19 +1,17 @@
 // `npm run down`: removes everything that `npm start` made and nothing else.
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import { errorMessage } from "#api/base/index.ts";
 import { chooseEngine, localClusters } from "#hack/cluster/index.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { withClusterOptions } from "#hack/cluster/options.ts";
 import type { ClusterOptions } from "#hack/cluster/options.ts";
-import { renderSystem } from "./deploy.ts";
-
-const ROOT = join(import.meta.dirname, "..", "..");
-const SAMPLE = join(ROOT, "config", "samples", "quickstart.yaml");
+import { engineObstacle } from "./cluster-obstacle.ts";
+import { readSample, renderSystem, SAMPLES } from "./deploy.ts";
+import { embeddedNames, removeEmbedded } from "./embedded/control.ts";
 
 interface DownOptions extends ClusterOptions {
   readonly all?: boolean;
+  readonly embedded?: boolean;
 }
 
 function say(line: string): void {
@@ -21,6 +19,15 @@ function say(line: string): void {
 }
 
 async function down(options: DownOptions): Promise<void> {
+  const names = embeddedNames().filter((name) => options.all === true || name === options.name);
+  for (const name of options.engine === undefined ? names : []) {
+    await removeEmbedded(name);
+    say(`embedded platform ${name} is gone`);
+  }
+  if (options.embedded !== true) await removeClusters(options);
+}
+
+async function removeClusters(options: DownOptions): Promise<void> {
   const engine = await chooseEngine({ ...options, say });
   if (engine.name === "kubeconfig") {
     const cluster = await engine.find(options);
@@ -28,7 +35,9 @@ async function down(options: DownOptions): Promise<void> {
     return;
   }
   const names = options.all === true ? localClusters() : [options.name];
-  for (const name of names) {
+  const isUsable = options.engine !== undefined || engineObstacle(engine.name) === undefined;
+  // A control plane without nodes needs no privileges, so it can exist on any Linux machine.
+  for (const name of names.filter((one) => isUsable || localClusters().includes(one))) {
     await engine.down({ name });
     say(`cluster ${name} is gone`);
   }
@@ -37,15 +46,16 @@ async function down(options: DownOptions): Promise<void> {
 /** On a cluster that is not ours: what we applied goes, kinds and foreign namespaces stay. */
 async function uninstall(cluster: Cluster): Promise<void> {
   const remove = ["delete", "--ignore-not-found", "--wait", "--timeout=180s", "-f", "-"];
-  // The sample first: the operator that undoes it must still be there.
-  await cluster.kubectl(remove, { input: readFileSync(SAMPLE, "utf8") });
+  // The samples first: the operator that undoes them must still be there.
+  for (const name of SAMPLES) await cluster.kubectl(remove, { input: readSample(name) });
   await cluster.kubectl(remove, { input: await renderSystem(cluster, []) });
-  say("sample, operators and gateway are gone; the kinds (CRDs) stay");
+  say("samples, operators and gateway are gone; the kinds (CRDs) stay");
 }
 
 const command = withClusterOptions(new Command("npm run down --"))
   .description("removes everything that npm start made")
-  .option("--all", "every local cluster of this user")
+  .option("--all", "every local cluster of this user, and every embedded platform of this clone")
+  .addOption(new Option("--embedded", "only the embedded platform").conflicts("engine"))
   .action(down);
 
 try {

@@ -4,8 +4,8 @@ import { join } from "node:path";
 
 /** What each script of package.json is for. */
 export const COMMANDS: Readonly<Record<string, string>> = {
-  start: "a cluster with the system and a sample that answers; again: only what is not done yet",
-  test: "the quick suites; -- --changed: also those whose code changed; -- --all; -- --list",
+  start: "a cluster with samples; where none can run, or with --embedded, the example shop",
+  test: "the quick suites; -- --changed: also unproven ones; -- --all; -- --list",
   down: "remove everything that `npm start` made; --all: every local cluster",
   help: "this list",
   check: "format, lint, types, layers, unit tests, generated files: what needs no cluster",

@@ -36,7 +36,9 @@ it("waits until the gateway knows the class", async () => {
 
 it("gives up at the deadline", async () => {
   answers = [];
-  await expect(postWhenRouted(url, "", 0)).rejects.toThrow(/know the class.*NO_CLASS/);
+  await expect(postWhenRouted(url, "", { deadlineMs: 0 })).rejects.toThrow(
+    /know the class.*NO_CLASS/,
+  );
 });
 
 it.each([

@@ -8,12 +8,15 @@ import { waitFor } from "#hack/cluster/wait.ts";
 export async function postWhenRouted(
   url: string,
   body: string,
-  deadlineMs = 30_000,
+  {
+    deadlineMs = 30_000,
+    headers = {},
+  }: { deadlineMs?: number; headers?: Record<string, string> } = {},
 ): Promise<string> {
   const what = `POST ${new URL(url).pathname}`;
   const { answer } = await waitFor(
     async () => {
-      const sent = post(url, body);
+      const sent = post(url, body, headers);
       // A rejection is thrown below, because waitFor would retry it.
       const [result] = await Promise.allSettled([sent]);
       const seen = result.status === "fulfilled" ? result.value : undefined;
@@ -34,11 +37,11 @@ interface Answer {
   readonly text: string;
 }
 
-async function post(url: string, body: string): Promise<Answer> {
+async function post(url: string, body: string, headers: Record<string, string>): Promise<Answer> {
   const answer = await fetch(url, {
     method: "POST",
     body,
-    headers: { "content-type": "application/json" },
+    headers: { "content-type": "application/json", ...headers },
     signal: AbortSignal.timeout(30_000),
   });
   return { ok: answer.ok, status: answer.status, text: await answer.text() };

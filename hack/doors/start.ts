@@ -1,260 +1,52 @@
-// `npm start`: from a clone to answers. Brings the cluster `dev` up, builds and loads the images,
-// installs kinds, operators and gateway, applies the sample, calls its three functions, and says
-// what to try next. Running it again does only what is not done yet.
-import { spawn } from "node:child_process";
-import type { ChildProcess } from "node:child_process";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { Command } from "commander";
+// `npm start`: from a clone to answers. It runs a cluster where one can run, and otherwise the
+// embedded platform. An option that only a cluster has turns the fallback off.
+import { Command, InvalidArgumentError, Option } from "commander";
+
 import { errorMessage } from "#api/base/index.ts";
-import { openCluster } from "#hack/cluster/index.ts";
-import type { Cluster } from "#hack/cluster/index.ts";
+import { chooseEngine } from "#hack/cluster/index.ts";
 import { withClusterOptions } from "#hack/cluster/options.ts";
-import type { ClusterOptions } from "#hack/cluster/options.ts";
-import { hostRunner } from "#hack/cluster/run-host.ts";
-import { waitFor } from "#hack/cluster/wait.ts";
-import { archivesOf, buildImages } from "#hack/images/index.ts";
-import type { BuiltImage } from "#hack/images/index.ts";
-import { applyManifest, deploySystem } from "./deploy.ts";
-import { writeToClaim } from "./first-claim.ts";
-import { ensureHostPrograms, STORAGE_PROGRAMS } from "./host-packages.ts";
-import { deployMonitoring } from "./monitoring.ts";
-import { postWhenRouted } from "./start-call.ts";
-import { deploySnapshots } from "./snapshots.ts";
-import { deployStorage } from "./storage.ts";
 
-const ROOT = join(import.meta.dirname, "..", "..");
-const SAMPLE = join(ROOT, "config", "samples", "quickstart.yaml");
-const LOGS = join(ROOT, ".build", "logs", "start");
-const NODE_PORT = 30080;
-const CLASS_PATH = "/api/class/quickstart.Counter";
+import { provideEngine } from "./cluster-obstacle.ts";
+import { startEmbedded } from "./embedded/start.ts";
+import { startCluster, type StartOptions } from "./start-cluster.ts";
+import { say } from "./start-progress.ts";
 
-interface StartOptions extends ClusterOptions {
-  readonly storage?: boolean;
-  readonly s3?: boolean;
-  readonly monitoring?: boolean;
-  readonly nodes?: number;
+const CLUSTER_ONLY = ["engine", "context", "registry", "nodes", "storage", "s3", "monitoring"];
+
+interface Flags extends StartOptions {
+  readonly embedded?: true;
+  readonly port?: number;
 }
 
-/** One call through the gateway and how it is written for a person. */
-interface Call {
-  readonly title: string;
-  readonly path: string;
-  readonly body: string;
+async function isEmbedded(flags: Flags): Promise<boolean> {
+  if (flags.embedded === true) return true;
+  if (CLUSTER_ONLY.some((option) => option in flags)) return false;
+  const obstacle = await provideEngine((await chooseEngine({ ...flags, say })).name, say);
+  if (obstacle !== undefined)
+    say(`no cluster can run here (${obstacle}): using the embedded platform`);
+  return obstacle !== undefined;
 }
 
-const CALLS: readonly Call[] = [
-  {
-    title: "echo (stateless, called at its Service)",
-    path: `${CLASS_PATH}/0/invokes/echo`,
-    body: "hello",
-  },
-  {
-    title: "random (writes entries of the object `dice`)",
-    path: `${CLASS_PATH}/objects/dice/invokes/random`,
-    body: '{"entry":3,"key_size":5,"value_size":5,"resp_json":true}',
-  },
-  {
-    title: "counter (adds to the object `visits` with compare-and-swap)",
-    path: `${CLASS_PATH}/objects/visits/invokes/counter`,
-    body: '{"amount":1}',
-  },
-];
-
-const startedAt = performance.now();
-
-function say(line: string): void {
-  const seconds = ((performance.now() - startedAt) / 1000).toFixed(1).padStart(6);
-  process.stderr.write(`${seconds} s  ${line}\n`);
+async function start(flags: Flags): Promise<void> {
+  await ((await isEmbedded(flags)) ? startEmbedded(flags, say) : startCluster(flags));
 }
 
-async function start(options: StartOptions): Promise<void> {
-  // The image of the CSI driver takes these programs from this machine.
-  if (options.storage === true) await storagePrograms();
-  // Packed while the cluster comes up.
-  const images = buildImages(undefined, { say });
-  images.catch(() => undefined); // `run` awaits it
-  const cluster = await openCluster({ ...options, say });
-  try {
-    await run(cluster, images, options);
-  } catch (cause) {
-    await cluster.logs(LOGS);
-    say(`failed; objects, events and logs are in ${LOGS}`);
-    throw cause;
-  }
-}
-
-async function run(
-  cluster: Cluster,
-  building: Promise<readonly BuiltImage[]>,
-  { storage = false, s3 = false, monitoring = false }: StartOptions,
-): Promise<void> {
-  const images = await building;
-  say("images onto the nodes");
-  await cluster.loadImages(archivesOf(images));
-  say("kinds, operators, gateway");
-  await deploySystem(cluster, images, say, s3 ? "local-s3" : "local");
-  say("sample quickstart");
-  await applyManifest(cluster, readFileSync(SAMPLE, "utf8"), images);
-  await packageReady(cluster);
-  const door = await gatewayDoor(cluster);
-  try {
-    for (const call of CALLS) await show(door.url, call);
-  } finally {
-    door.close();
-  }
-  if (storage) {
-    await deployStorage(cluster, images, say);
-    await deploySnapshots(cluster, say);
-    const written = await writeToClaim(cluster, say);
-    if (written !== undefined) process.stdout.write(`\n${written}`);
-  }
-  const prometheus = monitoring ? await deployMonitoring(cluster, say) : undefined;
-  await farewell(cluster, door.forwarded ? undefined : door.url, prometheus);
-}
-
-/** Volumes with ext4 need none of them. */
-async function storagePrograms(): Promise<void> {
-  try {
-    await ensureHostPrograms(hostRunner, say, STORAGE_PROGRAMS);
-  } catch (cause) {
-    say(`volumes without XFS: ${errorMessage(cause)}`);
-  }
-}
-
-async function packageReady(cluster: Cluster): Promise<void> {
-  await waitFor(
-    async () => {
-      const get = ["get", "opackage", "quickstart", "--namespace=default", "-o", "json"];
-      const { stdout } = await cluster.kubectl(get);
-      const { metadata, status } = JSON.parse(stdout) as {
-        readonly metadata: { readonly generation: number };
-        readonly status?: {
-          readonly observedGeneration?: number;
-          readonly conditions?: readonly {
-            readonly type: string;
-            readonly status: string;
-            readonly reason: string;
-            readonly message: string;
-          }[];
-        };
-      };
-      const ready = status?.conditions?.find((condition) => condition.type === "Ready");
-      const current = status?.observedGeneration === metadata.generation;
-      if (current && ready?.status === "True") return { done: true, value: undefined };
-      const why = ready === undefined ? "no status yet" : `${ready.reason}: ${ready.message}`;
-      return { done: false, why };
-    },
-    { what: "OPackage default/quickstart to be Ready", deadlineMs: 180_000, intervalMs: 500 },
-  );
-  say("package quickstart is Ready");
-}
-
-/** Where this machine reaches the gateway. */
-interface Door {
-  readonly url: string;
-  readonly forwarded: boolean;
-  readonly close: () => void;
-}
-
-/** A node's port where nodes can be reached from here, else a forwarded port. */
-async function gatewayDoor(cluster: Cluster): Promise<Door> {
-  const path = '{.items[0].status.addresses[?(@.type=="InternalIP")].address}';
-  const { stdout: address } = await cluster.kubectl(["get", "nodes", "-o", `jsonpath=${path}`]);
-  const url = `http://${address}:${NODE_PORT}`;
-  if (await reachable(url)) return { url, forwarded: false, close: () => undefined };
-  const [command = "kubectl", ...leading] = cluster.kubectlCommand;
-  const child = spawn(
-    command,
-    [...leading, "port-forward", "--namespace=oaas-system", "service/gateway", ":8080"],
-    {
-      env: { ...process.env, KUBECONFIG: cluster.kubeconfigPath },
-      stdio: ["ignore", "pipe", "inherit"],
-    },
-  );
-  const port = await forwardedPort(child);
-  return {
-    url: `http://127.0.0.1:${port}`,
-    forwarded: true,
-    close: () => void child.kill("SIGTERM"),
-  };
-}
-
-async function reachable(url: string): Promise<boolean> {
-  try {
-    await waitFor(
-      async () => {
-        const answer = await fetch(`${url}/healthz`, { signal: AbortSignal.timeout(2_000) });
-        return answer.ok
-          ? { done: true, value: undefined }
-          : { done: false, why: answer.statusText };
-      },
-      { what: "the gateway's node port", deadlineMs: 15_000 },
-    );
-    return true;
-  } catch (cause) {
-    say(`${errorMessage(cause)}; forwarding a port instead`);
-    return false;
-  }
-}
-
-function forwardedPort(child: ChildProcess): Promise<number> {
-  return new Promise((resolve, reject) => {
-    let text = "";
-    child.stdout?.on("data", (chunk: Buffer) => {
-      text += chunk.toString();
-      const port = /127\.0\.0\.1:(\d+)/.exec(text)?.[1];
-      if (port !== undefined) resolve(Number(port));
-    });
-    child.once("error", reject);
-    child.once("exit", (code) => reject(new Error(`kubectl port-forward ended (${code})`)));
-  });
-}
-
-async function show(url: string, call: Call): Promise<void> {
-  const answer = await postWhenRouted(`${url}${call.path}`, call.body);
-  process.stdout.write(`\n${call.title}\n  POST ${call.path}  ${call.body}\n  ${answer}\n`);
-}
-
-async function farewell(
-  cluster: Cluster,
-  url: string | undefined,
-  prometheus: string | undefined,
-): Promise<void> {
-  const columns = "NAME:.metadata.name,NODE:.spec.nodeName,STATE:.status.phase";
-  const get = ["get", "pods", "--namespace=default", "-o", `custom-columns=${columns}`];
-  const pods = await cluster.kubectl(get);
-  const named = cluster.name === "dev" ? "" : ` --name ${cluster.name}`;
-  const lines = [
-    "",
-    pods.stdout.trimEnd(),
-    "",
-    "Try next:",
-    `  npm run cluster -- kubectl${named} get oaas,rawstor -A`,
-    `  npm run cluster -- kubectl${named} describe opackage quickstart`,
-    ...(url === undefined
-      ? [`  npm run cluster -- kubectl${named} port-forward -n oaas-system service/gateway 8080`]
-      : [`  curl -d '{"amount":5}' ${url}${CLASS_PATH}/objects/visits/invokes/counter`]),
-    ...(prometheus === undefined
-      ? []
-      : [
-          `  ${prometheus}/alerts      # Prometheus`,
-          `  npm run cluster -- kubectl${named} top pods -A`,
-        ]),
-    `  npm run cluster -- node stop node-1${named}      # and see that nothing is lost`,
-    `  export KUBECONFIG=${cluster.kubeconfigPath}`,
-    `  npm run down${cluster.name === "dev" ? "" : ` -- --name ${cluster.name}`}`,
-  ];
-  process.stdout.write(`${lines.join("\n")}\n`);
-  say("done");
+function parsePort(text: string): number {
+  const port = Number(text);
+  if (Number.isInteger(port) && port >= 1 && port <= 65_535) return port;
+  throw new InvalidArgumentError("A port is a number from 1 to 65535.");
 }
 
 const command = withClusterOptions(new Command("npm start --"))
-  .description("a cluster with the system and a sample that answers")
+  .description("a cluster with the system and samples; where none can run, the embedded platform")
   .option("--nodes <n>", "worker nodes (default 2)", Number)
   .option("--storage", "also Rawstor volumes and a pod with a claim; builds for minutes at first")
   .option("--s3", "also serve S3 stores; config/samples/s3.yaml needs --nodes 3")
   .option("--monitoring", "also Prometheus and metrics-server, as processes of this machine")
+  .addOption(
+    new Option("--embedded", "the example shop without Kubernetes").conflicts(CLUSTER_ONLY),
+  )
+  .option("--port <port>", "of the embedded gateway (default: 8080, or a free one)", parsePort)
   .action(start);
 
 try {

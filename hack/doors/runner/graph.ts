@@ -25,6 +25,7 @@ export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
   "test/integration/doors/workload.test.ts": ["hack/bootstrap.mjs", "hack/doors/workload.ts"],
   "test/guides/examples/project.ts": ["examples", "workloads/sdk/client"],
   "test/integration/images/push.test.ts": PROGRAMS,
+  "hack/doors/embedded/launch.ts": ["examples/shop"],
   "hack/console/build.ts": ["console"],
   "hack/package/main.ts": [
     ...["bin", "cli", "workloads/sdk/classes", "hack/gen/crd-main.ts", "hack/operator"],

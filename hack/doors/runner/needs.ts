@@ -11,6 +11,7 @@ export const NEEDS = {
   cluster: "an engine that can run a cluster",
   "control-plane": "the programs of a Kubernetes control plane",
   mounts: "root and the programs that format and mount volumes",
+  namespaces: "user namespaces",
   go: "Go",
   python: "Python with pip",
   strace: "strace",
@@ -31,6 +32,9 @@ export type Unmet = Readonly<Partial<Record<Need, string>>>;
 export const NEED_MARKERS: Readonly<Record<string, Need>> = {
   "hack/cluster/index.ts": "control-plane",
   "test/integration/csi": "mounts",
+  "test/support/local-volume.ts": "mounts",
+  "test/integration/doors/guard-route.test.ts": "namespaces",
+  "test/integration/images/early-sigterm.test.ts": "namespaces",
   "test/support/go-program.ts": "go",
   "test/support/services/python.ts": "python",
   "test/support/qemu.ts": "qemu",

@@ -5,10 +5,12 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 
 import { errorMessage } from "#api/base/index.ts";
 import { ensureBinaries } from "#hack/cluster/build/binaries.ts";
+import { missingPrivilege } from "#hack/cluster/engines/local/privileges.ts";
 import { findInPath } from "#hack/cluster/in-path.ts";
 import { chooseEngine } from "#hack/cluster/index.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 
+import { provideEngine } from "../cluster-obstacle.ts";
 import { bringUpE2eCluster } from "../e2e-cluster.ts";
 import type { HostProgram } from "../host-packages.ts";
 import {
@@ -24,23 +26,28 @@ import type { Need } from "./needs.ts";
 import { ROOT } from "./tree.ts";
 
 const FIRST_RELEASE = "c029429";
-const isLinuxRoot = process.platform === "linux" && process.getuid?.() === 0;
 
 /** Each one throws if the need cannot be met. */
 const PROVIDERS: Readonly<Record<Need, () => Promise<void> | void>> = {
   async cluster() {
-    if ((await chooseEngine({ say })).name !== "local") return await install(STORAGE_PROGRAMS);
-    check(isLinuxRoot, "the local engine needs Linux and root, and kind needs a running Docker");
-    await install([...CLUSTER_PROGRAMS, ...STORAGE_PROGRAMS]);
-    await ensureBinaries(hostRunner, say);
+    const obstacle = await provideEngine((await chooseEngine({ say })).name, say);
+    if (obstacle !== undefined) throw new Error(obstacle);
+    await install(STORAGE_PROGRAMS);
   },
   async "control-plane"() {
     check(process.platform === "linux", "they run on Linux only");
-    await ensureBinaries(hostRunner, say);
+    await ensureBinaries(hostRunner, say, ["kube", "etcd"]);
   },
   async mounts() {
-    check(isLinuxRoot, "they need Linux and root");
+    const missing = missingPrivilege();
+    if (missing !== undefined) throw new Error(missing);
     await install([...CLUSTER_PROGRAMS, ...STORAGE_PROGRAMS]);
+  },
+  async namespaces() {
+    const kinds = ["--map-root-user", "--net", "--pid", "--fork", "--mount-proc"];
+    const { code, stderr } = await hostRunner.run(["unshare", ...kinds, "true"]);
+    check(code === 0, stderr.trim());
+    await install(CLUSTER_PROGRAMS.filter(({ program }) => program === "ip"));
   },
   go: () => check(findInPath("go") !== undefined, "go is not in PATH"),
   python: () => install(PYTHON_PROGRAMS),

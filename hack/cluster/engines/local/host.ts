@@ -2,22 +2,30 @@
 import { ensureHostPrograms } from "../../../doors/host-packages.ts";
 import { ClusterError } from "../../run.ts";
 import type { LocalContext } from "./context.ts";
+import { missingPrivilege } from "./privileges.ts";
+
+const ELSEWHERE = "choose --engine kind (needs Docker) or --engine kubeconfig --context NAME";
 
 /** Throws with advice if this machine cannot run the wanted kind of cluster. */
 export async function assertHost(
   context: LocalContext,
   need: { readonly nodes: boolean },
 ): Promise<void> {
-  const elsewhere = "choose --engine kind (needs Docker) or --engine kubeconfig --context NAME";
   if (process.platform !== "linux") {
-    throw new ClusterError("CLUSTER_HOST", `engine local runs on Linux only; ${elsewhere}`);
+    throw new ClusterError("CLUSTER_HOST", `engine local runs on Linux only; ${ELSEWHERE}`);
   }
-  if (need.nodes && process.getuid?.() !== 0) {
-    throw new ClusterError(
-      "CLUSTER_HOST",
-      `engine local needs root for network namespaces, cgroups and loop mounts; ` +
-        `run the command as root, or ${elsewhere}`,
-    );
-  }
-  if (need.nodes) await ensureHostPrograms(context.runner, context.say);
+  if (!need.nodes) return;
+  assertPrivileges();
+  await ensureHostPrograms(context.runner, context.say);
+}
+
+/** Throws with advice if this process may not make nodes. */
+export function assertPrivileges(): void {
+  const missing = missingPrivilege();
+  if (missing === undefined) return;
+  throw new ClusterError(
+    "CLUSTER_HOST",
+    `engine local needs network namespaces, cgroups and loop mounts, but ${missing}; ` +
+      `run the command as root on Linux or in a privileged container, or ${ELSEWHERE}`,
+  );
 }
