@@ -86,6 +86,11 @@ spec:
                           - owners
                       maxItems: 4096
                       x-kubernetes-list-type: atomic
+                    grid:
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      minLength: 1
+                      maxLength: 63
                     group:
                       type: object
                       properties:
@@ -98,6 +103,15 @@ spec:
                                 type: string
                                 pattern: ^[^\s/]+:[0-9]{1,5}$
                                 maxLength: 260
+                              cluster:
+                                type: string
+                                minLength: 1
+                                maxLength: 64
+                              collection:
+                                type: string
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                minLength: 1
+                                maxLength: 63
                               environment:
                                 type: string
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -116,6 +130,14 @@ spec:
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - id
+                        revision:
+                          type: string
+                          maxLength: 64
+                        site:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 3000
                       required:
                         - members
                     nodes:
@@ -452,6 +474,298 @@ spec:
                       provision:
                         type: object
                         properties:
+                          code:
+                            type: object
+                            properties:
+                              bundle:
+                                type: object
+                                properties:
+                                  methodTimeoutMs:
+                                    type: integer
+                                    format: int32
+                                    minimum: 1
+                                    maximum: 900000
+                                  parts:
+                                    type: array
+                                    items:
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                    minItems: 1
+                                    maxItems: 18
+                                    x-kubernetes-list-type: atomic
+                                  sha256:
+                                    type: string
+                                    pattern: ^[0-9a-f]{64}$
+                                    maxLength: 64
+                                required:
+                                  - parts
+                                  - sha256
+                              configMapKeyRef:
+                                type: object
+                                properties:
+                                  key:
+                                    type: string
+                                    pattern: ^[-._a-zA-Z0-9]+$
+                                    maxLength: 253
+                                  name:
+                                    type: string
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    minLength: 1
+                                    maxLength: 253
+                                required:
+                                  - key
+                                  - name
+                              env:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                      maxLength: 253
+                                    value:
+                                      type: string
+                                      maxLength: 8192
+                                    valueFrom:
+                                      type: object
+                                      properties:
+                                        configMapKeyRef:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                              pattern: ^[-._a-zA-Z0-9]+$
+                                              maxLength: 253
+                                            name:
+                                              type: string
+                                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                              minLength: 1
+                                              maxLength: 253
+                                            optional:
+                                              type: boolean
+                                          required:
+                                            - key
+                                            - name
+                                        fieldRef:
+                                          type: object
+                                          properties:
+                                            fieldPath:
+                                              type: string
+                                              minLength: 1
+                                              maxLength: 253
+                                          required:
+                                            - fieldPath
+                                        secretKeyRef:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                              pattern: ^[-._a-zA-Z0-9]+$
+                                              maxLength: 253
+                                            name:
+                                              type: string
+                                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                              minLength: 1
+                                              maxLength: 253
+                                            optional:
+                                              type: boolean
+                                          required:
+                                            - key
+                                            - name
+                                      x-kubernetes-validations:
+                                        - rule: "[has(self.configMapKeyRef), has(self.secretKeyRef), has(self.fieldRef)].exists_one(x, x)"
+                                          message: set exactly one of configMapKeyRef, secretKeyRef, fieldRef
+                                  required:
+                                    - name
+                                  x-kubernetes-validations:
+                                    - rule: "!(has(self.value) && has(self.valueFrom))"
+                                      message: set value or valueFrom, not both
+                                      fieldPath: .valueFrom
+                                maxItems: 128
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
+                              envFrom:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    configMapRef:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          type: boolean
+                                      required:
+                                        - name
+                                    prefix:
+                                      type: string
+                                      pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                      maxLength: 128
+                                    secretRef:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          type: boolean
+                                      required:
+                                        - name
+                                  x-kubernetes-validations:
+                                    - rule: has(self.configMapRef) != has(self.secretRef)
+                                      message: set exactly one of configMapRef, secretRef
+                                maxItems: 16
+                                x-kubernetes-list-type: atomic
+                              resources:
+                                type: object
+                                properties:
+                                  limits:
+                                    type: object
+                                    additionalProperties:
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      x-kubernetes-int-or-string: true
+                                      pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                      maxLength: 32
+                                    maxProperties: 8
+                                  requests:
+                                    type: object
+                                    additionalProperties:
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      x-kubernetes-int-or-string: true
+                                      pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                      maxLength: 32
+                                    maxProperties: 8
+                              scale:
+                                type: object
+                                properties:
+                                  concurrency:
+                                    type: integer
+                                    format: int32
+                                    minimum: 1
+                                    maximum: 2147483647
+                                  idleSeconds:
+                                    type: integer
+                                    format: int32
+                                    minimum: 10
+                                    maximum: 86400
+                                  max:
+                                    type: integer
+                                    format: int32
+                                    minimum: 1
+                                    maximum: 1000
+                                  min:
+                                    type: integer
+                                    format: int32
+                                    minimum: 0
+                                    maximum: 1000
+                                  targetCpuUtilization:
+                                    type: string
+                                    pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
+                                    minLength: 1
+                                    maxLength: 11
+                                x-kubernetes-validations:
+                                  - rule: "!has(self.max) || (has(self.min) ? self.min : 1) <= self.max"
+                                    message: min (default 1) must not be above max
+                                    fieldPath: .min
+                                  - rule: "!has(self.idleSeconds) || (has(self.min) && self.min == 0)"
+                                    message: "idleSeconds applies to scaling to zero: set min to 0, or remove idleSeconds"
+                                    fieldPath: .idleSeconds
+                              source:
+                                type: string
+                                minLength: 1
+                                maxLength: 131072
+                              volumes:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    configMap:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          type: boolean
+                                      required:
+                                        - name
+                                    emptyDir:
+                                      type: object
+                                      properties:
+                                        medium:
+                                          type: string
+                                          enum:
+                                            - Memory
+                                        sizeLimit:
+                                          anyOf:
+                                            - type: integer
+                                            - type: string
+                                          x-kubernetes-int-or-string: true
+                                          pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                          maxLength: 32
+                                    mountPath:
+                                      type: string
+                                      pattern: ^/[^:]*$
+                                      maxLength: 512
+                                    name:
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                      minLength: 1
+                                      maxLength: 63
+                                    persistentVolumeClaim:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                      required:
+                                        - name
+                                    readOnly:
+                                      type: boolean
+                                    secret:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          type: boolean
+                                      required:
+                                        - name
+                                  required:
+                                    - mountPath
+                                    - name
+                                  x-kubernetes-validations:
+                                    - rule: "[has(self.emptyDir), has(self.configMap), has(self.secret),
+                                        has(self.persistentVolumeClaim)].exists_one(x, x)"
+                                      message: set exactly one of emptyDir, configMap, secret, persistentVolumeClaim
+                                maxItems: 14
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
+                            x-kubernetes-validations:
+                              - rule: "[has(self.source), has(self.configMapKeyRef), has(self.bundle)].exists_one(x, x)"
+                                message: set exactly one of source, configMapKeyRef, bundle
                           deployment:
                             type: object
                             properties:
@@ -1514,13 +1828,22 @@ spec:
                                   self.maxScale"
                                 message: minScale must not be above maxScale
                                 fieldPath: .minScale
+                          staticProtocol:
+                            type: string
+                            enum:
+                              - Grpc
+                              - Http
                           staticUrl:
                             type: string
                             pattern: ^(https?|grpcs?)://[^\s/?#@]+(/[^\s]*)?$
                             maxLength: 1024
                         x-kubernetes-validations:
-                          - rule: "[has(self.deployment), has(self.knative), has(self.staticUrl)].exists_one(x, x)"
-                            message: set exactly one of deployment, knative, staticUrl
+                          - rule: "[has(self.deployment), has(self.knative), has(self.staticUrl), has(self.code)].exists_one(x,
+                              x)"
+                            message: set exactly one of deployment, knative, staticUrl, code
+                          - rule: "!has(self.staticProtocol) || has(self.staticUrl)"
+                            message: staticProtocol is for staticUrl; a deployment has a protocol of its own
+                            fieldPath: .staticProtocol
                       requirements:
                         type: object
                         properties:
@@ -1547,6 +1870,11 @@ spec:
                             format: int32
                             minimum: 1
                             maximum: 2147483647
+                          idleSeconds:
+                            type: integer
+                            format: int32
+                            minimum: 10
+                            maximum: 86400
                           max:
                             type: integer
                             format: int32
@@ -1566,6 +1894,9 @@ spec:
                           - rule: "!has(self.max) || (has(self.min) ? self.min : 1) <= self.max"
                             message: min (default 1) must not be above max
                             fieldPath: .min
+                          - rule: "!has(self.idleSeconds) || (has(self.min) && self.min == 0)"
+                            message: "idleSeconds applies to scaling to zero: set min to 0, or remove idleSeconds"
+                            fieldPath: .idleSeconds
                       state:
                         type: string
                         enum:
@@ -1663,6 +1994,21 @@ spec:
                 resolvedClass:
                   type: object
                   properties:
+                    allow:
+                      type: object
+                      properties:
+                        call:
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        read:
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        write:
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
                     ancestors:
                       type: array
                       items:
@@ -1671,6 +2017,58 @@ spec:
                         maxLength: 192
                       maxItems: 64
                       x-kubernetes-list-type: atomic
+                    callers:
+                      type: object
+                      properties:
+                        apiKeys:
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                minLength: 1
+                                maxLength: 63
+                              sha256:
+                                type: string
+                                pattern: ^[0-9a-f]{64}$
+                                maxLength: 64
+                            required:
+                              - name
+                              - sha256
+                          maxItems: 64
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
+                        audit:
+                          type: string
+                          enum:
+                            - Default
+                            - All
+                        origins:
+                          type: array
+                          items:
+                            type: string
+                            pattern: ^https?://([a-z0-9._-]+|\[[0-9a-f:.]+\])(:[0-9]{1,5})?$
+                            maxLength: 270
+                          maxItems: 32
+                          x-kubernetes-list-type: set
+                        rateLimit:
+                          type: object
+                          properties:
+                            burst:
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              maximum: 1000000
+                            perSecond:
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              maximum: 1000000
+                          required:
+                            - perSecond
                     consistency:
                       type: string
                       enum:
@@ -1708,6 +2106,57 @@ spec:
                           format: int32
                           minimum: 1
                           maximum: 3600000
+                    files:
+                      type: object
+                      properties:
+                        addressing:
+                          type: string
+                          enum:
+                            - Path
+                            - VirtualHosted
+                        bucket:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                        deleteUnusedAfterDays:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 3650
+                        endpoint:
+                          type: string
+                          pattern: ^https?://([a-z0-9._-]+|\[[0-9a-f:.]+\])(:[0-9]{1,5})?$
+                          maxLength: 253
+                        folder:
+                          type: string
+                          pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
+                          maxLength: 253
+                        maxSize:
+                          anyOf:
+                            - type: integer
+                            - type: string
+                          x-kubernetes-int-or-string: true
+                          pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                          maxLength: 32
+                        region:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          minLength: 1
+                          maxLength: 63
+                        secretRef:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              minLength: 1
+                              maxLength: 253
+                          required:
+                            - name
+                      required:
+                        - bucket
+                        - secretRef
                     functions:
                       type: array
                       items:
@@ -1719,6 +2168,10 @@ spec:
                               - Public
                               - Internal
                               - Private
+                          allow:
+                            type: string
+                            minLength: 1
+                            maxLength: 1024
                           concurrency:
                             type: string
                             enum:
@@ -1772,6 +2225,8 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                    hasTables:
+                      type: boolean
                     keys:
                       type: array
                       items:
@@ -1816,6 +2271,11 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                    objectIds:
+                      type: string
+                      enum:
+                        - Exact
+                        - Folded
                     partitioning:
                       type: string
                       enum:
@@ -1846,6 +2306,42 @@ spec:
                           - class
                           - name
                       maxItems: 64
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                    relatedClasses:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          ancestors:
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
+                              maxLength: 192
+                            maxItems: 64
+                            x-kubernetes-list-type: atomic
+                          name:
+                            type: string
+                            pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
+                            maxLength: 192
+                          partitioning:
+                            type: string
+                            enum:
+                              - Hashed
+                              - Explicit
+                          textKeys:
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^[A-Za-z0-9._:-]+$
+                              maxLength: 160
+                            maxItems: 128
+                            x-kubernetes-list-type: atomic
+                        required:
+                          - name
+                      maxItems: 256
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -2141,7 +2637,8 @@ spec:
               x-kubernetes-validations:
                 - rule: "!has(self.collection) || !has(self.collection.replicas) || self.collection.replicas == 1 ||
                     (has(self.collection.shardType) && self.collection.shardType != 'Basic')"
-                  message: collection.shardType Basic (the default) has one replica; use Mst or Raft for more
+                  message: collection.shardType Basic (the default) has one replica; set shardType Raft, which also
+                    converts existing data
                   fieldPath: .collection.replicas
                 - rule: "!has(self.collection) || !has(self.collection.shardType) || self.collection.shardType !=
                     'Raft' || !has(self.resolvedClass) || !has(self.resolvedClass.persistent) ||
@@ -2149,6 +2646,12 @@ spec:
                   message: "collection.shardType Raft needs resolvedClass.persistent true: term, vote and log are
                     always durable"
                   fieldPath: .collection.shardType
+                - rule: "!has(self.collection) || !has(self.collection.storage) ||
+                    !has(self.collection.storage.provider) || self.collection.storage.provider !=
+                    'Memory' || (has(self.resolvedClass) && has(self.resolvedClass.persistent) &&
+                    !self.resolvedClass.persistent)"
+                  message: collection.storage.provider Memory needs resolvedClass.persistent false
+                  fieldPath: .collection.storage.provider
                 - rule: "!has(self.collection) || !has(self.addons) || 'Odgm' in self.addons"
                   message: "collection needs the addon Odgm; addons: [] means a class without data"
                   fieldPath: .addons
@@ -2159,6 +2662,11 @@ spec:
                     oldSelf.environment : 'default')"
                   message: "environment is immutable: make another ClassRuntime there"
                   fieldPath: .environment
+                - rule: "(has(self.collection) && has(self.collection.grid) ? self.collection.grid : '') ==
+                    (has(oldSelf.collection) && has(oldSelf.collection.grid) ?
+                    oldSelf.collection.grid : '')"
+                  message: "collection.grid is immutable: move the objects by backup and restore"
+                  fieldPath: .collection.grid
                 - rule: "(has(self.collection) && has(self.collection.partitioning) ? self.collection.partitioning :
                     (has(self.resolvedClass) && has(self.resolvedClass.partitioning) ?
                     self.resolvedClass.partitioning : 'Hashed')) == (has(oldSelf.collection) &&
@@ -2170,8 +2678,12 @@ spec:
                   fieldPath: .collection.partitioning
                 - rule: "(has(self.collection) && has(self.collection.shardType) ? self.collection.shardType :
                     'Basic') == (has(oldSelf.collection) && has(oldSelf.collection.shardType) ?
-                    oldSelf.collection.shardType : 'Basic')"
-                  message: "collection.shardType is immutable: copy the objects into a new class"
+                    oldSelf.collection.shardType : 'Basic') || ((has(oldSelf.collection) &&
+                    has(oldSelf.collection.shardType) ? oldSelf.collection.shardType : 'Basic') ==
+                    'Basic' && (has(self.collection) && has(self.collection.shardType) ?
+                    self.collection.shardType : 'Basic') == 'Raft')"
+                  message: "collection.shardType can only change from Basic to Raft: keep it (Raft also runs with one
+                    replica), or copy the objects into a new class"
                   fieldPath: .collection.shardType
             status:
               type: object
@@ -2181,9 +2693,18 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                address:
+                  type: string
+                  maxLength: 512
+                codeRevision:
+                  type: string
+                  maxLength: 128
                 collection:
                   type: object
                   properties:
+                    copies:
+                      type: string
+                      maxLength: 16
                     name:
                       type: string
                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -2194,6 +2715,11 @@ spec:
                       format: int32
                       minimum: 0
                       maximum: 2147483647
+                    objectIds:
+                      type: string
+                      enum:
+                        - Exact
+                        - Folded
                     partitions:
                       type: integer
                       format: int32
@@ -2259,11 +2785,67 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                confirmedRules:
+                  type: string
+                  maxLength: 64
                 functions:
                   type: array
                   items:
                     type: object
                     properties:
+                      canary:
+                        type: object
+                        properties:
+                          baseline:
+                            type: object
+                            properties:
+                              failedShare:
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              lateShare:
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              throughputRps:
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                            required:
+                              - failedShare
+                              - throughputRps
+                          migrations:
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                          regression:
+                            type: string
+                            maxLength: 512
+                          replicaSet:
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            minLength: 1
+                            maxLength: 253
+                          rolledOutTime:
+                            type: string
+                            format: date-time
+                            maxLength: 64
+                          startTime:
+                            type: string
+                            format: date-time
+                            maxLength: 64
+                          version:
+                            type: string
+                            maxLength: 64
+                        required:
+                          - baseline
+                          - replicaSet
+                          - startTime
+                          - version
                       condition:
                         type: string
                         enum:
@@ -2272,6 +2854,15 @@ spec:
                           - Running
                           - Down
                           - Deleted
+                      drainStartTime:
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                      frozenProtocol:
+                        type: string
+                        enum:
+                          - Grpc
+                          - Http
                       message:
                         type: string
                         maxLength: 1024
@@ -2294,15 +2885,104 @@ spec:
                         format: int32
                         minimum: 0
                         maximum: 2147483647
+                      rollback:
+                        type: object
+                        properties:
+                          message:
+                            type: string
+                            maxLength: 512
+                          protocol:
+                            type: string
+                            enum:
+                              - Grpc
+                              - Http
+                          refused:
+                            type: string
+                            maxLength: 64
+                          replicaSet:
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            minLength: 1
+                            maxLength: 253
+                          time:
+                            type: string
+                            format: date-time
+                            maxLength: 64
+                          timeoutMs:
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                        required:
+                          - message
+                          - refused
+                          - replicaSet
+                          - time
+                      sleep:
+                        type: string
+                        enum:
+                          - Awake
+                          - Asleep
+                          - Waking
                       url:
                         type: string
                         maxLength: 1024
+                      workload:
+                        type: string
+                        enum:
+                          - Knative
+                          - Deployment
+                      workloadReason:
+                        type: string
+                        maxLength: 512
                     required:
                       - name
                   maxItems: 64
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
+                methods:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      durable:
+                        type: boolean
+                      name:
+                        type: string
+                        pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                        maxLength: 128
+                      readonly:
+                        type: boolean
+                      stateless:
+                        type: boolean
+                      timeoutMs:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                    required:
+                      - name
+                  maxItems: 64
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                migrations:
+                  type: object
+                  properties:
+                    current:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    highest:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                  required:
+                    - current
+                    - highest
                 nfr:
                   type: object
                   properties:
@@ -2326,11 +3006,28 @@ spec:
                             type: string
                             pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                             maxLength: 128
+                          nodes:
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                          previous:
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          reverted:
+                            type: boolean
                           target:
                             type: integer
                             format: int64
                             minimum: 0
                             maximum: 9007199254740991
+                          throughputRps:
+                            type: string
+                            pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                            minLength: 1
+                            maxLength: 25
                           time:
                             type: string
                             format: date-time
@@ -2339,8 +3036,126 @@ spec:
                           - dimension
                           - name
                           - target
-                      maxItems: 128
+                      maxItems: 256
                       x-kubernetes-list-type: atomic
+                    budget:
+                      type: string
+                      maxLength: 512
+                    memory:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          futile:
+                            type: object
+                            properties:
+                              latencyMs:
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              pods:
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 2147483647
+                              throughputRps:
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              time:
+                                type: string
+                                format: date-time
+                                maxLength: 64
+                            required:
+                              - pods
+                              - time
+                          limit:
+                            type: object
+                            properties:
+                              latencyMs:
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              pods:
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 2147483647
+                              throughputRps:
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              time:
+                                type: string
+                                format: date-time
+                                maxLength: 64
+                            required:
+                              - pods
+                              - time
+                          name:
+                            type: string
+                            pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                            maxLength: 128
+                          trial:
+                            type: object
+                            properties:
+                              latencyMs:
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              pods:
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 2147483647
+                              throughputRps:
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              time:
+                                type: string
+                                format: date-time
+                                maxLength: 64
+                            required:
+                              - pods
+                              - time
+                          wish:
+                            type: object
+                            properties:
+                              latencyMs:
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              pods:
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 2147483647
+                              throughputRps:
+                                type: string
+                                pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                                minLength: 1
+                                maxLength: 25
+                              time:
+                                type: string
+                                format: date-time
+                                maxLength: 64
+                            required:
+                              - pods
+                              - time
+                        required:
+                          - name
+                      maxItems: 64
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
                     observed:
                       type: array
                       items:
@@ -2385,6 +3200,58 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                    pending:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          basis:
+                            type: string
+                            maxLength: 512
+                          dimension:
+                            type: string
+                            enum:
+                              - FunctionReplicas
+                              - FunctionCpu
+                              - FunctionMemory
+                              - DataReplicas
+                              - Partitions
+                          name:
+                            type: string
+                            pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                            maxLength: 128
+                          nodes:
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                          previous:
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          reverted:
+                            type: boolean
+                          target:
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          throughputRps:
+                            type: string
+                            pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                            minLength: 1
+                            maxLength: 25
+                          time:
+                            type: string
+                            format: date-time
+                            maxLength: 64
+                        required:
+                          - dimension
+                          - name
+                          - target
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
                     recommended:
                       type: array
                       items:
@@ -2405,11 +3272,28 @@ spec:
                             type: string
                             pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                             maxLength: 128
+                          nodes:
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                          previous:
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                          reverted:
+                            type: boolean
                           target:
                             type: integer
                             format: int64
                             minimum: 0
                             maximum: 9007199254740991
+                          throughputRps:
+                            type: string
+                            pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
+                            minLength: 1
+                            maxLength: 25
                           time:
                             type: string
                             format: date-time
@@ -2418,13 +3302,36 @@ spec:
                           - dimension
                           - name
                           - target
-                      maxItems: 128
+                      maxItems: 256
                       x-kubernetes-list-type: atomic
+                    summary:
+                      type: string
+                      maxLength: 256
                 observedGeneration:
                   type: integer
                   format: int64
                   minimum: -1
                   maximum: 9007199254740991
+                problems:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      message:
+                        type: string
+                        maxLength: 2048
+                      path:
+                        type: string
+                        maxLength: 512
+                      reason:
+                        type: string
+                        maxLength: 128
+                    required:
+                      - message
+                      - path
+                      - reason
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
                 template:
                   type: string
                   enum:
@@ -2458,14 +3365,25 @@ spec:
         - name: Data
           type: string
           jsonPath: .status.conditions[?(@.type=="DataReady")].status
+        - name: Goals
+          type: string
+          jsonPath: .status.nfr.summary
         - name: NFR
           type: string
           priority: 1
           jsonPath: .status.conditions[?(@.type=="NfrMet")].status
+        - name: Copies
+          type: string
+          priority: 1
+          jsonPath: .status.collection.copies
         - name: Template
           type: string
           priority: 1
           jsonPath: .status.template
+        - name: Address
+          type: string
+          priority: 1
+          jsonPath: .status.address
         - name: Message
           type: string
           priority: 1
@@ -2559,6 +3477,32 @@ spec:
                   type: string
                   pattern: ^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?):[0-9]{1,5}$
                   maxLength: 260
+                prometheusAccess:
+                  type: object
+                  properties:
+                    clusterLabel:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          pattern: ^[a-zA-Z_][a-zA-Z0-9_]*$
+                          maxLength: 128
+                        value:
+                          type: string
+                          minLength: 1
+                          maxLength: 256
+                      required:
+                        - name
+                        - value
+                    secretName:
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    tenant:
+                      type: string
+                      pattern: ^[!-~]+$
+                      maxLength: 150
                 prometheusUrl:
                   type: string
                   pattern: ^https?://[^\s?#@]+$
@@ -2572,12 +3516,22 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
                   maxLength: 63
+                requireRules:
+                  type: boolean
                 tier:
                   type: string
                   enum:
                     - Dev
                     - Edge
                     - Cloud
+                zenohRouters:
+                  type: array
+                  items:
+                    type: string
+                    pattern: ^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?):[0-9]{1,5}$
+                    maxLength: 260
+                  maxItems: 8
+                  x-kubernetes-list-type: atomic
                 zone:
                   type: string
                   pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
@@ -2684,6 +3638,9 @@ spec:
                 operator:
                   type: object
                   properties:
+                    ready:
+                      type: string
+                      maxLength: 32
                     version:
                       type: string
                       maxLength: 64
@@ -2699,6 +3656,53 @@ spec:
                   format: int32
                   minimum: 0
                   maximum: 2147483647
+                site:
+                  type: object
+                  properties:
+                    uid:
+                      type: string
+                      maxLength: 64
+                  required:
+                    - uid
+                uptime:
+                  type: object
+                  properties:
+                    downNodes:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    downSeconds:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    nodeSeconds:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    nodes:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    seconds:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    time:
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                  required:
+                    - downNodes
+                    - downSeconds
+                    - nodeSeconds
+                    - nodes
+                    - seconds
+                    - time
               default:
                 observedGeneration: -1
       subresources:
@@ -2716,6 +3720,9 @@ spec:
         - name: Nodes
           type: integer
           jsonPath: .status.readyNodes
+        - name: Operators
+          type: string
+          jsonPath: .status.operator.ready
         - name: Cordoned
           type: boolean
           jsonPath: .spec.cordoned
@@ -2727,6 +3734,511 @@ spec:
           type: string
           priority: 1
           jsonPath: .status.availability
+        - name: Message
+          type: string
+          priority: 1
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: issuers.oaas.io
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  labels:
+    app.kubernetes.io/part-of: oaas-operator
+spec:
+  group: oaas.io
+  scope: Cluster
+  names:
+    kind: Issuer
+    listKind: IssuerList
+    plural: issuers
+    singular: issuer
+    shortNames:
+      - oiss
+    categories:
+      - oaas
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              type: object
+              properties:
+                allowHttp:
+                  type: boolean
+                audiences:
+                  type: array
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 256
+                  minItems: 1
+                  maxItems: 32
+                  x-kubernetes-list-type: set
+                caBundle:
+                  type: string
+                  maxLength: 32768
+                namespaces:
+                  type: array
+                  items:
+                    type: string
+                    pattern: ^(\*|[a-z0-9]([-a-z0-9]*[a-z0-9])?)$
+                    maxLength: 63
+                  minItems: 1
+                  maxItems: 256
+                  x-kubernetes-list-type: set
+                url:
+                  type: string
+                  pattern: ^https?://[^\s?#@]+$
+                  maxLength: 1024
+              required:
+                - audiences
+                - namespaces
+                - url
+              x-kubernetes-validations:
+                - rule: self.url.startsWith('https://') || (has(self.allowHttp) && self.allowHttp)
+                  message: "url must use https; for a test provider with plain http, set allowHttp: true"
+                  fieldPath: .url
+                - rule: "!has(self.caBundle) || self.caBundle.contains('-----BEGIN CERTIFICATE-----')"
+                  message: caBundle must hold certificates as PEM text, not encoded in base64
+                  fieldPath: .caBundle
+            status:
+              type: object
+              properties:
+                acceptedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      lastTransitionTime:
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                      message:
+                        type: string
+                        maxLength: 4096
+                      observedGeneration:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      reason:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
+                        minLength: 1
+                        maxLength: 128
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                      type:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
+                        maxLength: 63
+                    required:
+                      - lastTransitionTime
+                      - message
+                      - reason
+                      - status
+                      - type
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                keys:
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: -1
+                  maximum: 9007199254740991
+              default:
+                observedGeneration: -1
+          x-kubernetes-validations:
+            - rule: "!(self.metadata.name in ['key', 'kubernetes', 'class'])"
+              message: "metadata.name: key, kubernetes and class are reserved for built-in callers"
+            - rule: self.metadata.name.size() <= 63
+              message: "metadata.name: at most 63 characters; it is part of the id of every caller"
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: URL
+          type: string
+          jsonPath: .spec.url
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Keys
+          type: integer
+          jsonPath: .status.keys
+        - name: Audiences
+          type: string
+          priority: 1
+          jsonPath: .spec.audiences
+        - name: Namespaces
+          type: string
+          priority: 1
+          jsonPath: .spec.namespaces
+        - name: Message
+          type: string
+          priority: 1
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: odgmbackups.oaas.io
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  labels:
+    app.kubernetes.io/part-of: oaas-operator
+spec:
+  group: oaas.io
+  scope: Namespaced
+  names:
+    kind: OdgmBackup
+    listKind: OdgmBackupList
+    plural: odgmbackups
+    singular: odgmbackup
+    shortNames:
+      - obak
+    categories:
+      - oaas
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              type: object
+              properties:
+                classes:
+                  type: array
+                  items:
+                    type: string
+                    pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                    maxLength: 192
+                  minItems: 1
+                  maxItems: 32
+                  x-kubernetes-list-type: set
+                collections:
+                  type: array
+                  items:
+                    type: string
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    minLength: 1
+                    maxLength: 253
+                  minItems: 1
+                  maxItems: 32
+                  x-kubernetes-list-type: set
+                job:
+                  type: object
+                  properties:
+                    deadlineSeconds:
+                      type: integer
+                      format: int32
+                      minimum: 60
+                      maximum: 604800
+                    podAnnotations:
+                      type: object
+                      additionalProperties:
+                        type: string
+                        maxLength: 4096
+                      maxProperties: 32
+                keep:
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 1000
+                schedule:
+                  type: string
+                  pattern: ^((\S+ ){4}\S+|@(yearly|annually|monthly|weekly|daily|midnight|hourly))$
+                  maxLength: 128
+                suspend:
+                  type: boolean
+                target:
+                  type: object
+                  properties:
+                    claim:
+                      type: object
+                      properties:
+                        folder:
+                          type: string
+                          pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
+                          maxLength: 253
+                        name:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                      required:
+                        - name
+                    s3:
+                      type: object
+                      properties:
+                        addressing:
+                          type: string
+                          enum:
+                            - Path
+                            - VirtualHosted
+                        bucket:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                        caRef:
+                          type: object
+                          properties:
+                            key:
+                              type: string
+                              pattern: ^[-._a-zA-Z0-9]+$
+                              maxLength: 253
+                            kind:
+                              type: string
+                              enum:
+                                - ConfigMap
+                                - Secret
+                            name:
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              minLength: 1
+                              maxLength: 253
+                          required:
+                            - name
+                        endpoint:
+                          type: string
+                          pattern: ^https?://[^\s?#@]+$
+                          maxLength: 1024
+                        folder:
+                          type: string
+                          pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
+                          maxLength: 253
+                        region:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          minLength: 1
+                          maxLength: 63
+                        secretRef:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              minLength: 1
+                              maxLength: 253
+                          required:
+                            - name
+                        serviceAccountName:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                      required:
+                        - bucket
+                      x-kubernetes-validations:
+                        - rule: has(self.secretRef) != has(self.serviceAccountName)
+                          message: set exactly one of secretRef, serviceAccountName
+                          fieldPath: .secretRef
+                  x-kubernetes-validations:
+                    - rule: has(self.claim) != has(self.s3)
+                      message: set exactly one of claim, s3
+                timeZone:
+                  type: string
+                  pattern: ^[A-Za-z][-+A-Za-z0-9_/]*$
+                  maxLength: 64
+              required:
+                - target
+              x-kubernetes-validations:
+                - rule: has(self.classes) || has(self.collections)
+                  message: set classes or collections
+                  fieldPath: .collections
+            status:
+              type: object
+              properties:
+                acceptedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      lastTransitionTime:
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                      message:
+                        type: string
+                        maxLength: 4096
+                      observedGeneration:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      reason:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
+                        minLength: 1
+                        maxLength: 128
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                      type:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
+                        maxLength: 63
+                    required:
+                      - lastTransitionTime
+                      - message
+                      - reason
+                      - status
+                      - type
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                lastBackup:
+                  type: object
+                  properties:
+                    bytes:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    history:
+                      type: string
+                      pattern: ^([0-9a-f]{12}|unrecorded)$
+                      maxLength: 12
+                    name:
+                      type: string
+                      pattern: ^[0-9]{8}T[0-9]{6}Z$
+                      maxLength: 16
+                    objects:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    pendingCalls:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    startedAt:
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                    warning:
+                      type: string
+                      maxLength: 2048
+                  required:
+                    - bytes
+                    - name
+                    - objects
+                    - startedAt
+                lastDueAt:
+                  type: string
+                  format: date-time
+                  maxLength: 64
+                lastFailure:
+                  type: object
+                  properties:
+                    message:
+                      type: string
+                      maxLength: 2048
+                    time:
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                  required:
+                    - message
+                    - time
+                nextDueAt:
+                  type: string
+                  format: date-time
+                  maxLength: 64
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: -1
+                  maximum: 9007199254740991
+              default:
+                observedGeneration: -1
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Last good
+          type: date
+          jsonPath: .status.lastBackup.startedAt
+        - name: Schedule
+          type: string
+          jsonPath: .spec.schedule
+        - name: History
+          type: string
+          priority: 1
+          jsonPath: .status.lastBackup.history
+        - name: Objects
+          type: integer
+          priority: 1
+          jsonPath: .status.lastBackup.objects
+        - name: Bytes
+          type: integer
+          priority: 1
+          jsonPath: .status.lastBackup.bytes
         - name: Message
           type: string
           priority: 1
@@ -2811,11 +4323,25 @@ spec:
                   type: string
                   pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
                   maxLength: 192
+                defaultObjectIds:
+                  type: string
+                  enum:
+                    - Exact
+                    - Folded
                 deletionPolicy:
                   type: string
                   enum:
                     - Retain
                     - Delete
+                grid:
+                  type: string
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                  minLength: 1
+                  maxLength: 63
+                gridOf:
+                  type: string
+                  minLength: 1
+                  maxLength: 63
                 group:
                   type: object
                   properties:
@@ -2828,6 +4354,15 @@ spec:
                             type: string
                             pattern: ^[^\s/]+:[0-9]{1,5}$
                             maxLength: 260
+                          cluster:
+                            type: string
+                            minLength: 1
+                            maxLength: 64
+                          collection:
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            minLength: 1
+                            maxLength: 63
                           environment:
                             type: string
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
@@ -2846,6 +4381,14 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - id
+                    revision:
+                      type: string
+                      maxLength: 64
+                    site:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 3000
                   required:
                     - members
                 image:
@@ -2934,6 +4477,8 @@ spec:
                             maxLength: 63
                       maxItems: 16
                       x-kubernetes-list-type: atomic
+                private:
+                  type: boolean
                 replicas:
                   type: integer
                   format: int32
@@ -2942,6 +4487,21 @@ spec:
                 resolvedClass:
                   type: object
                   properties:
+                    allow:
+                      type: object
+                      properties:
+                        call:
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        read:
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        write:
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
                     ancestors:
                       type: array
                       items:
@@ -2950,6 +4510,58 @@ spec:
                         maxLength: 192
                       maxItems: 64
                       x-kubernetes-list-type: atomic
+                    callers:
+                      type: object
+                      properties:
+                        apiKeys:
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                minLength: 1
+                                maxLength: 63
+                              sha256:
+                                type: string
+                                pattern: ^[0-9a-f]{64}$
+                                maxLength: 64
+                            required:
+                              - name
+                              - sha256
+                          maxItems: 64
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
+                        audit:
+                          type: string
+                          enum:
+                            - Default
+                            - All
+                        origins:
+                          type: array
+                          items:
+                            type: string
+                            pattern: ^https?://([a-z0-9._-]+|\[[0-9a-f:.]+\])(:[0-9]{1,5})?$
+                            maxLength: 270
+                          maxItems: 32
+                          x-kubernetes-list-type: set
+                        rateLimit:
+                          type: object
+                          properties:
+                            burst:
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              maximum: 1000000
+                            perSecond:
+                              type: integer
+                              format: int32
+                              minimum: 1
+                              maximum: 1000000
+                          required:
+                            - perSecond
                     consistency:
                       type: string
                       enum:
@@ -2987,6 +4599,57 @@ spec:
                           format: int32
                           minimum: 1
                           maximum: 3600000
+                    files:
+                      type: object
+                      properties:
+                        addressing:
+                          type: string
+                          enum:
+                            - Path
+                            - VirtualHosted
+                        bucket:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                        deleteUnusedAfterDays:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 3650
+                        endpoint:
+                          type: string
+                          pattern: ^https?://([a-z0-9._-]+|\[[0-9a-f:.]+\])(:[0-9]{1,5})?$
+                          maxLength: 253
+                        folder:
+                          type: string
+                          pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
+                          maxLength: 253
+                        maxSize:
+                          anyOf:
+                            - type: integer
+                            - type: string
+                          x-kubernetes-int-or-string: true
+                          pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                          maxLength: 32
+                        region:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          minLength: 1
+                          maxLength: 63
+                        secretRef:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              minLength: 1
+                              maxLength: 253
+                          required:
+                            - name
+                      required:
+                        - bucket
+                        - secretRef
                     functions:
                       type: array
                       items:
@@ -2998,6 +4661,10 @@ spec:
                               - Public
                               - Internal
                               - Private
+                          allow:
+                            type: string
+                            minLength: 1
+                            maxLength: 1024
                           concurrency:
                             type: string
                             enum:
@@ -3051,6 +4718,8 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                    hasTables:
+                      type: boolean
                     keys:
                       type: array
                       items:
@@ -3095,6 +4764,11 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                    objectIds:
+                      type: string
+                      enum:
+                        - Exact
+                        - Folded
                     partitioning:
                       type: string
                       enum:
@@ -3125,6 +4799,42 @@ spec:
                           - class
                           - name
                       maxItems: 64
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                    relatedClasses:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          ancestors:
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
+                              maxLength: 192
+                            maxItems: 64
+                            x-kubernetes-list-type: atomic
+                          name:
+                            type: string
+                            pattern: ^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\.)?[A-Za-z_][A-Za-z0-9_-]*$
+                            maxLength: 192
+                          partitioning:
+                            type: string
+                            enum:
+                              - Hashed
+                              - Explicit
+                          textKeys:
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^[A-Za-z0-9._:-]+$
+                              maxLength: 160
+                            maxItems: 128
+                            x-kubernetes-list-type: atomic
+                        required:
+                          - name
+                      maxItems: 256
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -3384,8 +5094,116 @@ spec:
                           maximum: 9007199254740991
                         maxItems: 256
                         x-kubernetes-list-type: set
+                      asyncResultTtlSeconds:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2592000
+                      builtin:
+                        type: string
+                        enum:
+                          - New
+                          - Get
+                          - Update
+                          - Delete
+                          - Add
+                          - Remove
+                          - List
                       disabled:
                         type: boolean
+                      durable:
+                        type: boolean
+                      external:
+                        type: boolean
+                      latencyGoalMs:
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 2147483647
+                      macro:
+                        type: object
+                        properties:
+                          output:
+                            type: string
+                            maxLength: 4096
+                          steps:
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                args:
+                                  type: array
+                                  items:
+                                    type: object
+                                    properties:
+                                      name:
+                                        type: string
+                                        minLength: 1
+                                        maxLength: 128
+                                      value:
+                                        type: string
+                                        maxLength: 4096
+                                    required:
+                                      - name
+                                      - value
+                                  maxItems: 64
+                                  x-kubernetes-list-type: map
+                                  x-kubernetes-list-map-keys:
+                                    - name
+                                dependsOn:
+                                  type: array
+                                  items:
+                                    type: string
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                    minLength: 1
+                                    maxLength: 63
+                                  maxItems: 64
+                                  x-kubernetes-list-type: set
+                                function:
+                                  type: string
+                                  pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                                  maxLength: 128
+                                name:
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                  minLength: 1
+                                  maxLength: 63
+                                retry:
+                                  type: object
+                                  properties:
+                                    backoffMs:
+                                      type: integer
+                                      format: int32
+                                      minimum: 0
+                                      maximum: 600000
+                                    maxAttempts:
+                                      type: integer
+                                      format: int32
+                                      minimum: 1
+                                      maximum: 100
+                                target:
+                                  type: string
+                                  maxLength: 1024
+                                timeoutMs:
+                                  type: integer
+                                  format: int32
+                                  minimum: 1
+                                  maximum: 3600000
+                              required:
+                                - function
+                                - name
+                            minItems: 1
+                            maxItems: 64
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - name
+                        required:
+                          - steps
+                      maxConcurrency:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
                       name:
                         type: string
                         pattern: ^[A-Za-z_]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
@@ -3395,6 +5213,14 @@ spec:
                         enum:
                           - Grpc
                           - Http
+                      requiredVariables:
+                        type: array
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 128
+                        maxItems: 64
+                        x-kubernetes-list-type: set
                       standby:
                         type: boolean
                       stateless:
@@ -3408,11 +5234,16 @@ spec:
                         type: string
                         pattern: ^(https?|grpcs?)://[^\s/?#@]+(/[^\s]*)?$
                         maxLength: 1024
+                      wakeTimeoutMs:
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 3600000
                     required:
                       - name
                     x-kubernetes-validations:
-                      - rule: has(self.url) || (has(self.disabled) && self.disabled)
-                        message: url is needed unless disabled
+                      - rule: has(self.url) || has(self.macro) || has(self.builtin) || (has(self.disabled) && self.disabled)
+                        message: url is needed unless disabled, or a macro or builtin
                         fieldPath: .url
                   maxItems: 64
                   x-kubernetes-list-type: map
@@ -3491,12 +5322,21 @@ spec:
                       maxLength: 128
                     traces:
                       type: boolean
+                zenohRouters:
+                  type: array
+                  items:
+                    type: string
+                    pattern: ^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?):[0-9]{1,5}$
+                    maxLength: 260
+                  maxItems: 8
+                  x-kubernetes-list-type: atomic
               required:
                 - collection
               x-kubernetes-validations:
                 - rule: "!has(self.replicas) || self.replicas == 1 || (has(self.shardType) && self.shardType !=
                     'Basic')"
-                  message: shardType Basic (the default) has one replica; use Mst or Raft for more
+                  message: shardType Basic (the default) has one replica; set shardType Raft, which also converts
+                    existing data
                   fieldPath: .replicas
                 - rule: "!has(self.nodes) || self.nodes == 0 || has(self.group) || self.nodes >= (has(self.replicas) ?
                     self.replicas : 1)"
@@ -3506,9 +5346,6 @@ spec:
                     : 1)"
                   message: assignments needs one entry per partition (partitions defaults to 1)
                   fieldPath: .assignments
-                - rule: "!has(self.group) || (has(self.shardType) && self.shardType != 'Basic')"
-                  message: "group needs shardType Raft or Mst: Basic data has one home"
-                  fieldPath: .group
                 - rule: "!has(self.shardType) || self.shardType != 'Raft' || !has(self.resolvedClass) ||
                     !has(self.resolvedClass.persistent) || self.resolvedClass.persistent"
                   message: "shardType Raft needs resolvedClass.persistent true: term, vote and log are always durable"
@@ -3518,6 +5355,12 @@ spec:
                     !self.resolvedClass.persistent)"
                   message: storage.provider Memory needs resolvedClass.persistent false
                   fieldPath: .storage.provider
+                - rule: "!has(self.private) || !self.private || (has(self.shardType) && self.shardType == 'Raft' &&
+                    !has(self.grid) && !has(self.gridOf) && !has(self.group) && !has(self.routes) &&
+                    !has(self.resolvedClass) && !has(self.zenohRouters))"
+                  message: private needs shardType Raft, and excludes grid, gridOf, group, routes, resolvedClass and
+                    zenohRouters
+                  fieldPath: .private
                 - rule: self.collection == oldSelf.collection
                   message: "collection is immutable: delete this OdgmCollection and make one of the other name"
                   fieldPath: .collection
@@ -3527,9 +5370,22 @@ spec:
                     into a new collection"
                   fieldPath: .partitioning
                 - rule: "(has(self.shardType) ? self.shardType : 'Basic') == (has(oldSelf.shardType) ?
-                    oldSelf.shardType : 'Basic')"
-                  message: "shardType is immutable: copy the objects into a new collection"
+                    oldSelf.shardType : 'Basic') || ((has(oldSelf.shardType) ? oldSelf.shardType :
+                    'Basic') == 'Basic' && (has(self.shardType) ? self.shardType : 'Basic') ==
+                    'Raft')"
+                  message: "shardType can only change from Basic to Raft: keep it (Raft also runs with one replica),
+                    or copy the objects into a new collection"
                   fieldPath: .shardType
+                - rule: "(has(self.grid) ? self.grid : '') == (has(oldSelf.grid) ? oldSelf.grid : '')"
+                  message: "grid is immutable: move the objects by backup and restore"
+                  fieldPath: .grid
+                - rule: "(has(self.gridOf) ? self.gridOf : '') == (has(oldSelf.gridOf) ? oldSelf.gridOf : '')"
+                  message: "gridOf is immutable: create another OdgmCollection"
+                  fieldPath: .gridOf
+                - rule: "(has(self.private) ? self.private : false) == (has(oldSelf.private) ? oldSelf.private :
+                    false)"
+                  message: "private is immutable: create another OdgmCollection"
+                  fieldPath: .private
                 - rule: "(has(self.storage) && has(self.storage.provider) ? self.storage.provider : 'Volume') ==
                     (has(oldSelf.storage) && has(oldSelf.storage.provider) ?
                     oldSelf.storage.provider : 'Volume')"
@@ -3541,8 +5397,9 @@ spec:
                   message: "storage.class is immutable: claims cannot change their StorageClass; copy the objects into
                     a new collection"
                   fieldPath: .storage.class
-                - rule: "quantity(string((has(self.storage) && has(self.storage.size) ? self.storage.size :
-                    '1Gi'))).compareTo(quantity(string((has(oldSelf.storage) &&
+                - rule: "(has(self.storage) && has(self.storage.provider) && self.storage.provider == 'Memory') ||
+                    quantity(string((has(self.storage) && has(self.storage.size) ? self.storage.size
+                    : '1Gi'))).compareTo(quantity(string((has(oldSelf.storage) &&
                     has(oldSelf.storage.size) ? oldSelf.storage.size : '1Gi')))) >= 0"
                   message: "storage.size cannot shrink: claims only grow (default 1Gi)"
                   fieldPath: .storage.size
@@ -3554,6 +5411,8 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                adoptedAsBasic:
+                  type: boolean
                 assignmentGeneration:
                   type: integer
                   format: int64
@@ -3564,6 +5423,38 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                classes:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      collection:
+                        type: string
+                        maxLength: 192
+                      deletionPolicy:
+                        type: string
+                        enum:
+                          - Retain
+                          - Delete
+                      position:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                      state:
+                        type: string
+                        enum:
+                          - Serving
+                          - Resting
+                    required:
+                      - collection
+                      - deletionPolicy
+                      - position
+                      - state
+                  maxItems: 2047
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - collection
                 conditions:
                   type: array
                   items:
@@ -3606,6 +5497,19 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                copies:
+                  type: string
+                  maxLength: 16
+                lagEntries:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                lagMs:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
                 leadersBalanced:
                   type: boolean
                 nodeCount:
@@ -3613,6 +5517,11 @@ spec:
                   format: int32
                   minimum: 0
                   maximum: 2147483647
+                objectIds:
+                  type: string
+                  enum:
+                    - Exact
+                    - Folded
                 objects:
                   type: integer
                   format: int64
@@ -3654,6 +5563,26 @@ spec:
                   required:
                     - serving
                     - total
+                problems:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      message:
+                        type: string
+                        maxLength: 2048
+                      path:
+                        type: string
+                        maxLength: 512
+                      reason:
+                        type: string
+                        maxLength: 128
+                    required:
+                      - message
+                      - path
+                      - reason
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
                 selector:
                   type: string
                   maxLength: 1024
@@ -3662,6 +5591,51 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
                   maxLength: 63
+                site:
+                  type: object
+                  properties:
+                    identity:
+                      type: string
+                      maxLength: 64
+                    number:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 3000
+                    stores:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          incarnation:
+                            type: string
+                            maxLength: 64
+                          ordinal:
+                            type: integer
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                          state:
+                            type: string
+                            enum:
+                              - Intent
+                              - Formatted
+                              - Evacuated
+                        required:
+                          - ordinal
+                          - state
+                      maxItems: 256
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - ordinal
+                  required:
+                    - identity
+                    - number
+                storeCount:
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
                 troubledPartitions:
                   type: array
                   items:
@@ -3715,13 +5689,33 @@ spec:
         - name: Serving
           type: integer
           jsonPath: .status.partitions.serving
-        - name: Replicated
+        - name: Copies
           type: string
-          jsonPath: .status.conditions[?(@.type=="FullyReplicated")].status
+          jsonPath: .status.copies
+        - name: Balanced
+          type: boolean
+          priority: 1
+          jsonPath: .status.leadersBalanced
+        - name: Moving
+          type: string
+          priority: 1
+          jsonPath: .status.conditions[?(@.type=="Rebalancing")].status
+        - name: Lag
+          type: integer
+          priority: 1
+          jsonPath: .status.lagEntries
+        - name: Grid
+          type: string
+          priority: 1
+          jsonPath: .spec.grid
         - name: Type
           type: string
           priority: 1
           jsonPath: .spec.shardType
+        - name: Ids
+          type: string
+          priority: 1
+          jsonPath: .status.objectIds
         - name: Objects
           type: integer
           priority: 1
@@ -3739,6 +5733,719 @@ spec:
           jsonPath: .metadata.creationTimestamp
       selectableFields:
         - jsonPath: .spec.collection
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: odgmgroups.oaas.io
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  labels:
+    app.kubernetes.io/part-of: oaas-operator
+spec:
+  group: oaas.io
+  scope: Namespaced
+  names:
+    kind: OdgmGroup
+    listKind: OdgmGroupList
+    plural: odgmgroups
+    singular: odgmgroup
+    shortNames:
+      - ogrp
+    categories:
+      - oaas
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              type: object
+              properties:
+                assignments:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      owners:
+                        type: array
+                        items:
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        minItems: 1
+                        maxItems: 9
+                        x-kubernetes-list-type: atomic
+                      primary:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      shardIds:
+                        type: array
+                        items:
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 9007199254740991
+                        maxItems: 9
+                        x-kubernetes-list-type: atomic
+                    required:
+                      - owners
+                  maxItems: 4096
+                  x-kubernetes-list-type: atomic
+                collection:
+                  type: string
+                  pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                  maxLength: 192
+                partitions:
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 4096
+                replicas:
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 32
+                revision:
+                  type: string
+                  maxLength: 64
+                shardType:
+                  type: string
+                  enum:
+                    - Basic
+                    - Mst
+                    - Raft
+                sites:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      allPartitions:
+                        type: boolean
+                      cluster:
+                        type: string
+                        minLength: 1
+                        maxLength: 64
+                      collection:
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        minLength: 1
+                        maxLength: 63
+                      environment:
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        minLength: 1
+                        maxLength: 63
+                      id:
+                        type: integer
+                        format: int32
+                        minimum: 1
+                        maximum: 2147483647
+                      maxShards:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 65535
+                      preferred:
+                        type: boolean
+                      state:
+                        type: string
+                        enum:
+                          - Active
+                          - Draining
+                          - Lost
+                    required:
+                      - collection
+                      - environment
+                  minItems: 1
+                  maxItems: 32
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - environment
+              required:
+                - collection
+                - sites
+              x-kubernetes-validations:
+                - rule: self.collection == oldSelf.collection
+                  message: "collection is immutable: delete this OdgmGroup and make one of the other name"
+                  fieldPath: .collection
+            status:
+              type: object
+              properties:
+                acceptedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                assignmentGeneration:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      lastTransitionTime:
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                      message:
+                        type: string
+                        maxLength: 4096
+                      observedGeneration:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      reason:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
+                        minLength: 1
+                        maxLength: 128
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                      type:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
+                        maxLength: 63
+                    required:
+                      - lastTransitionTime
+                      - message
+                      - reason
+                      - status
+                      - type
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                copies:
+                  type: string
+                  maxLength: 16
+                founder:
+                  type: string
+                  maxLength: 64
+                nextSite:
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: -1
+                  maximum: 9007199254740991
+                partitions:
+                  type: object
+                  properties:
+                    degraded:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    moving:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    serving:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    total:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    unavailable:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                  required:
+                    - serving
+                    - total
+                problems:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      message:
+                        type: string
+                        maxLength: 2048
+                      path:
+                        type: string
+                        maxLength: 512
+                      reason:
+                        type: string
+                        maxLength: 128
+                    required:
+                      - message
+                      - path
+                      - reason
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                readySites:
+                  type: string
+                  maxLength: 16
+                sites:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      cluster:
+                        type: string
+                        minLength: 1
+                        maxLength: 64
+                      environment:
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        minLength: 1
+                        maxLength: 63
+                      ifLost:
+                        type: string
+                        enum:
+                          - Nothing
+                          - RecentWrites
+                          - Data
+                      knownSites:
+                        type: array
+                        items:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                        maxItems: 256
+                        x-kubernetes-list-type: set
+                      lagEntries:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      leaders:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                      members:
+                        type: array
+                        items:
+                          type: integer
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                        maxItems: 256
+                        x-kubernetes-list-type: set
+                      message:
+                        type: string
+                        maxLength: 512
+                      nodes:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                      number:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 3000
+                      replicas:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                      state:
+                        type: string
+                        enum:
+                          - Joining
+                          - Ready
+                          - Behind
+                          - Unreachable
+                          - Refused
+                          - Draining
+                          - Removed
+                      voters:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                    required:
+                      - environment
+                      - state
+                  maxItems: 32
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - environment
+              default:
+                observedGeneration: -1
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Collection
+          type: string
+          jsonPath: .spec.collection
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Sites
+          type: string
+          jsonPath: .status.readySites
+        - name: Type
+          type: string
+          jsonPath: .spec.shardType
+        - name: Copies
+          type: string
+          jsonPath: .status.copies
+        - name: Survives
+          type: string
+          jsonPath: .status.conditions[?(@.type=="SurvivesSiteLoss")].status
+        - name: Message
+          type: string
+          priority: 1
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: odgmrestores.oaas.io
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  labels:
+    app.kubernetes.io/part-of: oaas-operator
+spec:
+  group: oaas.io
+  scope: Namespaced
+  names:
+    kind: OdgmRestore
+    listKind: OdgmRestoreList
+    plural: odgmrestores
+    singular: odgmrestore
+    shortNames:
+      - ores
+    categories:
+      - oaas
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              type: object
+              properties:
+                at:
+                  type: string
+                  format: date-time
+                  maxLength: 64
+                backup:
+                  type: string
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                  minLength: 1
+                  maxLength: 253
+                classes:
+                  type: array
+                  items:
+                    type: string
+                    pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9_])?$
+                    maxLength: 192
+                  minItems: 1
+                  maxItems: 32
+                  x-kubernetes-list-type: set
+                collections:
+                  type: array
+                  items:
+                    type: string
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    minLength: 1
+                    maxLength: 253
+                  minItems: 1
+                  maxItems: 32
+                  x-kubernetes-list-type: set
+                existingObjects:
+                  type: string
+                  enum:
+                    - Refuse
+                    - Replace
+                history:
+                  type: string
+                  pattern: ^([0-9a-f]{12}|unrecorded)$
+                  maxLength: 12
+                job:
+                  type: object
+                  properties:
+                    deadlineSeconds:
+                      type: integer
+                      format: int32
+                      minimum: 60
+                      maximum: 604800
+                    podAnnotations:
+                      type: object
+                      additionalProperties:
+                        type: string
+                        maxLength: 4096
+                      maxProperties: 32
+                source:
+                  type: object
+                  properties:
+                    claim:
+                      type: object
+                      properties:
+                        folder:
+                          type: string
+                          pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
+                          maxLength: 253
+                        name:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                      required:
+                        - name
+                    s3:
+                      type: object
+                      properties:
+                        addressing:
+                          type: string
+                          enum:
+                            - Path
+                            - VirtualHosted
+                        bucket:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                        caRef:
+                          type: object
+                          properties:
+                            key:
+                              type: string
+                              pattern: ^[-._a-zA-Z0-9]+$
+                              maxLength: 253
+                            kind:
+                              type: string
+                              enum:
+                                - ConfigMap
+                                - Secret
+                            name:
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              minLength: 1
+                              maxLength: 253
+                          required:
+                            - name
+                        endpoint:
+                          type: string
+                          pattern: ^https?://[^\s?#@]+$
+                          maxLength: 1024
+                        folder:
+                          type: string
+                          pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
+                          maxLength: 253
+                        region:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          minLength: 1
+                          maxLength: 63
+                        secretRef:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              minLength: 1
+                              maxLength: 253
+                          required:
+                            - name
+                        serviceAccountName:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                      required:
+                        - bucket
+                      x-kubernetes-validations:
+                        - rule: has(self.secretRef) != has(self.serviceAccountName)
+                          message: set exactly one of secretRef, serviceAccountName
+                          fieldPath: .secretRef
+                  x-kubernetes-validations:
+                    - rule: has(self.claim) != has(self.s3)
+                      message: set exactly one of claim, s3
+              x-kubernetes-validations:
+                - rule: has(self.backup) != has(self.source)
+                  message: set exactly one of backup, source
+                - rule: has(self.backup) || has(self.classes) || has(self.collections)
+                  message: classes or collections is needed with source
+                  fieldPath: .collections
+                - rule: "!has(self.source) || (has(self.source.claim) ? has(self.source.claim.folder) :
+                    !has(self.source.s3) || has(self.source.s3.folder))"
+                  message: source needs the folder of the backups
+                  fieldPath: .source
+            status:
+              type: object
+              properties:
+                acceptedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      lastTransitionTime:
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                      message:
+                        type: string
+                        maxLength: 4096
+                      observedGeneration:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      reason:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
+                        minLength: 1
+                        maxLength: 128
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                      type:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
+                        maxLength: 63
+                    required:
+                      - lastTransitionTime
+                      - message
+                      - reason
+                      - status
+                      - type
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                lastFailure:
+                  type: object
+                  properties:
+                    message:
+                      type: string
+                      maxLength: 2048
+                    time:
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                  required:
+                    - message
+                    - time
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: -1
+                  maximum: 9007199254740991
+                restored:
+                  type: object
+                  properties:
+                    bytes:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    history:
+                      type: string
+                      pattern: ^([0-9a-f]{12}|unrecorded)$
+                      maxLength: 12
+                    name:
+                      type: string
+                      pattern: ^[0-9]{8}T[0-9]{6}Z$
+                      maxLength: 16
+                    objects:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    pendingCalls:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    startedAt:
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                    warning:
+                      type: string
+                      maxLength: 2048
+                  required:
+                    - bytes
+                    - name
+                    - objects
+                    - startedAt
+              default:
+                observedGeneration: -1
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Backup
+          type: string
+          jsonPath: .status.restored.name
+        - name: Objects
+          type: integer
+          jsonPath: .status.restored.objects
+        - name: Message
+          type: string
+          priority: 1
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -3779,6 +6486,32 @@ spec:
             spec:
               type: object
               properties:
+                apiKeys:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        minLength: 1
+                        maxLength: 63
+                      sha256:
+                        type: string
+                        pattern: ^[0-9a-f]{64}$
+                        maxLength: 64
+                    required:
+                      - name
+                      - sha256
+                  maxItems: 64
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                audit:
+                  type: string
+                  enum:
+                    - Default
+                    - All
                 author:
                   type: string
                   maxLength: 256
@@ -3787,6 +6520,313 @@ spec:
                   items:
                     type: object
                     properties:
+                      allow:
+                        type: object
+                        properties:
+                          call:
+                            type: string
+                            minLength: 1
+                            maxLength: 1024
+                          read:
+                            type: string
+                            minLength: 1
+                            maxLength: 1024
+                          write:
+                            type: string
+                            minLength: 1
+                            maxLength: 1024
+                      code:
+                        type: object
+                        properties:
+                          bundle:
+                            type: object
+                            properties:
+                              methodTimeoutMs:
+                                type: integer
+                                format: int32
+                                minimum: 1
+                                maximum: 900000
+                              parts:
+                                type: array
+                                items:
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  minLength: 1
+                                  maxLength: 253
+                                minItems: 1
+                                maxItems: 18
+                                x-kubernetes-list-type: atomic
+                              sha256:
+                                type: string
+                                pattern: ^[0-9a-f]{64}$
+                                maxLength: 64
+                            required:
+                              - parts
+                              - sha256
+                          configMapKeyRef:
+                            type: object
+                            properties:
+                              key:
+                                type: string
+                                pattern: ^[-._a-zA-Z0-9]+$
+                                maxLength: 253
+                              name:
+                                type: string
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                minLength: 1
+                                maxLength: 253
+                            required:
+                              - key
+                              - name
+                          env:
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                name:
+                                  type: string
+                                  pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                  maxLength: 253
+                                value:
+                                  type: string
+                                  maxLength: 8192
+                                valueFrom:
+                                  type: object
+                                  properties:
+                                    configMapKeyRef:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                          pattern: ^[-._a-zA-Z0-9]+$
+                                          maxLength: 253
+                                        name:
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          type: boolean
+                                      required:
+                                        - key
+                                        - name
+                                    fieldRef:
+                                      type: object
+                                      properties:
+                                        fieldPath:
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                      required:
+                                        - fieldPath
+                                    secretKeyRef:
+                                      type: object
+                                      properties:
+                                        key:
+                                          type: string
+                                          pattern: ^[-._a-zA-Z0-9]+$
+                                          maxLength: 253
+                                        name:
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          type: boolean
+                                      required:
+                                        - key
+                                        - name
+                                  x-kubernetes-validations:
+                                    - rule: "[has(self.configMapKeyRef), has(self.secretKeyRef), has(self.fieldRef)].exists_one(x, x)"
+                                      message: set exactly one of configMapKeyRef, secretKeyRef, fieldRef
+                              required:
+                                - name
+                              x-kubernetes-validations:
+                                - rule: "!(has(self.value) && has(self.valueFrom))"
+                                  message: set value or valueFrom, not both
+                                  fieldPath: .valueFrom
+                            maxItems: 128
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - name
+                          envFrom:
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                configMapRef:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                    optional:
+                                      type: boolean
+                                  required:
+                                    - name
+                                prefix:
+                                  type: string
+                                  pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                  maxLength: 128
+                                secretRef:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                    optional:
+                                      type: boolean
+                                  required:
+                                    - name
+                              x-kubernetes-validations:
+                                - rule: has(self.configMapRef) != has(self.secretRef)
+                                  message: set exactly one of configMapRef, secretRef
+                            maxItems: 16
+                            x-kubernetes-list-type: atomic
+                          resources:
+                            type: object
+                            properties:
+                              limits:
+                                type: object
+                                additionalProperties:
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  x-kubernetes-int-or-string: true
+                                  pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                  maxLength: 32
+                                maxProperties: 8
+                              requests:
+                                type: object
+                                additionalProperties:
+                                  anyOf:
+                                    - type: integer
+                                    - type: string
+                                  x-kubernetes-int-or-string: true
+                                  pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                  maxLength: 32
+                                maxProperties: 8
+                          scale:
+                            type: object
+                            properties:
+                              concurrency:
+                                type: integer
+                                format: int32
+                                minimum: 1
+                                maximum: 2147483647
+                              idleSeconds:
+                                type: integer
+                                format: int32
+                                minimum: 10
+                                maximum: 86400
+                              max:
+                                type: integer
+                                format: int32
+                                minimum: 1
+                                maximum: 1000
+                              min:
+                                type: integer
+                                format: int32
+                                minimum: 0
+                                maximum: 1000
+                              targetCpuUtilization:
+                                type: string
+                                pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
+                                minLength: 1
+                                maxLength: 11
+                            x-kubernetes-validations:
+                              - rule: "!has(self.max) || (has(self.min) ? self.min : 1) <= self.max"
+                                message: min (default 1) must not be above max
+                                fieldPath: .min
+                              - rule: "!has(self.idleSeconds) || (has(self.min) && self.min == 0)"
+                                message: "idleSeconds applies to scaling to zero: set min to 0, or remove idleSeconds"
+                                fieldPath: .idleSeconds
+                          source:
+                            type: string
+                            minLength: 1
+                            maxLength: 131072
+                          volumes:
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                configMap:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                    optional:
+                                      type: boolean
+                                  required:
+                                    - name
+                                emptyDir:
+                                  type: object
+                                  properties:
+                                    medium:
+                                      type: string
+                                      enum:
+                                        - Memory
+                                    sizeLimit:
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      x-kubernetes-int-or-string: true
+                                      pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                      maxLength: 32
+                                mountPath:
+                                  type: string
+                                  pattern: ^/[^:]*$
+                                  maxLength: 512
+                                name:
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                  minLength: 1
+                                  maxLength: 63
+                                persistentVolumeClaim:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                readOnly:
+                                  type: boolean
+                                secret:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                    optional:
+                                      type: boolean
+                                  required:
+                                    - name
+                              required:
+                                - mountPath
+                                - name
+                              x-kubernetes-validations:
+                                - rule: "[has(self.emptyDir), has(self.configMap), has(self.secret),
+                                    has(self.persistentVolumeClaim)].exists_one(x, x)"
+                                  message: set exactly one of emptyDir, configMap, secret, persistentVolumeClaim
+                            maxItems: 14
+                            x-kubernetes-list-type: map
+                            x-kubernetes-list-map-keys:
+                              - name
+                        x-kubernetes-validations:
+                          - rule: "[has(self.source), has(self.configMapKeyRef), has(self.bundle)].exists_one(x, x)"
+                            message: set exactly one of source, configMapKeyRef, bundle
                       consistency:
                         type: string
                         enum:
@@ -3824,6 +6864,57 @@ spec:
                             format: int32
                             minimum: 1
                             maximum: 3600000
+                      files:
+                        type: object
+                        properties:
+                          addressing:
+                            type: string
+                            enum:
+                              - Path
+                              - VirtualHosted
+                          bucket:
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            minLength: 1
+                            maxLength: 253
+                          deleteUnusedAfterDays:
+                            type: integer
+                            format: int32
+                            minimum: 1
+                            maximum: 3650
+                          endpoint:
+                            type: string
+                            pattern: ^https?://([a-z0-9._-]+|\[[0-9a-f:.]+\])(:[0-9]{1,5})?$
+                            maxLength: 253
+                          folder:
+                            type: string
+                            pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
+                            maxLength: 253
+                          maxSize:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            x-kubernetes-int-or-string: true
+                            pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                            maxLength: 32
+                          region:
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                            minLength: 1
+                            maxLength: 63
+                          secretRef:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                minLength: 1
+                                maxLength: 253
+                            required:
+                              - name
+                        required:
+                          - bucket
+                          - secretRef
                       functions:
                         type: array
                         items:
@@ -3835,6 +6926,10 @@ spec:
                                 - Public
                                 - Internal
                                 - Private
+                            allow:
+                              type: string
+                              minLength: 1
+                              maxLength: 1024
                             concurrency:
                               type: string
                               enum:
@@ -3936,6 +7031,11 @@ spec:
                         type: string
                         pattern: ^[A-Za-z_][A-Za-z0-9_-]*$
                         maxLength: 63
+                      objectIds:
+                        type: string
+                        enum:
+                          - Exact
+                          - Folded
                       parents:
                         type: array
                         items:
@@ -4376,6 +7476,11 @@ spec:
                         minItems: 1
                         maxItems: 32
                         x-kubernetes-list-type: set
+                      grid:
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        minLength: 1
+                        maxLength: 63
                       members:
                         type: array
                         items:
@@ -4568,7 +7673,7 @@ spec:
                         fieldPath: .assignments
                       - rule: "!has(self.replicas) || self.replicas == 1 || !has(self.shardType) || self.shardType !=
                           'Basic'"
-                        message: shardType Basic has one replica; use Mst or Raft for more
+                        message: shardType Basic has one replica; set shardType Raft, which also converts existing data
                         fieldPath: .replicas
                   maxItems: 32
                   x-kubernetes-list-type: map
@@ -4695,6 +7800,298 @@ spec:
                       provision:
                         type: object
                         properties:
+                          code:
+                            type: object
+                            properties:
+                              bundle:
+                                type: object
+                                properties:
+                                  methodTimeoutMs:
+                                    type: integer
+                                    format: int32
+                                    minimum: 1
+                                    maximum: 900000
+                                  parts:
+                                    type: array
+                                    items:
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                    minItems: 1
+                                    maxItems: 18
+                                    x-kubernetes-list-type: atomic
+                                  sha256:
+                                    type: string
+                                    pattern: ^[0-9a-f]{64}$
+                                    maxLength: 64
+                                required:
+                                  - parts
+                                  - sha256
+                              configMapKeyRef:
+                                type: object
+                                properties:
+                                  key:
+                                    type: string
+                                    pattern: ^[-._a-zA-Z0-9]+$
+                                    maxLength: 253
+                                  name:
+                                    type: string
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                    minLength: 1
+                                    maxLength: 253
+                                required:
+                                  - key
+                                  - name
+                              env:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                      maxLength: 253
+                                    value:
+                                      type: string
+                                      maxLength: 8192
+                                    valueFrom:
+                                      type: object
+                                      properties:
+                                        configMapKeyRef:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                              pattern: ^[-._a-zA-Z0-9]+$
+                                              maxLength: 253
+                                            name:
+                                              type: string
+                                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                              minLength: 1
+                                              maxLength: 253
+                                            optional:
+                                              type: boolean
+                                          required:
+                                            - key
+                                            - name
+                                        fieldRef:
+                                          type: object
+                                          properties:
+                                            fieldPath:
+                                              type: string
+                                              minLength: 1
+                                              maxLength: 253
+                                          required:
+                                            - fieldPath
+                                        secretKeyRef:
+                                          type: object
+                                          properties:
+                                            key:
+                                              type: string
+                                              pattern: ^[-._a-zA-Z0-9]+$
+                                              maxLength: 253
+                                            name:
+                                              type: string
+                                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                              minLength: 1
+                                              maxLength: 253
+                                            optional:
+                                              type: boolean
+                                          required:
+                                            - key
+                                            - name
+                                      x-kubernetes-validations:
+                                        - rule: "[has(self.configMapKeyRef), has(self.secretKeyRef), has(self.fieldRef)].exists_one(x, x)"
+                                          message: set exactly one of configMapKeyRef, secretKeyRef, fieldRef
+                                  required:
+                                    - name
+                                  x-kubernetes-validations:
+                                    - rule: "!(has(self.value) && has(self.valueFrom))"
+                                      message: set value or valueFrom, not both
+                                      fieldPath: .valueFrom
+                                maxItems: 128
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
+                              envFrom:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    configMapRef:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          type: boolean
+                                      required:
+                                        - name
+                                    prefix:
+                                      type: string
+                                      pattern: ^[-._a-zA-Z][-._a-zA-Z0-9]*$
+                                      maxLength: 128
+                                    secretRef:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          type: boolean
+                                      required:
+                                        - name
+                                  x-kubernetes-validations:
+                                    - rule: has(self.configMapRef) != has(self.secretRef)
+                                      message: set exactly one of configMapRef, secretRef
+                                maxItems: 16
+                                x-kubernetes-list-type: atomic
+                              resources:
+                                type: object
+                                properties:
+                                  limits:
+                                    type: object
+                                    additionalProperties:
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      x-kubernetes-int-or-string: true
+                                      pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                      maxLength: 32
+                                    maxProperties: 8
+                                  requests:
+                                    type: object
+                                    additionalProperties:
+                                      anyOf:
+                                        - type: integer
+                                        - type: string
+                                      x-kubernetes-int-or-string: true
+                                      pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                      maxLength: 32
+                                    maxProperties: 8
+                              scale:
+                                type: object
+                                properties:
+                                  concurrency:
+                                    type: integer
+                                    format: int32
+                                    minimum: 1
+                                    maximum: 2147483647
+                                  idleSeconds:
+                                    type: integer
+                                    format: int32
+                                    minimum: 10
+                                    maximum: 86400
+                                  max:
+                                    type: integer
+                                    format: int32
+                                    minimum: 1
+                                    maximum: 1000
+                                  min:
+                                    type: integer
+                                    format: int32
+                                    minimum: 0
+                                    maximum: 1000
+                                  targetCpuUtilization:
+                                    type: string
+                                    pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
+                                    minLength: 1
+                                    maxLength: 11
+                                x-kubernetes-validations:
+                                  - rule: "!has(self.max) || (has(self.min) ? self.min : 1) <= self.max"
+                                    message: min (default 1) must not be above max
+                                    fieldPath: .min
+                                  - rule: "!has(self.idleSeconds) || (has(self.min) && self.min == 0)"
+                                    message: "idleSeconds applies to scaling to zero: set min to 0, or remove idleSeconds"
+                                    fieldPath: .idleSeconds
+                              source:
+                                type: string
+                                minLength: 1
+                                maxLength: 131072
+                              volumes:
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    configMap:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          type: boolean
+                                      required:
+                                        - name
+                                    emptyDir:
+                                      type: object
+                                      properties:
+                                        medium:
+                                          type: string
+                                          enum:
+                                            - Memory
+                                        sizeLimit:
+                                          anyOf:
+                                            - type: integer
+                                            - type: string
+                                          x-kubernetes-int-or-string: true
+                                          pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                                          maxLength: 32
+                                    mountPath:
+                                      type: string
+                                      pattern: ^/[^:]*$
+                                      maxLength: 512
+                                    name:
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                      minLength: 1
+                                      maxLength: 63
+                                    persistentVolumeClaim:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                      required:
+                                        - name
+                                    readOnly:
+                                      type: boolean
+                                    secret:
+                                      type: object
+                                      properties:
+                                        name:
+                                          type: string
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                          minLength: 1
+                                          maxLength: 253
+                                        optional:
+                                          type: boolean
+                                      required:
+                                        - name
+                                  required:
+                                    - mountPath
+                                    - name
+                                  x-kubernetes-validations:
+                                    - rule: "[has(self.emptyDir), has(self.configMap), has(self.secret),
+                                        has(self.persistentVolumeClaim)].exists_one(x, x)"
+                                      message: set exactly one of emptyDir, configMap, secret, persistentVolumeClaim
+                                maxItems: 14
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - name
+                            x-kubernetes-validations:
+                              - rule: "[has(self.source), has(self.configMapKeyRef), has(self.bundle)].exists_one(x, x)"
+                                message: set exactly one of source, configMapKeyRef, bundle
                           deployment:
                             type: object
                             properties:
@@ -5757,13 +9154,22 @@ spec:
                                   self.maxScale"
                                 message: minScale must not be above maxScale
                                 fieldPath: .minScale
+                          staticProtocol:
+                            type: string
+                            enum:
+                              - Grpc
+                              - Http
                           staticUrl:
                             type: string
                             pattern: ^(https?|grpcs?)://[^\s/?#@]+(/[^\s]*)?$
                             maxLength: 1024
                         x-kubernetes-validations:
-                          - rule: "[has(self.deployment), has(self.knative), has(self.staticUrl)].exists_one(x, x)"
-                            message: set exactly one of deployment, knative, staticUrl
+                          - rule: "[has(self.deployment), has(self.knative), has(self.staticUrl), has(self.code)].exists_one(x,
+                              x)"
+                            message: set exactly one of deployment, knative, staticUrl, code
+                          - rule: "!has(self.staticProtocol) || has(self.staticUrl)"
+                            message: staticProtocol is for staticUrl; a deployment has a protocol of its own
+                            fieldPath: .staticProtocol
                       requirements:
                         type: object
                         properties:
@@ -5790,6 +9196,11 @@ spec:
                             format: int32
                             minimum: 1
                             maximum: 2147483647
+                          idleSeconds:
+                            type: integer
+                            format: int32
+                            minimum: 10
+                            maximum: 86400
                           max:
                             type: integer
                             format: int32
@@ -5809,6 +9220,9 @@ spec:
                           - rule: "!has(self.max) || (has(self.min) ? self.min : 1) <= self.max"
                             message: min (default 1) must not be above max
                             fieldPath: .min
+                          - rule: "!has(self.idleSeconds) || (has(self.min) && self.min == 0)"
+                            message: "idleSeconds applies to scaling to zero: set min to 0, or remove idleSeconds"
+                            fieldPath: .idleSeconds
                       state:
                         type: string
                         enum:
@@ -5866,6 +9280,29 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
+                origins:
+                  type: array
+                  items:
+                    type: string
+                    pattern: ^https?://([a-z0-9._-]+|\[[0-9a-f:.]+\])(:[0-9]{1,5})?$
+                    maxLength: 270
+                  maxItems: 32
+                  x-kubernetes-list-type: set
+                rateLimit:
+                  type: object
+                  properties:
+                    burst:
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 1000000
+                    perSecond:
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 1000000
+                  required:
+                    - perSecond
                 state:
                   type: string
                   enum:
@@ -5893,6 +9330,9 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                classNames:
+                  type: string
+                  maxLength: 4096
                 classes:
                   type: array
                   items:
@@ -5929,6 +9369,11 @@ spec:
                             - name
                         maxItems: 256
                         x-kubernetes-list-type: atomic
+                      migrations:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
                       name:
                         type: string
                         maxLength: 63
@@ -5980,6 +9425,9 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                deploymentConditions:
+                  type: string
+                  maxLength: 64
                 deployments:
                   type: array
                   items:
@@ -5990,6 +9438,9 @@ spec:
                         pattern: ^[0-9]{1,15}(\.[0-9]{1,9})?$
                         minLength: 1
                         maxLength: 25
+                      address:
+                        type: string
+                        maxLength: 512
                       condition:
                         type: string
                         enum:
@@ -5999,6 +9450,15 @@ spec:
                           - Down
                           - Deleted
                       environments:
+                        type: array
+                        items:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          minLength: 1
+                          maxLength: 63
+                        maxItems: 32
+                        x-kubernetes-list-type: atomic
+                      fatalLosses:
                         type: array
                         items:
                           type: string
@@ -6031,6 +9491,70 @@ spec:
                           - Basic
                           - Mst
                           - Raft
+                      sites:
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            condition:
+                              type: string
+                              enum:
+                                - Pending
+                                - Deploying
+                                - Running
+                                - Down
+                                - Deleted
+                            environment:
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              minLength: 1
+                              maxLength: 63
+                            gatewayAddress:
+                              type: string
+                              pattern: ^(\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?):[0-9]{1,5}$
+                              maxLength: 260
+                            ifLost:
+                              type: string
+                              enum:
+                                - Nothing
+                                - RecentWrites
+                                - Data
+                            leaders:
+                              type: integer
+                              format: int32
+                              minimum: 0
+                              maximum: 2147483647
+                            message:
+                              type: string
+                              maxLength: 1024
+                            number:
+                              type: integer
+                              format: int32
+                              minimum: 0
+                              maximum: 3000
+                            replicas:
+                              type: integer
+                              format: int32
+                              minimum: 0
+                              maximum: 2147483647
+                            state:
+                              type: string
+                              enum:
+                                - Joining
+                                - Ready
+                                - Behind
+                                - Unreachable
+                                - Refused
+                                - Draining
+                                - Removed
+                                - Lost
+                          required:
+                            - environment
+                            - state
+                        maxItems: 32
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys:
+                          - environment
                       why:
                         type: array
                         items:
@@ -6049,6 +9573,34 @@ spec:
                   format: int64
                   minimum: -1
                   maximum: 9007199254740991
+                remoteRuntimes:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      deletionPolicy:
+                        type: string
+                        enum:
+                          - Retain
+                          - Delete
+                      deployment:
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        minLength: 1
+                        maxLength: 63
+                      environment:
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        minLength: 1
+                        maxLength: 63
+                      uid:
+                        type: string
+                        maxLength: 64
+                    required:
+                      - deployment
+                      - environment
+                  maxItems: 2048
+                  x-kubernetes-list-type: atomic
                 resourceRefs:
                   type: array
                   items:
@@ -6096,10 +9648,13 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
         - name: Classes
           type: string
-          jsonPath: .spec.classes[*].name
+          jsonPath: .status.classNames
         - name: Deployments
           type: string
-          jsonPath: .status.deployments[*].condition
+          jsonPath: .status.deploymentConditions
+        - name: Access
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Protected")].reason
         - name: Valid
           type: string
           priority: 1
@@ -6181,6 +9736,11 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                   minLength: 1
                   maxLength: 253
+                overcommitPercent:
+                  type: integer
+                  format: int32
+                  minimum: 100
+                  maximum: 10000
                 path:
                   type: string
                   pattern: ^(/[A-Za-z0-9_][-A-Za-z0-9_.]*)+$
@@ -6208,6 +9768,19 @@ spec:
                         pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                         maxLength: 32
                       maxProperties: 8
+                scrub:
+                  type: object
+                  properties:
+                    intervalSeconds:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 31536000
+                    mebibytesPerSecond:
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 100000
                 topology:
                   type: object
                   properties:
@@ -6288,6 +9861,11 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                    diskFreeBytes:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
                     totalBytes:
                       type: integer
                       format: int64
@@ -6344,6 +9922,32 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                damage:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      blocks:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                      id:
+                        type: string
+                        maxLength: 36
+                      since:
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                    required:
+                      - blocks
+                      - id
+                      - since
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
+                incarnation:
+                  type: string
+                  maxLength: 64
                 lastErrors:
                   type: array
                   items:
@@ -6369,6 +9973,10 @@ spec:
                       - time
                   maxItems: 32
                   x-kubernetes-list-type: atomic
+                lastScrubTime:
+                  type: string
+                  format: date-time
+                  maxLength: 64
                 objects:
                   type: integer
                   format: int64
@@ -6379,6 +9987,28 @@ spec:
                   format: int64
                   minimum: -1
                   maximum: 9007199254740991
+                snapshots:
+                  type: object
+                  properties:
+                    count:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    orphans:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    usedBytes:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                  required:
+                    - count
+                    - orphans
+                    - usedBytes
                 topology:
                   type: object
                   properties:
@@ -6410,9 +10040,21 @@ spec:
         - name: Used
           type: integer
           jsonPath: .status.capacity.usedBytes
+        - name: Free
+          type: integer
+          jsonPath: .status.capacity.availableBytes
         - name: Maintenance
           type: string
           jsonPath: .spec.maintenance
+        - name: Snapshots
+          type: integer
+          jsonPath: .status.snapshots.count
+        - name: Orphans
+          type: integer
+          jsonPath: .status.snapshots.orphans
+        - name: Snapshot-Bytes
+          type: integer
+          jsonPath: .status.snapshots.usedBytes
         - name: Address
           type: string
           priority: 1
@@ -6425,6 +10067,10 @@ spec:
           type: string
           priority: 1
           jsonPath: .status.conditions[?(@.type=="DiskHealthy")].status
+        - name: Scrubbed
+          type: date
+          priority: 1
+          jsonPath: .status.lastScrubTime
         - name: Message
           type: string
           priority: 1
@@ -6434,6 +10080,584 @@ spec:
           jsonPath: .metadata.creationTimestamp
       selectableFields:
         - jsonPath: .spec.nodeName
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: rawstormaps.rawstor.io
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  labels:
+    app.kubernetes.io/part-of: oaas-operator
+spec:
+  group: rawstor.io
+  scope: Cluster
+  names:
+    kind: RawstorMap
+    listKind: RawstorMapList
+    plural: rawstormaps
+    singular: rawstormap
+    shortNames:
+      - rmap
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              type: object
+              properties:
+                attachment:
+                  type: object
+                  properties:
+                    failure:
+                      type: string
+                      maxLength: 1024
+                    node:
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    number:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    pod:
+                      type: string
+                      maxLength: 317
+                  required:
+                    - node
+                    - number
+                copies:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      address:
+                        type: string
+                        minLength: 1
+                        maxLength: 260
+                      currentUntilEpoch:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      disk:
+                        type: string
+                        maxLength: 64
+                      retiring:
+                        type: boolean
+                      state:
+                        type: string
+                        enum:
+                          - Current
+                          - Syncing
+                          - Out
+                      target:
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        minLength: 1
+                        maxLength: 253
+                    required:
+                      - address
+                      - state
+                      - target
+                  minItems: 1
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - target
+                encryption:
+                  type: object
+                  properties:
+                    cipher:
+                      type: string
+                      enum:
+                        - Aes256Xts
+                    secretRef:
+                      type: object
+                      properties:
+                        key:
+                          type: string
+                          pattern: ^[-._a-zA-Z0-9]+$
+                          maxLength: 253
+                        name:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                      required:
+                        - name
+                    wrappedKey:
+                      type: string
+                      minLength: 1
+                      maxLength: 512
+                  required:
+                    - cipher
+                epoch:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                export:
+                  type: object
+                  properties:
+                    account:
+                      type: string
+                      minLength: 3
+                      maxLength: 317
+                    secret:
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                  required:
+                    - account
+                features:
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 63
+                  maxItems: 16
+                  x-kubernetes-list-type: set
+                growToBytes:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                lease:
+                  type: object
+                  properties:
+                    background:
+                      type: boolean
+                    epoch:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    features:
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 63
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
+                    holder:
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                    node:
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                  required:
+                    - epoch
+                    - holder
+                    - node
+                policy:
+                  type: object
+                  properties:
+                    copies:
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 8
+                    failureDomain:
+                      type: string
+                      enum:
+                        - Target
+                        - Host
+                        - Rack
+                        - Zone
+                    locality:
+                      type: string
+                      enum:
+                        - None
+                        - Preferred
+                    minCopies:
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 8
+                  required:
+                    - copies
+                    - failureDomain
+                    - minCopies
+                qos:
+                  type: object
+                  properties:
+                    bytesPerSecond:
+                      type: integer
+                      format: int64
+                      minimum: 1
+                      maximum: 9007199254740991
+                    iops:
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 2147483647
+                revocation:
+                  type: object
+                  properties:
+                    epoch:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    fenced:
+                      type: boolean
+                    holder:
+                      type: string
+                      maxLength: 63
+                    node:
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    number:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    pod:
+                      type: string
+                      maxLength: 317
+                  required:
+                    - epoch
+                    - node
+                    - number
+                selector:
+                  type: object
+                  properties:
+                    matchExpressions:
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          key:
+                            type: string
+                            minLength: 1
+                            maxLength: 317
+                          operator:
+                            type: string
+                            enum:
+                              - In
+                              - NotIn
+                              - Exists
+                              - DoesNotExist
+                          values:
+                            type: array
+                            items:
+                              type: string
+                              pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                              maxLength: 63
+                            maxItems: 32
+                            x-kubernetes-list-type: atomic
+                        required:
+                          - key
+                          - operator
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
+                    matchLabels:
+                      type: object
+                      additionalProperties:
+                        type: string
+                        pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                        maxLength: 63
+                      maxProperties: 16
+                sizeBytes:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                snapshots:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      deleteWhenRead:
+                        type: boolean
+                      epoch:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      failure:
+                        type: string
+                        maxLength: 1024
+                      id:
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                      layer:
+                        type: string
+                        maxLength: 63
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 128
+                      namespaces:
+                        type: array
+                        items:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                        maxItems: 16
+                        x-kubernetes-list-type: set
+                      owner:
+                        type: string
+                        maxLength: 400
+                      readers:
+                        type: array
+                        items:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                        maxItems: 64
+                        x-kubernetes-list-type: atomic
+                      sizeBytes:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      state:
+                        type: string
+                        enum:
+                          - Pending
+                          - Ready
+                          - Deleting
+                          - Lost
+                      time:
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                    required:
+                      - id
+                      - name
+                      - state
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                source:
+                  type: object
+                  properties:
+                    filledBytes:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    snapshotId:
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                    totalBytes:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    volumeId:
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                  required:
+                    - snapshotId
+                    - volumeId
+                stripe:
+                  type: object
+                  properties:
+                    chunkBytes:
+                      type: integer
+                      format: int64
+                      minimum: 4096
+                      maximum: 9007199254740991
+                    count:
+                      type: integer
+                      format: int32
+                      minimum: 2
+                      maximum: 32
+                    index:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 31
+                    volumeId:
+                      type: string
+                      minLength: 1
+                      maxLength: 36
+                  required:
+                    - chunkBytes
+                    - count
+                    - index
+                    - volumeId
+                volume:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    namespace:
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    uid:
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                  required:
+                    - name
+                    - namespace
+                    - uid
+              required:
+                - copies
+                - epoch
+                - policy
+                - sizeBytes
+              x-kubernetes-validations:
+                - rule: "!has(self.lease) || has(self.lease.features) || !(has(self.features) || has(self.source) ||
+                    has(self.stripe) || has(self.encryption))"
+                  message: "the volume uses features that the lease holder lacks: upgrade mds and the driver"
+            status:
+              type: object
+              properties:
+                acceptedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      lastTransitionTime:
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                      message:
+                        type: string
+                        maxLength: 4096
+                      observedGeneration:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      reason:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
+                        minLength: 1
+                        maxLength: 128
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                      type:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
+                        maxLength: 63
+                    required:
+                      - lastTransitionTime
+                      - message
+                      - reason
+                      - status
+                      - type
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: -1
+                  maximum: 9007199254740991
+                snapshots:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      id:
+                        type: string
+                        maxLength: 63
+                      usedBytes:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                    required:
+                      - id
+                      - usedBytes
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                work:
+                  type: object
+                  properties:
+                    doneBytes:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    totalBytes:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    trouble:
+                      type: string
+                      maxLength: 1024
+              default:
+                observedGeneration: -1
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Namespace
+          type: string
+          jsonPath: .spec.volume.namespace
+        - name: Volume
+          type: string
+          jsonPath: .spec.volume.name
+        - name: Stripe
+          type: integer
+          priority: 1
+          jsonPath: .spec.stripe.index
+        - name: Bytes
+          type: integer
+          jsonPath: .spec.sizeBytes
+        - name: Epoch
+          type: integer
+          jsonPath: .spec.epoch
+        - name: Target
+          type: string
+          jsonPath: .spec.copies[0].target
+        - name: Stale
+          type: string
+          jsonPath: .spec.copies[?(@.state!='Current')].target
+        - name: Node
+          type: string
+          jsonPath: .spec.lease.node
+        - name: Deleted
+          type: date
+          jsonPath: .metadata.deletionTimestamp
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -6570,6 +10794,11 @@ spec:
                         - Host
                         - Rack
                         - Zone
+                    locality:
+                      type: string
+                      enum:
+                        - None
+                        - Preferred
                     redundancy:
                       type: object
                       properties:
@@ -6685,6 +10914,10 @@ spec:
               required:
                 - size
               x-kubernetes-validations:
+                - rule: "!has(self.policy) || !has(self.policy.locality) || self.policy.locality == 'None' ||
+                    !has(self.policy.chunkSize) || self.policy.chunkSize == 'Whole'"
+                  message: policy.locality Preferred needs chunkSize Whole
+                  fieldPath: .policy.locality
                 - rule: "!has(self.policy) || !has(self.policy.compression) || self.policy.compression == 'None' ||
                     (has(self.mode) && self.mode == 'Immutable')"
                   message: policy.compression needs mode Immutable
@@ -6693,6 +10926,13 @@ spec:
                     || (has(self.mode) && self.mode == 'Immutable')"
                   message: erasure coding needs mode Immutable; use copies
                   fieldPath: .policy.redundancy.dataShards
+                - rule: "!has(self.policy) || !has(self.policy.chunkSize) || self.policy.chunkSize == 'Whole' ||
+                    (has(self.policy.distribution) && has(self.policy.distribution.targets) ?
+                    self.policy.distribution.targets : 0) == (has(oldSelf.policy) &&
+                    has(oldSelf.policy.distribution) && has(oldSelf.policy.distribution.targets) ?
+                    oldSelf.policy.distribution.targets : 0)"
+                  message: "policy.distribution.targets is immutable: copy the data into a new volume"
+                  fieldPath: .policy.distribution.targets
                 - rule: "!(has(self.volumeId) && has(self.source))"
                   message: "volumeId adopts a volume, source makes one: set at most one"
                   fieldPath: .source
@@ -6702,9 +10942,9 @@ spec:
                 - rule: "(has(self.volumeId) ? self.volumeId : '') == (has(oldSelf.volumeId) ? oldSelf.volumeId : '')"
                   message: "volumeId is immutable: make another RawstorVolume for the other volume"
                   fieldPath: .volumeId
-                - rule: "(has(self.policy) && has(self.policy.chunkSize) ? self.policy.chunkSize : '64Mi') ==
+                - rule: "(has(self.policy) && has(self.policy.chunkSize) ? self.policy.chunkSize : 'Whole') ==
                     (has(oldSelf.policy) && has(oldSelf.policy.chunkSize) ? oldSelf.policy.chunkSize
-                    : '64Mi')"
+                    : 'Whole')"
                   message: "policy.chunkSize is immutable: copy the data into a new volume"
                   fieldPath: .policy.chunkSize
                 - rule: "(has(self.policy) && has(self.policy.checksum) ? self.policy.checksum : 'Xxh3') ==
@@ -6801,9 +11041,85 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+                copies:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      state:
+                        type: string
+                        enum:
+                          - Current
+                          - Syncing
+                          - Out
+                      target:
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        minLength: 1
+                        maxLength: 253
+                    required:
+                      - state
+                      - target
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - target
+                diskFree:
+                  type: string
+                  maxLength: 16
                 endpoint:
                   type: string
                   maxLength: 260
+                exportSecret:
+                  type: string
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                  minLength: 1
+                  maxLength: 253
+                fill:
+                  type: object
+                  properties:
+                    doneBytes:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    ratio:
+                      type: string
+                      pattern: ^(0(\.[0-9]{1,9})?|1(\.0{1,9})?)$
+                      minLength: 1
+                      maxLength: 11
+                    totalBytes:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                  required:
+                    - doneBytes
+                    - totalBytes
+                locality:
+                  type: object
+                  properties:
+                    message:
+                      type: string
+                      maxLength: 4096
+                    node:
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    since:
+                      type: string
+                      format: date-time
+                      maxLength: 64
+                  required:
+                    - message
+                    - node
+                    - since
+                node:
+                  type: string
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                  minLength: 1
+                  maxLength: 253
                 observedGeneration:
                   type: integer
                   format: int64
@@ -6852,6 +11168,73 @@ spec:
                     - degraded
                     - lost
                     - whole
+                sealed:
+                  type: boolean
+                size:
+                  type: string
+                  maxLength: 32
+                sizeBytes:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                snapshotCount:
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
+                snapshotSpace:
+                  type: string
+                  maxLength: 16
+                snapshots:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      clones:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                      deleteWhenRead:
+                        type: boolean
+                      failure:
+                        type: string
+                        maxLength: 1024
+                      id:
+                        type: string
+                        maxLength: 63
+                      name:
+                        type: string
+                        maxLength: 128
+                      state:
+                        type: string
+                        enum:
+                          - Pending
+                          - Ready
+                          - Deleting
+                          - Lost
+                      time:
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                      usedBytes:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                    required:
+                      - id
+                      - name
+                      - state
+                      - usedBytes
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                stripes:
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
                 targets:
                   type: integer
                   format: int32
@@ -6867,7 +11250,7 @@ spec:
       additionalPrinterColumns:
         - name: Size
           type: string
-          jsonPath: .spec.size
+          jsonPath: .status.size
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
@@ -6877,13 +11260,30 @@ spec:
         - name: Redundant
           type: string
           jsonPath: .status.conditions[?(@.type=="Redundant")].status
+        - name: Node
+          type: string
+          jsonPath: .status.node
+        - name: Disk-Free
+          type: string
+          jsonPath: .status.diskFree
+        - name: Snapshots
+          type: integer
+          jsonPath: .status.snapshotCount
+        - name: Snapshot-Space
+          type: string
+          jsonPath: .status.snapshotSpace
         - name: Endpoint
           type: string
+          priority: 1
           jsonPath: .status.endpoint
         - name: Mode
           type: string
           priority: 1
           jsonPath: .spec.mode
+        - name: Stripes
+          type: integer
+          priority: 1
+          jsonPath: .status.stripes
         - name: Volume
           type: string
           priority: 1
@@ -6892,6 +11292,1045 @@ spec:
           type: integer
           priority: 1
           jsonPath: .status.redundancy.degraded
+        - name: Redundancy
+          type: string
+          priority: 1
+          jsonPath: .status.conditions[?(@.type=="Redundant")].reason
+        - name: Copies
+          type: string
+          priority: 1
+          jsonPath: .status.conditions[?(@.type=="Redundant")].message
+        - name: Message
+          type: string
+          priority: 1
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: s3buckets.rawstor.io
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  labels:
+    app.kubernetes.io/part-of: oaas-operator
+spec:
+  group: rawstor.io
+  scope: Namespaced
+  names:
+    kind: S3Bucket
+    listKind: S3BucketList
+    plural: s3buckets
+    singular: s3bucket
+    categories:
+      - rawstor
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              type: object
+              properties:
+                cors:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      allowedHeaders:
+                        type: array
+                        items:
+                          type: string
+                          pattern: ^[-A-Za-z0-9_.:/\[\]]*\*?[-A-Za-z0-9_.:/\[\]]*$
+                          minLength: 1
+                          maxLength: 256
+                        maxItems: 16
+                        x-kubernetes-list-type: set
+                      allowedMethods:
+                        type: array
+                        items:
+                          type: string
+                          enum:
+                            - GET
+                            - HEAD
+                            - PUT
+                            - POST
+                            - DELETE
+                        minItems: 1
+                        maxItems: 5
+                        x-kubernetes-list-type: set
+                      allowedOrigins:
+                        type: array
+                        items:
+                          type: string
+                          pattern: ^[-A-Za-z0-9_.:/\[\]]*\*?[-A-Za-z0-9_.:/\[\]]*$
+                          minLength: 1
+                          maxLength: 256
+                        minItems: 1
+                        maxItems: 16
+                        x-kubernetes-list-type: set
+                      exposeHeaders:
+                        type: array
+                        items:
+                          type: string
+                          pattern: ^[-A-Za-z0-9_.:/\[\]]*\*?[-A-Za-z0-9_.:/\[\]]*$
+                          minLength: 1
+                          maxLength: 256
+                        maxItems: 16
+                        x-kubernetes-list-type: set
+                      maxAgeSeconds:
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 86400
+                    required:
+                      - allowedMethods
+                      - allowedOrigins
+                  maxItems: 16
+                  x-kubernetes-list-type: atomic
+                deletionPolicy:
+                  type: string
+                  enum:
+                    - Retain
+                    - Delete
+                expiryDays:
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 36500
+                quota:
+                  anyOf:
+                    - type: integer
+                    - type: string
+                  x-kubernetes-int-or-string: true
+                  pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                  maxLength: 32
+                store:
+                  type: string
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                  minLength: 1
+                  maxLength: 63
+              required:
+                - store
+              x-kubernetes-validations:
+                - rule: self.store == oldSelf.store
+                  message: "store is immutable: copy the objects into a bucket of the other store"
+                  fieldPath: .store
+            status:
+              type: object
+              properties:
+                acceptedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      lastTransitionTime:
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                      message:
+                        type: string
+                        maxLength: 4096
+                      observedGeneration:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      reason:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
+                        minLength: 1
+                        maxLength: 128
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                      type:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
+                        maxLength: 63
+                    required:
+                      - lastTransitionTime
+                      - message
+                      - reason
+                      - status
+                      - type
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                endpoint:
+                  type: string
+                  maxLength: 256
+                id:
+                  type: string
+                  maxLength: 64
+                lastScanAt:
+                  type: string
+                  format: date-time
+                  maxLength: 64
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: -1
+                  maximum: 9007199254740991
+                usage:
+                  type: object
+                  properties:
+                    bytes:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    objects:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                  required:
+                    - bytes
+                    - objects
+              default:
+                observedGeneration: -1
+          x-kubernetes-validations:
+            - rule: self.metadata.name.size() >= 3 && self.metadata.name.size() <= 63
+              message: "metadata.name: the name of a bucket has 3 to 63 characters"
+            - rule: "!self.metadata.name.matches('^[0-9]+([.][0-9]+){3}$')"
+              message: "metadata.name: the name of a bucket must not look like an IP address"
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Store
+          type: string
+          jsonPath: .spec.store
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Objects
+          type: integer
+          jsonPath: .status.usage.objects
+        - name: Bytes
+          type: integer
+          jsonPath: .status.usage.bytes
+        - name: Scanned
+          type: date
+          jsonPath: .status.lastScanAt
+        - name: Endpoint
+          type: string
+          priority: 1
+          jsonPath: .status.endpoint
+        - name: Message
+          type: string
+          priority: 1
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: s3keys.rawstor.io
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  labels:
+    app.kubernetes.io/part-of: oaas-operator
+spec:
+  group: rawstor.io
+  scope: Namespaced
+  names:
+    kind: S3Key
+    listKind: S3KeyList
+    plural: s3keys
+    singular: s3key
+    categories:
+      - rawstor
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              type: object
+              properties:
+                buckets:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      access:
+                        type: string
+                        enum:
+                          - Read
+                          - ReadWrite
+                      name:
+                        type: string
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                        minLength: 1
+                        maxLength: 253
+                    required:
+                      - access
+                      - name
+                  minItems: 1
+                  maxItems: 32
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                store:
+                  type: string
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                  minLength: 1
+                  maxLength: 63
+              required:
+                - buckets
+                - store
+              x-kubernetes-validations:
+                - rule: self.store == oldSelf.store
+                  message: "store is immutable: create another S3Key for the other store"
+                  fieldPath: .store
+            status:
+              type: object
+              properties:
+                acceptedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                accessKeyId:
+                  type: string
+                  maxLength: 64
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      lastTransitionTime:
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                      message:
+                        type: string
+                        maxLength: 4096
+                      observedGeneration:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      reason:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
+                        minLength: 1
+                        maxLength: 128
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                      type:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
+                        maxLength: 63
+                    required:
+                      - lastTransitionTime
+                      - message
+                      - reason
+                      - status
+                      - type
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: -1
+                  maximum: 9007199254740991
+              default:
+                observedGeneration: -1
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Store
+          type: string
+          jsonPath: .spec.store
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Access-Key
+          type: string
+          jsonPath: .status.accessKeyId
+        - name: Message
+          type: string
+          priority: 1
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: s3stores.rawstor.io
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+  labels:
+    app.kubernetes.io/part-of: oaas-operator
+spec:
+  group: rawstor.io
+  scope: Cluster
+  names:
+    kind: S3Store
+    listKind: S3StoreList
+    plural: s3stores
+    singular: s3store
+    categories:
+      - rawstor
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              type: object
+              properties:
+                allowedNamespaces:
+                  type: array
+                  items:
+                    type: string
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                    minLength: 1
+                    maxLength: 63
+                  maxItems: 1024
+                  x-kubernetes-list-type: set
+                domains:
+                  type: array
+                  items:
+                    type: string
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    minLength: 1
+                    maxLength: 253
+                  maxItems: 8
+                  x-kubernetes-list-type: set
+                index:
+                  type: object
+                  properties:
+                    backup:
+                      type: object
+                      properties:
+                        keep:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 1000
+                        schedule:
+                          type: string
+                          pattern: ^((\S+ ){4}\S+|@(yearly|annually|monthly|weekly|daily|midnight|hourly))$
+                          maxLength: 128
+                        target:
+                          type: object
+                          properties:
+                            claim:
+                              type: object
+                              properties:
+                                folder:
+                                  type: string
+                                  pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
+                                  maxLength: 253
+                                name:
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  minLength: 1
+                                  maxLength: 253
+                              required:
+                                - name
+                            s3:
+                              type: object
+                              properties:
+                                addressing:
+                                  type: string
+                                  enum:
+                                    - Path
+                                    - VirtualHosted
+                                bucket:
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  minLength: 1
+                                  maxLength: 253
+                                caRef:
+                                  type: object
+                                  properties:
+                                    key:
+                                      type: string
+                                      pattern: ^[-._a-zA-Z0-9]+$
+                                      maxLength: 253
+                                    kind:
+                                      type: string
+                                      enum:
+                                        - ConfigMap
+                                        - Secret
+                                    name:
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                endpoint:
+                                  type: string
+                                  pattern: ^https?://[^\s?#@]+$
+                                  maxLength: 1024
+                                folder:
+                                  type: string
+                                  pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
+                                  maxLength: 253
+                                region:
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                  minLength: 1
+                                  maxLength: 63
+                                secretRef:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                serviceAccountName:
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  minLength: 1
+                                  maxLength: 253
+                              required:
+                                - bucket
+                              x-kubernetes-validations:
+                                - rule: has(self.secretRef) != has(self.serviceAccountName)
+                                  message: set exactly one of secretRef, serviceAccountName
+                                  fieldPath: .secretRef
+                          x-kubernetes-validations:
+                            - rule: has(self.claim) != has(self.s3)
+                              message: set exactly one of claim, s3
+                      required:
+                        - target
+                    resources:
+                      type: object
+                      properties:
+                        limits:
+                          type: object
+                          additionalProperties:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            x-kubernetes-int-or-string: true
+                            pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                            maxLength: 32
+                          maxProperties: 8
+                        requests:
+                          type: object
+                          additionalProperties:
+                            anyOf:
+                              - type: integer
+                              - type: string
+                            x-kubernetes-int-or-string: true
+                            pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                            maxLength: 32
+                          maxProperties: 8
+                    restore:
+                      type: object
+                      properties:
+                        at:
+                          type: string
+                          format: date-time
+                          maxLength: 64
+                        history:
+                          type: string
+                          pattern: ^([0-9a-f]{12}|unrecorded)$
+                          maxLength: 12
+                        source:
+                          type: object
+                          properties:
+                            claim:
+                              type: object
+                              properties:
+                                folder:
+                                  type: string
+                                  pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
+                                  maxLength: 253
+                                name:
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  minLength: 1
+                                  maxLength: 253
+                              required:
+                                - name
+                            s3:
+                              type: object
+                              properties:
+                                addressing:
+                                  type: string
+                                  enum:
+                                    - Path
+                                    - VirtualHosted
+                                bucket:
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  minLength: 1
+                                  maxLength: 253
+                                caRef:
+                                  type: object
+                                  properties:
+                                    key:
+                                      type: string
+                                      pattern: ^[-._a-zA-Z0-9]+$
+                                      maxLength: 253
+                                    kind:
+                                      type: string
+                                      enum:
+                                        - ConfigMap
+                                        - Secret
+                                    name:
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                endpoint:
+                                  type: string
+                                  pattern: ^https?://[^\s?#@]+$
+                                  maxLength: 1024
+                                folder:
+                                  type: string
+                                  pattern: ^[A-Za-z0-9_][-A-Za-z0-9_.=]*(/[A-Za-z0-9_][-A-Za-z0-9_.=]*)*$
+                                  maxLength: 253
+                                region:
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                  minLength: 1
+                                  maxLength: 63
+                                secretRef:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                      minLength: 1
+                                      maxLength: 253
+                                  required:
+                                    - name
+                                serviceAccountName:
+                                  type: string
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  minLength: 1
+                                  maxLength: 253
+                              required:
+                                - bucket
+                              x-kubernetes-validations:
+                                - rule: has(self.secretRef) != has(self.serviceAccountName)
+                                  message: set exactly one of secretRef, serviceAccountName
+                                  fieldPath: .secretRef
+                          x-kubernetes-validations:
+                            - rule: has(self.claim) != has(self.s3)
+                              message: set exactly one of claim, s3
+                    size:
+                      anyOf:
+                        - type: integer
+                        - type: string
+                      x-kubernetes-int-or-string: true
+                      pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                      maxLength: 32
+                    storageClassName:
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                  x-kubernetes-validations:
+                    - rule: "!has(self.restore) || has(self.restore.source) || has(self.backup)"
+                      message: restore needs restore.source, or backup
+                      fieldPath: .restore
+                policy:
+                  type: object
+                  properties:
+                    compression:
+                      type: string
+                      enum:
+                        - None
+                        - Zstd
+                    encryption:
+                      type: object
+                      properties:
+                        secretRef:
+                          type: object
+                          properties:
+                            key:
+                              type: string
+                              pattern: ^[-._a-zA-Z0-9]+$
+                              maxLength: 253
+                            name:
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              minLength: 1
+                              maxLength: 253
+                          required:
+                            - name
+                      required:
+                        - secretRef
+                    failureDomain:
+                      type: string
+                      enum:
+                        - Target
+                        - Host
+                        - Rack
+                        - Zone
+                    redundancy:
+                      type: object
+                      properties:
+                        copies:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 8
+                        minCopies:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          maximum: 8
+                      x-kubernetes-validations:
+                        - rule: "!has(self.minCopies) || self.minCopies <= (has(self.copies) ? self.copies : 3)"
+                          message: minCopies must not be above copies (default 3)
+                          fieldPath: .minCopies
+                    selector:
+                      type: object
+                      properties:
+                        matchExpressions:
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              key:
+                                type: string
+                                minLength: 1
+                                maxLength: 317
+                              operator:
+                                type: string
+                                enum:
+                                  - In
+                                  - NotIn
+                                  - Exists
+                                  - DoesNotExist
+                              values:
+                                type: array
+                                items:
+                                  type: string
+                                  pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                                  maxLength: 63
+                                maxItems: 32
+                                x-kubernetes-list-type: atomic
+                            required:
+                              - key
+                              - operator
+                          maxItems: 16
+                          x-kubernetes-list-type: atomic
+                        matchLabels:
+                          type: object
+                          additionalProperties:
+                            type: string
+                            pattern: ^(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?$
+                            maxLength: 63
+                          maxProperties: 16
+                reclaimDelaySeconds:
+                  type: integer
+                  format: int32
+                  minimum: 60
+                  maximum: 2592000
+                replicas:
+                  type: integer
+                  format: int32
+                  minimum: 1
+                  maximum: 32
+                resources:
+                  type: object
+                  properties:
+                    limits:
+                      type: object
+                      additionalProperties:
+                        anyOf:
+                          - type: integer
+                          - type: string
+                        x-kubernetes-int-or-string: true
+                        pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                        maxLength: 32
+                      maxProperties: 8
+                    requests:
+                      type: object
+                      additionalProperties:
+                        anyOf:
+                          - type: integer
+                          - type: string
+                        x-kubernetes-int-or-string: true
+                        pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                        maxLength: 32
+                      maxProperties: 8
+                tls:
+                  type: object
+                  properties:
+                    secretRef:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                          minLength: 1
+                          maxLength: 253
+                      required:
+                        - name
+                  required:
+                    - secretRef
+              x-kubernetes-validations:
+                - rule: "(has(self.policy) && has(self.policy.encryption) && has(self.policy.encryption.secretRef) &&
+                    has(self.policy.encryption.secretRef.name) ?
+                    self.policy.encryption.secretRef.name : '') == (has(oldSelf.policy) &&
+                    has(oldSelf.policy.encryption) && has(oldSelf.policy.encryption.secretRef) &&
+                    has(oldSelf.policy.encryption.secretRef.name) ?
+                    oldSelf.policy.encryption.secretRef.name : '')"
+                  message: "policy.encryption.secretRef.name is immutable: copy the objects into a new store"
+                  fieldPath: .policy.encryption.secretRef.name
+                - rule: "(has(self.policy) && has(self.policy.encryption) && has(self.policy.encryption.secretRef) &&
+                    has(self.policy.encryption.secretRef.key) ? self.policy.encryption.secretRef.key
+                    : 'key') == (has(oldSelf.policy) && has(oldSelf.policy.encryption) &&
+                    has(oldSelf.policy.encryption.secretRef) &&
+                    has(oldSelf.policy.encryption.secretRef.key) ?
+                    oldSelf.policy.encryption.secretRef.key : 'key')"
+                  message: "policy.encryption.secretRef.key is immutable: copy the objects into a new store"
+                  fieldPath: .policy.encryption.secretRef.key
+                - rule: "(has(self.index) && has(self.index.storageClassName) ? self.index.storageClassName : '') ==
+                    (has(oldSelf.index) && has(oldSelf.index.storageClassName) ?
+                    oldSelf.index.storageClassName : '')"
+                  message: "index.storageClassName is immutable: claims cannot change their StorageClass"
+                  fieldPath: .index.storageClassName
+                - rule: "quantity(string((has(self.index) && has(self.index.size) ? self.index.size :
+                    '10Gi'))).compareTo(quantity(string((has(oldSelf.index) &&
+                    has(oldSelf.index.size) ? oldSelf.index.size : '10Gi')))) >= 0"
+                  message: "index.size cannot shrink: claims only grow (default 10Gi)"
+                  fieldPath: .index.size
+            status:
+              type: object
+              properties:
+                acceptedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+                conditions:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      lastTransitionTime:
+                        type: string
+                        format: date-time
+                        maxLength: 64
+                      message:
+                        type: string
+                        maxLength: 4096
+                      observedGeneration:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 9007199254740991
+                      reason:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9_]*[A-Za-z0-9_])?$
+                        minLength: 1
+                        maxLength: 128
+                      status:
+                        type: string
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                      type:
+                        type: string
+                        pattern: ^[A-Za-z]([A-Za-z0-9]*[A-Za-z0-9])?$
+                        maxLength: 63
+                    required:
+                      - lastTransitionTime
+                      - message
+                      - reason
+                      - status
+                      - type
+                  maxItems: 16
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                endpoint:
+                  type: string
+                  maxLength: 256
+                lastBackupAt:
+                  type: string
+                  format: date-time
+                  maxLength: 64
+                lastScanAt:
+                  type: string
+                  format: date-time
+                  maxLength: 64
+                observedGeneration:
+                  type: integer
+                  format: int64
+                  minimum: -1
+                  maximum: 9007199254740991
+                readyReplicas:
+                  type: integer
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
+                segments:
+                  type: object
+                  properties:
+                    bytes:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    degraded:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    lost:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    missing:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    openBytes:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    total:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    unknown:
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                  required:
+                    - bytes
+                    - total
+                usage:
+                  type: object
+                  properties:
+                    bytes:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    objects:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                  required:
+                    - bytes
+                    - objects
+              default:
+                observedGeneration: -1
+          x-kubernetes-validations:
+            - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]{0,30}[a-z0-9])?$')
+              message: "metadata.name: use at most 32 lower-case letters, digits and hyphens, starting with a
+                letter; it names a Service"
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Gateways
+          type: integer
+          jsonPath: .status.readyReplicas
+        - name: Segments
+          type: integer
+          jsonPath: .status.segments.total
+        - name: Redundant
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Redundant")].status
+        - name: Backup
+          type: string
+          jsonPath: .status.conditions[?(@.type=="BackedUp")].reason
+        - name: Objects
+          type: integer
+          priority: 1
+          jsonPath: .status.usage.objects
+        - name: Bytes
+          type: integer
+          priority: 1
+          jsonPath: .status.usage.bytes
+        - name: Endpoint
+          type: string
+          priority: 1
+          jsonPath: .status.endpoint
         - name: Message
           type: string
           priority: 1

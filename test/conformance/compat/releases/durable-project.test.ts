@@ -76,10 +76,11 @@ it("ends the pending call with the result of its recorded step", async () => {
 });
 
 it("lets another writer in between the attempts of a new call", async () => {
-  const accepted = await invoke("new", "pay", { prefer: "respond-async" });
+  await invoke("new", "pay", { prefer: "respond-async" });
   await until("a second attempt", async () => {
-    const status = await request(accepted.headers.get("location") ?? "");
-    return ((await status.json()) as { readonly attempts: number }).attempts > 1;
+    const listed = await request("/api/class/compat.Account/objects/new/calls");
+    const { calls } = (await listed.json()) as { calls: readonly { attempts: number }[] };
+    return calls.some(({ attempts }) => attempts > 1);
   });
   expect(await confirm("new")).toEqual([0, 0, "charged again"]);
 });
