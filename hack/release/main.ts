@@ -1,9 +1,9 @@
-// `npm run release -- --version V --registry R --out DIR`: everything that installs this version.
+// `npm run release -- [--version V] --registry R --out DIR`: everything that installs this version.
 import { join, resolve } from "node:path";
 
 import { Command } from "commander";
 
-import { errorMessage } from "#api/base/index.ts";
+import { errorMessage, VERSION } from "#api/base/index.ts";
 
 import type { ReleaseOptions } from "./options.ts";
 import { parseRegistry, parseVersion } from "./options.ts";
@@ -22,7 +22,7 @@ const command = new Command("npm run release --")
     "Write the folder of a release: manifests, Helm chart, kustomize bases, checksums and SBOM.\n" +
       "Its images are those of `npm run images -- push REGISTRY --tag VERSION`.",
   )
-  .requiredOption("--version <version>", "tag of the images, such as 1.2.3", parseVersion)
+  .option("--version <version>", "of the chart, and the tag of the images", parseVersion, VERSION)
   .requiredOption("--registry <host/folder>", "where the images are", parseRegistry)
   .requiredOption("--out <folder>", "a new folder")
   .action(run);

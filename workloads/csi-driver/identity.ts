@@ -1,6 +1,7 @@
 // The Identity service of CSI.
 import { create } from "@bufbuild/protobuf";
 
+import { VERSION } from "#api/base/index.ts";
 import type { Identity } from "#api/gen/csi_pb.ts";
 import {
   GetPluginCapabilitiesResponseSchema,
@@ -13,7 +14,6 @@ import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
 import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
 
 /** Of the driver's answers; the image's tag tells which build it is. */
-const VERSION = "0.1.0";
 
 /** The handlers. `isReady`: calls can be served. */
 export function identityService(isReady: () => boolean): ServiceHandlers<typeof Identity> {

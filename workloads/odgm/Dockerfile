@@ -7,5 +7,5 @@ FROM oaas-operator.local/base
 COPY . /app
 USER 65532:65532
 EXPOSE 8080 8081 8082 9090
-ENV ODGM_DATA_DIR=/data LOG_FORMAT=json OAAS_VERSION=0.1.0
+ENV ODGM_DATA_DIR=/data LOG_FORMAT=json
 ENTRYPOINT ["/node", "--max-semi-space-size=16", "--initial-heap-size=160", "/app/main.mjs"]

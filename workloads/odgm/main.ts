@@ -1,10 +1,7 @@
 // The odgm program: command line, signals, exit codes. 0 = ended on a signal, 2 = wrong usage,
 // 3 = the data folder cannot be used, 4 = the store failed while running, 5 = a restore was
 // refused.
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-
-import { errorMessage, errorReasons } from "#api/base/index.ts";
+import { errorMessage, errorReasons, VERSION } from "#api/base/index.ts";
 import { BACKUP_REFUSED_CODE, renderReport } from "#api/workload/backup.ts";
 import { createLogger, exitOnSignal, silentLogger } from "#workloads/platform/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
@@ -76,14 +73,7 @@ if (commandLine.kind === "exit") {
   }
 }
 
-// Beside the sources the manifest is two folders up; an image has none and names its version.
 function programVersion(): string {
-  const fromEnv = process.env["OAAS_VERSION"];
-  if (fromEnv !== undefined && fromEnv !== "") return fromEnv;
-  try {
-    const manifest = readFileSync(join(import.meta.dirname, "..", "..", "package.json"), "utf8");
-    return String((JSON.parse(manifest) as { version?: unknown }).version);
-  } catch {
-    return "unknown";
-  }
+  const fromEnv = process.env["OAAS_VERSION"] ?? "";
+  return fromEnv === "" ? VERSION : fromEnv;
 }

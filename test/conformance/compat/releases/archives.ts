@@ -23,8 +23,7 @@ export function unpack(release: Release, name: string, parent: string): string {
  * Stored calls and results expire, so with the real clock a test would depend on its date.
  */
 export function clockAfter(dataDir: string): string {
-  const offsetMs =
-    Math.round(statSync(join(dataDir, "store.mdb")).mtimeMs) + 300_000 - Date.now();
+  const offsetMs = Math.round(statSync(join(dataDir, "store.mdb")).mtimeMs) + 300_000 - Date.now();
   const source = `const now = Date.now; Date.now = () => now() + ${offsetMs};`;
   return `--import=data:text/javascript,${encodeURIComponent(source)}`;
 }
