@@ -235,7 +235,7 @@ describe("flushing", () => {
   });
 
   it("is well after a broken connection when everything was synced", async () => {
-    const { client } = await scripted(
+    const { client, seen } = await scripted(
       after((request, connection) => {
         if (request.command === "read" && connection === 1) return "close";
         return answer(request, request.command === "write" ? 4 : 0);
@@ -244,6 +244,7 @@ describe("flushing", () => {
     const object = await client.open(id);
     await object?.write(0, Buffer.from("ping"), { sync: true });
     await object?.read(0, 4);
-    await object?.flush();
+    await expect(object?.flush()).resolves.toBeUndefined();
+    expect(seen).toEqual(expect.arrayContaining(["1 write", "1 read", "2 read"]));
   });
 });
