@@ -1,0 +1,89 @@
+# Publishes the images, the chart and the package of a tag. See hack/release/README.md.
+name: release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: read
+
+jobs:
+  version:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: The tag is the version of the package
+        run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"
+
+  test:
+    needs: version
+    uses: ./.github/workflows/suites.yml
+    with:
+      options: --all
+      minutes: 360
+
+  images:
+    needs: test
+    runs-on: ubuntu-24.04
+    # Unlike Ubuntu's, Debian's package sources have both architectures.
+    container: node:24-bookworm
+    timeout-minutes: 60
+    permissions:
+      contents: read
+      packages: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: apt-get update && apt-get install --yes skopeo
+      - name: Push the images
+        shell: bash
+        env:
+          TOKEN: ${{ github.token }}
+        run: |
+          skopeo login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$TOKEN"
+          npm run images -- push "ghcr.io/${GITHUB_REPOSITORY,,}" --tag "${GITHUB_REF_NAME#v}"
+
+  publish:
+    needs: images
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    permissions:
+      contents: write
+      packages: write
+    env:
+      HAS_NPM_TOKEN: ${{ secrets.NPM_TOKEN != '' }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - name: Build the manifests, the chart and the package
+        run: |
+          npm run release -- --registry "ghcr.io/${GITHUB_REPOSITORY,,}" --out .build/release
+          npm run package
+          tar -czf .build/release.tar.gz -C .build release
+          # The file of the package has the same name as that of the chart.
+          cp .build/package/*.tgz .build/oaas-npm.tgz
+      - name: Publish the chart and the files
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
+          helm push .build/release/*.tgz "oci://ghcr.io/${GITHUB_REPOSITORY,,}/charts"
+          gh release create "$GITHUB_REF_NAME" --verify-tag --notes "See CHANGELOG.md." \
+            .build/release/*.{yaml,tgz} .build/release.tar.gz .build/oaas-npm.tgz
+      - name: Publish the package to npm
+        if: env.HAS_NPM_TOKEN == 'true'
+        env:
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+        run: |
+          registry=$(npm config get registry)
+          npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
+          npm publish ./.build/oaas-npm.tgz

@@ -1,0 +1,72 @@
+# One form of `npm test` as root, for the other workflows. See docs/testing.md.
+name: suites
+
+on:
+  workflow_call:
+    inputs:
+      options:
+        description: The options of npm test
+        type: string
+        required: true
+      minutes:
+        description: The time limit of the job
+        type: number
+        required: true
+
+permissions:
+  contents: read
+
+jobs:
+  suites:
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ inputs.minutes }}
+    env:
+      OAAS_CACHE_DIR: /tmp/oaas-cache
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+          cache: false
+      - uses: mamba-org/setup-micromamba@v2
+      - name: Cache the programs of the cluster
+        uses: actions/cache@v4
+        with:
+          path: ${{ env.OAAS_CACHE_DIR }}/bin
+          key: programs-${{ hashFiles('hack/cluster/versions.ts', 'hack/cluster/build/**') }}
+      - name: Restore the record of passes
+        id: record
+        uses: actions/cache/restore@v4
+        with:
+          path: ${{ env.OAAS_CACHE_DIR }}/test-record
+          key: record-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: record-
+      - name: Test
+        env:
+          OPTIONS: ${{ inputs.options }}
+          OAAS_E2E_SINCE: ${{ github.event.pull_request.base.sha }}
+        run: |
+          read -ra options <<< "$OPTIONS"
+          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+          sudo --preserve-env env "PATH=$PATH" npm test -- "${options[@]}"
+      - name: Make the caches and logs readable
+        if: always()
+        run: sudo chown -R "$USER" "$OAAS_CACHE_DIR" .
+      - name: Save the record, also after a failure
+        if: always()
+        uses: actions/cache/save@v4
+        with:
+          path: ${{ env.OAAS_CACHE_DIR }}/test-record
+          key: ${{ steps.record.outputs.cache-primary-key }}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: logs
+          path: .build/logs
+          include-hidden-files: true
