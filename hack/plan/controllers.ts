@@ -1,6 +1,7 @@
 // The controllers of both operators for a dry-run: with ports that lead nowhere, since members and
 // programs are not reachable from where a dry-run is made, and are never asked to act.
 
+import { VERSION } from "#api/base/index.ts";
 import { offlineRules } from "#controllers/class-runtime/port.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import type { SitesPort } from "#controllers/environment/port.ts";
@@ -70,7 +71,7 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
   };
   return [
     environmentController(
-      { operatorVersion: "0.1.0" },
+      { operatorVersion: VERSION },
       settings.sites === true ? UNASKED_SITES : undefined,
     ),
     issuerController({

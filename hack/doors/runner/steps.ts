@@ -10,7 +10,7 @@ export const CHECK_STEPS: readonly string[] = ["format", "lint", "types", "tidy"
 export const PHASES: readonly (readonly (readonly string[])[])[] = [
   [["lint"], ["format", "types", "tidy", "gen"]],
   [["unit"]],
-  [["sim-volume", "sim-odgm", "sim-s3", "sim-operators", "simulation"]],
+  [["sim-volume", "sim-odgm", "sim-calls", "sim-s3", "sim-operators", "simulation"]],
   [
     ["data-plane", "mutation"],
     ["conformance", "integration"],

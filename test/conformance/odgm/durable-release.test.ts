@@ -5,8 +5,9 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
-import { EARLY_RELEASES } from "#test/support/releases.ts";
+import { RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
@@ -17,23 +18,28 @@ import { clearAll, ODGM_MAIN } from "./odgm-process.ts";
 
 /** What the releases report for a Raft group whose feature level they do not support. */
 const UNKNOWN_LEVEL = /a newer release has written|what this release does not know/;
+const ONE = { members: 1, partitions: 1 };
 
 afterEach(clearAll);
 
 describe.each(["Basic", "Raft"] as const)("a %s partition with a durable call", (shardType) => {
-  it.each(EARLY_RELEASES)(
-    "is refused by %s",
-    async (commit) => {
+  it.each([
+    [RELEASES[0], 0],
+    [RELEASES[1], 0],
+    ["28b0dd5a", CALL_FORMAT],
+  ] as const)(
+    "is refused by %s (callFormat %d)",
+    async (commit, callFormat) => {
       const former = join(await sourcesAt(commit), "workloads", "odgm", "main.ts");
       const program = { main: ODGM_MAIN };
-      const shop = await DurableBed.start({ shardType, members: 1, partitions: 1 }, program);
+      const shop = await DurableBed.start({ shardType, ...ONE, callFormat }, program);
       const restart = (main: string): Promise<void> => {
         program.main = main;
         return shop.strike(0);
       };
       const isRefused = async (): Promise<boolean> => {
         const { storeState, shards } = await shop.bed.grid.pod(0).admin.getStatus({}, options);
-        if (shardType === "Basic") return storeState === StoreState.REFUSED;
+        if (shardType === "Basic" || callFormat > 0) return storeState === StoreState.REFUSED;
         return shards.some(({ message, leader }) => !leader && UNKNOWN_LEVEL.test(message));
       };
       try {
@@ -53,11 +59,11 @@ describe.each(["Basic", "Raft"] as const)("a %s partition with a durable call", 
   );
 });
 
-it.each(EARLY_RELEASES)(
+it.each(RELEASES)(
   "a dead letter does not keep %s from serving a Raft partition",
   async (commit) => {
     const program = { main: ODGM_MAIN };
-    const shop = await DurableBed.start({ shardType: "Raft", members: 1, partitions: 1 }, program);
+    const shop = await DurableBed.start({ shardType: "Raft", ...ONE, callFormat: 0 }, program);
     try {
       await shop.call("cart", { fn: "plain", key: "q-1", headers: ASYNC });
       (await shop.fn.attempt("cart", 1)).crash();
