@@ -2,6 +2,7 @@ import type { Duplex } from "node:stream";
 
 import { EXCLUSIVE_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { HpackEncoder } from "#workloads/core/net/http2/index.ts";
+import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 
 import { afterRunningFor } from "../clock/index.ts";
 import type { DialTarget } from "../http2/index.ts";
@@ -32,6 +33,7 @@ const VOLATILE: ReadonlySet<string> = new Set([
   "tracestate",
   EXCLUSIVE_HEADER,
   IDEMPOTENCY_HEADER,
+  INVOCATION_HEADER,
 ]);
 
 interface Waiting {
