@@ -7,8 +7,8 @@ import type { Turn } from "./turns/turn.ts";
 import type { Turns } from "./turns/turns.ts";
 
 /**
- * The durable call that holds the object. Committed records suffice, because a turn that changes the
- * holder lasts until that change is committed.
+ * The durable call that holds the object. Committed records suffice, because a turn that changes
+ * the holder lasts until that change is committed.
  */
 export function holderAt({ shard: { invocations }, object }: TurnPlace): Holder | undefined {
   if (invocations === undefined || object === undefined) return undefined;

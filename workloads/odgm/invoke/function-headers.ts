@@ -1,7 +1,10 @@
-// The headers with which a member calls a function. Functions trust them, so no caller may set them.
+// The headers with which a member calls a function. Functions trust them, so no caller may set
+// them.
+import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { AttemptTerms } from "#api/workload/attempts.ts";
 import { renderAttemptTerms, TERMS_HEADER } from "#api/workload/attempts.ts";
 import { hasCallFormat } from "#api/workload/call-format.ts";
+import type { DurableAttempt } from "#api/workload/durable.ts";
 import { DURABLE_HEADER, renderDurableAttempt, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { ORIGIN_HEADER } from "#api/workload/owners.ts";
 import { CALLER_HEADER, SEAL_HEADER } from "#workloads/core/grid/demand/index.ts";
@@ -9,7 +12,15 @@ import { parentOf } from "#workloads/core/grid/turns/index.ts";
 
 import type { DataCall } from "../base/call.ts";
 import { principalIn, withPrincipal } from "../meta/principals.ts";
-import type { Callers, Job } from "./function-call.ts";
+
+/** A call of a function, as far as its headers depend on it. */
+interface HeaderSource {
+  readonly call: Pick<DataCall, "headers">;
+  readonly fn: CollectionFunction;
+  readonly spec: Pick<CollectionSpec, "callFormat" | "collection" | "resolvedClassJson">;
+  readonly durable?: DurableAttempt | undefined;
+  readonly terms?: AttemptTerms | undefined;
+}
 
 /** These describe one call to its member, or one attempt to its function. */
 const NOT_PASSED_ON: ReadonlySet<string> = new Set([
@@ -29,7 +40,7 @@ export function passedOn(headers: DataCall["headers"]): Record<string, string> {
 }
 
 /** The terms of a call without a record. `headers` are its caller's, without its own turn. */
-export function termsOf(spec: Job["spec"], headers: DataCall["headers"]): AttemptTerms {
+export function termsOf(spec: HeaderSource["spec"], headers: DataCall["headers"]): AttemptTerms {
   return {
     holds: false,
     hasScopedKeys: hasCallFormat(spec),
@@ -43,8 +54,8 @@ export function termsOf(spec: Job["spec"], headers: DataCall["headers"]): Attemp
  * credential, neither its own nor its caller's, because a credential can act for any user.
  */
 export function functionHeaders(
-  callers: Callers | undefined,
-  { call, fn, spec, durable, terms }: Job,
+  callers: { issue(cls: string): string } | undefined,
+  { call, fn, spec, durable, terms }: HeaderSource,
 ): DataCall["headers"] {
   const principal = principalIn(spec, call.headers);
   const headers = passedOn(withPrincipal(call.headers, principal));

@@ -6,8 +6,9 @@
 // - One commit (method-run.ts): the leader runs a writing method in its object's turn, and stores
 //   its writes and, if it has a key, its result together.
 // - Exclusive (exclusive-call.ts): any other exclusive function without a key writes by itself.
-// - Logged (durable/): the leader records the start and the result of asynchronous calls, macros and
-//   other keyed calls. Calls of durable functions are also retried until they have a final result.
+// - Logged (durable/): the leader records the start and the result of asynchronous calls, macros
+//   and other keyed calls. Calls of durable functions are also retried until they have a final
+//   result.
 import { randomUUID } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
@@ -240,10 +241,13 @@ export class Invocations {
     const host = this.#host;
     const { call, fn, timeLimitMs } = given;
     // An asynchronous call never shares its caller's turn: it runs later and takes one itself.
-    if (!needsObjectLock(fn) || call.respondAsync === true)
-      return this.#runDurable(given, at, respond);
-    const turn = inheritedTurn(host.turns, call, at);
+    const needsTurn = needsObjectLock(fn) && call.respondAsync !== true;
+    const turn = needsTurn ? inheritedTurn(host.turns, call, at) : undefined;
     if (turn !== undefined) return runReentrant(host, given, turn, respond);
+    // The target of a move cannot tell by itself that it lacks the object, its holder and receipts.
+    const elsewhere = at.collection.refusalAt(at.shard, at.object ?? at.key);
+    if (elsewhere !== undefined) throw elsewhere;
+    if (!needsTurn) return this.#runDurable(given, at, respond);
     const headers = chained(call.headers);
     const job = { ...given, call: { ...call, headers } };
     if (at.key !== "") return this.#runDurable(job, at, respond);

@@ -1,5 +1,5 @@
-// The target's side of a seal (core/grid/demand): a refusal on which a caller is about to act becomes
-// the result of its key, so that no retry of the refused call can commit.
+// The target's side of a seal (core/grid/demand): a refusal on which a caller is about to act
+// becomes the result of its key, so that no retry of the refused call can commit.
 import { create } from "@bufbuild/protobuf";
 
 import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
@@ -50,6 +50,8 @@ export function answerSeal(
   if (invocations?.hasCallFormat() !== true) {
     throw refuse("UNSUPPORTED", `class ${collection.name} does not store seals`);
   }
+  const elsewhere = collection.refusalAt(shard, object ?? key);
+  if (elsewhere !== undefined) throw elsewhere;
   const fn = declared ?? create(CollectionFunctionSchema, { name: request.fn });
   const sealed = newDurableCall(
     { call, fn, timeLimitMs: 0 },

@@ -30,7 +30,7 @@ import { refuse } from "../base/errors.ts";
 import type { NameSettings } from "../base/request-checks.ts";
 import { checkedId } from "../base/request-checks.ts";
 import { nodeTimers } from "../base/timers.ts";
-import type { DurableAttempt } from "../invoke/durable/durable-attempt.ts";
+import type { RunningAttempt } from "../invoke/durable/stages.ts";
 import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
@@ -94,8 +94,10 @@ export function answerSteps(
   return undefined;
 }
 
-/** Answers when the call is being cancelled, when its function ends, or in time for the deadline. */
-function awaitCancel(running: DurableAttempt, timeoutMs: number, respond: Responder): Cancel {
+/**
+ * Answers when the call is being cancelled, when its function ends, or in time for the deadline.
+ */
+function awaitCancel(running: RunningAttempt, timeoutMs: number, respond: Responder): Cancel {
   if (running.polls.size >= POLLS_MAX)
     throw refuse(
       "OVERLOADED",
@@ -115,7 +117,7 @@ function awaitCancel(running: DurableAttempt, timeoutMs: number, respond: Respon
   return leave;
 }
 
-function listResponse({ isCancelled }: DurableAttempt, steps: readonly RecordedStep[]): Uint8Array {
+function listResponse({ isCancelled }: RunningAttempt, steps: readonly RecordedStep[]): Uint8Array {
   const response = create(ListStepsResponseSchema, { steps: [...steps], cancelled: isCancelled });
   return toBinary(ListStepsResponseSchema, response);
 }

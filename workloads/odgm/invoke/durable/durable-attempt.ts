@@ -32,7 +32,7 @@ import { letterReasonOf } from "./letter-rules.ts";
 import type { BegunAttempt } from "./ordinary-attempt.ts";
 import { attemptJob, effectsOf, endCommand, openStage } from "./ordinary-attempt.ts";
 import { splitReport, withInvocationId } from "./results.ts";
-import type { Stage } from "./stages.ts";
+import type { RunningAttempt, Stage } from "./stages.ts";
 
 const JITTER = { next: () => Math.random() };
 /** A call that has given way for its caller waits this long for it to come back or to seal it. */
@@ -48,13 +48,10 @@ type Result = Uint8Array | GrpcFailure;
  * One attempt of a durable function. A final response is committed with the staged writes and the
  * triggers. Anything else discards the writes, and stores the next due time or the dead letter.
  */
-export class DurableAttempt {
+export class DurableAttempt implements RunningAttempt {
   readonly id: string;
-  /** Counts from 1. */
   readonly number: number;
-  /** Whether its function is a method, whose runner hears of a cancellation and reports back. */
   readonly isCancellable: boolean;
-  /** Called when the call is being cancelled or the function has ended. Each removes itself. */
   readonly polls = new Set<() => void>();
   readonly #begun: BegunAttempt;
   readonly #durable: DurableOrigin;
@@ -98,13 +95,11 @@ export class DurableAttempt {
     }
   }
 
-  /** Tells the runner to abort. Once its running steps have ended, the call ends as cancelled. */
   cancel(done: () => void): void {
     (this.#cancellers ??= []).push(done);
     for (const poll of this.polls) poll();
   }
 
-  /** Aborts the steps of a method if another leader or partition runs the call from now on. */
   abandonIfStale(): void {
     const { collection, shard, object = "" } = this.#begun.call;
     const hasMoved = collection.refusalAt(shard, object)?.code === "WRONG_PARTITION";

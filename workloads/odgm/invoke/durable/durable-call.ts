@@ -19,7 +19,6 @@ import type { Shard } from "../../shards/shard.ts";
 import type { CallingHost, Job } from "../function-call.ts";
 import type { Turns } from "../turns/turns.ts";
 import type { FailedAttempts } from "./failed-attempts.ts";
-import type { InvocationQueue } from "./queue.ts";
 import { resultTtlMsOf } from "./result-ttl.ts";
 import type { Stages } from "./stages.ts";
 
@@ -69,7 +68,11 @@ export interface DurableHost extends CallingHost {
   readonly stages: Stages;
   readonly log: Logger;
   readonly failures: FailedAttempts;
-  readonly queue: Pick<InvocationQueue, "checkOwner" | "take">;
+  /** See `InvocationQueue`. */
+  readonly queue: {
+    checkOwner(call: LedCall, done: (failure?: GrpcFailure) => void): void;
+    take(call: LedCall): (() => void) | undefined;
+  };
 }
 
 /**

@@ -20,7 +20,6 @@ import type { DurableInvocations } from "./durable-invocations.ts";
 import { runKey } from "./durable-invocations.ts";
 import { acceptCommand } from "./first-commands.ts";
 import { stillRunning } from "./method-answers.ts";
-import type { QueueHost } from "./queue.ts";
 import { replayResult } from "./results.ts";
 
 /** Interval at which waiting callers are checked for a lost leadership or a moved slot. */
@@ -32,7 +31,11 @@ const MARGIN = { share: 0.1, minMs: 50, maxMs: 1_000 };
 export interface MethodsHost extends Pick<DurableHost, "queue" | "stages" | "turns"> {
   readonly durable: DurableInvocations;
   readonly time: Time;
-  readonly prepare: QueueHost["prepare"];
+  /** Builds the next attempt of a stored call. */
+  readonly prepare: (
+    at: Pick<DurableCall, "collection" | "shard" | "id">,
+    stored: Invocation,
+  ) => Omit<DurableCall, "invocations" | "shard" | "id">;
 }
 
 /** A caller that waits for the final result of a durable call. */
@@ -77,13 +80,11 @@ export class DurableMethods {
 
   /**
    * Stores and starts the call unless it is known, and responds with its final result. Responds
-   * with {@link stillRunning} shortly before its `waitMs` have passed. Throws if the object is not
-   * served here, or if the id belongs to another request.
+   * with {@link stillRunning} shortly before its `waitMs` have passed. Throws if the id
+   * belongs to another request.
    */
   answer(call: NewDurableCall, respond: Responder): Cancel {
     const { durable, turns, queue } = this.#host;
-    const elsewhere = call.collection.refusalAt(call.shard, call.object ?? "");
-    if (elsewhere !== undefined) throw elsewhere;
     const command = acceptCommand(call);
     const { fingerprint } = command;
     const stored = this.#find(call);
@@ -141,8 +142,8 @@ export class DurableMethods {
   }
 
   /**
-   * Queues a due call for its turn, even if its object is held or no place is free. Its caller has a
-   * turn itself, and a call that gives way can admit only those that are queued. `earlyMs` ends
+   * Queues a due call for its turn, even if its object is held or no place is free. Its caller has
+   * a turn itself, and a call that gives way can admit only those that are queued. `earlyMs` ends
    * the pause of a call that has given way for this caller.
    */
   #startForNested({ collection, shard, invocations, id }: DurableCall, earlyMs = 0): void {

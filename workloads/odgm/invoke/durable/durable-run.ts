@@ -20,8 +20,8 @@ import { dropAttempt, runOrdinaryAttempt } from "./ordinary-attempt.ts";
 import { replayResult } from "./results.ts";
 
 /**
- * A run whose start is logged: that of a stored call, or of a keyed call of a function that is not a
- * method. It goes through these steps:
+ * A run whose start is logged: that of a stored call, or of a keyed call of a function that is not
+ * a method. It goes through these steps:
  *
  *   1. If the function is exclusive, take the object's turn.
  *   2. If the call has no record, check that its owner may still repeat it.
@@ -152,8 +152,8 @@ export class DurableRun implements Run {
     const call = this.#call;
     const stored = findStored(call);
     const queued = stored && queuedRequestOf(stored);
-    // A write may have replaced this send or alarm since the queue read it. The state machine cannot
-    // refuse that `start`, because replicas of older releases apply it.
+    // A write may have replaced this send or alarm since the queue read it. The state machine
+    // cannot refuse that `start`, because replicas of older releases apply it.
     if (
       call.fn.name === SEND_FUNCTION &&
       (!queued || Buffer.compare(queued.request, call.request) !== 0)

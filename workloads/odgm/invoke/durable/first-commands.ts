@@ -11,7 +11,9 @@ import { originOf, ownerOf } from "../sends/call-origin.ts";
 import type { NewDurableCall } from "./durable-call.ts";
 import { invocationFingerprint } from "./results.ts";
 
-/** The fixed fields of the record. A synchronous call stores no principal: a retry brings its own. */
+/**
+ * The fixed fields of the record. A synchronous call stores no principal: a retry brings its own.
+ */
 export function headOf(call: NewDurableCall): InvocationHead & { readonly id: string } {
   const { id, object, fn, request, ttlMs, method, headers } = call;
   const hasFormat = call.invocations.hasCallFormat();

@@ -1,5 +1,5 @@
-// Decides which ends of a stored call leave a dead letter: those that no caller learns of, and those
-// that leave effects behind.
+// Decides which ends of a stored call leave a dead letter: those that no caller learns of, and
+// those that leave effects behind.
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { AttemptReport } from "#api/workload/attempts.ts";
 import { ALARM_OPTION } from "#api/workload/write-limits.ts";
@@ -28,7 +28,9 @@ export function isGivenUp(
     : !isFinalStatus(status);
 }
 
-/** Why the final response of a durable call also makes it a dead letter; undefined if it does not. */
+/**
+ * Why the final response of a durable call also makes it a dead letter; undefined if it does not.
+ */
 export function letterReasonOf(
   call: Invocation,
   response: Uint8Array,

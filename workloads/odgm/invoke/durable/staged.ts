@@ -26,7 +26,9 @@ const WALL_TIME = {
   },
 };
 
-/** No object has this version. A runner expects it in the write with which it awaits the barrier. */
+/**
+ * No object has this version. A runner expects it in the write with which it awaits the barrier.
+ */
 const BARRIER_VERSION = Number.MAX_SAFE_INTEGER;
 
 /** What a call may write. */

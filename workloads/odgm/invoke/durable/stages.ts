@@ -5,12 +5,33 @@ import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 
 import type { Member } from "../../member/member.ts";
 import type { Pipeline } from "../pipeline.ts";
-import type { DurableAttempt } from "./durable-attempt.ts";
-import type { LedCall } from "./durable-call.ts";
 import { StagedCall } from "./staged.ts";
 
 /** A call without a key stores no result, so it may write as much as its partition accepts. */
 const UNKEYED_BYTES_MAX = 64 * 1024 * 1024;
+
+/** The attempt of a durable function, while the function runs. */
+export interface RunningAttempt {
+  readonly id: string;
+  /** Counts from 1. */
+  readonly number: number;
+  /** Whether its function is a method, whose runner hears of a cancellation and reports back. */
+  readonly isCancellable: boolean;
+  readonly isCancelled: boolean;
+  /** Called when the call is being cancelled or the function has ended. Each removes itself. */
+  readonly polls: Set<() => void>;
+  /** Tells the runner to abort. Once its running steps have ended, the call ends as cancelled. */
+  cancel(done: () => void): void;
+  /** Aborts the steps of a method if another leader or partition has taken the call over. */
+  abandonIfStale(): void;
+}
+
+interface StagingCall {
+  readonly collection: { readonly name: string };
+  readonly shard: { readonly partition: number };
+  readonly id?: string | undefined;
+  readonly object: string | undefined;
+}
 
 /** What a running function reaches with its staged token. */
 export interface Stage {
@@ -21,7 +42,7 @@ export interface Stage {
   /** Present for a run on proposed state. */
   readonly pipeline?: Pipeline | undefined;
   /** Present for a durable function, which may record steps. */
-  readonly attempt?: DurableAttempt | undefined;
+  readonly attempt?: RunningAttempt | undefined;
   /** Makes the token stale. The staged writes stay readable. */
   readonly close: () => void;
 }
@@ -29,7 +50,9 @@ export interface Stage {
 /** The stages of the exclusive calls that run on this member. */
 export class Stages {
   readonly #mayGrow: () => boolean;
-  /** By class and object. After a move within this member, the run at the target takes the entry. */
+  /**
+   * By class and object. After a move within this member, the run at the target takes the entry.
+   */
   readonly #open = new Map<string, Stage>();
 
   constructor(member: Pick<Member, "mayGrow">) {
@@ -38,7 +61,7 @@ export class Stages {
 
   /** Routes the reads and writes that carry this token to a layer over `reader`. */
   open(
-    { collection, shard, id, object = "" }: LedCall,
+    { collection, shard, id, object = "" }: StagingCall,
     {
       token,
       reader,
@@ -71,7 +94,7 @@ export class Stages {
   }
 
   /** The durable attempt whose function runs on this object. */
-  attemptOn(cls: string, object: string): DurableAttempt | undefined {
+  attemptOn(cls: string, object: string): RunningAttempt | undefined {
     return this.#open.get(`${cls}/${object}`)?.attempt;
   }
 

@@ -1,5 +1,5 @@
-// Stores a seal (../seal.ts). A durable call that has given way for its caller is stored already, so
-// its seal ends it as a cancellation does.
+// Stores a seal (../seal.ts). A durable call that has given way for its caller is stored already,
+// so its seal ends it as a cancellation does.
 import type { Invocation, InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import { readSteps } from "#workloads/core/grid/invocations/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
