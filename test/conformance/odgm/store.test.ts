@@ -194,7 +194,7 @@ describe("a program and stores of other formats", () => {
     });
     expect(await compact(dataDir)).toMatchObject({
       code: 3,
-      log: expect.stringMatching(/version 6/),
+      log: expect.stringMatching(/version 7/),
     });
     expect(filesOf(dataDir)).toEqual(before);
   });

@@ -38,12 +38,15 @@ export type WhenCertain = (failure?: GrpcFailure) => void;
 
 /**
  * The state on which one run of a method works, and its right to commit. It exists only in the
- * leader's memory. Its predecessors are the object's commits that were proposed before it was taken.
+ * leader's memory. Its predecessors are the object's commits that were proposed before it was
+ * taken.
  */
 export interface ObjectLease {
   /** Identifies the lease in {@link CallEffects}. Valid only for staged writes. */
   readonly token: ExclusiveToken;
-  /** The object after the predecessors. Nothing read here may leave before `confirm` or a commit. */
+  /**
+   * The object after the predecessors. Nothing read here may leave before `confirm` or a commit.
+   */
   readonly reader: RecordReader;
   /** Whether a predecessor is not committed yet. */
   readonly isProposed: boolean;

@@ -140,8 +140,8 @@ export interface Shard {
   /** Ends a client session; one that is not open is fine. */
   closeSession(session: string, done: (failure: GrpcFailure | undefined) => void): void;
   /**
-   * A token for an exclusive call of this object, later than all that were given out for it. A shard
-   * that remembers a bounded number of tokens keeps this one while `isHeld` returns true.
+   * A token for an exclusive call of this object, later than all that were given out for it. A
+   * shard that remembers a bounded number of tokens keeps this one while `isHeld` returns true.
    */
   issueToken(
     id: string,

@@ -1,6 +1,6 @@
-// The id under which a keyed call is stored. Callers choose keys per object, and a move can bring two
-// objects with the same key into one partition. So the id is the key, a line feed and the escaped
-// object. The key comes first, so that a lookup without the object is a range.
+// The id under which a keyed call is stored. Callers choose keys per object, and a move can bring
+// two objects with the same key into one partition. So the id is the key, a line feed and the
+// escaped object. The key comes first, so that a lookup without the object is a range.
 //
 // Calls on the class, and all calls of call format 1, are stored under the key alone.
 import { escapeId } from "#api/workload/object-ids.ts";
@@ -17,7 +17,9 @@ const SCOPED_ID = /^[^ \n]+(?: [^ \n]+)?\n/;
 /** Most records that a lookup by key alone reads to get past expired ones. */
 const SEARCHED_MAX = 1_000;
 
-/** A call as its caller names it. `object` is empty for a call on the class, or if it is unknown. */
+/**
+ * A call as its caller names it. `object` is empty for a call on the class, or if it is unknown.
+ */
 export interface CallKey {
   readonly object: string;
   readonly key: string;

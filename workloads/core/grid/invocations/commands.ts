@@ -19,9 +19,9 @@ export interface KeyedResult extends InvocationHead {
 }
 
 /**
- * A command for the invocation state machine. `admittedBy` is the id of the object's holder, if that
- * gives way to the call. `failure` becomes the call's last error, and `letter` also keeps the call as
- * a dead letter.
+ * A command for the invocation state machine. `admittedBy` is the id of the object's holder, if
+ * that gives way to the call. `failure` becomes the call's last error, and `letter` also keeps the
+ * call as a dead letter.
  */
 export type InvocationCommand =
   /**
@@ -144,7 +144,9 @@ export type InvocationOutcome =
   | { readonly kind: "done" }
   /** The step was not recorded, because the call has reached the limits of its steps. */
   | { readonly kind: "steps-full" }
-  /** Another call holds the object. Nothing was changed, except that `accept` has stored its call. */
+  /**
+   * Another call holds the object. Nothing was changed, except that `accept` has stored its call.
+   */
   | { readonly kind: "held" };
 
 const DURABLE_COMMANDS = ["accept", "retry", "step", "forget"] as const;

@@ -1,6 +1,6 @@
-// The optional fields that call format 2 adds to records and commands. They follow all other fields,
-// as a varint with one bit for each and then the values of those that are present. Without any,
-// nothing is written, so the bytes are those of format 1.
+// The optional fields that call format 2 adds to records and commands. They follow all other
+// fields, as a varint with one bit for each and then the values of those that are present. Without
+// any, nothing is written, so the bytes are those of format 1.
 import type { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
 const ORIGINS = ["client", "send", "alarm", "event"] as const;

@@ -35,8 +35,8 @@ export function isHeldAgainst(reader: RecordReader, object: string, entrant: Ent
 }
 
 /**
- * Returns a durable call as its next attempt stores it, after making it the holder if it has `hold`.
- * Returns undefined and changes nothing if the call must wait for another holder.
+ * Returns a durable call as its next attempt stores it, after making it the holder if it has
+ * `hold`. Returns undefined and changes nothing if the call must wait for another holder.
  */
 export function enterObject(
   writer: RecordWriter,

@@ -5,7 +5,7 @@ export { refusalOfCommit } from "./commits.ts";
 export type { AttemptFailure, CallOrigin, LetterTerms, StoredError } from "./details.ts";
 export { finishedCallAt, finishedRange } from "./finished.ts";
 export { holderOf } from "./holders.ts";
-export { INVOCATION_KINDS, isQueueKey, parseIndexKey } from "./keys.ts";
+export { INVOCATION_KINDS, isQueueKey, kindRange, parseIndexKey } from "./keys.ts";
 export type { ListedInvocation } from "./keys.ts";
 export { hasLetter } from "./letters.ts";
 export {

@@ -1,5 +1,5 @@
-// The keys of the records of invocations. They have an empty object id, so these records sort before
-// all objects:
+// The keys of the records of invocations. They have an empty object id, so these records sort
+// before all objects:
 //
 //   kind  key                 value
 //   16    id                  the invocation (invocation.ts), or a dead letter (dead-calls.ts)
@@ -8,7 +8,7 @@
 //   19    due time | id       slot, object   the same for calls of durable functions
 //   20                                       their steps (steps.ts)
 //   21    object              slot, ids      the durable calls that hold it (holders.ts)
-//   22    expiry time | id    slot, owner    results that only their owner's end frees (receipts.ts)
+//   22    expiry time | id    slot, owner    results that wait for their owner (receipts.ts)
 //   23    object | time | id  slot varint    durable calls that have ended (finished.ts)
 //
 // Times are milliseconds as twelve hexadecimal digits, so the indexes sort by time. Durable calls

@@ -123,7 +123,9 @@ export class SlotCopy {
     for (const change of changes) if (change.kind === "entry") keys.add(change.key);
   }
 
-  /** Reports a write to one of the shard's bookkeeping records. Only those to resend are tracked. */
+  /**
+   * Reports a write to one of the shard's bookkeeping records. Only those to resend are tracked.
+   */
   recordChanged(key: Uint8Array, value: Uint8Array | undefined): void {
     if (value === undefined || !this.movesWithSlots(key, value)) return;
     this.changedKeys.add(byteText(key));

@@ -14,8 +14,8 @@ export interface BasicLeaseParts extends Pick<ObjectLease, "isProposed" | "reade
 }
 
 /**
- * A lease of a Basic shard. The shard decides each commit when it is proposed, and a failed sync ends
- * the process. So a predecessor cannot fail, and there is only its sync to wait for.
+ * A lease of a Basic shard. The shard decides each commit when it is proposed, and a failed sync
+ * ends the process. So a predecessor cannot fail, and there is only its sync to wait for.
  */
 export class BasicLease implements ObjectLease {
   readonly token: ExclusiveToken;

@@ -1,3 +1,4 @@
+// Gates that raise the format of a Basic shard's store before the first write that needs it.
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { toFailure } from "../../base/errors.ts";

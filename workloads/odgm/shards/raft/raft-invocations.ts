@@ -76,7 +76,9 @@ export class RaftInvocations implements ShardInvocations {
     return this.isCallFormatAllowed || this.#host.group.level >= CALL_FORMAT_LEVEL;
   }
 
-  /** Why records of call format 2 cannot be proposed now. Asking raises the level if it may rise. */
+  /**
+   * Why records of call format 2 cannot be proposed now. Asking raises the level if it may rise.
+   */
   refusalOfCallFormat(): GrpcFailure | undefined {
     const { group, partition } = this.#host;
     if (!this.hasCallFormat()) return callFormatDeferred(partition);

@@ -149,7 +149,9 @@ export class RaftShard implements Shard {
     this.allowCallFormat(options.settings);
   }
 
-  /** A class with functions raises its level at once, while all its replicas are likely to be up. */
+  /**
+   * A class with functions raises its level at once, while all its replicas are likely to be up.
+   */
   private allowCallFormat({ hasCallFormat, hasFunctions }: RaftShardSettings): void {
     if (hasCallFormat !== true) return;
     this.invocations.isCallFormatAllowed = true;
