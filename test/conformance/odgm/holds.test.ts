@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
 import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
+import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/attempts.ts";
 import { waitUntil } from "#test/support/wait.ts";
@@ -227,6 +228,30 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
     await called;
     await shop.ended(object, "first");
     expect(await shop.object(object)).toBeUndefined();
+  });
+
+  it("a running method keeps its key against asynchronous calls, and can be looked up", async () => {
+    const keyed = { fn: "method", key: "first" };
+    const called = shop.call("twice", keyed);
+    const attempt = await shop.fn.attempt("twice", 1);
+    const repeated = shop.call("twice", { ...keyed, headers: ASYNC });
+    const other = shop.call("twice", { ...keyed, headers: ASYNC, payload: "other" });
+    expect(await failureOf(other)).toMatchObject({ code: "KEY_REUSED" });
+    expect(await shop.status("twice", "first")).toMatchObject({ state: InvocationState.RUNNING });
+    attempt.answer();
+    await Promise.all([called, repeated]);
+    expect(shop.fn.of("twice")).toHaveLength(1);
+  });
+
+  it("an asynchronous call runs under the key of an abandoned attempt", async () => {
+    const keyed = { fn: "plain", key: "first" };
+    const lost = failureOf(shop.call("abandoned", keyed));
+    await shop.fn.attempt("abandoned", 1);
+    await shop.strike(0, () => lost);
+    await shop.status("abandoned", "first");
+    await shop.call("abandoned", { ...keyed, headers: ASYNC });
+    (await shop.fn.attempt("abandoned", 2)).answer();
+    expect(await shop.ended("abandoned", "first")).toMatchObject({ state: InvocationState.DONE });
   });
 
   it.each([

@@ -188,7 +188,7 @@ export class Calls {
         );
       case Method.GET_INVOCATION:
         return this.#withRetries(call, respond, (now, answer) =>
-          answerLookup(this.#member, now, this.#settings, answer),
+          answerLookup(this.#staging, now, this.#settings, answer),
         );
       case Method.ASK_LEADER:
         return this.#withRetries(call, respond, (...one) => this.leaders.answer(...one));

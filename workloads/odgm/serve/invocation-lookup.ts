@@ -5,7 +5,7 @@ import { errorMessage } from "#api/base/index.ts";
 import type { GetInvocationRequest } from "#api/gen/oaas-invocation_pb.ts";
 import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
-import { findByKey } from "#workloads/core/grid/invocations/index.ts";
+import { findByKey, storedIdOf } from "#workloads/core/grid/invocations/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
@@ -13,16 +13,17 @@ import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { NameSettings } from "../base/request-checks.ts";
 import { checkedId } from "../base/request-checks.ts";
-import { statusMessage } from "../invoke/durable/results.ts";
+import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
+import { runningStatusMessage, statusMessage } from "../invoke/durable/results.ts";
 import { calledCollection } from "../member/called-collection.ts";
-import { forward } from "../member/forward.ts";
+import { forward, toLeader } from "../member/forward.ts";
 import type { Member } from "../member/member.ts";
 import { refusalOfMark } from "../shards/slots.ts";
 import { whenReadable } from "./readable.ts";
 
 /** Answers oaas.Invocations/GetInvocation. Throws the refusal. */
 export function answerLookup(
-  member: Member,
+  { member, durable }: { readonly member: Member; readonly durable: DurableInvocations },
   call: DataCall,
   settings: NameSettings,
   respond: Responder,
@@ -38,6 +39,11 @@ export function answerLookup(
     const { shardType } = collection.spec;
     throw refuse("UNSUPPORTED", `class ${clsId} is ${shardType}: it does not record invocations`);
   }
+  // Only the leader knows of a method that still runs.
+  const { partition, lead } = shard;
+  if (lead.kind === "elsewhere" && objectId !== "" && invocations.hasCallFormat()) {
+    return toLeader(member, { call, collection, partition, lead }, respond);
+  }
   // An invocation that was just accepted must be found by the next lookup, on any replica.
   whenReadable(shard, { ...NO_DEMAND, strong: true, waitMs: call.timeoutMs }, respond, () => {
     const elsewhere = shard.slots && refusalOfMark(shard.slots.markOf(place), shard.partition);
@@ -45,6 +51,9 @@ export function answerLookup(
     const named = { object: objectId === "" ? "" : place, key: id };
     const found = findByKey(invocations.reader, named, systemClock.nowMs());
     if (found !== undefined) return [statusMessage(id, found.call)];
+    const storedId = storedIdOf(invocations.reader, named, true, systemClock.nowMs());
+    const running = durable.findRunning({ collection, shard, id: storedId });
+    if (running !== undefined) return [runningStatusMessage(id, running)];
     throw refuse("NO_INVOCATION", `there is no invocation "${id}" here, or its record has expired`);
   });
   return undefined;

@@ -5,6 +5,7 @@ import type {
   InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
 import { keyOfId } from "#workloads/core/grid/invocations/index.ts";
+import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -27,6 +28,9 @@ import { maySeal, proposeSeal } from "./stored-seal.ts";
 interface ActiveRun {
   /** Empty if the run was started from the stored record. */
   readonly fingerprint: string;
+  readonly fn: string;
+  /** When the run was started. Epoch milliseconds. */
+  readonly atMs: number;
   readonly run: Run;
   readonly waiters: Set<DurableEnd>;
 }
@@ -78,7 +82,7 @@ export class DurableInvocations {
       stored === undefined && commitsOnce(host, call)
         ? new MethodRun(host, call, head, onEnd)
         : new DurableRun(host, call, { ...head, kind: "open", work: undefined }, onEnd);
-    if (running === undefined) this.#run(name, head.fingerprint, runOf, waiter);
+    if (running === undefined) this.#run(name, head, runOf, waiter);
     else running.waiters.add(waiter);
     return leave;
   }
@@ -89,7 +93,29 @@ export class DurableInvocations {
    */
   accept(call: NewDurableCall, respond: Responder, onAccepted?: () => void): void {
     const { invocations, id, object } = call;
-    const command = call.fn.durable ? acceptCommand(call) : queueCommand(call);
+    const fail = (failure: GrpcFailure): void => respond.fail(failure);
+    let command = call.fn.durable ? acceptCommand(call) : queueCommand(call);
+    const known = findStored(call);
+    const running = this.#running.get(runKey(call));
+    if (![command.fingerprint, ""].includes((known ?? running ?? command).fingerprint)) {
+      fail(keyReused(id));
+      return;
+    }
+    // A method that runs has no record yet, and a queued one would refuse its commit.
+    if (
+      !call.fn.durable &&
+      known === undefined &&
+      running?.run.withdraw(superseded(id)) === false
+    ) {
+      running.waiters.add(guarded(() => this.accept(call, respond, onAccepted), fail));
+      return;
+    }
+    // The record of an abandoned synchronous attempt would keep this call out of the queue.
+    if (running === undefined && known?.state === "running" && known.work === undefined) {
+      const drop = { kind: "drop" as const, id, attempt: known.attempt };
+      invocations.run({ command: drop, place: object ?? id }, () => undefined);
+      command = { ...command, origin: known.origin };
+    }
     const onOutcome = (outcome: InvocationOutcome | GrpcFailure): void => {
       if (outcome instanceof GrpcFailure) throw outcome;
       if (outcome.kind === "superseded") throw superseded(id);
@@ -98,10 +124,7 @@ export class DurableInvocations {
       respond.ok([acceptedResponse(keyOfId(id), stored)], { repeated: outcome.kind === "known" });
       onAccepted?.();
     };
-    invocations.run(
-      { command, place: object ?? id },
-      guarded(onOutcome, (failure) => respond.fail(failure)),
-    );
+    invocations.run({ command, place: object ?? id }, guarded(onOutcome, fail));
   }
 
   /**
@@ -112,7 +135,12 @@ export class DurableInvocations {
     const name = runKey(call);
     if (this.#running.has(name)) return false;
     const fingerprint = "fingerprint" in first ? first.fingerprint : "";
-    this.#run(name, fingerprint, (ended) => new DurableRun(this.#host, call, first, ended), onEnd);
+    this.#run(
+      name,
+      { fingerprint, fn: call.fn.name },
+      (ended) => new DurableRun(this.#host, call, first, ended),
+      onEnd,
+    );
     return true;
   }
 
@@ -146,7 +174,7 @@ export class DurableInvocations {
         proposeSeal(this.#host, { call, stored, refusal }, guarded(end, end));
       return { start, withdraw: () => false };
     };
-    this.#run(name, head.fingerprint, runOf, (result) => respondWith(respond, result, false));
+    this.#run(name, head, runOf, (result) => respondWith(respond, result, false));
     return undefined;
   }
 
@@ -167,6 +195,11 @@ export class DurableInvocations {
     return this.#running.get(runKey(call))?.fingerprint;
   }
 
+  /** Describes an invocation that this member is running, also one that has no record yet. */
+  findRunning(call: RunPlace): Pick<ActiveRun, "fn" | "atMs"> | undefined {
+    return this.#running.get(runKey(call));
+  }
+
   /** Returns the stage of the exclusive call with this token, if it runs on this member. */
   findStage(token: HeldToken): Stage | undefined {
     return this.#host.stages.find(token);
@@ -174,7 +207,7 @@ export class DurableInvocations {
 
   #run(
     name: string,
-    fingerprint: string,
+    { fingerprint, fn }: Pick<ActiveRun, "fingerprint" | "fn">,
     runOf: (onEnd: DurableEnd) => Run,
     first: DurableEnd,
   ): void {
@@ -183,7 +216,7 @@ export class DurableInvocations {
       this.#running.delete(name);
       for (const waiter of waiters) waiter(result, repeated || waiter !== first);
     });
-    this.#running.set(name, { fingerprint, run, waiters });
+    this.#running.set(name, { fingerprint, fn, atMs: systemClock.nowMs(), run, waiters });
     run.start();
   }
 }

@@ -122,6 +122,21 @@ export function statusMessage(id: string, invocation: Invocation): Uint8Array {
   return toBinary(InvocationStatusSchema, status);
 }
 
+/** Encodes the oaas.InvocationStatus of a call that is recorded only with its result. */
+export function runningStatusMessage(
+  id: string,
+  { fn, atMs }: Pick<Invocation, "fn" | "atMs">,
+): Uint8Array {
+  const status = create(InvocationStatusSchema, {
+    invocationId: id,
+    fnId: fn,
+    state: InvocationState.RUNNING,
+    acceptedAtMs: BigInt(atMs),
+    attempts: 1,
+  });
+  return toBinary(InvocationStatusSchema, status);
+}
+
 function publicState({
   state,
   result,
