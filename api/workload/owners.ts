@@ -14,7 +14,7 @@ export const ORIGIN_HEADER = "x-oprc-origin";
 /** Most characters of {@link OWNER_HEADER}. */
 export const OWNER_LENGTH_MAX = 4_096;
 
-/** What a member delivers. The sender of an `ordered` send waits for it before it makes the next. */
+/** What a member delivers. The sender of an `ordered` send awaits it before it makes the next. */
 export type Delivery = "send" | "ordered" | "alarm" | "event";
 
 /** A stored call that is retried, and so repeats the calls that it makes. */

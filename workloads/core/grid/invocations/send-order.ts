@@ -46,7 +46,7 @@ export function sendQueuePrefix(object: string, target: string): string {
   return laterId(object, `send ${target} `);
 }
 
-/** The queue of a stored call, if any. A delayed send leaves it when a person makes it due early. */
+/** The queue of a stored call, if any. A delayed send leaves it if a person makes it due early. */
 export function sendQueueOf({ id, atMs }: ListedInvocation): string | undefined {
   const [, queue, due = "0"] = ORDERED_ID.exec(id) ?? [];
   return atMs < Number.parseInt(due, 16) ? undefined : queue;

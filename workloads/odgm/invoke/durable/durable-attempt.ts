@@ -16,7 +16,7 @@ import { GrpcFailure, status } from "#workloads/platform/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 
 import { refuse } from "../../base/errors.ts";
-import { mustStayPending } from "../../inspect/letter-limits.ts";
+import { mustStayPending } from "./letter-room.ts";
 import { guarded } from "../admission.ts";
 import type { CallFate, Job } from "../function-call.ts";
 import { callFunction } from "../function-call.ts";

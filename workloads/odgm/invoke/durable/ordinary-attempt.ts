@@ -18,7 +18,7 @@ import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
-import { mustStayPending } from "../../inspect/letter-limits.ts";
+import { mustStayPending } from "./letter-room.ts";
 import { withPrincipal } from "../../meta/principals.ts";
 import type { CallEffects } from "../../shards/invocations.ts";
 import { effectsOutdated } from "../../shards/invocations.ts";

@@ -15,7 +15,7 @@ import {
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse, toFailure } from "../../base/errors.ts";
-import { areLettersFull } from "../../inspect/letter-limits.ts";
+import { areLettersFull } from "../durable/letter-room.ts";
 import type { DamageGuard } from "../../storage/damage-guard.ts";
 import { failureText } from "../durable/dead-call.ts";
 import type { DurableInvocations } from "../durable/durable-invocations.ts";

@@ -10,7 +10,7 @@ import type { DueIndex } from "./due-index.ts";
 export class WaitingLine<Call> {
   readonly #calls = new Set<Call>();
   readonly #limit: number;
-  /** The earliest due time that was turned away, by index. `delete` clears it with the last call. */
+  /** The earliest due time that was turned away, by index. It is cleared with the last call. */
   readonly #missed = new Map<DueIndex, number>();
 
   constructor(limit: number) {

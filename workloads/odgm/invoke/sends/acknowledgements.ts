@@ -8,7 +8,7 @@ import type { Responder } from "#workloads/platform/index.ts";
 
 import { toFailure } from "../../base/errors.ts";
 import type { Time } from "../../base/timers.ts";
-import { areLettersFull } from "../../inspect/letter-limits.ts";
+import { areLettersFull } from "../durable/letter-room.ts";
 import type { NewDurableCall } from "../durable/durable-call.ts";
 import type { DurableInvocations } from "../durable/durable-invocations.ts";
 import { runKey } from "../durable/durable-invocations.ts";

@@ -5,11 +5,11 @@ import { parseOwner, renderOwner } from "#api/workload/owners.ts";
 import { demandOf } from "#workloads/core/grid/demand/index.ts";
 import { findPendingCall, hasLetter } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
+import type { Responder } from "#workloads/platform/index.ts";
 
-import { refuse } from "../../base/errors.ts";
+import { refuse, toFailure } from "../../base/errors.ts";
 import type { Time } from "../../base/timers.ts";
-import { whenReadable } from "../../serve/readable.ts";
-import type { Leaders } from "../turns/leaders.ts";
+import type { AskedLeader, Leaders } from "../turns/leaders.ts";
 import { stampOf } from "./call-origin.ts";
 
 /** Owners in one question. Their headers fit into its 256 KiB. */
@@ -49,21 +49,32 @@ export function ownerAsker(leaders: Pick<Leaders, "ask">): AskOwners {
 
 /** Answers from a strong read. A partition that is being restored, or lacks the slot, refuses. */
 export function serveOwners(leaders: Pick<Leaders, "serve">, { clock }: Time): void {
-  leaders.serve("owners", ({ collection, shard, object = "", body, timeoutMs }, respond) => {
-    const wish = { ...demandOf("Strong", undefined), waitMs: timeoutMs };
-    whenReadable(shard, wish, respond, () => {
-      const elsewhere = collection.refusalAt(shard, object);
-      if (elsewhere !== undefined) throw elsewhere;
-      const reader = shard.standing.kind === "ready" ? shard.invocations?.reader : undefined;
-      if (reader === undefined) throw refuse("SHARD_NOT_READY", "the owner cannot be read yet");
-      const lines = Buffer.from(body).toString().split("\n", OWNERS_MAX);
-      const states = lines.map(parseOwner).map((owner) => {
-        if (owner?.object === object) return stateOfOwner(reader, owner, clock.nowMs());
-        throw refuse("INVALID_REQUEST", `every line must name an owner of object "${object}"`);
-      });
-      return [Uint8Array.from(states, (state) => ANSWERS.indexOf(state))];
+  const answer = (asked: AskedLeader, respond: Responder): void => {
+    const wish = { ...demandOf("Strong", undefined), waitMs: asked.timeoutMs };
+    asked.shard.whenReadable(wish, (failure, holds) => {
+      const states = failure ?? readStates(asked, clock.nowMs());
+      if (!(states instanceof Uint8Array)) respond.fail(states);
+      else if (holds?.() === false) answer(asked, respond);
+      else respond.ok([states]);
     });
-  });
+  };
+  leaders.serve("owners", answer);
+}
+
+function readStates({ collection, shard, object, body }: AskedLeader, nowMs: number) {
+  const elsewhere = collection.refusalAt(shard, object);
+  if (elsewhere !== undefined) return elsewhere;
+  const reader = shard.standing.kind === "ready" ? shard.invocations?.reader : undefined;
+  if (reader === undefined) return refuse("SHARD_NOT_READY", "the owner cannot be read yet");
+  const owners = Buffer.from(body).toString().split("\n", OWNERS_MAX).map(parseOwner);
+  try {
+    return Uint8Array.from(owners, (owner) => {
+      if (owner?.object === object) return ANSWERS.indexOf(stateOfOwner(reader, owner, nowMs));
+      throw refuse("INVALID_REQUEST", `every line must name an owner of object "${object}"`);
+    });
+  } catch (cause: unknown) {
+    return toFailure(cause);
+  }
 }
 
 function stateOfOwner(reader: RecordReader, owner: CallOwner, nowMs: number) {

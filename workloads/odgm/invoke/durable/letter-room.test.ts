@@ -11,13 +11,8 @@ import {
   withStoredPrincipal,
 } from "#workloads/core/grid/invocations/index.ts";
 
-import {
-  areLettersFull,
-  LETTERS_BYTES_MAX,
-  mustStayPending,
-  trimLetters,
-} from "./letter-limits.ts";
-import type { LedPartition } from "./partition.ts";
+import { areLettersFull, LETTERS_BYTES_MAX, mustStayPending, sweepLetters } from "./letter-room.ts";
+import type { LedPartition } from "../schedule/due-call.ts";
 
 const BYTES = 400_000;
 const FITTING = Math.floor(LETTERS_BYTES_MAX / BYTES);
@@ -56,9 +51,9 @@ it("keeps calls pending instead of deleting letters, until there is room", () =>
     true,
     false,
   ]);
-  expect(trimLetters(at).kept).toEqual(ids.toReversed());
+  expect(sweepLetters(at).kept).toEqual(ids.toReversed());
   for (const id of ids.slice(0, 2)) run({ command: { kind: "drop", id, attempt: 1 } });
-  trimLetters(at);
+  sweepLetters(at);
   expect([SEND, SEND].map((call) => mustStayPending(at, call))).toEqual([false, true]);
 });
 
@@ -67,6 +62,6 @@ it.each([
   ["anonymous events", { ...DURABLE, origin: "event" }],
 ] as const)("lets %s displace only their like", (_name, call) => {
   const { at, ids } = partitionWith([SEND, ...Array<Invocation>(FITTING + 2).fill(call)]);
-  expect(trimLetters(at).kept).toEqual(ids.toSpliced(1, 2).toReversed());
+  expect(sweepLetters(at).kept).toEqual(ids.toSpliced(1, 2).toReversed());
   expect(areLettersFull(at)).toBe(false);
 });
