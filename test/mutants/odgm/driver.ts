@@ -39,7 +39,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
     id: "commit-told-before-it-is-durable",
     breaks: "everything is answered before the disk has it",
     file: COMMITTER,
-    find: "      await this.#store.commit([...batch.writes.values()], { sync: batch.sync });",
+    find: "      await this.#store.commit([...batch.writes.values()], { sync: batch.sync, isAlone });",
     replace:
       "      void this.#store.commit([...batch.writes.values()], { sync: batch.sync }).catch(() => 0);",
     killers: [SEEDS],

@@ -22,7 +22,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
     id: "log-never-synced",
     breaks: "acknowledged writes are gone after a power cut",
     file: LOG,
-    find: "    await this.#current.file.sync();\n    this.#synced = end;",
+    find: "    else await file.sync();\n    this.#synced = end;",
     replace: "    this.#synced = end;",
     killers: [SEEDS],
   },
@@ -38,7 +38,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
     id: "sync-tried-again",
     breaks: "the second fsync succeeds without what the first has lost",
     file: ENGINE,
-    find: "    await this.#log.sync();\n",
+    find: "    await this.#log.sync(isInline);\n",
     replace: "    await this.#log.sync().catch(() => this.#log.sync());\n",
     killers: [inFaults("a failed write, sync or checkpoint of the log is never tried again")],
   },
@@ -80,8 +80,8 @@ export const KV_MUTANTS: readonly Mutant[] = [
     id: "checkpoint-of-unsynced-writes",
     breaks: "a checkpoint holds a part of a batch that the log has lost",
     file: ENGINE,
-    find: "      this.#enqueue([], true, applied, reject);",
-    replace: "      this.#enqueue([], false, applied, reject);",
+    find: "      this.#enqueue([], { sync: true }, applied, reject);",
+    replace: "      this.#enqueue([], { sync: false }, applied, reject);",
     killers: [
       inModel(
         "an engine whose power fails keeps an unsynced commit whole or not at all, at every step of a checkpoint",

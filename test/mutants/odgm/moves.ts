@@ -57,7 +57,7 @@ export const MOVES_MUTANTS: readonly Mutant[] = [
     id: "remembered-requests-stay-behind",
     breaks: "a request that is sent again at the new owner is carried out again",
     file: COPY,
-    find: "    this.resendKeys.push(...this.changedKeys.values());\n",
+    find: "    for (const key of this.changedKeys) this.resendKeys.push(key);\n",
     replace: "",
     killers: [AGAIN],
   },

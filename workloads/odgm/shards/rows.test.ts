@@ -86,7 +86,7 @@ describe.each([
     const property = fc.asyncProperty(keys, keys, keys, pages, async (stored, set, gone, page) => {
       const id = `object-${(run += 1)}`;
       await bed.write(mutation(id, stored));
-      const staged = stagedOn(bed, id);
+      const staged = stagedOn(bed);
       staged.write(mutation(id, set, gone), undefined, false);
       const after = [...stored, ...set].filter((one) => !gone.includes(one));
       for (const [view, written] of [
@@ -133,7 +133,7 @@ describe.each([
     const alarms = { key: SYSTEM_ENTRY, value: systemEntry({ alarms: { wake: "1" } }) };
     await bed.write({ ...mutation("a", []), sets: [alarms, ...sets] });
     const sizes = () => {
-      const merged = stagedOn(bed, "a").write(mutation("a", []), undefined, true);
+      const merged = stagedOn(bed).write(mutation("a", []), undefined, true);
       const [whole = VALUE] = answer(bed, "a", HIDDEN);
       return {
         whole: Object.keys(fromBinary(ObjectResponseSchema, whole).obj?.entries ?? {}).length,
@@ -200,7 +200,7 @@ describe.each([
       [
         "a staged append and its listing",
         (id) => {
-          const staged = stagedOn(bed, id);
+          const staged = stagedOn(bed);
           staged.write(mutation(id, ["log/staged"]), undefined, false);
           expect(staged.listValues(id, newest).entries[0]?.key).toBe("log/staged");
         },
@@ -208,7 +208,7 @@ describe.each([
       [
         "a staged deletion, after which no row returns",
         (id) => {
-          const staged = stagedOn(bed, id);
+          const staged = stagedOn(bed);
           const fresh = Array.from({ length: 20 }, (_, at) => `new/${at}`).sort();
           staged.write({ kind: "delete", id }, undefined, false);
           staged.write(mutation(id, fresh), undefined, false);

@@ -1,6 +1,8 @@
 import { expect, it } from "@jest/globals";
 
 import { SyncSpeed } from "./sync-speed.ts";
+import { memoryBackend, openMemoryEngine } from "./testing/memory-engine.ts";
+import { VirtualTimers } from "./testing/virtual-timers.ts";
 
 function after(tookMs: number, speed = new SyncSpeed()): SyncSpeed {
   for (let count = 0; count < 500; count += 1) speed.note(tookMs, 0, false);
@@ -17,4 +19,22 @@ it("a disk that has stalled the event loop is slow for a thousand times as long"
   speed.note(100, 0, true);
   after(0.2, speed);
   expect([speed.isFast(99_999), speed.isFast(100_000)]).toEqual([false, true]);
+});
+
+it("an engine syncs only a lone commit inline, and ends if that fails", async () => {
+  const backend = memoryBackend();
+  const create = backend.disk.create.bind(backend.disk);
+  const syncInline = (): void => {
+    throw new Error("EIO inline");
+  };
+  backend.disk.create = async (...args) => Object.assign(await create(...args), { syncInline });
+  const opened = await openMemoryEngine(backend, { timers: new VirtualTimers() });
+  if (opened.kind === "damaged") throw new Error(opened.message);
+  const { engine } = opened;
+  const writes = [{ key: Uint8Array.of(1), value: Uint8Array.of(1), index: 1 }];
+  // The disk has not proved itself yet.
+  await engine.commit(writes, { isAlone: true });
+  for (let count = 0; count < 30; count += 1) await engine.commit(writes);
+  await expect(engine.commit(writes, { isAlone: true })).rejects.toThrow("EIO inline");
+  await expect(engine.commit(writes)).rejects.toThrow("EIO inline");
 });

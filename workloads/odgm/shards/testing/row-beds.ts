@@ -1,6 +1,7 @@
 // One partition of each kind over a real engine in memory, with the store's traffic counted.
 import type { Rope } from "#api/base/index.ts";
 import { joined } from "#api/base/index.ts";
+import { EFFECT_BYTES_MAX } from "#api/workload/write-limits.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectWrite, Store } from "#workloads/core/grid/store/index.ts";
 import { writeBytes } from "#workloads/core/grid/store/index.ts";
@@ -136,7 +137,7 @@ export function writeCommand(write: ObjectWrite): Rope {
   return encodeCommand({ kind: "write", write, identity: undefined, token: undefined });
 }
 
-/** A call that stages its writes to this object of the partition. */
-export function stagedOn(bed: RowBed, object: string): StagedCall {
-  return new StagedCall({ partition: 0, reader: bed.reader, object });
+/** A call that stages its writes to the partition. */
+export function stagedOn(bed: RowBed): StagedCall {
+  return new StagedCall({ partition: 0, reader: bed.reader }, { bytesMax: EFFECT_BYTES_MAX });
 }
