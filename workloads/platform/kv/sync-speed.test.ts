@@ -23,11 +23,11 @@ it("a disk that has stalled the event loop is slow for a thousand times as long"
 
 it("an engine syncs only a lone commit inline, and ends if that fails", async () => {
   const backend = memoryBackend();
-  const create = backend.disk.create.bind(backend.disk);
+  const open = backend.disk.open.bind(backend.disk);
   const syncInline = (): void => {
     throw new Error("EIO inline");
   };
-  backend.disk.create = async (...args) => Object.assign(await create(...args), { syncInline });
+  backend.disk.open = async (name) => Object.assign(await open(name), { syncInline });
   const opened = await openMemoryEngine(backend, { timers: new VirtualTimers() });
   if (opened.kind === "damaged") throw new Error(opened.message);
   const { engine } = opened;
