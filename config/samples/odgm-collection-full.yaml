@@ -64,8 +64,6 @@ spec:
       protocol: Grpc
       stateless: false
       durable: false
-      hold: false
-      method: false
       standby: true
       activeGroup: [1, 3]
       timeoutMs: 30000
@@ -122,6 +120,8 @@ spec:
   replicas: 3
   nodes: 1
   shardType: Raft
+  routes:
+    - { name: pay, url: "http://pay.shop.svc:80", method: true, durable: true, hold: true, attempts: 5 }
   group:
     site: 0
     revision: "1"

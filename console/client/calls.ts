@@ -85,9 +85,11 @@ export async function listCalls(
 
 /** The gateway's order changes with each attempt, which would move buttons under the pointer. */
 function byObjectAndId(a: CallSummary, b: CallSummary): number {
+  // Sends keep the order of their queue.
+  const idOf = ({ kind, id }: CallSummary): string => (kind === "send" ? "" : id);
   return (
     (a.object ?? "").localeCompare(b.object ?? "") ||
     (b.ended_at ?? "").localeCompare(a.ended_at ?? "") ||
-    a.id.localeCompare(b.id)
+    idOf(a).localeCompare(idOf(b))
   );
 }

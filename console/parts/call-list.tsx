@@ -84,7 +84,7 @@ function errorCell({ call: { last_error: error } }: PlacedCall): ReactNode {
       <div className="stored message clamped">
         <b>
           {error.code}
-          {error.step && ` in ${error.step.name}`}
+          {error.step && ` in ${error.step.name}:`}
         </b>{" "}
         {error.message}
       </div>

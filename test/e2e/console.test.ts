@@ -181,7 +181,8 @@ it(
     await page.getByText(`paid 250 with ${receipt}`).waitFor();
     // The scheduled attempt is still in the future, so the click has caused this one.
     expect(Date.now()).toBeLessThan(Date.parse(postponed.due_at ?? ""));
-    await link("pay").waitFor({ state: "detached" });
+    await row("Calls and alarms", "pay").waitFor({ state: "detached" });
+    await row("Finished durable calls", "pay").getByText("Succeeded").waitFor();
     await screenshot("object");
     await waitUntil(
       async () => {

@@ -300,6 +300,7 @@ export const BASES: Readonly<Record<string, readonly Base[]>> = {
     base("private", sample("sample-private", "OdgmCollection")),
     base("notes", sample("sample-minimal", "OdgmCollection")),
     base("ledger", sample("sample-group", "OdgmCollection"), {
+      routes: undefined,
       group: { members: [{ id: 1, environment: "default" }] },
     }),
   ],

@@ -167,6 +167,7 @@ export class FakeServer {
       case "openapi.json":
         return { paths: { "/objects/{oid}/invokes/add": { post: ADD } } };
       case "calls":
+        if (query.get("state") === "finished") return { calls: [] };
         return query.has("cursor") ? { calls: [CALL] } : { calls: [], next_cursor: "more" };
       case CALL.id:
         return CALL;
