@@ -187,7 +187,7 @@ describeOrSkip("the console's pages", CHROMIUM_SKIP_REASON, () => {
 
   it("does not take the calls of a class for those of the object ..", async () => {
     await open("calls?object=..");
-    await page.getByText("cannot be part of a URL").or(link("settle")).waitFor();
+    await page.getByText("cannot be part of a URL").or(link("settle")).first().waitFor();
     expect(server.requests).toEqual([]);
   });
 
