@@ -1,7 +1,7 @@
 // What the oaas operator runs: the list of its controllers and what stands beside them.
 import type { Secret } from "kubernetes-types/core/v1.js";
 
-import { assert } from "#api/base/index.ts";
+import { assert, VERSION } from "#api/base/index.ts";
 import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import { exposeExpiry } from "#controllers/certificates/expiry.ts";
 import { defaultAuthorityPolicy } from "#controllers/certificates/authority.ts";
@@ -70,9 +70,6 @@ import { serveSites } from "./sites/serve.ts";
 import { zeroScaler } from "./zero/scaler.ts";
 
 type Parts = OperatorParts<OperatorOptions>;
-
-/** Version that Environment shows where the tag of the operator's image is none. */
-const OPERATOR_VERSION = "0.1.0";
 
 /** What the controllers need of the options, with images found. */
 export interface ControllerSettings extends Pick<
@@ -309,7 +306,7 @@ export function controllersOf(
 async function settingsOf({ manager, options, clusterUid }: Parts): Promise<ControllerSettings> {
   const { odgmImage, runnerImage, pod } = options;
   if (odgmImage !== undefined && (runnerImage !== undefined || pod === undefined)) {
-    return { ...options, odgmImage, clusterUid, version: OPERATOR_VERSION };
+    return { ...options, odgmImage, clusterUid, version: VERSION };
   }
   assert(pod !== undefined, "options name an image or a pod");
   const own = await readOwnImage(manager.client, pod);
@@ -318,7 +315,7 @@ async function settingsOf({ manager, options, clusterUid }: Parts): Promise<Cont
     clusterUid,
     odgmImage: odgmImage ?? requireImageBeside(own, "odgm", "--odgm-image"),
     runnerImage: runnerImage ?? imageBeside(own, "runner"),
-    version: versionOfImage(own) ?? OPERATOR_VERSION,
+    version: versionOfImage(own) ?? VERSION,
   };
 }
 

@@ -1,10 +1,10 @@
 // Whether a durable call keeps its object between attempts: a setting of the package, which each
 // method can override.
 
-/** Hold: other writing calls wait until a durable call ends. Interleave: they run between attempts. */
+/** Hold: other writing calls wait for a durable call. Interleave: they run between its attempts. */
 export type DurableCalls = "Hold" | "Interleave";
 
-/** What a method says about its calls. */
+/** The options of a method that decide about holds. */
 interface MethodOptions {
   readonly name: string;
   readonly durable?: boolean;
@@ -23,7 +23,7 @@ export function effectiveHold(
 }
 
 /**
- * The warning for durable methods that interleave although nobody has chosen it; undefined if there
+ * The warning for durable methods that interleave only by default; undefined if there
  * are none. `document` names where the setting belongs.
  */
 export function durableCallsWarning(

@@ -7,6 +7,7 @@ import { CallHealthSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import type { CallKind } from "#api/workload/call-inspection.ts";
 import { EVENT_RECORD } from "#workloads/core/grid/events/index.ts";
+import { kindRange } from "#workloads/core/grid/invocations/index.ts";
 
 import type { Dispatcher } from "../events/dispatcher.ts";
 import type { ServedCollection } from "../member/collection.ts";
@@ -20,7 +21,6 @@ import { LETTERS_BYTES_MAX, trimLetters } from "./letter-limits.ts";
 import { FIRST_POSITION, PAGE_WORK_MAX, readPage, workOfBytes } from "./page.ts";
 import type { InspectionHost, LedPartition } from "./partition.ts";
 import { ledPartitionOf } from "./partition.ts";
-import { kindRange } from "./sections.ts";
 
 /** A call keeps failing from this many failed attempts on. */
 const FAILED_ATTEMPTS_MIN = 5;

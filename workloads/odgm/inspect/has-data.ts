@@ -1,7 +1,11 @@
-import { DEAD_PREFIX, INVOCATION_KINDS } from "#workloads/core/grid/invocations/index.ts";
+import {
+  DEAD_PREFIX,
+  INVOCATION_KINDS,
+  kindRange,
+} from "#workloads/core/grid/invocations/index.ts";
 
 import type { Shard } from "../shards/shard.ts";
-import { kindRange, prefixRange } from "./sections.ts";
+import { prefixRange } from "./sections.ts";
 
 /** Whether a shard has an object, a pending call or a dead letter. Reads at most three records. */
 export function hasData(shard: Shard): boolean {

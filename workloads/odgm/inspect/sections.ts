@@ -8,6 +8,7 @@ import {
   finishedCallAt,
   finishedRange,
   INVOCATION_KINDS,
+  kindRange,
   LATER_PREFIX,
   laterId,
   parseIndexKey,
@@ -111,11 +112,6 @@ export function sectionsOf(
 export function prefixRange(shard: number, prefix: string): StoreRange {
   const keyOf = (id: string): Uint8Array => recordKeyOf(shard, INVOCATION_KINDS.first, id);
   return { start: keyOf(prefix), end: keyOf(`${prefix.slice(0, -1)}!`) };
-}
-
-/** All records of a kind. */
-export function kindRange(shard: number, kind: number): StoreRange {
-  return { start: recordKeyOf(shard, kind, ""), end: recordKeyOf(shard, kind + 1, "") };
 }
 
 function readIndexed(reader: RecordReader, key: Uint8Array, withLater: boolean): Found | undefined {
