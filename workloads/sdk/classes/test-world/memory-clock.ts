@@ -10,7 +10,7 @@ interface Timer {
 export class MemoryClock {
   readonly #isIdle: () => boolean;
   readonly #timers = new Map<unknown, Timer>();
-  /** Failures of calls without a caller. The next `pass` or `until` that fires a timer throws one. */
+  /** Failures of calls without a caller. One is thrown before the next timer fires. */
   readonly #failures: unknown[] = [];
   readonly #sleepers: (() => void)[] = [];
   #passedMs = 0;

@@ -46,7 +46,7 @@ export interface TestWorldOptions {
   readonly objectIds?: ObjectIds;
   /** The namespace of its classes, which shows when a class is the caller. Default "default". */
   readonly namespace?: string;
-  /** As in the package: whether a durable call keeps its object between attempts. Default Interleave. */
+  /** Whether a durable call keeps its object between attempts. Default Interleave. */
   readonly durableCalls?: DurableCalls;
 }
 
