@@ -37,6 +37,11 @@ export function siteFunctionsOf(
   return siteOf(spec, ordinal)?.functions ?? spec.functions;
 }
 
+/** Whether a member of any site calls functions. */
+export function hasFunctions(spec: Pick<CollectionSpec, "sites" | "functions">): boolean {
+  return [spec, ...spec.sites].some(({ functions }) => functions.length > 0);
+}
+
 /** URI SAN of a site's members. */
 export function siteIdentityOf(
   site: Pick<CollectionSite, "cluster" | "namespace" | "name">,

@@ -7,7 +7,7 @@ import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import type { Cancel } from "../base/call.ts";
 import type { ObjectLease } from "../shards/invocations.ts";
-import { effectsOutdated } from "../shards/invocations.ts";
+import { effectsOutdated, storageFull } from "../shards/invocations.ts";
 import { guarded, isKeptOut, takeTurn } from "./admission.ts";
 import type { DurableEnd, DurableHost, LedCall, Run } from "./durable/durable-call.ts";
 import {
@@ -136,13 +136,15 @@ export class MethodRun implements Run {
         this.#release();
         this.start();
       } else if (this.#head === undefined) this.#callMethod(turn, lease);
-      else if (!this.#replay()) this.#checkOwner(() => this.#callMethod(turn, lease));
+      else if (!this.#replay()) this.#admitKeyed(() => this.#callMethod(turn, lease));
     };
     invocations.lease(object, guarded(onLease, this.#refuse));
     hasWaited = true;
   }
 
-  #checkOwner(run: () => void): void {
+  /** A full partition refuses the call here, because at its commit it may have had effects. */
+  #admitKeyed(run: () => void): void {
+    if (this.#call.shard.hasRoom === false) throw storageFull();
     const onChecked = (failure?: GrpcFailure): void => (failure ? this.#finish(failure) : run());
     this.#host.queue.checkOwner(this.#call, guarded(onChecked, this.#refuse));
   }

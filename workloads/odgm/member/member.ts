@@ -1,6 +1,7 @@
 import { assert, errorReasons } from "#api/base/index.ts";
 import type { CollectionSpec, Grid, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import { hasCallFormat } from "#api/workload/call-format.ts";
+import { hasFunctions } from "#api/workload/odgm-sites.ts";
 import { packageOf } from "#workloads/core/grid/demand/index.ts";
 import { checkSpec, founderOf, historyProblem } from "#workloads/core/grid/meta/index.ts";
 import type {
@@ -300,7 +301,7 @@ export class Member {
       if (spec.grid !== undefined) await host.allowExtendedFormat();
       if (spec.sites.length > 0) await this.#options.dataDir.allowSites();
       // An older release would accept the records that a move brings, so it must refuse the store.
-      const storesCalls = spec.shardType !== "Mst" && spec.functions.length > 0;
+      const storesCalls = spec.shardType !== "Mst" && hasFunctions(spec);
       if (storesCalls && hasCallFormat(spec)) await host.allowCallFormat?.();
       const key = systemKey(`applied/${spec.collection}`);
       await host.store.commit([

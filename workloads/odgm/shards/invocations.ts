@@ -93,6 +93,11 @@ export function effectsOutdated(): GrpcFailure {
   );
 }
 
+/** The refusal of a call that could make a full partition larger. */
+export function storageFull(): GrpcFailure {
+  return refuse("STORAGE_FULL", "the disk of this partition is full: only deletes are accepted");
+}
+
 /** The run has lost its lease or its token, so it can commit nothing. */
 export function tokenStale(object: string): GrpcFailure {
   return refuse("TOKEN_STALE", `a later exclusive call of "${object}" has begun`);

@@ -111,8 +111,9 @@ async function basic(isAllowed = true) {
 
 async function raft(hasCallFormat = true) {
   const grid = new TestGrid(seededRng(1));
-  const shards = ABC.map((self) => {
-    const { host } = grid.start(self);
+  const hosts = ABC.map((self) => grid.start(self).host);
+  const shards = hosts.map((host) => {
+    const { self } = host;
     return new RaftShard({
       partition: 0,
       number: 1,
@@ -129,7 +130,13 @@ async function raft(hasCallFormat = true) {
   const leads = () => grid.time.until(() => shard.lead.kind === "here", "the first one leads");
   await leads();
   const bed = await new Bed(shard, () => grid.time.pass(3_000)).warm();
-  return { bed, shard, leads, isolate: (isCut: boolean) => grid.isolate(shard.view().self, isCut) };
+  return {
+    bed,
+    shard,
+    leads,
+    hosts,
+    isolate: (isCut: boolean) => grid.isolate(shard.view().self, isCut),
+  };
 }
 
 describe.each([
@@ -209,7 +216,42 @@ it("a Basic shard that has used the format keeps it after a restart", async () =
   expect([await bed.outcomes(), open().invocations.hasCallFormat()]).toEqual([["done"], true]);
 });
 
+it("a Basic shard starts no alarm whose cancellation awaits its sync", async () => {
+  const { bed } = await basic();
+  const alarm = (request?: Uint8Array): ObjectWrite => ({
+    ...WRITE,
+    terms: { later: [{ name: "alarm a", afterMs: 0, request }] },
+  });
+  const command = { kind: "start", id: "later o alarm a", atMs: 0 } as const;
+  bed.shard.write(alarm(Uint8Array.of(1)), OPTIONS, bed.hear);
+  await bed.outcomes();
+  bed.shard.write(alarm(Uint8Array.of(2)), OPTIONS, () =>
+    bed.shard.invocations.run({ command, place: "o" }, bed.hear),
+  );
+  // The batch of that write is being synced after this turn.
+  await new Promise(setImmediate);
+  bed.shard.write(alarm(), OPTIONS, bed.hear);
+  expect([...(await bed.outcomes()), ...(await bed.outcomes())]).toEqual(["done", "superseded"]);
+});
+
 describe("a Raft leader", () => {
+  it("commits a keyed call that began before the disks became full", async () => {
+    const { bed, shard, hosts } = await raft();
+    const lease = bed.lease();
+    for (const host of hosts.slice(1)) host.setDisk("full");
+    await bed.outcomes();
+    bed.finish(lease, "a");
+    expect([shard.hasRoom, await bed.outcomes()]).toEqual([false, ["done"]]);
+  });
+
+  it("lets the next lease wait for a run that began before a conversion from Basic", async () => {
+    const { bed, shard } = await raft();
+    const effects = { writes: [WRITE], token: { term: 1, sequence: 1 }, depth: 0 };
+    shard.invocations.run({ command: { kind: "finish" }, place: "o", effects }, bed.hear);
+    shard.invocations.lease("o", () => bed.hear({ kind: `at ${bed.version}` }));
+    expect(await bed.outcomes()).toContain("at 1");
+  });
+
   it("logs one entry for a keyed call, and none for an unkeyed one without writes", async () => {
     const { bed, shard } = await raft();
     const before = shard.appliedIndex;

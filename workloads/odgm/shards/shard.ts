@@ -120,6 +120,8 @@ export interface Shard {
   readonly invocations?: ShardInvocations;
   /** Present if the shard honors `WriteTerms.conditions`; no other may be given such a write. */
   readonly checksConditions?: true;
+  /** False while a Raft leader refuses growth. Other shards depend on `Member.mayGrow`. */
+  readonly hasRoom?: boolean;
   /** The replica that takes writes; the others refuse them with NOT_LEADER or NO_LEADER. */
   readonly lead: Lead;
   /**

@@ -7,6 +7,12 @@ import type {
 } from "#workloads/core/grid/store/index.ts";
 import { byteText, scanWithChanges, textBytes } from "#workloads/core/grid/store/index.ts";
 
+/** The newest value of a key, and how many of its changes the records beneath still lack. */
+interface Change {
+  readonly value: Uint8Array | undefined;
+  unsettled: number;
+}
+
 /**
  * Changes over records that others hold, read as one with them: what is decided and not durable
  * yet, or what an exclusive call has written and others do not see yet.
@@ -14,7 +20,7 @@ import { byteText, scanWithChanges, textBytes } from "#workloads/core/grid/store
 export class RecordLayer implements RecordWriter {
   readonly number: number;
   private readonly base: RecordReader;
-  private readonly changed = new Map<string, Uint8Array | undefined>();
+  private readonly changed = new Map<string, Change>();
 
   constructor(base: RecordReader) {
     this.base = base;
@@ -22,27 +28,30 @@ export class RecordLayer implements RecordWriter {
   }
 
   get(key: Uint8Array): StoreValue | undefined {
-    const text = byteText(key);
-    if (!this.changed.has(text)) return this.base.get(key);
-    const value = this.changed.get(text);
+    const change = this.changed.get(byteText(key));
+    if (change === undefined) return this.base.get(key);
+    const { value } = change;
     return value === undefined ? undefined : { value, index: 0 };
   }
 
   scan(range: StoreRange, order?: ScanOrder): Iterable<StoreItem> {
     const itemOf = (text: string): StoreItem | undefined => {
-      const value = this.changed.get(text);
+      const value = this.changed.get(text)?.value;
       return value === undefined ? undefined : { key: textBytes(text), value, index: 0 };
     };
     return scanWithChanges(this.base, { keys: () => this.changed.keys(), itemOf }, range, order);
   }
 
   set(key: Uint8Array, value: Uint8Array | undefined): void {
-    this.changed.set(byteText(key), value);
+    const text = byteText(key);
+    this.changed.set(text, { value, unsettled: (this.changed.get(text)?.unsettled ?? 0) + 1 });
   }
 
-  /** The records beneath say the same by now, unless it was changed again. */
-  settled(key: Uint8Array, value: Uint8Array | undefined): void {
+  /** Reports that the records beneath have one more `set` of the key. The last report drops it. */
+  settled(key: Uint8Array): void {
     const text = byteText(key);
-    if (this.changed.has(text) && this.changed.get(text) === value) this.changed.delete(text);
+    const change = this.changed.get(text);
+    if (change !== undefined && change.unsettled > 1) change.unsettled -= 1;
+    else this.changed.delete(text);
   }
 }

@@ -162,7 +162,7 @@ export class BasicInvocations implements ShardInvocations {
   }
 
   #settle(written: readonly WrittenRecord[]): void {
-    for (const { key, value } of written) this.#newest.settled(key, value);
+    for (const { key } of written) this.#newest.settled(key);
     this.announce(written);
   }
 

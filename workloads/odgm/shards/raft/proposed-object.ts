@@ -68,7 +68,7 @@ export class ProposedObject {
     commit.hasSucceeded = hasSucceeded;
     this.commits.splice(this.commits.indexOf(commit), 1);
     if (!hasSucceeded) this.isUncertain = true;
-    else for (const [key, value] of commit.records) this.state.settled(key, value);
+    else for (const [key] of commit.records) this.state.settled(key);
   }
 }
 

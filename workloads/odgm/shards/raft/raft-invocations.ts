@@ -4,7 +4,7 @@ import { storesLetter } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-import { refuse, toFailure } from "../../base/errors.ts";
+import { toFailure } from "../../base/errors.ts";
 import type { CommandOutcome, Group } from "../../raft/group.ts";
 import type {
   CallEffects,
@@ -12,7 +12,7 @@ import type {
   ObjectLease,
   ShardInvocations,
 } from "../invocations.ts";
-import { callFormatDeferred, tokenStale } from "../invocations.ts";
+import { callFormatDeferred, storageFull, tokenStale } from "../invocations.ts";
 import { mayGrow } from "../objects.ts";
 import { damageReportingReader } from "./damage-reports.ts";
 import type { LeaseFence } from "./raft-commands.ts";
@@ -122,10 +122,13 @@ export class RaftInvocations implements ShardInvocations {
   #admit(ask: InvocationProposal, done: Done): void {
     const { effects } = ask;
     if (!this.#host.group.hasRoom && needsRoom(ask)) {
-      done(refuse("STORAGE_FULL", "the disk of this partition is full: only deletes are accepted"));
+      done(storageFull());
     } else if (effects !== undefined && isLeaseToken(effects.token))
       this.#commitLease(ask, effects, done);
-    else this.#propose(ask, undefined, done);
+    else if (effects !== undefined && ask.command.kind === "finish") {
+      const settle = this.leases.proposeUnfenced(ask.place, effects.token);
+      this.#propose(ask, undefined, settling(settle, done));
+    } else this.#propose(ask, undefined, done);
   }
 
   #commitLease(ask: InvocationProposal, { token, writes }: CallEffects, done: Done): void {
@@ -146,10 +149,7 @@ export class RaftInvocations implements ShardInvocations {
       done(toFailure(cause));
       return;
     }
-    this.#propose(ask, lease.fence, (outcome) => {
-      settle(!("code" in outcome) && outcome.kind === "done");
-      done(outcome);
-    });
+    this.#propose(ask, lease.fence, settling(settle, done));
   }
 
   #propose(ask: InvocationProposal, fence: LeaseFence | undefined, done: Done): void {
@@ -165,9 +165,16 @@ export class RaftInvocations implements ShardInvocations {
   }
 }
 
-/** Whether a full partition refuses the command. It lets the calls that it has stored end. */
+function settling(settle: (hasSucceeded: boolean) => void, done: Done): Done {
+  return (outcome) => {
+    settle(!("code" in outcome) && outcome.kind === "done");
+    done(outcome);
+  };
+}
+
+/** Whether a full partition refuses the command. It lets the keyed calls that have begun end. */
 function needsRoom({ command, effects }: InvocationProposal): boolean {
   if (command.kind === "finish")
-    return command.keyed !== undefined || effects?.writes.some(mayGrow) === true;
+    return command.keyed === undefined && effects?.writes.some(mayGrow) === true;
   return command.kind === "accept" || (command.kind === "open" && !storesLetter(command));
 }

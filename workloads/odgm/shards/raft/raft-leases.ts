@@ -102,8 +102,26 @@ export class RaftLeases {
     const { object, fence } = lease;
     const proposed = this.#proposed.get(object) ?? new ProposedObject(reader);
     const commit = proposed.add(writes, machine.tokenAfter(fence.after, fence.term));
-    this.#proposed.set(object, proposed);
     lease.release();
+    return this.#track(object, proposed, commit);
+  }
+
+  /**
+   * As {@link propose}, for a run that began on the Basic shard from which this one was converted.
+   * Its commit has no fence, so the next lease waits for it.
+   */
+  proposeUnfenced(object: string, token: ExclusiveToken): (hasSucceeded: boolean) => void {
+    const proposed = this.#proposed.get(object) ?? new ProposedObject(this.#host.reader);
+    proposed.isUncertain = true;
+    return this.#track(object, proposed, proposed.add([], token));
+  }
+
+  #track(
+    object: string,
+    proposed: ProposedObject,
+    commit: ProposedCommit,
+  ): (hasSucceeded: boolean) => void {
+    this.#proposed.set(object, proposed);
     return (hasSucceeded) => {
       proposed.settle(commit, hasSucceeded);
       if (proposed.commits.length === 0) this.#proposed.delete(object);

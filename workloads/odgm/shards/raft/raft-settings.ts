@@ -4,6 +4,7 @@ import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { hasCallFormat } from "#api/workload/call-format.ts";
 import { historyAt } from "#api/workload/grid.ts";
+import { hasFunctions } from "#api/workload/odgm-sites.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import { leadersInOrder, replicasLackingFunctions, wantedGroupOf } from "../../meta/replicas.ts";
@@ -50,7 +51,7 @@ export function raftSettings(
     founders: founders as MemberId[],
     leaseReads: spec.options[RAFT_OPTIONS.leaseReads] === "true",
     hasCallFormat: hasCallFormat(spec),
-    hasFunctions: spec.functions.length > 0,
+    hasFunctions: hasFunctions(spec),
     logEntriesMax: entries > 0 ? entries : DEFAULT_GROUP_SETTINGS.logEntriesMax,
     logBytesMax: bytes > 0 ? bytes : DEFAULT_GROUP_SETTINGS.logBytesMax,
   };
