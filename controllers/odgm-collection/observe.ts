@@ -40,7 +40,10 @@ export async function observe(
   key: ObjectKey,
   reader: Reader,
   port: CollectionPort,
-  { systemNamespace }: Pick<CollectionDefaults, "systemNamespace">,
+  {
+    systemNamespace,
+    deferNewFormats,
+  }: Pick<CollectionDefaults, "systemNamespace" | "deferNewFormats">,
   memory = new SiteMemory(),
 ): Promise<ObservedShared | undefined> {
   const found = reader.get(COLLECTION, key);
@@ -54,6 +57,7 @@ export async function observe(
   const { grid: name, gridOf } = found.spec;
   const observed = {
     ...(await observeOwn(found, reader, { port, memory })),
+    deferNewFormats,
     // In a grid, each class has an address of its own.
     isAddressElsewhere: gridOf === undefined && isAddressElsewhere(found, reader, systemNamespace),
   };
@@ -61,7 +65,10 @@ export async function observe(
     observeClass(one, reader, systemNamespace);
   if (name !== undefined) {
     const host = reader.get(COLLECTION, { ...key, name });
-    const grid = host && (await observeOwn(host, reader, { port, memory }, key));
+    const grid = host && {
+      ...(await observeOwn(host, reader, { port, memory }, key)),
+      deferNewFormats,
+    };
     // The record of a class names its owner and no stores.
     const { identity: _record, ...own } = observed;
     return { ...own, inGrid: { self: classOf(found), grid } };

@@ -60,6 +60,8 @@ export interface CollectionDefaults {
   readonly storageClass?: string | undefined;
   /** Where pods export their spans; undefined: nowhere. */
   readonly collector?: Collector | undefined;
+  /** See `Observed.deferNewFormats`. */
+  readonly deferNewFormats?: boolean | undefined;
 }
 
 /** A child and how it is owned; the framework's type, spelled out because pure code has none. */

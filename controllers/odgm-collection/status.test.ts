@@ -477,3 +477,19 @@ describe("status of", () => {
     expect(fields.troubledPartitions?.[0]?.message).toHaveLength(512);
   });
 });
+
+it.each([
+  [false, {}, 2],
+  [true, {}, 0],
+  [true, { callFormat: 2 }, 2],
+])(
+  "with deferNewFormats %s, new data of the spec %j gets call format %d",
+  (deferNewFormats, spec, callFormat) => {
+    const members = new Map([0, 1].map((n) => [n, member(n, { callFormat: 2 })]));
+    const { calls } = plan(
+      { ...observe({ members, identity: formatted, spec }), deferNewFormats },
+      now,
+    );
+    expect(calls.find(({ kind }) => kind === "propose")).toMatchObject({ spec: { callFormat } });
+  },
+);

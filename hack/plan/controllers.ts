@@ -91,7 +91,14 @@ export function allControllers(settings: PlanSettings): readonly AnyController[]
       offlineRules(clusterUid),
     ),
     odgmCollectionController(
-      { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass, collector },
+      {
+        image: settings.odgmImage,
+        systemNamespace,
+        imagePullSecrets,
+        storageClass,
+        collector,
+        deferNewFormats: settings.deferNewFormats,
+      },
       collectionPort(clusterUid),
     ),
     odgmGroupController({ clusterUid }),

@@ -288,7 +288,14 @@ export function controllersOf(
       settings.bundles,
     ),
     odgmCollectionController(
-      { image: settings.odgmImage, systemNamespace, imagePullSecrets, storageClass, collector },
+      {
+        image: settings.odgmImage,
+        systemNamespace,
+        imagePullSecrets,
+        storageClass,
+        collector,
+        deferNewFormats,
+      },
       port,
     ),
     odgmGroupController({

@@ -1,9 +1,14 @@
 // When the data of a collection takes the newest format of stored calls. The step ends rollback, so
 // existing data takes it only if its spec asks for it and every member confirms its support.
 import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CALL_FORMAT, hasCallFormat } from "#api/workload/call-format.ts";
+import { CALL_FORMAT, FIRST_CALL_FORMAT, hasCallFormat } from "#api/workload/call-format.ts";
 
-import type { MemberSeen } from "./observed.ts";
+import type { MemberSeen, Observed } from "./observed.ts";
+
+/** The format that the spec asks for, or else the operator; undefined if neither does. */
+export function askedCallFormat({ collection, deferNewFormats }: Observed): number | undefined {
+  return collection.spec.callFormat ?? (deferNewFormats === true ? FIRST_CALL_FORMAT : undefined);
+}
 
 /**
  * The `callFormat` of the next generation. `asked` has the `spec.callFormat` of every site, with

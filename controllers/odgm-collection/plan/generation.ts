@@ -9,7 +9,7 @@ import { memberAddresses } from "#api/workload/odgm-names.ts";
 
 import type { FormattedMember, WantedCollection } from "./assignment.ts";
 import { nextGeneration } from "./assignment.ts";
-import { planCallFormat } from "./call-format.ts";
+import { askedCallFormat, planCallFormat } from "./call-format.ts";
 import type { CollectionCall } from "./calls.ts";
 import { heldClass } from "./class-model.ts";
 import type { ConversionPlan } from "./conversion.ts";
@@ -183,7 +183,7 @@ function wantedCollection(
     inMemory: effective.inMemory,
     options: Object.fromEntries((spec.options ?? []).map((option) => [option.name, option.value])),
     functions: routedFunctions(spec),
-    callFormat: planCallFormat(meta.committed, [spec.callFormat], observed.members),
+    callFormat: planCallFormat(meta.committed, [askedCallFormat(observed)], observed.members),
     members: wantedMembers(observed, record, meta.committed),
     leaving,
     settled: new Set(groups.filter((group) => group.settled).map(({ partition }) => partition)),

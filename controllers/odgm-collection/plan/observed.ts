@@ -135,6 +135,8 @@ export type Turn = AskedTurn | { readonly kind: "paused"; readonly untilMs: numb
 
 /** Everything that was seen in one pass. */
 export interface Observed {
+  /** The operator keeps new data in the former format too, unless its spec names one. */
+  readonly deferNewFormats?: boolean | undefined;
   readonly collection: ObservedCollection;
   readonly set?: ObservedSet;
   readonly pods: readonly ObservedPod[];

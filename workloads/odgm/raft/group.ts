@@ -254,9 +254,10 @@ export interface Group {
   readonly level: number;
   /**
    * Returns true if commands of this feature level may be proposed. Otherwise it asks the core to
-   * raise the level, which a leader does as soon as every member supports it.
+   * raise the level, which a leader does as soon as every member supports it. `isAssured` says
+   * that all have confirmed this elsewhere, so the leader does not wait for a silent one.
    */
-  reaches(level: number): boolean;
+  reaches(level: number, isAssured?: boolean): boolean;
   /** The replica's lifecycle state. Unless it is `ready`, `standingMessage` gives the reason. */
   readonly standing: GroupStanding;
   readonly standingMessage: string;

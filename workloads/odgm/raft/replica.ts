@@ -164,8 +164,8 @@ export class Replica implements Group {
     return this.raft?.level ?? 0;
   }
 
-  reaches(level: number): boolean {
-    if (this.level < level) this.step({ kind: "raise", level });
+  reaches(level: number, isAssured = false): boolean {
+    if (this.level < level) this.step({ kind: "raise", level, isAssured });
     return this.level >= level;
   }
 

@@ -109,9 +109,9 @@ async function basic(isAllowed = true) {
   return { bed: await new Bed(shard, () => committer.drain()).warm(), open };
 }
 
-async function raft(hasCallFormat = true) {
+async function raft(hasCallFormat = true, replicas = 3) {
   const grid = new TestGrid(seededRng(1));
-  const hosts = ABC.map((self) => grid.start(self).host);
+  const hosts = ABC.slice(0, replicas).map((self) => grid.start(self).host);
   const shards = hosts.map((host) => {
     const { self } = host;
     return new RaftShard({
@@ -235,6 +235,12 @@ it("a Basic shard starts no alarm whose cancellation awaits its sync", async () 
 });
 
 describe("a Raft leader", () => {
+  it("takes the format without a replica that it has never heard from", async () => {
+    const { bed } = await raft(true, 2);
+    bed.finish(bed.lease(), "a");
+    expect(await bed.outcomes()).toEqual(["done"]);
+  });
+
   it("commits a keyed call that began before the disks became full", async () => {
     const { bed, shard, hosts } = await raft();
     const lease = bed.lease();

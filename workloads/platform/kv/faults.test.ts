@@ -471,3 +471,25 @@ function crcOf(data: Uint8Array): number {
   }
   return ~crc >>> 0;
 }
+
+it("keeps every commit that was synced inline, wherever the power fails", async () => {
+  for (let operations = 1; operations <= 40; operations += 1) {
+    const made = world();
+    const { disk } = made.backend;
+    let inlineSyncs = 0;
+    disk.faults.beforeInlineSync = () => {
+      inlineSyncs += 1;
+      if (inlineSyncs === 2) disk.power.left = operations;
+    };
+    const engine = await made.open();
+    let answered = 0;
+    const commitAll = async (): Promise<void> => {
+      for (; answered < 100; answered += 1) {
+        await engine.commit([put(`k${answered}`, "v".repeat(300))], { isAlone: true });
+      }
+    };
+    await expect(commitAll()).rejects.toThrow(StoreError);
+    made.backend = crashed(made.backend, seededRng(operations));
+    expect([answered, answered + 1]).toContain(contentOf(await made.open()).length);
+  }
+});

@@ -73,6 +73,8 @@ export class GroupCore {
   electionDelay = 0;
   /** The highest feature level that was asked for here. */
   levelAsked = 0;
+  /** The highest of those that were asked for with `isAssured`. */
+  levelAssured = 0;
   /** Since a message of a leader was heard, or since the start. */
   sinceLeader = 0;
   idleTicks = 0;

@@ -61,8 +61,11 @@ export type Input =
   | { readonly kind: "read"; readonly id: RequestId; readonly mode: "quorum" | "lease" }
   /** Hand leadership to `target`; on a follower the wish is passed to the leader. */
   | { readonly kind: "transfer"; readonly target: MemberId }
-  /** A leader logs this feature level as soon as every member knows it; others do nothing. */
-  | { readonly kind: "raise"; readonly level: number }
+  /**
+   * A leader logs this feature level as soon as every member knows it; others do nothing. With
+   * `isAssured`, a member that the leader has not heard from counts as knowing it.
+   */
+  | { readonly kind: "raise"; readonly level: number; readonly isAssured?: boolean }
   /** Campaign now, whatever the timer says. */
   | { readonly kind: "campaign" }
   /** The snapshot asked for has been delivered, or not. Exactly once per request. */

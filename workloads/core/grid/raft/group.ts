@@ -223,6 +223,7 @@ export class RaftGroup {
         return;
       case "raise":
         core.levelAsked = Math.max(core.levelAsked, input.level);
+        if (input.isAssured === true) core.levelAssured = Math.max(core.levelAssured, input.level);
         if (core.role === "leader") maybeRaiseLevel(core);
         return;
       case "campaign":

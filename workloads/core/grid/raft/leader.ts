@@ -56,7 +56,8 @@ export function maybeRaiseLevel(core: GroupCore): void {
   if (!core.committedInTerm || core.transferee !== undefined) return;
   if (core.pendingSpecial.some((entry) => entry.kind === "level")) return;
   let lowest = wanted;
-  for (const { member, supports } of core.progress.values()) {
+  for (const { member, supports: heard } of core.progress.values()) {
+    const supports = heard === 0 ? core.levelAssured : heard;
     if (member !== core.self) lowest = Math.min(lowest, supports);
   }
   if (lowest > core.level) appendOwn(core, "level", encodeLevel(lowest));

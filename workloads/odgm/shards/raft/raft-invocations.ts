@@ -82,7 +82,8 @@ export class RaftInvocations implements ShardInvocations {
   refusalOfCallFormat(): GrpcFailure | undefined {
     const { group, partition } = this.#host;
     if (!this.hasCallFormat()) return callFormatDeferred(partition);
-    if (group.reaches(CALL_FORMAT_LEVEL)) return undefined;
+    // A generation allows the format only after every member has confirmed its support.
+    if (group.reaches(CALL_FORMAT_LEVEL, true)) return undefined;
     return notUpgraded(partition, "such calls are rejected");
   }
 

@@ -149,13 +149,11 @@ export class RaftShard implements Shard {
     this.allowCallFormat(options.settings);
   }
 
-  /**
-   * A class with functions raises its level at once, while all its replicas are likely to be up.
-   */
+  /** A class with functions raises its level at once, so that its first call does not wait. */
   private allowCallFormat({ hasCallFormat, hasFunctions }: RaftShardSettings): void {
     if (hasCallFormat !== true) return;
     this.invocations.isCallFormatAllowed = true;
-    if (hasFunctions === true) this.group.reaches(CALL_FORMAT_LEVEL);
+    if (hasFunctions === true) this.group.reaches(CALL_FORMAT_LEVEL, true);
   }
 
   private invocationOutcome(logged: CommandOutcome): InvocationOutcome | GrpcFailure {

@@ -13,6 +13,8 @@ export interface DiskFaults {
   failNext?: "write" | "sync" | "read";
   /** Waited for in every sync; a test holds them here. */
   beforeSync?: () => Promise<void>;
+  /** Called in every inline sync. Only files that are opened while it is set offer those. */
+  beforeInlineSync?: () => void;
 }
 
 /** The power of a machine: it fails after so many operations, for all disks at once. */
@@ -169,7 +171,17 @@ export class MemoryDisk implements Disk {
   }
 
   #file(inode: Inode): DiskFile {
-    return {
+    const persist = (until: number): void => {
+      for (const change of inode.pending.splice(0, until)) {
+        inode.durable = applied(inode.durable, change);
+      }
+    };
+    const syncInline = (): void => {
+      this.faults.beforeInlineSync?.();
+      this.power.spend();
+      persist(inode.pending.length);
+    };
+    const file: DiskFile = {
       get size() {
         return inode.content.byteLength;
       },
@@ -192,13 +204,11 @@ export class MemoryDisk implements Disk {
       },
       sync: async () => {
         const until = inode.pending.length;
-        if (await this.#syncs()) return;
-        for (const change of inode.pending.splice(0, until)) {
-          inode.durable = applied(inode.durable, change);
-        }
+        if (!(await this.#syncs())) persist(until);
       },
       close: () => undefined,
     };
+    return this.faults.beforeInlineSync ? Object.assign(file, { syncInline }) : file;
   }
 
   /** True if it only says so. */
