@@ -234,7 +234,7 @@ it("starts a due call behind many that wait for their retry, and none that is no
 it("runs thousands of durable calls, without rereading them or delaying alarms", () => {
   const [shard] = bed.shards;
   for (const id of labels(6_000)) bed.accept(id, id);
-  pass(15_100);
+  pass(26_100);
   expect(bed.running.size).toBe(3_200);
   shard.reads = 0;
   bed.alarm("plain");

@@ -71,6 +71,15 @@ export class Budget {
     return this.#isFree(this.#charged(kind, cls), cls);
   }
 
+  /**
+   * How many attempts of a kind may have just started. Slow durable calls thus fill their share in
+   * 25 seconds; a burst would saturate the runners, and an alarm would wait behind it.
+   */
+  startingMax(kind: AttemptKind): number {
+    const count = Math.max(WINDOW_MIN, this.#limit / 100);
+    return kind === "durable" || kind === "resumed" ? count / 2 : count;
+  }
+
   /** Counts an attempt, also beyond the budget. */
   take(kind: AttemptKind, cls: string, bytes: number): Release {
     const pool = this.#pool(this.#charged(kind, cls));

@@ -17,8 +17,8 @@ export const POLL_MS = 1_000;
 const KINDS = ["alarm", "timed", "resumed", "ordinary", "durable"] as const;
 /** Calls of one kind that are looked at in one event-loop turn. */
 const TURN_MAX = 64;
-/** At most `count` attempts of a kind are younger than `ms`, so that no burst delays an alarm. */
-const RAMP = { count: 64, ms: 250 };
+/** An attempt counts towards `Budget.startingMax` for this long. */
+const RAMP_MS = 250;
 /** Held objects that are looked at in one poll, in rotation. */
 const HELD_MAX = 1_024;
 
@@ -53,7 +53,7 @@ export class Scheduler {
   readonly #backlogs = new Map<LedPartition["invocations"], Backlog>();
   /** The first calls of the lanes of held objects, by `heldName`. */
   readonly #held = new Map<string, Set<DueCall>>();
-  /** The running attempts that are younger than `RAMP.ms`, with their start, oldest first. */
+  /** The running attempts that are younger than `RAMP_MS`, with their start, oldest first. */
   readonly #young = new Map<AttemptKind, Map<DueCall, number>>(
     KINDS.map((kind) => [kind, new Map()]),
   );
@@ -153,8 +153,8 @@ export class Scheduler {
     const young = this.#young.get(kind);
     const nowMs = this.#host.time.clock.monotonicMs();
     for (const [call, startedAtMs] of young ?? []) {
-      const leftMs = Math.ceil(startedAtMs + RAMP.ms - nowMs);
-      if (leftMs > 0) return young?.size === RAMP.count ? leftMs : 0;
+      const leftMs = Math.ceil(startedAtMs + RAMP_MS - nowMs);
+      if (leftMs > 0) return (young?.size ?? 0) >= this.#host.budget.startingMax(kind) ? leftMs : 0;
       young?.delete(call);
     }
     return 0;
