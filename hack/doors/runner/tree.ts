@@ -16,7 +16,17 @@ export interface Tree {
 
 /** Lists the files now; their content is read on demand. */
 export function readTree(): Tree {
-  return { files: filesBelow("").sort(), read: (path) => readFileSync(join(ROOT, path)) };
+  return { files: filesBelow("").sort(), read };
+}
+
+/** A file that was deleted after the listing is empty, so that an edit cannot crash a run. */
+function read(path: string): Buffer {
+  try {
+    return readFileSync(join(ROOT, path));
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === "ENOENT") return Buffer.alloc(0);
+    throw cause;
+  }
 }
 
 /** Whether the path is one of these files, or lies in one of these folders. */
