@@ -5,7 +5,8 @@ import { fetchReadyBuilt, readyBuiltPorts } from "#hack/cluster/build/ready-buil
 import { findInPath } from "#hack/cluster/in-path.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { HELM_VERSION } from "#hack/cluster/versions.ts";
-import { ensureCachedFolder, ensureCondaProgram } from "#test/support/conda.ts";
+import { ensureCachedFolder } from "#test/support/cached-folder.ts";
+import { ensureCondaProgram } from "#test/support/conda.ts";
 
 /** Absolute path of Helm. Throws with what was tried. */
 export async function ensureHelm(): Promise<string> {

@@ -3,16 +3,14 @@
 // Everything is done at once: writes, applies, changes of members. What is compared after each step
 // is what the protocol is about: role, term, vote, leader, commit index, configuration and log.
 
-import type * as loggerTypes from "@coaty/consensus.raft/ported/logger.js";
-import type * as nodeTypes from "@coaty/consensus.raft/ported/node.js";
-import type * as pbTypes from "@coaty/consensus.raft/ported/raftpb/raft.pb.js";
-import type * as raftTypes from "@coaty/consensus.raft/ported/raft.js";
-import type * as rawNodeTypes from "@coaty/consensus.raft/ported/rawnode.js";
-import type * as storageTypes from "@coaty/consensus.raft/ported/storage.js";
-
 import { assert } from "#api/base/index.ts";
-
-import type { Effects, Input, MemberId, Message, SnapshotHandle } from "../index.ts";
+import type {
+  Effects,
+  Input,
+  MemberId,
+  Message,
+  SnapshotHandle,
+} from "#workloads/core/grid/raft/index.ts";
 import {
   DEFAULT_SETTINGS,
   foundingBase,
@@ -20,26 +18,23 @@ import {
   MemoryLog,
   RaftGroup,
   snapshotMessage,
-} from "../index.ts";
+} from "#workloads/core/grid/raft/index.ts";
 
-// Loaded by Node itself: the port comes with a messaging framework, which takes a test runner many
-// seconds to go through, and none of it is used.
-const { createRequire } = process.getBuiltinModule("node:module");
-const require = createRequire(import.meta.url);
-const load = (name: string): unknown => require(`@coaty/consensus.raft/ported/${name}`);
-const loggerModule = load("logger") as typeof loggerTypes;
-const nodeModule = load("node") as typeof nodeTypes;
-const pbModule = load("raftpb/raft.pb") as typeof pbTypes;
-const raftModule = load("raft") as typeof raftTypes;
-const rawNodeModule = load("rawnode") as typeof rawNodeTypes;
-const storageModule = load("storage") as typeof storageTypes;
+import type { TheirConfiguration, TheirMessage, TheirNode, TheirStorage } from "./port.ts";
+import { installPort } from "./port.ts";
+
+const load = await installPort();
+const loggerModule = load("logger");
+const nodeModule = load("node");
+const pbModule = load("raftpb/raft.pb");
+const raftModule = load("raft");
+const rawNodeModule = load("rawnode");
+const storageModule = load("storage");
 
 const { RaftConfig, ReadOnlyOption } = raftModule;
 const { RawNode } = rawNodeModule;
 const { MemoryStorage } = storageModule;
 const { ConfChange, ConfChangeType, ConfState, Entry, EntryType, MessageType, Snapshot } = pbModule;
-
-type TheirMessage = InstanceType<typeof pbModule.Message>;
 
 /** What is compared. */
 export interface Seen {
@@ -247,9 +242,9 @@ export class OurSide implements Side {
 /** The cluster of the published port. */
 export class TheirSide implements Side {
   private readonly links = new Links<TheirMessage>();
-  private readonly nodes = new Map<MemberId, InstanceType<typeof RawNode>>();
-  private readonly storages = new Map<MemberId, InstanceType<typeof MemoryStorage>>();
-  private readonly confStates = new Map<MemberId, InstanceType<typeof ConfState>>();
+  private readonly nodes = new Map<MemberId, TheirNode>();
+  private readonly storages = new Map<MemberId, TheirStorage>();
+  private readonly confStates = new Map<MemberId, TheirConfiguration>();
 
   constructor(options: PairOptions) {
     for (const id of MEMBERS) {
@@ -278,13 +273,13 @@ export class TheirSide implements Side {
     }
   }
 
-  private node(id: MemberId): InstanceType<typeof RawNode> {
+  private node(id: MemberId): TheirNode {
     const node = this.nodes.get(id);
     assert(node !== undefined, `no member ${id}`);
     return node;
   }
 
-  private storage(id: MemberId): InstanceType<typeof MemoryStorage> {
+  private storage(id: MemberId): TheirStorage {
     const storage = this.storages.get(id);
     assert(storage !== undefined, `no member ${id}`);
     return storage;
@@ -395,11 +390,7 @@ export class TheirSide implements Side {
         .ents.slice(1)
         .map(({ index, term, type, data }) => {
           const isConfig = type === EntryType.EntryConfChange;
-          return describe(
-            index,
-            term,
-            isConfig ? "config" : data === null ? "empty" : String(data),
-          );
+          return describe(index, term, isConfig ? "config" : (data ?? "empty"));
         })
         .join(" "),
     };

@@ -1,6 +1,6 @@
 // The same random traces on our core and on the published port of etcd's. After every step the two
 // must agree about role, term, vote, leader, commit index, configuration and log of every member.
-// Where the designs differ on purpose, the difference is named here or in testing/pair.ts:
+// Where the designs differ on purpose, the difference is named here or in pair.ts:
 // - votes tell what is committed (left out of our messages);
 // - an old leader is told of a newer term whatever the options are (left out if the port would not);
 // - changes of members wait for an entry of the own term, and take effect at commit (proposed only
@@ -10,10 +10,10 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
+import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 
-import type { MemberId } from "./index.ts";
-import type { Side } from "./testing/pair.ts";
-import { MEMBERS, OurSide, TheirSide } from "./testing/pair.ts";
+import type { Side } from "./pair.ts";
+import { MEMBERS, OurSide, TheirSide } from "./pair.ts";
 
 const OPTIONS = [
   { preVote: true, checkQuorum: true },
