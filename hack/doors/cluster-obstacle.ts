@@ -20,7 +20,7 @@ export function engineObstacle(engine: EngineName): string | undefined {
   return missing === undefined ? undefined : `Docker runs, but ${missing} is not installed`;
 }
 
-/** Installs and builds the programs of the engine. Returns in one line why no cluster can run, if so. */
+/** Installs and builds the programs of the engine. Returns why no cluster can run, if so. */
 export async function provideEngine(engine: EngineName, say: Say): Promise<string | undefined> {
   const obstacle = engineObstacle(engine);
   if (obstacle !== undefined || engine !== "local") return obstacle;

@@ -1,5 +1,5 @@
-// Finds the supervisor of an embedded platform and gives it orders. They go to a loopback port with a
-// secret, because a recorded process id may belong to another program after a reboot.
+// Finds the supervisor of an embedded platform and gives it orders. They go to a loopback port
+// with a secret, because a process id may belong to another program after a reboot.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";

@@ -13,7 +13,7 @@ const ERROR_LINES = 10;
 
 /** One life of the process. */
 export class DevProcess {
-  /** Resolves to the console's address once the classes are served; rejects if the process ends first. */
+  /** The console's address, once the classes are served. Rejects if the process ends first. */
   readonly started: Promise<string | undefined>;
   readonly #child: ChildProcess;
 

@@ -1,5 +1,5 @@
-// `npm start` without a cluster: serves the example shop with `oaas dev`, makes a payment, and shows
-// that it survives a kill. The platform stays up until `npm run down`.
+// `npm start` without a cluster: serves the example shop with `oaas dev`, makes a payment, and
+// shows that it survives a kill. The platform stays up until `npm run down`.
 import { randomUUID } from "node:crypto";
 import { join, relative } from "node:path";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import { jestArguments, type JestProject } from "../jest.ts";
 import { runNode, type RunOptions } from "../run-node.ts";
-import type { Suite } from "./suites.ts";
+import type { Suite } from "./suite.ts";
 import { tallyCheck, tallyJest, type Counts } from "./tally.ts";
 import { ROOT } from "./tree.ts";
 import { followVerdicts, type FileVerdict, type Verdict } from "./verdicts.ts";

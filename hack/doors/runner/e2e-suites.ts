@@ -110,7 +110,7 @@ const OTHERS: readonly E2eSuite[] = [
 /** All of them, in order. */
 export const E2E_SUITES: readonly E2eSuite[] = [...SHORT_E2E, ...GUARDING_DATA, ...OTHERS];
 
-/** Everything that is built and installed for a suite. Suites about claims use no program of OaaS. */
+/** Everything that is installed for a suite. Suites about claims use no program of OaaS. */
 export function systemOf({ about }: Pick<E2eSuite, "about">): readonly string[] {
   const storage = [...CLAIMS, "workloads/csi-driver", "workloads/ost"];
   const programs = about.includes(DRIVER) ? storage : PROGRAMS;

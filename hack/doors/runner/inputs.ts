@@ -1,9 +1,9 @@
-// The inputs of a suite, and their hash. Paths are relative to the root, so equal files have the same
-// hash in every clone.
+// The inputs of a suite, and their hash. Paths are relative to the root, so equal files have the
+// same hash in every clone.
 import { createHash } from "node:crypto";
 
 import type { Graph } from "./graph.ts";
-import type { Suite } from "./suites.ts";
+import type { Suite } from "./suite.ts";
 import { isWithin, type Tree } from "./tree.ts";
 
 /** Every suite depends on these: the dependencies, the version of Node, and Jest's settings. */

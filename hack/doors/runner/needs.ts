@@ -2,7 +2,7 @@
 // to provide each need before the first suite starts.
 import type { Graph } from "./graph.ts";
 import { testCodeOf, type Selected, type Selection } from "./select.ts";
-import type { Suite } from "./suites.ts";
+import type { Suite } from "./suite.ts";
 import type { Skip } from "./tally.ts";
 import { isWithin } from "./tree.ts";
 

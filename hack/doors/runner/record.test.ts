@@ -10,7 +10,7 @@ import { inputHasher } from "./inputs.ts";
 import type { Form } from "./options.ts";
 import { PassRecord } from "./record.ts";
 import { selectSuites, type Evidence, type Selection } from "./select.ts";
-import type { Suite } from "./suites.ts";
+import type { Suite } from "./suite.ts";
 
 const PASS = { passed: 3, failed: 0, skipped: 0, seconds: 42 };
 const tree = { files: ["a.ts"], read: () => Buffer.from("") };

@@ -1,5 +1,5 @@
-// The record of passes. A suite is proven while its inputs have the hash of its last pass. Each suite
-// has a file of its own in the cache folder, so clones share the record without a lock.
+// The record of passes. A suite is proven while its inputs have the hash of its last pass. Each
+// suite has its own file in the cache folder, so clones share the record without a lock.
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
@@ -19,7 +19,7 @@ export interface Entry {
 
 /**
  * The entry after a suite has ended in the run that began at `runStartMs`. `inputs` is undefined if
- * they changed meanwhile. A suite that skipped tests stays unproven, but goes to the end of the queue.
+ * they changed meanwhile. A suite that skipped tests stays unproven, but loses its place.
  */
 export function entryAfter(
   before: Entry,
@@ -35,7 +35,7 @@ export function entryAfter(
   return { pass: { inputs, tests: passed }, seconds };
 }
 
-/** Orders unproven suites, lowest first: failed ones, those that never ran, then the others by age. */
+/** Orders unproven suites, lowest first: failed ones, those that never ran, then by age. */
 export function unprovenSinceOf(entry: Entry, runStartMs: number): number {
   if (entry.hasFailed === true) return -1;
   return entry.unprovenSinceMs ?? (entry.pass === undefined ? 0 : runStartMs);

@@ -51,7 +51,8 @@ export function listLines(
     ...reused.map(({ name }) => row("reuse", { name, reason: "passed with the same inputs" })),
     ...skipped.map((skip) => row("skip", skip)),
     "",
-    `${run.length} suites to run in about ${minutes} minutes, ${reused.length} to reuse, ${skipped.length} to skip`,
+    `${run.length} suites to run in about ${minutes} minutes, ` +
+      `${reused.length} to reuse, ${skipped.length} to skip`,
   ];
 }
 

@@ -13,7 +13,8 @@ import { forecast } from "./schedule.ts";
 import { selectSuites, type Selection } from "./select.ts";
 import { ALL_STEPS } from "./steps.ts";
 import { FORMAT_SUITES, STORED_FORMATS } from "./stored-formats.ts";
-import { listSuites, QUICK_CONFORMANCE, type Suite } from "./suites.ts";
+import type { Suite } from "./suite.ts";
+import { listSuites, QUICK_CONFORMANCE } from "./suites.ts";
 import { isWithin, readTree } from "./tree.ts";
 
 const tree = readTree();

@@ -6,7 +6,7 @@ import { USED_BY_ALL } from "./inputs.ts";
 import type { Options } from "./options.ts";
 import { unprovenSinceOf, type Entry } from "./record.ts";
 import { FORMAT_SUITES, STORED_FORMATS } from "./stored-formats.ts";
-import type { Suite } from "./suites.ts";
+import type { Suite } from "./suite.ts";
 import type { Skip } from "./tally.ts";
 import { isWithin } from "./tree.ts";
 

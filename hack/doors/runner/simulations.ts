@@ -1,6 +1,6 @@
 // The ranges of seeds that `npm test` runs. The step "simulation" also runs a few seeds of each
 // simulation in Jest.
-import type { Command, Suite } from "./suites.ts";
+import type { Command, Suite } from "./suite.ts";
 
 interface Simulation {
   /** The argument of `npm run sim`. */

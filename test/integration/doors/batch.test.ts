@@ -2,7 +2,7 @@
 import { expect, it } from "@jest/globals";
 
 import { runBatch } from "#hack/doors/runner/batch.ts";
-import type { Command, Suite } from "#hack/doors/runner/suites.ts";
+import type { Command, Suite } from "#hack/doors/runner/suite.ts";
 import type { Verdict } from "#hack/doors/runner/verdicts.ts";
 
 function suite(name: string, command: Command): Suite {

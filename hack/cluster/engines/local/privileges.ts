@@ -20,7 +20,7 @@ const THIS_HOST: HostFacts = {
   exists: existsSync,
 };
 
-/** Why this process cannot make network namespaces, cgroups and loop mounts; undefined if it can. */
+/** Why this process cannot make namespaces, cgroups and loop mounts; undefined if it can. */
 export function missingPrivilege(host: HostFacts = THIS_HOST): string | undefined {
   if (host.platform !== "linux") return "this is not Linux";
   if (host.uid !== 0) return "you are not root";
