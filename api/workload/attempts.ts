@@ -32,17 +32,21 @@ export interface AttemptTerms {
    * False while an older runner may repeat the call, and for a call that one has begun.
    */
   readonly hasScopedKeys: boolean;
-  /** Another method waits for the call, so its error may carry causes and all fields. */
+  /** A method that no access rule restricts waits for the call, so its error may carry causes. */
   readonly isNested?: boolean | undefined;
+  /** Whether earlier runs of an ordinary call have left notes; absent if the member keeps none. */
+  readonly notes?: "none" | "some" | undefined;
   /** The timeout of a method that sets none, if the request's deadline leaves time for steps. */
   readonly methodMs?: number | undefined;
 }
 
+const NOTE_FLAGS = { none: "e", some: "s" } as const;
+
 /** The value of {@link TERMS_HEADER}. */
 export function renderAttemptTerms(terms: AttemptTerms): string {
-  const { holds, hasScopedKeys, isNested = false, methodMs = 0 } = terms;
+  const { holds, hasScopedKeys, isNested = false, methodMs = 0, notes } = terms;
   const flags = `${holds ? "h" : ""}${hasScopedKeys ? "k" : ""}${isNested ? "n" : ""}`;
-  return `${flags}:${Math.ceil(methodMs)}`;
+  return `${flags}${notes === undefined ? "" : NOTE_FLAGS[notes]}:${Math.ceil(methodMs)}`;
 }
 
 /** Reads {@link TERMS_HEADER}; undefined if absent or malformed. Ignores unknown flags. */
@@ -54,6 +58,7 @@ export function parseAttemptTerms(text: string | undefined): AttemptTerms | unde
     holds: flags.includes("h"),
     hasScopedKeys: flags.includes("k"),
     isNested: flags.includes("n"),
+    notes: (["some", "none"] as const).find((one) => flags.includes(NOTE_FLAGS[one])),
     methodMs,
   };
 }

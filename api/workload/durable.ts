@@ -44,6 +44,32 @@ export const STEPS_BYTES_MAX = 2 * 1024 * 1024;
 /** UTF-8 bytes of a step's name. */
 export const STEP_NAME_BYTES_MAX = 256;
 
+/** Bounds on the records of one call. */
+export interface JournalLimits {
+  readonly records: number;
+  readonly recordBytes: number;
+  readonly bytes: number;
+}
+
+const RESULTS: JournalLimits = {
+  records: STEPS_MAX,
+  recordBytes: STEP_BYTES_MAX,
+  bytes: STEPS_BYTES_MAX,
+};
+const WITH_DETAILS: JournalLimits = {
+  records: 3 * STEPS_MAX,
+  recordBytes: STEP_BYTES_MAX + 64 * 1024,
+  bytes: STEPS_BYTES_MAX + 1024 * 1024,
+};
+
+/**
+ * What a partition stores of one call. A call of format 2 has room for the details of its steps and
+ * for their failures beside the results. Replicas apply these bounds, so they are part of the format.
+ */
+export function journalLimits(hasCallFormat: boolean): JournalLimits {
+  return hasCallFormat ? WITH_DETAILS : RESULTS;
+}
+
 /** The content of {@link DURABLE_HEADER}. The call's id is in `x-oprc-invocation-id`. */
 export interface DurableAttempt {
   /** When the call was first stored. It is the same in every attempt, also after a restore. */

@@ -9,7 +9,7 @@ import { status } from "@grpc/grpc-js";
 import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { STEP_BYTES_MAX, STEP_NAME_BYTES_MAX } from "#api/workload/durable.ts";
+import { journalLimits, STEP_BYTES_MAX, STEP_NAME_BYTES_MAX } from "#api/workload/durable.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { silentLogger, StreamClient } from "#workloads/platform/index.ts";
 import { ObjectClient } from "#workloads/sdk/index.ts";
@@ -234,12 +234,14 @@ describe.each([
       (await failureOf(attempt.record(other, ...step))).code;
     expect(await codeOf("", "r")).toBe("INVALID_REQUEST");
     expect(await codeOf(`${longest}x`, "r")).toBe("INVALID_REQUEST");
-    expect(await codeOf("s", `${large}x`)).toBe("INVALID_REQUEST");
+    expect(await codeOf("s", "x".repeat(journalLimits(true).recordBytes + 1))).toBe(
+      "INVALID_REQUEST",
+    );
     expect(await codeOf("s", "r", { invocationId: "r-1" })).toBe("TOKEN_STALE");
     expect(await codeOf("s", "r", { objectId: "slow" })).toBe("TOKEN_STALE");
-    for (const name of [longest, ..."1234567"]) await attempt.record(other, name, large);
+    for (const name of [longest, ..."123456789ab"]) await attempt.record(other, name, large);
     expect(await codeOf("s", "r")).toBe("INVALID_REQUEST");
-    expect(Object.keys(await attempt.steps(other))).toHaveLength(8);
+    expect(Object.keys(await attempt.steps(other))).toHaveLength(12);
     attempt.answer("x".repeat(2 * 1024 * 1024));
     expect(await shop.ended("limits", attempt.id, at)).toMatchObject({
       attempts: 1,

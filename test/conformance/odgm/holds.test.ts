@@ -6,8 +6,14 @@ import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/attempts.ts";
+import { GrpcCode } from "#api/workload/reasons.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { CALLER_HEADER, renderSeal, SEAL_HEADER } from "#workloads/core/grid/demand/index.ts";
+import {
+  CALLER_HEADER,
+  renderSeal,
+  SEAL_HEADER,
+  SEALED_PREFIX,
+} from "#workloads/core/grid/demand/index.ts";
 import type { GrpcClient } from "#workloads/platform/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
@@ -179,6 +185,28 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
     expect(await list(object, "dead")).toHaveLength(Number(hadEffects));
   });
 
+  it("the notes of an ordinary call reach its retry, and no other call", async () => {
+    const run = async (key: string, count: number) => {
+      const failed = failureOf(shop.call("noted", { fn: "method", key }));
+      const attempt = await shop.fn.attempt("noted", count);
+      const seen = [
+        parseAttemptTerms(attempt.header(TERMS_HEADER))?.notes,
+        await attempt.steps(shop.address()),
+      ];
+      for (const name of ["a", "b"]) await attempt.record(shop.address(), name, `${count}`);
+      attempt.fail(GrpcCode.unavailable);
+      await failed;
+      expect(await failureOf(attempt.record(shop.address(), "late", ""))).toMatchObject({
+        code: "TOKEN_STALE",
+      });
+      return seen;
+    };
+    expect(await run("first", 1)).toEqual(["none", {}]);
+    expect(await run("other", 2)).toEqual(["none", {}]);
+    for (const count of [3, 4])
+      expect(await run("first", count)).toEqual(["some", { a: "1", b: "1" }]);
+  });
+
   it("a seal needs no turn, and takes only a key whose call has not begun", async () => {
     const running = shop.call("sealed", { fn: "method", key: "running" });
     const attempt = await shop.fn.attempt("sealed", 1);
@@ -186,7 +214,8 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
       [CALLER_HEADER]: attempt.header(CALLER_HEADER),
       [SEAL_HEADER]: renderSeal({ reason: "CALL_CYCLE", message: "refused" }),
     };
-    const seal = (key: string, fn = "method") => shop.call("sealed", { fn, key, headers });
+    const seal = (key: string, fn = "method") =>
+      shop.call("sealed", { fn: SEALED_PREFIX + fn, key, headers });
     const refused = { code: "CALL_CYCLE", message: "refused" };
     for (const fn of ["method", "thrice", "missing"])
       expect(await failureOf(seal(fn, fn))).toMatchObject(refused);

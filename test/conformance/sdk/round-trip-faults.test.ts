@@ -205,6 +205,7 @@ it("a write that a full disk refuses ends as STORAGE_FULL and is seen by no late
   // The runner writes an object of this size itself.
   const large = String(CARRIED_BYTES_MAX + 1);
   expect(await bed.call("large", "fill", large)).toBe(large);
+  expect(await bed.call("kept", "add", "", "key")).toBe("1");
   bed.reasons.length = 0;
   const answers: string[] = [];
   const fillUp = async (): Promise<boolean> => {
@@ -218,6 +219,7 @@ it("a write that a full disk refuses ends as STORAGE_FULL and is seen by no late
   expect([...new Set(bed.reasons.splice(0))]).toEqual(["STORAGE_FULL"]);
   await bed.call("large", "fill", "1");
   expect(bed.reasons).toEqual(["STORAGE_FULL"]);
+  expect(await bed.call("kept", "add", "", "key")).toBe("1");
   await bed.logs("the disk of this partition is full");
   const stored = await Promise.all(answers.map((_, at) => bed.members.data.get(`o${at}`)));
   const lengths = stored.map((object) => String((object?.["text"] ?? '""').length - 2));

@@ -2,8 +2,10 @@ import { expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
 import { readCallHeaders, renderSeal, sealOf } from "#workloads/core/grid/demand/index.ts";
+import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
+import { withFunction } from "#workloads/core/net/rest/index.ts";
 
-import { passedHeaders } from "./class-calls.ts";
+import { passedHeaders, passedRequest } from "./class-calls.ts";
 
 const GIVEN = {
   tracestate: "oaas-parent=t:l:a:0:0:n:p.C,vendor=1",
@@ -29,4 +31,12 @@ it("a client loses them", () => {
 
 it.each(["x-oprc-owner", "x-oprc-origin", "x-oprc-seal"])("a malformed %s is dropped", (name) => {
   expect(passed({ ...GIVEN, [name]: "CALL_CYCLE %" }, true)).not.toHaveProperty(name);
+});
+
+it.each([
+  [false, "pay"],
+  [true, "seal of pay"],
+])("a member that ignores a seal (%s) looks for %j", (isSeal, name) => {
+  const request = withFunction(new Uint8Array(0), "pay");
+  expect(decodeInvokeRequest(passedRequest({ request, fn: "pay", isSeal }))?.fn).toBe(name);
 });

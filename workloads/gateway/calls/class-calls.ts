@@ -1,11 +1,12 @@
 // What only classes may do, whatever their package: name a parent, an owner or an origin, seal a
 // key, and ask the leader of a partition.
 import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
-import { SEAL_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { SEAL_HEADER, SEALED_PREFIX } from "#workloads/core/grid/demand/index.ts";
 import { withoutParent } from "#workloads/core/grid/turns/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
-import { GrpcCode } from "#workloads/core/net/rest/index.ts";
+import { GrpcCode, withFunction } from "#workloads/core/net/rest/index.ts";
 
+import { isInvocation } from "../access/operations.ts";
 import type { GatewayCall } from "./call.ts";
 import type { DispatcherOptions } from "./options.ts";
 
@@ -27,8 +28,19 @@ export function isFromClass(
 /** The call of a class, marked if it is a seal. */
 export function asClassCall(call: GatewayCall): GatewayCall {
   const isSeal =
-    call.invocation !== undefined && call.headers?.ofClass?.[SEAL_HEADER] !== undefined;
+    isInvocation(call.method) &&
+    call.invocation !== undefined &&
+    call.headers?.ofClass?.[SEAL_HEADER] !== undefined;
   return isSeal ? { ...call, isSeal } : call;
+}
+
+/** The request that a member gets. */
+export function passedRequest({
+  request,
+  fn,
+  isSeal,
+}: Pick<GatewayCall, "request" | "fn" | "isSeal">): Uint8Array {
+  return isSeal === true ? withFunction(request, SEALED_PREFIX + fn) : request;
 }
 
 /** The headers that go on with a call, to a member or a function. */

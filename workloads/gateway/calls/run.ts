@@ -25,7 +25,7 @@ import type { FunctionTarget } from "../routing/class-route.ts";
 import type { CallSubject, Destination, MemberDestination } from "../routing/resolve.ts";
 import { callerWithin, isFromElsewhere } from "../routing/resolve.ts";
 import type { CallSink, GatewayCall } from "./call.ts";
-import { isFromClass, passedHeaders } from "./class-calls.ts";
+import { isFromClass, passedHeaders, passedRequest } from "./class-calls.ts";
 import type { CallWatch, DispatcherOptions, MemberAddress } from "./options.ts";
 import type { Leaders } from "./leaders.ts";
 import { Retries } from "./retries.ts";
@@ -171,7 +171,8 @@ export class CallRun {
   }
 
   #requestFor(partition: number): Rope {
-    const { method, request, partition: named = 0 } = this.#call;
+    const { method, partition: named = 0 } = this.#call;
+    const request = passedRequest(this.#call);
     return named === partition ? [request] : [request, partitionField(method, partition)];
   }
 

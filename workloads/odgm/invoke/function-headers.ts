@@ -8,7 +8,7 @@ import type { DurableAttempt } from "#api/workload/durable.ts";
 import { DURABLE_HEADER, renderDurableAttempt, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { ORIGIN_HEADER } from "#api/workload/owners.ts";
 import { CALLER_HEADER, SEAL_HEADER } from "#workloads/core/grid/demand/index.ts";
-import { parentOf } from "#workloads/core/grid/turns/index.ts";
+import { isFromTrustedTurn } from "#workloads/core/grid/turns/index.ts";
 
 import type { DataCall } from "../base/call.ts";
 import { principalIn, withPrincipal } from "../meta/principals.ts";
@@ -40,11 +40,16 @@ export function passedOn(headers: DataCall["headers"]): Record<string, string> {
 }
 
 /** The terms of a call without a record. `headers` are its caller's, without its own turn. */
-export function termsOf(spec: HeaderSource["spec"], headers: DataCall["headers"]): AttemptTerms {
+export function termsOf(
+  spec: HeaderSource["spec"],
+  headers: DataCall["headers"],
+  notes?: AttemptTerms["notes"],
+): AttemptTerms {
   return {
     holds: false,
     hasScopedKeys: hasCallFormat(spec),
-    isNested: parentOf(headers) !== undefined,
+    isNested: isFromTrustedTurn(headers),
+    notes,
   };
 }
 

@@ -288,10 +288,12 @@ export class Invocations {
         `class ${collection.name} is ${collection.spec.shardType}: ${text}`,
       );
     }
-    if (collection.spec.shardType === "Basic" && !this.#host.member.mayGrow) {
+    const durable = newDurableCall(job, { ...at, invocations });
+    const isFull = collection.spec.shardType === "Basic" && !this.#host.member.mayGrow;
+    // A caller may compensate for this refusal, so a call that has begun does not get it.
+    if (isFull && (findStored(durable) ?? this.durable.runningFingerprint(durable)) === undefined) {
       throw refuse("STORAGE_FULL", "the disk of this partition is full: only deletes are accepted");
     }
-    const durable = newDurableCall(job, { ...at, invocations });
     if (this.queue.deliver(durable, call.timeoutMs, respond)) return undefined;
     if (call.respondAsync === true) {
       this.#accept(durable, respond);

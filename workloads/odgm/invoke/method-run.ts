@@ -9,6 +9,7 @@ import type { Cancel } from "../base/call.ts";
 import type { ObjectLease } from "../shards/invocations.ts";
 import { effectsOutdated, storageFull } from "../shards/invocations.ts";
 import { guarded, isKeptOut, takeTurn } from "./admission.ts";
+import { CallNotes } from "./call-notes.ts";
 import type { DurableEnd, DurableHost, LedCall, Run } from "./durable/durable-call.ts";
 import {
   endCommands,
@@ -80,6 +81,7 @@ export class MethodRun implements Run {
   readonly #host: DurableHost;
   readonly #call: LedCall;
   readonly #head: (InvocationHead & { readonly id: string }) | undefined;
+  readonly #notes: CallNotes;
   readonly #leavesAtMs: number;
   /** Reset by `#finish`, which calls it. */
   #onEnd: DurableEnd | undefined;
@@ -104,6 +106,7 @@ export class MethodRun implements Run {
     this.#host = host;
     this.#call = call;
     this.#head = head;
+    this.#notes = new CallNotes(call.invocations, head);
     this.#onEnd = onEnd;
     this.#leavesAtMs = performance.now() + (call.waitMs ?? Infinity);
   }
@@ -164,8 +167,14 @@ export class MethodRun implements Run {
     const host = this.#host;
     const call = this.#call;
     const pipeline = new Pipeline(lease, call.fn);
-    const stage = host.stages.open(call, { token: lease.token, reader: lease.reader, pipeline });
-    const terms = termsOf(call.collection.spec, call.headers);
+    const notes = this.#notes;
+    const terms = termsOf(call.collection.spec, call.headers, notes.term);
+    const stage = host.stages.open(call, {
+      token: lease.token,
+      reader: lease.reader,
+      pipeline,
+      notes,
+    });
     const job = jobOf(call, turn.headers(call.headers, stage.tokenText), { pipeline, terms });
     const onEnd = (answer: Uint8Array | GrpcFailure, fate: CallFate): void => {
       stage.close();

@@ -4,6 +4,8 @@ import { create } from "@bufbuild/protobuf";
 
 import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { Seal } from "#workloads/core/grid/demand/index.ts";
+import { SEALED_PREFIX } from "#workloads/core/grid/demand/index.ts";
+import { withFunction } from "#workloads/core/net/rest/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
@@ -38,8 +40,11 @@ export function answerSeal(
   const key = invocationIdOf(call);
   if (key === undefined)
     throw refuse("INVALID_REQUEST", "a seal needs the idempotency key of its call");
-  const declared = collection.functions.find(request.fn);
-  if (declared !== undefined) checkAccess(host, collection, declared, call);
+  const name = request.fn.slice(request.fn.startsWith(SEALED_PREFIX) ? SEALED_PREFIX.length : 0);
+  const declared = collection.functions.find(name);
+  // A gateway has not checked the access to a function that its table lacks.
+  if (declared !== undefined)
+    checkAccess(host, collection, declared, { ...call, isFromMember: call.forwarded });
   const partition = collection.partitionOf(object ?? key, request.partition);
   const owner = collection.ownerOf(partition);
   if (owner.kind === "remote") return forward(host.member, { call, collection, owner }, respond);
@@ -52,9 +57,9 @@ export function answerSeal(
   }
   const elsewhere = collection.refusalAt(shard, object ?? key);
   if (elsewhere !== undefined) throw elsewhere;
-  const fn = declared ?? create(CollectionFunctionSchema, { name: request.fn });
+  const fn = declared ?? create(CollectionFunctionSchema, { name });
   const sealed = newDurableCall(
-    { call, fn, timeLimitMs: 0 },
+    { call: { ...call, request: withFunction(call.request, name) }, fn, timeLimitMs: 0 },
     { collection, shard, invocations, object, key },
   );
   return durable.seal(sealed, refuse(seal.reason, seal.message), respond);

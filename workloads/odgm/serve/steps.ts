@@ -1,5 +1,6 @@
 // oaas.Steps: the running attempt of a durable call records steps and reads those of earlier
 // attempts. Its staged token is the authority, and is known only on the leader that runs it.
+// The run of an ordinary method reaches its notes in the same way.
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
@@ -14,7 +15,7 @@ import {
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { CANCEL_POLL_MS } from "#api/workload/attempts.ts";
 import {
-  STEP_BYTES_MAX,
+  journalLimits,
   STEP_NAME_BYTES_MAX,
   STEPS_BYTES_MAX,
   STEPS_MAX,
@@ -74,7 +75,18 @@ export function answerSteps(
   // This generation may still name the source of a move, which has deleted its copy of the steps.
   const elsewhere = collection.refusalAt(owner.shard, object);
   if (elsewhere !== undefined) throw elsewhere;
-  const running = durable.findStage(token)?.attempt;
+  const { attempt: running, notes } = durable.findStage(token) ?? {};
+  if (notes !== undefined) {
+    const onAdded = (failure?: GrpcFailure): void => {
+      // A run that has begun meanwhile has not seen the note.
+      if (failure === undefined && durable.findStage(token) !== undefined)
+        respond.ok([EMPTY_RESPONSE]);
+      else respond.fail(failure ?? staleAttempt(id));
+    };
+    if (step === undefined) respond.ok([listResponse({ isCancelled: false }, notes.list())]);
+    else notes.add(step, onAdded);
+    return undefined;
+  }
   if (running === undefined || keyOfId(running.id) !== id || invocations === undefined)
     throw staleAttempt(id);
   if ("awaitCancel" in request && request.awaitCancel)
@@ -117,7 +129,10 @@ function awaitCancel(running: RunningAttempt, timeoutMs: number, respond: Respon
   return leave;
 }
 
-function listResponse({ isCancelled }: RunningAttempt, steps: readonly RecordedStep[]): Uint8Array {
+function listResponse(
+  { isCancelled }: Pick<RunningAttempt, "isCancelled">,
+  steps: readonly RecordedStep[],
+): Uint8Array {
   const response = create(ListStepsResponseSchema, { steps: [...steps], cancelled: isCancelled });
   return toBinary(ListStepsResponseSchema, response);
 }
@@ -130,9 +145,10 @@ function checkedStep(step: Step | undefined): Step {
   ) {
     throw refuse("INVALID_REQUEST", `a step has a name of 1 to ${STEP_NAME_BYTES_MAX} bytes`);
   }
-  if (step.result.byteLength <= STEP_BYTES_MAX) return step;
+  const { recordBytes } = journalLimits(true);
+  if (step.result.byteLength <= recordBytes) return step;
   const text = `the result of step "${step.name}" has ${step.result.byteLength} bytes`;
-  throw refuse("INVALID_REQUEST", `${text}; the limit is ${STEP_BYTES_MAX}`);
+  throw refuse("INVALID_REQUEST", `${text}; the limit is ${recordBytes}`);
 }
 
 function tooManySteps(): GrpcFailure {

@@ -34,7 +34,7 @@ export {
 export type { CallHeaders, CallHeadersResult } from "./headers.ts";
 export { chainOf, newChain, withChain } from "./chain.ts";
 export { lockNames, withLockName, withoutLockNames } from "./lock-names.ts";
-export { renderSeal, SEAL_HEADER, sealOf } from "./seal.ts";
+export { renderSeal, SEAL_HEADER, SEALED_PREFIX, sealOf } from "./seal.ts";
 export type { Seal } from "./seal.ts";
 export { TraceMember } from "./trace-member.ts";
 export { isClassHeader } from "./class-headers.ts";

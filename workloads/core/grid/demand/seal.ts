@@ -5,6 +5,12 @@ import { unescapeId } from "#api/workload/object-ids.ts";
 /** The reason, a space, and the percent-encoded message. Gateways accept it only from classes. */
 export const SEAL_HEADER = "x-oprc-seal";
 
+/**
+ * Gateways put this before the function name of a seal. A member that ignores the header would
+ * otherwise run the function, even one that the gateway has refused. It answers NO_FUNCTION instead.
+ */
+export const SEALED_PREFIX = "seal of ";
+
 const REASONS = ["CALL_CYCLE", "NO_FUNCTION", "FUNCTION_DISABLED"] as const;
 const MESSAGE_LENGTH_MAX = 500;
 

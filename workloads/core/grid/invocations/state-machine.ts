@@ -239,7 +239,7 @@ function revive(letterId: string, writer: RecordWriter, nowMs: number): Invocati
   const lastError = call.lastError && { ...call.lastError, count: 0 };
   const afresh = { attempt, durable, lastError, heldSince: undefined };
   enqueue(writer, id, { ...call, ...afresh, state: "queued", atMs: nowMs });
-  for (const step of steps) putStep({ id, slot: call.slot }, step, writer);
+  for (const step of steps) putStep(id, call, step, writer);
   return { kind: "done" };
 }
 
@@ -250,7 +250,7 @@ function recordStep(
 ): InvocationOutcome {
   const call = runningDurableCall(writer, command, nowMs);
   if (call === undefined) return { kind: "superseded" };
-  const isStored = putStep({ id: command.id, slot: call.slot }, command, writer);
+  const isStored = putStep(command.id, call, command, writer);
   return { kind: isStored ? "done" : "steps-full" };
 }
 

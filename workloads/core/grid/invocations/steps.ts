@@ -6,11 +6,12 @@
 //
 // The length keeps the keys of one call apart from those of a call whose id extends its id.
 import { assert, utf8Decode } from "#api/base/index.ts";
-import { STEPS_BYTES_MAX, STEPS_MAX } from "#api/workload/durable.ts";
+import { journalLimits } from "#api/workload/durable.ts";
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
+import type { Invocation } from "./invocation.ts";
 import { KIND } from "./keys.ts";
 
 /** A step of a durable call. Only the function can decode `result`. */
@@ -21,10 +22,11 @@ export interface RecordedStep {
 
 /**
  * Stores a step, unless the call has one of that name. Returns false and stores nothing if the
- * call would exceed STEPS_MAX or STEPS_BYTES_MAX.
+ * call would exceed its limits. Only a call of format 2 has an origin.
  */
 export function putStep(
-  { id, slot }: { readonly id: string; readonly slot: number },
+  id: string,
+  { slot, origin }: Pick<Invocation, "slot" | "origin">,
   { name, result }: RecordedStep,
   writer: RecordWriter,
 ): boolean {
@@ -34,7 +36,8 @@ export function putStep(
   const before = decodeTotals(writer.get(totalsKey)?.value);
   const steps = before.steps + 1;
   const bytes = before.bytes + result.byteLength;
-  if (steps > STEPS_MAX || bytes > STEPS_BYTES_MAX) return false;
+  const limits = journalLimits(origin !== undefined);
+  if (steps > limits.records || bytes > limits.bytes) return false;
   const totals = new ByteWriter();
   for (const number of [slot, steps, bytes]) totals.varint(number);
   writer.set(totalsKey, totals.finish());

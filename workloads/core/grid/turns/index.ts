@@ -5,5 +5,5 @@ export { findVictims, turnsAwaitedBy } from "./cycles.ts";
 export type { Victim, Waiter } from "./cycles.ts";
 export { lateMessagePrefix } from "./late.ts";
 export { Line } from "./line.ts";
-export { isNested, parentOf, withoutParent, withParent } from "./parent.ts";
+export { isFromTrustedTurn, isNested, parentOf, withoutParent, withParent } from "./parent.ts";
 export type { Parent } from "./parent.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "@jest/globals";
 
 import { withLockName, withoutLockNames } from "../demand/index.ts";
-import { isNested, parentOf, withoutParent, withParent } from "./parent.ts";
+import { isFromTrustedTurn, isNested, parentOf, withoutParent, withParent } from "./parent.ts";
 
 const parent = {
   namespace: "shop",
@@ -27,6 +27,11 @@ it("a parent that an older member has passed on does not count", () => {
 
 it.each(["", "t", "t:l:a:1:0:n:%", "t:l:a:1:-1:n:c"])("the parent %j is malformed", (value) => {
   expect(isNested({ tracestate: `oaas-parent=${value}` })).toBe(false);
+});
+
+it("neither a call into a protected package nor a client's lock name is trusted", () => {
+  const calls = [headers, withoutLockNames(headers), withoutParent(headers)];
+  expect(calls.map(isFromTrustedTurn)).toEqual([true, false, false]);
 });
 
 it("all parents are removed", () => {

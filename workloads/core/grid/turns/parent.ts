@@ -58,3 +58,11 @@ export function withoutParent(headers: Headers): Headers {
 export function isNested(headers: Headers): boolean {
   return lockNames(headers).length > 0 || parentOf(headers) !== undefined;
 }
+
+/**
+ * Whether a turn has made the call and no access rule stands between them. Gateways drop the parent
+ * of a client, and the lock names of a call that enters a protected package.
+ */
+export function isFromTrustedTurn(headers: Headers): boolean {
+  return parentOf(headers) !== undefined && lockNames(headers).length > 0;
+}

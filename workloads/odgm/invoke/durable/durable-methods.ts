@@ -5,7 +5,7 @@ import type {
   InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
 import { findInvocation, keyOfId } from "#workloads/core/grid/invocations/index.ts";
-import { isNested } from "#workloads/core/grid/turns/index.ts";
+import { isFromTrustedTurn, isNested } from "#workloads/core/grid/turns/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
@@ -118,8 +118,8 @@ export class DurableMethods {
    * false and does nothing if this member is already running the call.
    */
   start(call: DurableCall, first: InvocationCommand, onEnd: DurableEnd): boolean {
-    const hasNestedCaller = [...(this.#waiters.get(runKey(call)) ?? [])].some(
-      (waiter) => waiter.isNested,
+    const hasNestedCaller = [...(this.#waiters.get(runKey(call)) ?? [])].some((waiter) =>
+      isFromTrustedTurn(waiter.call.headers),
     );
     return this.#host.durable.start({ ...call, hasNestedCaller }, first, (result, repeated) => {
       this.#check(runKey(call), { result, repeated });

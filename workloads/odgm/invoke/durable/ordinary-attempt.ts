@@ -12,7 +12,7 @@ import {
   SEND_FUNCTION,
 } from "#workloads/core/grid/invocations/index.ts";
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
-import { parentOf } from "#workloads/core/grid/turns/index.ts";
+import { isFromTrustedTurn } from "#workloads/core/grid/turns/index.ts";
 import { responseStatus, withPartition } from "#workloads/core/net/rest/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
@@ -23,6 +23,7 @@ import { withPrincipal } from "../../meta/principals.ts";
 import type { CallEffects } from "../../shards/invocations.ts";
 import { effectsOutdated } from "../../shards/invocations.ts";
 import { guarded } from "../admission.ts";
+import { CallNotes } from "../call-notes.ts";
 import type { CallFate, Job } from "../function-call.ts";
 import { callFunction, needsObjectLock } from "../function-call.ts";
 import { isLockConflict } from "../turns/chain.ts";
@@ -92,11 +93,14 @@ export function runOrdinaryAttempt(begun: BegunAttempt): void {
 
 /** Starts staging the writes of an exclusive call, over the committed object. */
 export function openStage(
-  { host, call, exclusive }: BegunAttempt,
+  { host, call, stored, exclusive }: BegunAttempt,
   attempt?: Stage["attempt"],
 ): Stage | undefined {
-  const { reader } = call.invocations;
-  return exclusive && host.stages.open(call, { token: exclusive.token, reader, attempt });
+  const { id, invocations } = call;
+  const { reader } = invocations;
+  const keepsNotes = attempt === undefined && exclusive?.isLeased === true;
+  const notes = keepsNotes ? new CallNotes(invocations, { ...stored, id }) : undefined;
+  return exclusive && host.stages.open(call, { token: exclusive.token, reader, attempt, notes });
 }
 
 /**
@@ -113,12 +117,18 @@ export function attemptJob(
   const queued = call.fn.macro === "" ? undefined : queuedRequestOf(stored);
   const own = queued === undefined ? call.headers : withPrincipal(call.headers, queued.principal);
   const headers = exclusive && stage ? exclusive.turn.headers(own, stage.tokenText) : own;
-  const isNested = call.hasNestedCaller === true || parentOf(call.headers) !== undefined;
+  const isNested = call.hasNestedCaller === true || isFromTrustedTurn(call.headers);
   return jobOf(
     { ...call, request: withPresentPartition(call, queued?.request ?? call.request) },
     headers,
     {
-      terms: { holds: hold === true, hasScopedKeys: origin !== undefined, methodMs, isNested },
+      terms: {
+        holds: hold === true,
+        hasScopedKeys: origin !== undefined,
+        methodMs,
+        isNested,
+        notes: stage?.notes?.term,
+      },
       isWanted: () => isCurrentAttempt(invocations.reader, { id, attempt }, systemClock.nowMs()),
     },
   );

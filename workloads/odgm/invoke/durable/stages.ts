@@ -4,6 +4,7 @@ import { renderExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 
 import type { Member } from "../../member/member.ts";
+import type { CallNotes } from "../call-notes.ts";
 import type { Pipeline } from "../pipeline.ts";
 import { StagedCall } from "./staged.ts";
 
@@ -43,6 +44,8 @@ export interface Stage {
   readonly pipeline?: Pipeline | undefined;
   /** Present for a durable function, which may record steps. */
   readonly attempt?: RunningAttempt | undefined;
+  /** Present for an ordinary method under call format 2. */
+  readonly notes?: CallNotes | undefined;
   /** Makes the token stale. The staged writes stay readable. */
   readonly close: () => void;
 }
@@ -67,7 +70,8 @@ export class Stages {
       reader,
       pipeline,
       attempt,
-    }: Pick<Stage, "token" | "pipeline" | "attempt"> & { readonly reader: RecordReader },
+      notes,
+    }: Pick<Stage, "token" | "pipeline" | "attempt" | "notes"> & { readonly reader: RecordReader },
   ): Stage {
     const cls = collection.name;
     const name = `${cls}/${object}`;
@@ -82,7 +86,7 @@ export class Stages {
     const close = (): void => {
       if (this.#open.get(name) === stage) this.#open.delete(name);
     };
-    const stage: Stage = { token, tokenText, staged, pipeline, attempt, close };
+    const stage: Stage = { token, tokenText, staged, pipeline, attempt, notes, close };
     this.#open.set(name, stage);
     return stage;
   }

@@ -61,6 +61,14 @@ export class Attempt {
     this.#nested.resume(readYield(this.#steps.journal));
   }
 
+  /** Loads what earlier runs of an ordinary call have left. */
+  async openNotes(): Promise<void> {
+    const { world, ref, call } = this.#what;
+    const nested = new NestedCalls(this.#what, this.run, await world.listSteps(ref, call.id ?? ""));
+    nested.resume(nested.notes && readYield(nested.notes.journal));
+    this.#nestedCalls = nested;
+  }
+
   /** A request without an effect. */
   read<T>(request: () => Promise<T>): Promise<T> {
     const read = async (): Promise<T> => {
@@ -164,8 +172,9 @@ export class Attempt {
   }
 
   async #recordYield(): Promise<void> {
-    if (this.#steps === undefined || !isLockConflict(this.run.abandonment?.error)) return;
-    await recordYield(this.#steps.journal, this.#nested.summary);
+    const journal = (this.#steps ?? this.#nested.notes)?.journal;
+    if (journal === undefined || !isLockConflict(this.run.abandonment?.error)) return;
+    await recordYield(journal, this.#nested.summary);
   }
 
   /** Without its member the attempt can record nothing, and would overlap with the next one. */

@@ -1,7 +1,7 @@
 // Errors as JSON, for step records and the answers to nested calls. An error keeps its name,
 // class, `code`, `data` and causes. Of its other fields an OaaSError keeps all, and any other error
 // only those of a primitive type, because libraries attach whole requests to their errors.
-import { cutText } from "#api/base/index.ts";
+import { cutText, PlatformError } from "#api/base/index.ts";
 import { CAUSES_MAX } from "#api/workload/attempts.ts";
 import type { JsonFields } from "#api/workload/json-fields.ts";
 import { fieldsOf, parseFields, textOf, textsOf } from "#api/workload/json-fields.ts";
@@ -70,7 +70,9 @@ function describe(thrown: unknown, depth: number, warn: Warn): JsonFields {
   const isApp = isOaaSError(thrown);
   const classes = classesOf(error);
   const isOriginal = classes.length > 0 && error.constructor.name === classes[0];
-  if (!isApp && isOriginal && prototypes.size < PROTOTYPES_MAX) {
+  // The host relies on fields of its own errors that are not kept.
+  const isAuthors = !isApp && !(thrown instanceof PlatformError);
+  if (isAuthors && isOriginal && prototypes.size < PROTOTYPES_MAX) {
     prototypes.set(classes.join(), Reflect.getPrototypeOf(error));
   }
   const others = Object.keys(error).filter(

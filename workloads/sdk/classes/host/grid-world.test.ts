@@ -50,7 +50,11 @@ it("a method waits for its object while no data pod answers", async () => {
 });
 
 /** Uses a world whose gateway fails with these reasons in turn, and then answers 7. */
-async function against(reasons: readonly string[], use: (world: GridWorld) => Promise<unknown>) {
+async function against(
+  reasons: readonly string[],
+  use: (world: GridWorld) => Promise<unknown>,
+  message = "no",
+) {
   const requests: { key: unknown; seal: unknown }[] = [];
   const invokeObj = (_request: unknown, call: { header(name: string): unknown }) => {
     const reason = reasons[requests.length];
@@ -58,7 +62,7 @@ async function against(reasons: readonly string[], use: (world: GridWorld) => Pr
     const answer = create(InvocationResponseSchema, { payload: Buffer.from("7") });
     if (reason === undefined) return Promise.resolve(answer);
     const code = reasonRow(reason)?.code ?? status.DEADLINE_EXCEEDED;
-    return Promise.reject(new GrpcFailure(code, reason, "no"));
+    return Promise.reject(new GrpcFailure(code, reason, message));
   };
   const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
     addService(server, OprcFunction, { invokeObj } as never),
@@ -97,6 +101,15 @@ it.each([
     outcome: want,
     requests: [{ key: "k", seal: "CALL_CYCLE no" }],
   });
+});
+
+it.each([
+  ["add", "sealed"],
+  ["seal of add", "unsupported"],
+])("a seal at a member without the function %j is %s", async (name, want) => {
+  const seal = (world: GridWorld) =>
+    world.seal(BILL, "add", 1, "k", { reason: "NO_FUNCTION", message: "no" });
+  expect((await against(["NO_FUNCTION"], seal, `no function "${name}"`)).outcome).toBe(want);
 });
 
 it.each([

@@ -22,6 +22,7 @@ import {
   PREFER_HEADER,
   renderSeal,
   SEAL_HEADER,
+  SEALED_PREFIX,
 } from "#workloads/core/grid/demand/index.ts";
 import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
@@ -226,6 +227,8 @@ export class GridWorld implements HostWorld {
     } catch (cause: unknown) {
       if (!(cause instanceof GrpcFailure)) throw cause;
       if (cause.code === "LOCK_CONFLICT") return "taken";
+      if (cause.code === "NO_FUNCTION" && cause.message.includes(SEALED_PREFIX))
+        return "unsupported";
       if (sealFor(cause) !== undefined || outcomeOf(cause) === "failed") return "sealed";
       if (outcomeOf(cause) === "refused") return "unsupported";
       throw cause;

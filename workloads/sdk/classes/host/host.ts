@@ -117,7 +117,8 @@ async function callWithRetries(what: MethodCall): Promise<Answer> {
       const answer = await (isWatch ? withWatchHeaders(answering, attempt.run) : answering);
       return completedAnswer(what, attempt, answer);
     } catch (cause: unknown) {
-      const isOfState = !isStateless && cause instanceof ObjectError;
+      const isFatal = attempt.run.abandonment?.kind === "fatal";
+      const isOfState = !isStateless && !isFatal && cause instanceof ObjectError;
       if (isOfState && isPassing(what, cause)) throw stateAway(cause);
       const isRace = isOfState && cause.code === "VERSION_MISMATCH";
       if (isRace && isRepeatable(what, attempt.run) && tries < TRIES) continue;
@@ -159,6 +160,7 @@ async function callOnObject(
   const argument = decodeArgument(call);
   const { run } = attempt;
   if (durableOf(options) !== undefined) await attempt.openSteps();
+  else if (call.terms?.notes === "some") await attempt.openNotes();
   const object = newObject(what);
   const isAlarm = ALARM_OPTION in call.options;
   const { stored, system, version } = await loadObject(world, ref, {

@@ -180,3 +180,17 @@ describe.each(["run", "durable"])("a cycle of calls of %s", (method) => {
     expect(await counts(...RING)).toEqual([1, 1, 1]);
   });
 });
+
+it("a durable call that gives way after a step finishes, and its caller does not compensate", async () => {
+  const { item, counts } = open(async (self, to) => {
+    if (self.ref.id.startsWith("via")) {
+      await other(self, "fees").invoke("add");
+      return await other(self, to).invoke("add");
+    }
+    return await other(self, `via-${to}`)
+      .invoke("durable", to)
+      .catch(() => other(self, "refunds").invoke("add"));
+  });
+  await Promise.all([item("a").invoke("run", "b"), item("b").invoke("run", "a")]);
+  expect(await counts("a", "b", "fees", "refunds")).toEqual([1, 1, 2, 0]);
+});

@@ -125,7 +125,7 @@ export class MemoryCalls {
     this.#join(request, { ...listener, id: this.#newName(), from: undefined });
   }
 
-  /** Makes a refusal the result of its key, unless the call is running or has another result. */
+  /** Makes a refusal the result of its key, unless the call runs, has steps or has a result. */
   seal(object: string, id: string, { reason, message }: Seal): Sealed {
     const { results, running, pending } = this.#placeOf(object);
     const known = results.get(id);
@@ -133,7 +133,7 @@ export class MemoryCalls {
       const error = "error" in known ? known.error : undefined;
       return error instanceof GrpcFailure && error.code === reason ? "sealed" : "taken";
     }
-    if (running?.call.id === id) return "taken";
+    if (running?.call.id === id || (this.stepsOf(object, id)?.size ?? 0) > 0) return "taken";
     const outcome = { error: new GrpcFailure(GrpcCode.failedPrecondition, reason, message) };
     results.set(id, outcome);
     const call = pending.get(id);

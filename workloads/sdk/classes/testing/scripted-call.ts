@@ -9,6 +9,7 @@ import type { MethodOptions } from "../api/decorators.ts";
 import { OaaSObject } from "../api/oaas-object.ts";
 import type { Step } from "../api/step.ts";
 import type { HostWorld, Sealed } from "../api/world.ts";
+import type { ObjectClass } from "../host/host.ts";
 import { classHandlers } from "../host/host.ts";
 import { expose } from "./expose.ts";
 import { callHandler } from "./invocation.ts";
@@ -77,7 +78,9 @@ export class ScriptedCall {
     signUpload: unscripted,
     signDownload: unscripted,
   };
-  readonly #handlers: ReturnType<typeof classHandlers>;
+  readonly #class: ObjectClass;
+  /** `replaceRunner` replaces them. */
+  #handlers: ReturnType<typeof classHandlers>;
   readonly #isDurable: boolean;
   #attempts = 0;
 
@@ -93,15 +96,24 @@ export class ScriptedCall {
       }
     }
     expose(Scripted, { run: options });
+    this.#class = Scripted;
     this.#handlers = classHandlers(Scripted, this.world);
     this.#isDurable = options.durable !== undefined;
+  }
+
+  /** The next attempt comes to a runner that has seen no earlier one. */
+  replaceRunner(): void {
+    this.#handlers = classHandlers(this.#class, this.world);
   }
 
   /** Makes the next attempt, even after one that has succeeded, as a crash would cause. */
   async attempt(more: Partial<Invocation> = {}): Promise<Ended> {
     this.#attempts += 1;
     const durable = this.#isDurable ? { acceptedAtMs: 1, attempt: this.#attempts } : undefined;
-    const call = { id: "call", durable, terms: this.terms, ...more };
+    const notes = this.records.size === 0 ? ("none" as const) : ("some" as const);
+    const keepsNotes = !this.#isDurable && this.terms?.hasScopedKeys === true;
+    const terms = this.terms && { ...this.terms, notes: keepsNotes ? notes : undefined };
+    const call = { id: "call", durable, terms, ...more };
     try {
       const { payload, headers = {} } = (await callHandler(this.#handlers, "run", call)) ?? {};
       const result: unknown = JSON.parse(String(payload));

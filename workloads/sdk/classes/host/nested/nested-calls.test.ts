@@ -129,6 +129,52 @@ describe.each([{}, { durable: true }])("a method with %j", (options) => {
     expect([caught.mock.calls, job.requests]).toEqual([[], ["credit"]]);
   });
 
+  it.each(["ACCESS_DENIED", "NO_CLASS", "NO_FUNCTION", "STORAGE_FULL"] as const)(
+    "gets %s again after its refund, if no target can seal it",
+    async (reason) => {
+      const codes: string[] = [];
+      const refunding: Body = ({ call }) =>
+        call("credit").catch((error: unknown) => {
+          codes.push((error as GrpcFailure).code);
+          return call("refund");
+        });
+      const job = open(refunding, () => refusal(reason));
+      job.sealed = "unsupported";
+      await job.attempt();
+      job.replaceRunner();
+      job.answer = () => null;
+      await job.attempt();
+      expect([codes, job.requests.lastIndexOf("credit")]).toEqual([[reason, reason], 0]);
+    },
+  );
+
+  it("does not compensate for a refusal that it cannot record", async () => {
+    const job = open(
+      ({ call }) => call("credit").catch(() => call("refund")),
+      () => refusal("NO_CLASS"),
+    );
+    job.world.recordStep = () => Promise.reject(refusal("TOKEN_STALE"));
+    expect([outcomeOf(await job.attempt()), job.requests]).toEqual(["fails", ["credit"]]);
+  });
+
+  it.each([true, false])(
+    "repeats no effect after a caught conflict whose call goes on; format 2: %s",
+    async (hasScopedKeys) => {
+      const job = open(
+        async ({ call, attempt }) => {
+          await call("debit", attempt);
+          await call("credit").catch(() => call("refund"));
+        },
+        () => conflict(true),
+      );
+      [job.sealed, job.terms] = ["taken", { holds: false, hasScopedKeys }];
+      await job.attempt();
+      if (hasScopedKeys) job.replaceRunner();
+      expect(String((await job.attempt()).error)).toContain("did not repeat its call of debit");
+      expect(job.requests).toEqual(["debit", "credit", "seal credit"]);
+    },
+  );
+
   it("starts no request after its timeout", async () => {
     const job = open(async ({ call, self }) => {
       await after(40_000);

@@ -1,6 +1,7 @@
 // The nested calls of one run, and what follows from their refusals (docs/guides/contract.md, rules
 // 3 and 6). A refusal leaves its key unused, so a rerun could succeed where this run has already
 // compensated. Therefore the run either gives way, or seals the key before its next effect.
+// Where no target can seal it, the caller records the refusal: in its steps, or else in its notes.
 import { GrpcCode } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/demand/index.ts";
 import { givingWayMessage, parseConflict } from "#workloads/core/grid/turns/index.ts";
@@ -14,6 +15,7 @@ import type { MethodCall } from "../method-call.ts";
 import type { Run } from "../run.ts";
 import { Halt } from "../run.ts";
 import { identityOf, keysOf } from "./keys.ts";
+import { Notes } from "./notes.ts";
 import { outcomeOf, sealFor } from "./outcomes.ts";
 import type { EarlierRun } from "./reruns.ts";
 import { RunLog } from "./reruns.ts";
@@ -40,7 +42,7 @@ export interface NestedCall extends Callee {
 interface Refusal {
   readonly call: NestedCall;
   readonly error: GrpcFailure;
-  readonly seal: Seal;
+  readonly seal: Seal | undefined;
   /** The top-level step whose code can act on it. `lift` unsets it. */
   within: string | undefined;
   /** Set by the first effect that follows it. */
@@ -59,8 +61,11 @@ export class NestedCalls {
   /** The steps, writes and nested calls that the run has begun, without the refused ones. */
   #effects = 0;
   #keys: ReturnType<typeof keysOf> | undefined;
+  /** Those of an ordinary method, if its member keeps them. */
+  readonly notes: Notes | undefined;
 
-  constructor(what: MethodCall, run: Run) {
+  constructor(what: MethodCall, run: Run, noted: ReadonlyMap<string, Uint8Array> = new Map()) {
+    this.notes = what.call.terms?.notes && new Notes(what, run, noted);
     this.#what = what;
     this.#run = run;
     const identity = what.reruns.isEmpty ? undefined : identityOf(what);
@@ -77,9 +82,9 @@ export class NestedCalls {
     return this.#log.summary();
   }
 
-  /** Compares this run with the recorded one of a durable call. */
+  /** Compares this run with a recorded one. */
   resume(earlier: EarlierRun | undefined): void {
-    this.#log = new RunLog(earlier);
+    if (earlier !== undefined) this.#log = new RunLog(earlier);
   }
 
   /** Throws for an argument that cannot be sent. */
@@ -179,6 +184,11 @@ export class NestedCalls {
 
   async #call(call: NestedCall): Promise<unknown> {
     const { target, method, payload, key, within } = call;
+    const noted = this.notes?.refusalOf(key);
+    if (noted !== undefined) {
+      this.#effects -= 1;
+      throw noted;
+    }
     try {
       const result = await this.#what.world.invoke(target, method, payload, key, this.#run.signal);
       this.#made(call);
@@ -193,7 +203,8 @@ export class NestedCalls {
       if (error.code === "LOCK_CONFLICT" && hasEffects && releases.length > 0) this.#made(call);
       else this.#effects -= 1;
       const seal = sealFor(error);
-      if (seal !== undefined) this.#refusals.add({ call, error, seal, within, sealing: undefined });
+      if ((seal ?? this.notes) !== undefined)
+        this.#refusals.add({ call, error, seal, within, sealing: undefined });
       throw error;
     }
   }
@@ -219,9 +230,12 @@ export class NestedCalls {
     run.assertAlive(true);
     // An older member refuses without a cycle, and expects the whole chain to restart.
     if (isConflict && parseConflict(error.message).releases.length === 0) throw run.abandon(error);
-    const sealed = await this.#what.world
-      .seal(target, method, payload, key, seal, run.signal)
-      .catch((cause: unknown) => Promise.reject(run.abandon(cause)));
+    const sealed =
+      seal === undefined
+        ? "unsupported"
+        : await this.#what.world
+            .seal(target, method, payload, key, seal, run.signal)
+            .catch((cause: unknown) => Promise.reject(run.abandon(cause)));
     if (sealed === "taken") this.#made(call);
     if (isConflict && sealed !== "sealed") throw run.abandon(error);
     if (sealed === "taken") {
@@ -229,6 +243,8 @@ export class NestedCalls {
       throw run.abandon(notNow(text, error));
     }
     if (sealed === "sealed") await call.onSealed?.(error);
+    // Only the commit follows the end of the method, and no run follows a commit.
+    else if (!run.hasEnded) await this.notes?.addRefusal(key, error);
     this.#refusals.delete(refusal);
   }
 

@@ -12,7 +12,12 @@ const SEALS: ReadonlyMap<string, Seal["reason"]> = new Map([
   ["FUNCTION_DISABLED", "FUNCTION_DISABLED"],
 ]);
 const RESULTS: ReadonlySet<string> = new Set(["FUNCTION_STATUS", "CALL_CANCELLED"]);
-const REFUSALS: ReadonlySet<string> = new Set(["CONDITION_FALSE", "KEY_REUSED", "FUNCTION_URL"]);
+const REFUSALS: ReadonlySet<string> = new Set([
+  "CONDITION_FALSE",
+  "KEY_REUSED",
+  "FUNCTION_URL",
+  "STORAGE_FULL",
+]);
 const REFUSING_STATUSES: ReadonlySet<number> = new Set([
   GrpcCode.invalidArgument,
   GrpcCode.notFound,

@@ -1,7 +1,7 @@
 // A method that has given way runs again, and must repeat the nested calls that it has made: one
-// with another argument, such as the current time, would take effect a second time. A durable call
-// records those calls. For an ordinary one the process remembers them, and can check only a rerun
-// that comes back to it.
+// with another argument, such as the current time, would take effect a second time. A call records
+// those calls in its steps or notes. For members that keep no notes, the process also remembers
+// those of an ordinary call.
 import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
 
 /** Runs that a class remembers. */

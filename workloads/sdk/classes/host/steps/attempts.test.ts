@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals
 
 import { ATTEMPT_MS_MAX } from "#api/workload/attempts.ts";
 import { SYSTEM_ENTRY } from "#api/workload/code.ts";
-import { STEPS_MAX } from "#api/workload/durable.ts";
+import { STEP_BYTES_MAX, STEPS_BYTES_MAX, STEPS_MAX } from "#api/workload/durable.ts";
 import { parseStepRecord } from "#api/workload/step-records.ts";
 import { EFFECT_TOO_LARGE } from "#api/workload/write-limits.ts";
 
@@ -252,6 +252,30 @@ it.each<[string, (tools: Tools) => Promise<unknown>]>([
     isFatal: true,
     failure: { message: expect.stringContaining(message) },
   });
+});
+
+it.each([
+  [1, STEP_BYTES_MAX, false],
+  [1, STEP_BYTES_MAX, true],
+  [8, STEPS_BYTES_MAX / 8 - "7".length, true],
+])(
+  "%i results of %i bytes fit beside their details; format 2: %s",
+  async (length, bytes, hasScopedKeys) => {
+    const result = "x".repeat(bytes - 'value\n\n""'.length);
+    const job = durable(async ({ step }) => {
+      await step("optional", down).catch(() => undefined);
+      await Promise.all(Array.from({ length }, (_, at) => step(`${at}`, () => result)));
+    });
+    job.terms = { holds: false, hasScopedKeys };
+    expect([(await job.attempt()).error, job.records.size]).toEqual([undefined, length + 1]);
+  },
+);
+
+it("an exhausted step that cannot reach another object is fatal, also in a replay", async () => {
+  const away = new ObjectError("UNAVAILABLE", "away", { retry: { kind: "backoff" } });
+  const job = durable(({ step }) => step("read", () => Promise.reject(away), { attempts: 1 }));
+  const fatal = { report: { isFatal: true, failure: { message: "away" } } };
+  expect([await job.attempt(), await job.attempt()]).toMatchObject([fatal, fatal]);
 });
 
 it("changes that exceed the limit of a write are fatal", async () => {

@@ -1,5 +1,12 @@
-// The records of a durable call (api/workload/step-records.ts), within their limits.
-import { STEP_BYTES_MAX, STEPS_BYTES_MAX, STEPS_MAX } from "#api/workload/durable.ts";
+// The records of a call (api/workload/step-records.ts), within their limits.
+import type { AttemptTerms } from "#api/workload/attempts.ts";
+import type { JournalLimits } from "#api/workload/durable.ts";
+import {
+  journalLimits,
+  STEP_BYTES_MAX,
+  STEPS_BYTES_MAX,
+  STEPS_MAX,
+} from "#api/workload/durable.ts";
 import type { StepRecord } from "#api/workload/step-records.ts";
 import { encodeStepRecord, parseStepRecord, stepTitleOf } from "#api/workload/step-records.ts";
 
@@ -15,25 +22,38 @@ export type StoreRecord = (name: string, bytes: Uint8Array) => Promise<void>;
 export class Journal {
   readonly #run: Run;
   readonly #store: StoreRecord;
+  readonly #limits: JournalLimits;
   readonly #records = new Map<string, StepRecord>();
-  /** The names that are recorded or reserved. They count toward STEPS_MAX. */
+  /** The results that are recorded or reserved. They count toward STEPS_MAX. */
   readonly #names = new Set<string>();
   /** The names that this attempt has asked for. */
   readonly #reached = new Set<string>();
-  /** Includes the records that are being stored. */
+  /** These three include the records that are being stored. */
+  #count: number;
+  #resultBytes = 0;
   #bytes = 0;
   #lastNumber = 0;
 
-  constructor(run: Run, stored: ReadonlyMap<string, Uint8Array>, store: StoreRecord) {
+  constructor(
+    run: Run,
+    stored: ReadonlyMap<string, Uint8Array>,
+    store: StoreRecord,
+    terms: AttemptTerms | undefined,
+  ) {
     this.#run = run;
     this.#store = store;
+    // Scoped keys and the higher limits both come with call format 2.
+    this.#limits = journalLimits(terms?.hasScopedKeys === true);
+    this.#count = stored.size;
     for (const [name, bytes] of stored) {
       const record = parseStepRecord(bytes);
       if (record === undefined) throw needsRollout(`the record of step "${name}" is unreadable`);
       this.#records.set(name, record);
-      this.#names.add(name);
       this.#bytes += Buffer.byteLength(name) + bytes.length;
       this.#lastNumber = Math.max(this.#lastNumber, record.number ?? 0);
+      if (!isResult(record)) continue;
+      this.#names.add(name);
+      this.#resultBytes += Buffer.byteLength(name) + resultBytesOf(record);
     }
   }
 
@@ -73,7 +93,8 @@ export class Journal {
 
   /** Makes sure that there is room for a record, before its effect starts. */
   reserve(name: string, label: string): void {
-    if (this.#names.size >= STEPS_MAX && !this.#names.has(name)) {
+    const isFull = this.#names.size >= STEPS_MAX || this.#count >= this.#limits.records;
+    if (isFull && !this.#names.has(name)) {
       throw this.#exceeded(`${label}: one call has at most ${STEPS_MAX} steps and nested calls`);
     }
     this.#names.add(name);
@@ -87,8 +108,9 @@ export class Journal {
   /** Resolves when the record is durable. */
   async add(name: string, label: string, record: StepRecord): Promise<void> {
     if (this.#run.signal.aborted) throw new Halt();
-    this.reserve(name, label);
+    if (isResult(record)) this.#countResult(name, label, record);
     const bytes = this.#encode(name, label, record);
+    this.#count += 1;
     this.#bytes += Buffer.byteLength(name) + bytes.length;
     try {
       await this.#store(name, bytes);
@@ -99,23 +121,43 @@ export class Journal {
     this.#records.set(name, record);
   }
 
-  /** A result close to a limit is stored without the facts that only people read. */
+  /** The author's limits count results only, without their details. */
+  #countResult(name: string, label: string, record: StepRecord): void {
+    this.reserve(name, label);
+    const bytes = resultBytesOf(record);
+    if (bytes > STEP_BYTES_MAX) {
+      const size = `${bytes} bytes, and at most ${STEP_BYTES_MAX} are allowed`;
+      throw this.#exceeded(`the result of ${label} has ${size}: return only what the method needs`);
+    }
+    this.#resultBytes += Buffer.byteLength(name) + bytes;
+    if (this.#resultBytes <= STEPS_BYTES_MAX) return;
+    throw this.#exceeded(`${label}: the steps of one call store at most ${STEPS_BYTES_MAX} bytes`);
+  }
+
+  /** Close to a limit a record loses the facts that only people read, and a result then all. */
   #encode(name: string, label: string, record: StepRecord): Uint8Array {
-    const room = Math.min(STEP_BYTES_MAX, STEPS_BYTES_MAX - this.#bytes - Buffer.byteLength(name));
-    const whole = encodeStepRecord(record);
-    if (whole.length <= room) return whole;
+    const { records, recordBytes, bytes: bytesMax } = this.#limits;
+    const room = Math.min(recordBytes, bytesMax - this.#bytes - Buffer.byteLength(name));
     const { kind, note, json, number, within, error } = record;
-    const bytes = encodeStepRecord({ kind, note, json, number, within, error });
-    if (bytes.length <= room) return bytes;
-    const size = `${bytes.length} bytes, and at most ${STEP_BYTES_MAX} are allowed`;
-    throw this.#exceeded(
-      bytes.length > STEP_BYTES_MAX
-        ? `the result of ${label} has ${size}: return only what the method needs`
-        : `${label}: the steps of one call store at most ${STEPS_BYTES_MAX} bytes`,
-    );
+    const forms = [record, { kind, note, json, number, within, error }];
+    if (isResult(record)) forms.push({ kind, note, json });
+    for (const form of forms) {
+      const bytes = encodeStepRecord(form);
+      if (bytes.length <= room && this.#count < records) return bytes;
+    }
+    const limits = `${records} results and failures, of ${recordBytes} bytes each and ${bytesMax} in all`;
+    throw this.#exceeded(`${label}: one call stores at most ${limits}`);
   }
 
   #exceeded(message: string): Halt {
     return this.#run.abandon(new Error(message), "fatal");
   }
+}
+
+function isResult({ kind }: StepRecord): boolean {
+  return kind === "value" || kind === "refused" || kind === "failed";
+}
+
+function resultBytesOf({ kind, note, json }: StepRecord): number {
+  return Buffer.byteLength(`${kind}\n${note}\n`) + Buffer.byteLength(json);
 }

@@ -55,10 +55,11 @@ export class Steps {
     this.#identity = [world.namespace, ref.cls, ref.id, id, acceptedAtMs];
     this.#warn = (message) => world.warn(message, ref);
     this.#bodies = new Bodies(what, run, id);
-    this.journal = new Journal(run, records, async (name, bytes) => {
+    const store = async (name: string, bytes: Uint8Array): Promise<void> => {
       const { isCancelled } = await world.recordStep(ref, id, name, bytes, run.signal);
       if (isCancelled) this.#bodies.cancel();
-    });
+    };
+    this.journal = new Journal(run, records, store, what.call.terms);
     this.failures = new Failures(run, this.journal, this.#warn);
   }
 
