@@ -5,6 +5,7 @@ import type { Logger } from "#api/base/index.ts";
 import { ANY_HOST, errorMessage } from "#api/base/index.ts";
 import type { AttemptTerms } from "#api/workload/attempts.ts";
 import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/attempts.ts";
+import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
 import type { DurableAttempt } from "#api/workload/durable.ts";
 import { DURABLE_HEADER, parseDurableAttempt } from "#api/workload/durable.ts";
 import { FUNCTION_PORTS } from "#api/workload/function.ts";
@@ -58,6 +59,8 @@ export interface Invocation {
   readonly caller?: Caller | undefined;
   /** Id of a call that the data service remembers; the same when the call runs again. */
   readonly id?: string | undefined;
+  /** The id that a nested call has under call format 1, if that is another. */
+  readonly formerId?: string | undefined;
   /** Given if the data service has stored the call and retries it until it ends. */
   readonly durable?: DurableAttempt | undefined;
   /** How the data service runs this attempt; undefined if it is of an older release. */
@@ -220,6 +223,7 @@ function invocationOf(
     object: object === "" ? undefined : object,
     caller,
     id: context.header(INVOCATION_HEADER),
+    formerId: context.header(FORMER_KEY_HEADER),
     durable: parseDurableAttempt(context.header(DURABLE_HEADER)),
     terms: parseAttemptTerms(context.header(TERMS_HEADER)),
     options: request.options,

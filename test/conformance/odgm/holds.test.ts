@@ -6,6 +6,7 @@ import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/attempts.ts";
+import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import {
@@ -206,6 +207,29 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
     for (const count of [3, 4])
       expect(await run("first", count)).toEqual(["some", { a: "1", b: "1" }]);
   });
+
+  it.each(["method", "thrice"])(
+    "a class's call of %s gets the result of its former key",
+    async (fn) => {
+      const object = `renamed-${fn}`;
+      const first = shop.call(object, { fn, key: "former" });
+      const attempt = await shop.fn.attempt(object, 1);
+      attempt.answer("done");
+      await first;
+      const headers = {
+        [CALLER_HEADER]: attempt.header(CALLER_HEADER),
+        [FORMER_KEY_HEADER]: "former",
+      };
+      expect(textOf((await shop.call(object, { fn, key: "scoped", headers })).payload)).toBe(
+        "done",
+      );
+      const different = shop.call(object, { fn: "plain", key: "other", headers });
+      const second = await shop.fn.attempt(object, 2);
+      second.answer();
+      await different;
+      expect([second.id, second.header(FORMER_KEY_HEADER)]).toEqual(["other", "former"]);
+    },
+  );
 
   it("a seal needs no turn, and takes only a key whose call has not begun", async () => {
     const running = shop.call("sealed", { fn: "method", key: "running" });

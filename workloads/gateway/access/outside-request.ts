@@ -7,6 +7,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { TYPE_NOTE } from "#api/workload/code.ts";
+import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
 import { WATCH_OPTION } from "#api/workload/watch.ts";
 import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
 import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
@@ -44,13 +45,15 @@ function scopedKey({ callerId }: OutsideCall, key: string): string {
 }
 
 function confinedHeaders(headers: CallHeaders, outside: OutsideCall): CallHeaders {
-  const { idempotencyKey: key, trace, token } = headers;
-  if ((key ?? token ?? trace?.["tracestate"]) === undefined) return headers;
+  const { idempotencyKey: key, trace, token, ofClass } = headers;
+  const former = ofClass?.[FORMER_KEY_HEADER];
+  if ((key ?? former ?? token ?? trace?.["tracestate"]) === undefined) return headers;
   const { tracestate = "", ...parent } = trace ?? {};
   const kept = foreignTraceState(tracestate, outside);
   return {
     ...headers,
     idempotencyKey: key && scopedKey(outside, key),
+    ofClass: former ? { ...ofClass, [FORMER_KEY_HEADER]: scopedKey(outside, former) } : ofClass,
     token: undefined,
     trace: kept === "" ? parent : { ...parent, tracestate: kept },
   };

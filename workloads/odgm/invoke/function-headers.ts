@@ -3,7 +3,7 @@
 import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { AttemptTerms } from "#api/workload/attempts.ts";
 import { renderAttemptTerms, TERMS_HEADER } from "#api/workload/attempts.ts";
-import { hasCallFormat } from "#api/workload/call-format.ts";
+import { FORMER_KEY_HEADER, hasCallFormat } from "#api/workload/call-format.ts";
 import type { DurableAttempt } from "#api/workload/durable.ts";
 import { DURABLE_HEADER, renderDurableAttempt, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
 import { ORIGIN_HEADER } from "#api/workload/owners.ts";
@@ -28,6 +28,7 @@ const NOT_PASSED_ON: ReadonlySet<string> = new Set([
   TERMS_HEADER,
   ORIGIN_HEADER,
   SEAL_HEADER,
+  FORMER_KEY_HEADER,
 ]);
 
 /** A copy of the caller's headers without those that no function may get, in any spelling. */
@@ -70,6 +71,8 @@ export function functionHeaders(
   }
   if (fn.protocol !== "Http" && !fn.external) {
     headers[TERMS_HEADER] = renderAttemptTerms(terms ?? termsOf(spec, call.headers));
+    const formerKey = call.headers[FORMER_KEY_HEADER];
+    if (formerKey !== undefined) headers[FORMER_KEY_HEADER] = formerKey;
   }
   if (principal !== undefined && fn.external) {
     const { [CALLER_HEADER]: _, ...others } = headers;

@@ -1,5 +1,6 @@
 import type { Duplex } from "node:stream";
 
+import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
 import { EXCLUSIVE_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { HpackEncoder } from "#workloads/core/net/http2/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
@@ -34,6 +35,7 @@ const VOLATILE: ReadonlySet<string> = new Set([
   EXCLUSIVE_HEADER,
   IDEMPOTENCY_HEADER,
   INVOCATION_HEADER,
+  FORMER_KEY_HEADER,
 ]);
 
 interface Waiting {

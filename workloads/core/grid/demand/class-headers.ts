@@ -1,11 +1,14 @@
 // Headers that only a class may set, because they make members store or keep something.
+import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
 import { ORIGIN_HEADER, OWNER_HEADER, parseDelivery, parseOwner } from "#api/workload/owners.ts";
 
+import { isIdempotencyKey } from "./identity.ts";
 import { SEAL_HEADER, sealOf } from "./seal.ts";
 
 const CHECKS = new Map<string, (value: string) => unknown>([
   [OWNER_HEADER, parseOwner],
   [ORIGIN_HEADER, parseDelivery],
+  [FORMER_KEY_HEADER, (value) => (isIdempotencyKey(value) ? value : undefined)],
   [SEAL_HEADER, (value) => sealOf({ [SEAL_HEADER]: value })],
 ]);
 

@@ -2,6 +2,7 @@
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
+import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { findInvocation, keyOfId, storedIdOf } from "#workloads/core/grid/invocations/index.ts";
@@ -20,6 +21,7 @@ import type { CallingHost, Job } from "../function-call.ts";
 import type { Turns } from "../turns/turns.ts";
 import type { FailedAttempts } from "./failed-attempts.ts";
 import { resultTtlMsOf } from "./result-ttl.ts";
+import { invocationFingerprint } from "./results.ts";
 import type { Stages } from "./stages.ts";
 
 /** A call on the leader of a partition that records calls. */
@@ -95,13 +97,7 @@ export function newDurableCall(
 ): NewDurableCall {
   const { collection, shard, invocations, object, key } = at;
   const { method, request, headers, timeoutMs: waitMs } = call;
-  const named = { object: object ?? "", key };
-  const id = storedIdOf(
-    invocations.reader,
-    named,
-    invocations.hasCallFormat(),
-    systemClock.nowMs(),
-  );
+  const id = recordIdOf(call, invocations, { object: object ?? "", key });
   const ttlMs = resultTtlMsOf(fn, headers);
   return {
     collection,
@@ -117,6 +113,28 @@ export function newDurableCall(
     method,
     ttlMs,
   };
+}
+
+/** A call without a record continues the same request under its former key, if that has one. */
+function recordIdOf(
+  { method, request, headers }: Job["call"],
+  invocations: ShardInvocations,
+  { object, key }: { readonly object: string; readonly key: string },
+): string {
+  const idOf = (key: string): string =>
+    storedIdOf(
+      invocations.reader,
+      { object, key },
+      invocations.hasCallFormat(),
+      systemClock.nowMs(),
+    );
+  const id = idOf(key);
+  const formerKey = headers[FORMER_KEY_HEADER];
+  if (formerKey === undefined) return id;
+  const formerId = idOf(formerKey);
+  const former = findStored({ invocations, id: formerId });
+  if (former === undefined || findStored({ invocations, id }) !== undefined) return id;
+  return former.fingerprint === invocationFingerprint(method, request) ? formerId : id;
 }
 
 /** The committed record of a call. */

@@ -1,6 +1,7 @@
 // What the caller of a durable function is told when the final result does not come. The leader
 // always reports a failure, and the member that received the call translates it for its caller. So
 // a member that does not know durable functions cannot pass an unfinished call off as a success.
+import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
 import { RETRIED_BY_HEADER, stillRunningMessage } from "#api/workload/durable.ts";
 import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/owners.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
@@ -20,6 +21,7 @@ export const METHOD_HEADERS: ReadonlySet<string> = new Set([
   CALLER_HEADER,
   RETRIED_BY_HEADER,
   OWNER_HEADER,
+  FORMER_KEY_HEADER,
   ORIGIN_HEADER,
 ]);
 

@@ -31,7 +31,7 @@ export interface World {
   /**
    * Calls a method and resolves to its result. Throws OaaSError if the method did, FailedCall for
    * its other failures, and GrpcFailure if there is no answer of the method. The host gives the
-   * idempotency key, and a signal that ends the retries.
+   * idempotency key, a signal that ends the retries, and the key under call format 1.
    */
   invoke(
     ref: ObjectRef,
@@ -39,6 +39,7 @@ export interface World {
     payload: unknown,
     key?: string,
     signal?: AbortSignal,
+    formerKey?: string,
   ): Promise<unknown>;
   /** Sees to it that a method is called, and does not wait for it. */
   send(
@@ -47,6 +48,7 @@ export interface World {
     payload: unknown,
     key?: string,
     signal?: AbortSignal,
+    formerKey?: string,
   ): Promise<void>;
   /**
    * Why a call of this method would be refused; undefined if no reason is known. Calls nothing.
@@ -93,6 +95,7 @@ export interface HostWorld extends World {
     key: string,
     seal: Seal,
     signal?: AbortSignal,
+    formerKey?: string,
   ): Promise<Sealed>;
 }
 

@@ -86,16 +86,20 @@ export class Attempt {
   invoke(target: ObjectRef, method: string, payload: unknown): Promise<unknown> {
     const callee = this.#nested.calleeOf(target, method, payload);
     if (this.#steps !== undefined) return shielded(this.#steps.invoke(callee));
-    const key = this.#nested.keyOf(callee);
-    return shielded(this.#effect(key, () => this.#nested.call({ ...callee, key, name: key })));
+    const { key, formerKey } = this.#nested.nextKeys(callee);
+    return shielded(
+      this.#effect(key, () => this.#nested.call({ ...callee, key, formerKey, name: key })),
+    );
   }
 
   /** The send of a stateless method, which leaves at once. */
   send(target: ObjectRef, method: string, payload: unknown): Promise<void> {
     const callee = this.#nested.calleeOf(target, method, payload);
-    const key = this.#nested.keyOf(callee);
+    const { key, formerKey } = this.#nested.nextKeys(callee);
     const { world } = this.#what;
-    return this.write(key, () => world.send(target, method, callee.payload, key, this.run.signal));
+    return this.write(key, () =>
+      world.send(target, method, callee.payload, key, this.run.signal, formerKey),
+    );
   }
 
   /**

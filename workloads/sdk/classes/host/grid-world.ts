@@ -14,6 +14,7 @@ import {
 } from "#api/gen/oprc-invoke_pb.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import { CANCEL_POLL_MS } from "#api/workload/attempts.ts";
+import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
 import { GrpcCode, isNotDone } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/demand/index.ts";
 import {
@@ -61,6 +62,7 @@ const NEWEST = { [CONSISTENCY_HEADER]: "Strong" };
 
 interface Sending {
   readonly key: string | undefined;
+  readonly formerKey: string | undefined;
   readonly signal: AbortSignal | undefined;
   readonly headers?: Readonly<Record<string, string>>;
 }
@@ -197,8 +199,9 @@ export class GridWorld implements HostWorld {
     payload: unknown,
     key?: string,
     signal?: AbortSignal,
+    formerKey?: string,
   ): Promise<unknown> {
-    return answerOf(await this.#call(ref, method, payload, { key, signal }));
+    return answerOf(await this.#call(ref, method, payload, { key, formerKey, signal }));
   }
 
   async send(
@@ -207,9 +210,10 @@ export class GridWorld implements HostWorld {
     payload: unknown,
     key?: string,
     signal?: AbortSignal,
+    formerKey?: string,
   ): Promise<void> {
     const headers = { [PREFER_HEADER]: "respond-async" };
-    await this.#call(ref, method, payload, { key, signal, headers });
+    await this.#call(ref, method, payload, { key, formerKey, signal, headers });
   }
 
   async seal(
@@ -219,10 +223,11 @@ export class GridWorld implements HostWorld {
     key: string,
     seal: Seal,
     signal?: AbortSignal,
+    formerKey?: string,
   ): Promise<Sealed> {
     try {
       const headers = { [SEAL_HEADER]: renderSeal(seal) };
-      await this.#call(ref, method, payload, { key, signal, headers });
+      await this.#call(ref, method, payload, { key, formerKey, signal, headers });
       return "taken";
     } catch (cause: unknown) {
       if (!(cause instanceof GrpcFailure)) throw cause;
@@ -245,7 +250,7 @@ export class GridWorld implements HostWorld {
     ref: ObjectRef,
     method: string,
     payload: unknown,
-    { key = randomUUID(), signal, headers: more = {} }: Sending,
+    { key = randomUUID(), formerKey = key, signal, headers: more = {} }: Sending,
   ): Promise<InvocationResponse> {
     const argument = encodeArgument(payload, method, (message) => this.warn(message, ref));
     const request = create(ObjectInvocationRequestSchema, {
@@ -257,6 +262,7 @@ export class GridWorld implements HostWorld {
     });
     const plain = { ...handedOn(), ...this.#options.headers, ...more };
     let headers: Readonly<Record<string, string>> = { ...plain, [IDEMPOTENCY_HEADER]: key };
+    if (formerKey !== key) headers = { ...headers, [FORMER_KEY_HEADER]: formerKey };
     await requestHold();
     const { callMs = Math.max(CALL_MS, timeLeftMs() ?? 0) } = this.#options;
     const endMs = performance.now() + callMs;

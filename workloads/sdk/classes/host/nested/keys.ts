@@ -23,27 +23,37 @@ export function identityOf({ world, ref, name, call }: MethodCall): string | und
   return digestOf([world.namespace, ref.cls, ref.id, name, id]).toString("base64url");
 }
 
+/** The keys of one nested call. */
+export interface CallKeys {
+  readonly key: string;
+  /** See `FORMER_KEY_HEADER`. */
+  readonly formerKey?: string | undefined;
+}
+
 /** Returns the source of the keys of one run. */
 export function keysOf(
   what: MethodCall,
-): (target: ObjectRef, method: string, json: string) => string {
+): (target: ObjectRef, method: string, json: string) => CallKeys {
   const id = what.call.id ?? heldId();
-  if (id === undefined) return () => randomUUID();
+  if (id === undefined) return () => ({ key: randomUUID() });
   const counts = new Map<string, number>();
   const count = (name: string): number => {
     const next = (counts.get(name) ?? 0) + 1;
     counts.set(name, next);
     return next;
   };
-  if (what.call.terms?.hasScopedKeys !== true) {
-    // An older runner may run the same call, so these are its keys.
-    const head = id.length > ID_LENGTH_MAX ? shortDigest(id) : id;
-    return (target, method, json) =>
-      `${head}.${count("")}.${shortDigest(`${target} ${method} ${json}`)}`;
-  }
+  const { formerId = what.call.id, terms } = what.call;
   const identity = identityOf(what);
   return (target, method, json) => {
+    const tail = `${count("")}.${shortDigest(`${target} ${method} ${json}`)}`;
+    const formerKey = formerId && unscopedKey(formerId, tail);
+    // An older runner may run the same call, so these are its keys.
+    if (terms?.hasScopedKeys !== true) return { key: unscopedKey(id, tail), formerKey };
     const call = digestOf([target.cls, target.id, method, json]).toString("base64url");
-    return `${identity}.${call}.${count(call)}`;
+    return { key: `${identity}.${call}.${count(call)}`, formerKey };
   };
+}
+
+function unscopedKey(id: string, tail: string): string {
+  return `${id.length > ID_LENGTH_MAX ? shortDigest(id) : id}.${tail}`;
 }

@@ -252,6 +252,16 @@ describe("the keys of an ordinary method's calls", () => {
     expect([new Set(job.keys).size, job.keys.slice(-2)]).toEqual([6, job.keys.slice(0, 2)]);
   });
 
+  it.each([{}, { id: "scoped", formerId: "call" }])(
+    "come with their former keys: %j",
+    async (more) => {
+      const job = new ScriptedCall({}, ({ call }) => call("p", 1));
+      const invoke = jest.spyOn(job.world, "invoke");
+      await job.attempt(more);
+      expect(invoke.mock.lastCall?.at(-1)).toBe("call.1.aDanxSEjTFQKwFwKeLetr6");
+    },
+  );
+
   it("are those of release 28b0dd5a until the member switches them", async () => {
     const job = new ScriptedCall({}, ({ call }) => Promise.all([call("p", 1), call("q")]));
     await job.attempt({ terms: { holds: false, hasScopedKeys: false } });

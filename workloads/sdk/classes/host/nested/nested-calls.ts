@@ -14,6 +14,7 @@ import { decodePayload, encodeArgument } from "../../state/payloads.ts";
 import type { MethodCall } from "../method-call.ts";
 import type { Run } from "../run.ts";
 import { Halt } from "../run.ts";
+import type { CallKeys } from "./keys.ts";
 import { identityOf, keysOf } from "./keys.ts";
 import { Notes } from "./notes.ts";
 import { outcomeOf, sealFor } from "./outcomes.ts";
@@ -29,8 +30,7 @@ export interface Callee {
 }
 
 /** One nested call. */
-export interface NestedCall extends Callee {
-  readonly key: string;
+export interface NestedCall extends Callee, CallKeys {
   /** Its name in every run of the method. */
   readonly name: string;
   /** The top-level step around it. */
@@ -95,8 +95,8 @@ export class NestedCalls {
     return { target, method, json, payload: decodePayload(json, options) };
   }
 
-  /** The key of the next call of an ordinary method. */
-  keyOf({ target, method, json }: Callee): string {
+  /** The keys of the next call of an ordinary method. */
+  nextKeys({ target, method, json }: Callee): CallKeys {
     return (this.#keys ??= keysOf(this.#what))(target, method, json);
   }
 
@@ -190,7 +190,14 @@ export class NestedCalls {
       throw noted;
     }
     try {
-      const result = await this.#what.world.invoke(target, method, payload, key, this.#run.signal);
+      const result = await this.#what.world.invoke(
+        target,
+        method,
+        payload,
+        key,
+        this.#run.signal,
+        call.formerKey,
+      );
       this.#made(call);
       return result;
     } catch (error: unknown) {
@@ -234,7 +241,7 @@ export class NestedCalls {
       seal === undefined
         ? "unsupported"
         : await this.#what.world
-            .seal(target, method, payload, key, seal, run.signal)
+            .seal(target, method, payload, key, seal, run.signal, call.formerKey)
             .catch((cause: unknown) => Promise.reject(run.abandon(cause)));
     if (sealed === "taken") this.#made(call);
     if (isConflict && sealed !== "sealed") throw run.abandon(error);
