@@ -64,7 +64,7 @@ const WITH_DETAILS: JournalLimits = {
 
 /**
  * What a partition stores of one call. A call of format 2 has room for the details of its steps and
- * for their failures beside the results. Replicas apply these bounds, so they are part of the format.
+ * for their failures beside the results. Replicas apply these bounds as part of the format.
  */
 export function journalLimits(hasCallFormat: boolean): JournalLimits {
   return hasCallFormat ? WITH_DETAILS : RESULTS;

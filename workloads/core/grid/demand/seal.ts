@@ -7,7 +7,7 @@ export const SEAL_HEADER = "x-oprc-seal";
 
 /**
  * Gateways put this before the function name of a seal. A member that ignores the header would
- * otherwise run the function, even one that the gateway has refused. It answers NO_FUNCTION instead.
+ * otherwise run the function, even one that the gateway has refused. It answers NO_FUNCTION.
  */
 export const SEALED_PREFIX = "seal of ";
 

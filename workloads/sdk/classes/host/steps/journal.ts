@@ -145,8 +145,8 @@ export class Journal {
       const bytes = encodeStepRecord(form);
       if (bytes.length <= room && this.#count < records) return bytes;
     }
-    const limits = `${records} results and failures, of ${recordBytes} bytes each and ${bytesMax} in all`;
-    throw this.#exceeded(`${label}: one call stores at most ${limits}`);
+    const limits = `${recordBytes} bytes each and ${bytesMax} in all`;
+    throw this.#exceeded(`${label}: one call stores at most ${records} records, of ${limits}`);
   }
 
   #exceeded(message: string): Halt {
