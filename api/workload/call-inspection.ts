@@ -89,6 +89,14 @@ export interface CallDetail extends CallSummary {
   readonly held_by?: { readonly id: string; readonly function: string };
 }
 
+/** The error code of a letter whose call has committed, but has skipped recorded steps. */
+export const SUCCEEDED_CODE = "OKAY";
+
+/** Whether this is the letter of a call that has committed. It cannot be retried. */
+export function hasSucceeded({ state, last_error: error }: CallSummary): boolean {
+  return state === "dead" && error?.code === SUCCEEDED_CODE;
+}
+
 /** How long a step has run, such as "40 ms" or "2.5 s"; undefined if it is not known. */
 export function durationOf({ started_at: start, ended_at: end }: CallStep): string | undefined {
   if (start === undefined || end === undefined) return undefined;

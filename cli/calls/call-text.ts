@@ -6,7 +6,7 @@ import type {
   CallSummary,
   CallValue,
 } from "#api/workload/call-inspection.ts";
-import { absenceOf, durationOf } from "#api/workload/call-inspection.ts";
+import { absenceOf, durationOf, hasSucceeded } from "#api/workload/call-inspection.ts";
 
 import { printable, printableLines } from "../printable.ts";
 
@@ -28,7 +28,7 @@ export function renderCalls(calls: readonly CallSummary[], nowMs: number): strin
     call.object ?? ABSENT,
     call.kind,
     call.function,
-    call.holds === true ? `${call.state} (holds)` : call.state,
+    call.holds === true ? `${call.state} (holds)` : stateText(call),
     String(call.attempts),
     nextText(call, nowMs),
     call.last_error === undefined ? ABSENT : shortError(call.last_error),
@@ -55,7 +55,7 @@ export function renderCall(call: CallDetail, nowMs: number): string {
     Function: call.function,
     Argument: isFinished ? undefined : shown(call.argument),
     Result: isFinished && error === undefined ? shown(call.result) : undefined,
-    State: call.state,
+    State: stateText(call),
     Holds: call.holds === true ? "its object, so other writing calls wait" : undefined,
     "Held by": holder && `${holder.function}, call ${holder.id}`,
     Attempts: String(call.attempts),
@@ -74,6 +74,10 @@ export function renderCall(call: CallDetail, nowMs: number): string {
       return text === "" ? [] : [`${label}:`.padEnd(LABEL_WIDTH) + text];
     })
     .join("\n");
+}
+
+function stateText(call: CallSummary): string {
+  return hasSucceeded(call) ? `${call.state} (succeeded)` : call.state;
 }
 
 function nextText({ due_at: due, ended_at: ended }: CallSummary, nowMs: number): string {

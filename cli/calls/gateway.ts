@@ -296,7 +296,8 @@ function adviceOn(
     return `name the object and the id that this prints: ${command(`calls list ${cls}`)}`;
   }
   if (code === "CALL_RUNNING") return "try again when the attempt has ended";
-  if (code === "NOT_RETRYABLE") return "make the call again yourself, and cancel the dead letter";
+  if (code === "NOT_RETRYABLE")
+    return "cancel the dead letter; repeat the call yourself only if its work is still missing";
   if (code === "CALL_CANCELLED") return "to run the method again, call it with a new key";
   if (code === "NOT_FOUND") return "check the gateway's address, and upgrade it if it is older";
   if (code === "SHARD_NOT_READY") return "try again, or check: kubectl get odgmcollections -A";

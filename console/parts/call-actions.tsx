@@ -3,6 +3,8 @@ import { Alert, Button, Group, Modal, Text } from "@mantine/core";
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState, type ReactNode } from "react";
 
+import { hasSucceeded } from "#api/workload/call-inspection.ts";
+
 import type { PlacedCall } from "../client/calls.ts";
 import { gatewayUrl, request } from "../client/gateway.ts";
 
@@ -38,7 +40,7 @@ export function useCallActions(size: "compact-xs" | "sm"): CallActions {
       <Button
         size={size}
         variant="light"
-        disabled={placed.call.state === "running"}
+        disabled={placed.call.state === "running" || hasSucceeded(placed.call)}
         onClick={() => action.mutate({ ...placed, verb: "retry" })}
       >
         {placed.call.state === "waiting" ? "Run now" : "Retry"}

@@ -141,7 +141,7 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
   it.each([
     ["fatal", { isFatal: true }, ResponseStatus.SYSTEM_ERROR, /^down$/],
     ["sold", { unreached: ["charge"] }, ResponseStatus.APP_ERROR, /^down; .*"charge"/],
-    ["early", { unreached: ["charge"] }, ResponseStatus.OKAY, /returned; .*"charge"/],
+    ["early", { unreached: ["charge"] }, ResponseStatus.OKAY, /changes are stored; .*"charge"/],
   ])("the report %s %j leaves a letter at once", async (object, report, status, why) => {
     const called = shop.call(object, { fn: "thrice" });
     const attempt = await shop.fn.attempt(object, 1);
@@ -152,6 +152,16 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
       lastError: { message: expect.stringMatching(why) },
       steps: [{ name: "charge" }],
     });
+  });
+
+  it("the letter of a call that has succeeded can only be cancelled", async () => {
+    const called = shop.call("paid", { fn: "thrice" });
+    (await shop.fn.attempt("paid", 1)).report({ unreached: ["charge"] }, ResponseStatus.OKAY);
+    await called;
+    await expect(steer("retryCall", "paid", "dead")).rejects.toMatchObject({
+      code: "NOT_RETRYABLE",
+    });
+    await steer("cancelCall", "paid", "dead");
   });
 
   it("a cancellation records the running step, and only then releases the object", async () => {

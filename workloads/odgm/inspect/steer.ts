@@ -11,6 +11,7 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
 import { DEAD_LETTERS_MAX } from "../events/dispatcher.ts";
+import { isSuccessReason } from "../invoke/durable/letter-rules.ts";
 import type { InvocationProposal } from "../shards/invocations.ts";
 import type { Found } from "./found.ts";
 import { isCallSummary, placeOf } from "./found.ts";
@@ -60,6 +61,8 @@ async function steerLetter(at: LedPartition, found: Of<"letter">, action: Action
   const isDurable = dead.call.durable !== undefined;
   if (action === "cancel") {
     await change(at, found, { kind: "drop", id, attempt: found.call.attempt });
+  } else if (isSuccessReason(dead.why)) {
+    throw notRetryable("its call has succeeded, and its changes are stored");
   } else if (dead.isWhole) {
     await change(at, found, { kind: "revive", id, isDurable });
     at.host.queue.endPause({ ...at, id: dead.id });

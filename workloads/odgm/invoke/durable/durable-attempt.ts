@@ -28,7 +28,7 @@ import { cancelled } from "./cancel.ts";
 import { failureText, LOGGED_MAX } from "./dead-call.ts";
 import { endCommands, superseded } from "./durable-call.ts";
 import { giveUp } from "./give-up.ts";
-import { letterReasonOf } from "./letter-rules.ts";
+import { letterReasonOf, pendingReasonOf } from "./letter-rules.ts";
 import type { BegunAttempt } from "./ordinary-attempt.ts";
 import { attemptJob, effectsOf, endCommand, openStage } from "./ordinary-attempt.ts";
 import { splitReport, withInvocationId } from "./results.ts";
@@ -163,7 +163,7 @@ export class DurableAttempt implements RunningAttempt {
   #commit(response: Uint8Array): void {
     const { host, call, stored } = this.#begun;
     const why = letterReasonOf(stored, response, this.#report, () => this.#hasSteps());
-    if (why !== undefined && this.#waitsForRoom(why)) return;
+    if (why !== undefined && this.#waitsForRoom(pendingReasonOf(why))) return;
     const hasFailed = this.#report?.failure !== undefined;
     const failure = hasFailed ? this.#failureOf(why ?? failureText(response)) : undefined;
     const command = { ...endCommand(this.#begun, response), failure };

@@ -32,6 +32,7 @@ import type { CallingHost } from "../function-call.ts";
 import { KEY_OPTION } from "../inner/send.ts";
 import { deadCallCommand, failureText, LOGGED_MAX } from "./dead-call.ts";
 import type { FailedAttempts } from "./failed-attempts.ts";
+import { isSuccessReason } from "./letter-rules.ts";
 import { storedRequestOf } from "./stored-request.ts";
 
 /** A letter that a full log has refused is proposed again for this long. */
@@ -89,7 +90,9 @@ export function giveUp(
   };
   const onEnded: Done = (outcome) => {
     if (!(outcome instanceof GrpcFailure) && outcome.kind === "done") {
-      log.error("a call was given up and stored as a dead letter", fields);
+      if (isSuccessReason(letter.why))
+        log.warn("a call has stored its changes, and left a dead letter for skipped steps", fields);
+      else log.error("a call was given up and stored as a dead letter", fields);
       failures.note(call, letter.why);
       events.deadCallStored(collection.name, shard, summary.length > 0);
     }

@@ -2,6 +2,7 @@
 // those that leave effects behind.
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { AttemptReport } from "#api/workload/attempts.ts";
+import { SUCCEEDED_CODE } from "#api/workload/call-inspection.ts";
 import { ALARM_OPTION } from "#api/workload/write-limits.ts";
 import { isEventPayload } from "#workloads/core/grid/events/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
@@ -12,6 +13,22 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 import { failureText } from "./dead-call.ts";
 import { SENT_MS } from "./result-ttl.ts";
 import { storedRequestOf } from "./stored-request.ts";
+
+const SUCCEEDED = `${SUCCEEDED_CODE}: the call has succeeded, and its changes are stored`;
+
+/** Whether a letter with this reason is that of a call that has committed. */
+export function isSuccessReason(why: string): boolean {
+  return why.startsWith(`${SUCCEEDED_CODE}: `);
+}
+
+/** The last error of a call that cannot end, because there is no room for this letter. */
+export function pendingReasonOf(why: string): string {
+  if (!isSuccessReason(why)) return why;
+  return why.replace(
+    SUCCEEDED,
+    "OVERLOADED: the call cannot commit while the dead letters are full",
+  );
+}
 
 /**
  * Whether this result of a queued call makes it a dead letter. A client can read an application
@@ -40,8 +57,7 @@ export function letterReasonOf(
   const status = responseStatus(response);
   if (report !== undefined && report.unreached.length > 0) {
     const steps = report.unreached.map((name) => JSON.stringify(name)).join(", ");
-    const end =
-      status === ResponseStatus.OKAY ? "OKAY: the call has returned" : failureText(response);
+    const end = status === ResponseStatus.OKAY ? SUCCEEDED : failureText(response);
     return `${end}; it did not reach the recorded steps ${steps}`;
   }
   if (status === ResponseStatus.OKAY) return undefined;
