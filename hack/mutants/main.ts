@@ -6,6 +6,7 @@ import { join } from "node:path";
 
 import { Command } from "commander";
 
+import { CALLS_MUTANTS } from "#test/mutants/calls/index.ts";
 import { ODGM_MUTANTS } from "#test/mutants/odgm/index.ts";
 import { OPERATOR_MUTANTS } from "#test/mutants/operators/index.ts";
 import { VOLUME_MUTANTS } from "#test/mutants/volume/index.ts";
@@ -17,6 +18,7 @@ import { mutantTable } from "./table.ts";
 import { notGreen } from "./verdict.ts";
 
 const LISTS: Readonly<Record<string, readonly Mutant[]>> = {
+  calls: CALLS_MUTANTS,
   odgm: ODGM_MUTANTS,
   operators: OPERATOR_MUTANTS,
   volume: VOLUME_MUTANTS,

@@ -3,6 +3,7 @@ import { stripTypeScriptTypes } from "node:module";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { CALLS_MUTANTS } from "#test/mutants/calls/index.ts";
 import { ODGM_MUTANTS } from "#test/mutants/odgm/index.ts";
 import { OPERATOR_MUTANTS } from "#test/mutants/operators/index.ts";
 import { VOLUME_MUTANTS } from "#test/mutants/volume/index.ts";
@@ -122,6 +123,7 @@ describe.each([
   ["operators", OPERATOR_MUTANTS],
   ["odgm", ODGM_MUTANTS],
   ["volume", VOLUME_MUTANTS],
+  ["calls", CALLS_MUTANTS],
 ])("the mutants of %s", (_name, mutants) => {
   const root = join(import.meta.dirname, "..", "..");
   const read = (path: string): string | undefined =>

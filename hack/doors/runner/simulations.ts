@@ -27,7 +27,7 @@ const SIMULATIONS: readonly Simulation[] = [
   },
   { subject: "odgm", name: "sim-odgm", seeds: 2_000, seconds: 60, quickSeeds: 200 },
   { subject: "odgm-sites", name: "sim-odgm/sites", folder: "odgm/sites", seeds: 110, seconds: 15 },
-  { subject: "calls", name: "sim-calls", seeds: 200, seconds: 60 },
+  { subject: "calls", name: "sim-calls", seeds: 1_000, seconds: 70, quickSeeds: 200 },
   { subject: "s3", name: "sim-s3", seeds: 500, seconds: 40 },
   { subject: "operators", name: "sim-operators", seeds: 2_000, seconds: 60, quickSeeds: 200 },
   { subject: "sites", name: "sim-operators/sites", seeds: 150, seconds: 15 },

@@ -15,7 +15,7 @@ export const PHASES: readonly (readonly (readonly string[])[])[] = [
     ["data-plane", "mutation"],
     ["conformance", "integration"],
   ],
-  [["e2e"], ["mutants-volume", "mutants-odgm", "mutants"]],
+  [["e2e"], ["mutants-volume", "mutants-odgm", "mutants-calls", "mutants"]],
 ];
 
 /** Every step, in order. */

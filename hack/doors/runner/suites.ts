@@ -28,7 +28,7 @@ const PRETTIER = [
   ...["node_modules/prettier/bin/prettier.cjs", "--check", "--log-level", "warn", "."],
   ...["--cache", "--cache-strategy", "content", "--cache-location", ".build/cache/prettier"],
 ];
-const MUTANT_LISTS = ["volume", "odgm", "operators"];
+const MUTANT_LISTS = ["volume", "odgm", "calls", "operators"];
 
 /** This integration test takes minutes, so it runs among the long e2e suites. */
 const SITES_TEST = "test/integration/sites/three-clusters.test.ts";

@@ -12,6 +12,7 @@ import { asUpgrade, generatePlan } from "./program/generate.ts";
 import type { Plan } from "./program/plan.ts";
 import { FAULT_KINDS } from "./program/plan.ts";
 import { shrink } from "./program/shrink.ts";
+import { storyPlan } from "./program/stories.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 const products = new Map<string, Product>();
@@ -37,9 +38,9 @@ async function smallest(versions: Versions, plan: Plan): Promise<Plan> {
 }
 
 async function runSeed(options: SeedOptions): Promise<SeedReport> {
-  const { seed, steps, sources, traceAll = false } = options;
+  const { seed, steps, story, sources, traceAll = false } = options;
   const versions = { own, first: sources === undefined ? own : await productAt(sources) };
-  const generated = generatePlan(seed, steps);
+  const generated = story === undefined ? generatePlan(seed, steps) : storyPlan(story, seed);
   const drawn = options.upgrades === true ? asUpgrade(generated) : generated;
   const plan = options.shrinks === true ? await smallest(versions, drawn) : drawn;
   const history = await runPlan(versions, plan, traceAll);

@@ -20,6 +20,7 @@ interface Flags {
   readonly bug?: string;
   readonly release?: string;
   readonly upgrade: boolean;
+  readonly story?: string;
   readonly shrink: boolean;
   readonly trace: boolean;
   readonly regressions: boolean;
@@ -45,14 +46,16 @@ const command = new Command("sim")
   .option("--trace", "print every request of --seed", false)
   .option("--release <revision>", "calls: run the programs of this commit")
   .option("--upgrade", "calls: upgrade from --release during each seed", false)
+  .option("--story <name>", "calls: run a written plan instead of random ones")
   .option("--shrink", "calls: trace the smallest program with which --seed fails", false)
   .parse();
 const [name = ""] = command.args;
 const flags = command.opts<Flags>();
-if (name !== "calls" && (flags.release !== undefined || flags.shrink)) {
-  command.error("only the simulation calls takes --release and --shrink");
+if (name !== "calls" && ((flags.release ?? flags.story) !== undefined || flags.shrink)) {
+  command.error("only the simulation calls takes --release, --story and --shrink");
 }
 if (flags.upgrade && flags.release === undefined) command.error("--upgrade needs --release");
+const story = flags.story === undefined ? {} : { story: flags.story };
 const tree =
   flags.release === undefined
     ? {}
@@ -60,10 +63,10 @@ const tree =
 
 /** What follows the seed in the command that runs it again. */
 function rest(): string {
-  const steps = flags.steps === undefined ? "" : ` --steps ${flags.steps}`;
-  const release = flags.release === undefined ? "" : ` --release ${flags.release}`;
-  const upgrade = flags.upgrade ? " --upgrade" : "";
-  return `${steps}${release}${upgrade}${flags.bug === undefined ? "" : ` --bug "${flags.bug}"`}`;
+  const given = (["steps", "bug", "release", "story"] as const).flatMap((flag) =>
+    flags[flag] === undefined ? [] : [` --${flag} ${JSON.stringify(flags[flag])}`],
+  );
+  return `${given.join("")}${flags.upgrade ? " --upgrade" : ""}`;
 }
 
 function tell(report: SeedReport): void {
@@ -79,6 +82,7 @@ async function one(seed: number): Promise<number> {
     seed,
     traceAll: trace || flags.shrink,
     shrinks: flags.shrink,
+    ...story,
     ...tree,
     ...(steps === undefined ? {} : { steps }),
     ...(bug === undefined ? {} : { bug }),
@@ -96,6 +100,7 @@ async function many(): Promise<number> {
   let toldAtMs = performance.now();
   const result = await runSeeds({
     suite: name,
+    ...story,
     ...tree,
     start,
     seeds,
@@ -122,8 +127,7 @@ async function many(): Promise<number> {
   for (const [fault, times] of Object.entries(result.faults).sort()) {
     console.log(`  ${fault.padEnd(18)} ${times}`);
   }
-  const rare =
-    bug === undefined && steps === undefined && !flags.upgrade ? await tooRare(result) : [];
+  const rare = rest() === "" ? await tooRare(result) : [];
   for (const line of rare) console.log(line);
   return failed + rare.length === 0 ? 0 : 1;
 }

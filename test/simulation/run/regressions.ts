@@ -2,6 +2,7 @@
 
 /** By simulation. Add a seed together with the fix for it. */
 export const REGRESSION_SEEDS: Readonly<Record<string, readonly number[]>> = {
+  calls: [49, 124, 496],
   odgm: [
     11, 60, 165, 1028, 1088, 1269, 1889, 3083, 3506, 3545, 3728, 4151, 5508, 5988, 6028, 6225, 7302,
     8241, 8694, 9393, 9840, 12790, 13884, 14636, 17550, 22872, 28740, 42264, 162343,

@@ -24,6 +24,8 @@ export interface SeedOptions {
   readonly sources?: string;
   /** Only `calls`: the programs of `sources` are replaced by ours during each seed. */
   readonly upgrades?: boolean;
+  /** Only `calls`: the name of a written plan that runs instead of a random one. */
+  readonly story?: string;
   /** Only `calls`: reduces a failing seed to its smallest failing program. */
   readonly shrinks?: boolean;
 }

@@ -16,6 +16,7 @@ export class Facts {
   readonly calls: ReadonlyMap<string, readonly Run[]>;
   /** The calls that clients and methods have made. */
   readonly invokes: readonly Invoke[];
+  readonly #repeated: readonly string[];
 
   constructor(plan: Plan, history: History) {
     this.plan = plan;
@@ -25,6 +26,7 @@ export class Facts {
       ({ path }) => path,
     );
     this.invokes = [...history.requests, ...history.runs.flatMap(({ invokes }) => invokes)];
+    this.#repeated = this.#findRepeated();
   }
 
   logOf(object: number): readonly number[] {
@@ -67,8 +69,9 @@ export class Facts {
     );
   }
 
-  /** Whether a fault, except those `ignored`, can have affected this period. */
+  /** Whether a failover or a fault, except those `ignored`, can have affected this period. */
   isDisturbed(fromMs: number, toMs: number, ignored: readonly Fault["kind"][] = []): boolean {
+    if (this.history.failovers.some((atMs) => fromMs <= atMs && atMs <= toMs)) return true;
     return this.history.faults.some(
       ({ kind, startMs, endMs = Infinity }) =>
         !ignored.includes(kind) && startMs <= toMs && fromMs <= endMs + AFTERMATH_MS,
@@ -89,30 +92,51 @@ export class Facts {
    * that has failed as a new call, which makes its own nested calls anew.
    */
   isRenewed(path: string): boolean {
-    return this.invokes.some((one) => path.startsWith(`${one.path}/`) && this.hasFailed(one.path));
+    return this.#repeated.some((failed) => path.startsWith(`${failed}/`));
   }
 
-  /** Whether the call can have ended with a failure that its durable caller retries. */
-  hasFailed(path: string): boolean {
-    const runs = this.runsOf(path);
-    if (runs[0]?.call.isDurable === true)
-      return this.hasLetter(path) || this.history.cancelled.has(path);
-    return this.invokes.some((one) => one.path === path && one.error?.kind === "failure");
+  /** The nested calls that have failed in a durable method, and that a later run has made again. */
+  #findRepeated(): readonly string[] {
+    const invokes = this.history.runs.flatMap((run) => (run.call.isDurable ? run.invokes : []));
+    return [...Map.groupBy(invokes, ({ path }) => path)].flatMap(([path, tries]) => {
+      // A run can be killed between recording the failure and seeing it.
+      const hasFailed =
+        tries.some(({ error }) => error?.kind === "failure") ||
+        this.hasLetter(path) ||
+        this.runsOf(path).some((run) => !run.call.isDurable && run.error?.kind === "failure");
+      return tries.length > 1 && hasFailed ? [path] : [];
+    });
   }
 
   /** Whether a chain of waits led from the object into a cycle during this period. */
   hasCycle(object: number, fromMs: number, toMs: number): boolean {
-    const waits = this.history.runs.flatMap(({ call, invokes, answeredMs = Infinity }) =>
-      invokes
-        .filter(({ startMs, endMs = answeredMs }) => startMs <= toMs && fromMs <= endMs + PROBE_MS)
-        .map((invoke) => ({ from: call.object, to: invoke.object })),
+    return [...this.awaitedBy(object, fromMs, toMs)].some((other) =>
+      this.awaitedBy(other, fromMs, toMs).has(other),
     );
-    let reached = new Set([object]);
-    // A walk with as many edges as there are objects visits one of them twice.
-    for (let edges = 0; edges < this.history.objects.length; edges += 1) {
-      const last = reached;
-      reached = new Set(waits.filter(({ from }) => last.has(from)).map(({ to }) => to));
-    }
-    return reached.size > 0;
+  }
+
+  /** The objects for which this one has waited during the period, directly or through others. */
+  awaitedBy(object: number, fromMs: number, toMs: number): ReadonlySet<number> {
+    const targetsOf = (source: number): readonly number[] =>
+      this.history.runs
+        .filter(({ call }) => call.object === source)
+        .flatMap(({ invokes, answeredMs = Infinity }) =>
+          invokes.filter(
+            ({ startMs, endMs = answeredMs }) => startMs <= toMs && fromMs <= endMs + PROBE_MS,
+          ),
+        )
+        .map((invoke) => invoke.object);
+    const reached = new Set(targetsOf(object));
+    for (const other of reached) for (const target of targetsOf(other)) reached.add(target);
+    return reached;
+  }
+
+  /** The runs that can have made the nested call of this run. */
+  callersOf({ path, call }: Run): readonly Run[] {
+    const isIts = (invoke: Invoke): boolean =>
+      path === TICK
+        ? invoke.path.includes(TICK) && invoke.object === call.object
+        : invoke.path === path;
+    return this.history.runs.filter(({ invokes }) => invokes.some(isIts));
   }
 }

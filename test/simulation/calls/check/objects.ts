@@ -1,5 +1,6 @@
 // The invariants of turns and commits. Every run appends its id to a log, so the final log is the
 // only candidate for a linearization, and no search is needed.
+import type { Run } from "../program/history.ts";
 import { TICK } from "../program/interpreter.ts";
 import type { Facts } from "./facts.ts";
 
@@ -70,19 +71,27 @@ export function* reruns(facts: Facts): Iterable<string> {
 export function* holds(facts: Facts): Iterable<string> {
   for (const [path, runs] of facts.calls) {
     const first = runs.findIndex((run) => run.call.isDurable && facts.hasEffects(run));
-    if (first < 0 || facts.isRenewed(path) || facts.hasFailed(path)) continue;
+    if (first < 0 || facts.isRenewed(`${path}/`)) continue;
     for (const [at, run] of runs.entries()) {
-      if (at < first || !facts.holds(run.call.object)) continue;
-      const gaveWay = runs
-        .slice(0, at + 1)
-        .some(({ invokes }) => invokes.some(({ error }) => error?.kind === "conflict"));
-      // Only a nested call can be part of a cycle.
-      const isAdmitted = (id: number): boolean =>
-        gaveWay && /\/|^tick/.test(facts.history.runs[id]?.path ?? "");
-      const intruder = runs[at + 1]?.seen.slice(run.seen.length).find((id) => !isAdmitted(id));
-      if (intruder !== undefined) yield `r${intruder} has committed while ${path} held the object`;
+      const next = runs[at + 1];
+      if (at < first || next === undefined || !facts.holds(run.call.object)) continue;
+      const intruder = intruderBetween(facts, run, next);
+      if (intruder !== undefined)
+        yield `r${intruder.id} has committed while ${path} held the object`;
     }
   }
+}
+
+/** A run that gives way admits only calls from the objects for which it has waited. */
+function intruderBetween(facts: Facts, run: Run, next: Run): Run | undefined {
+  const gaveWay = run.invokes.some(({ error }) => error?.kind === "conflict");
+  const awaited = facts.awaitedBy(run.call.object, run.startMs, next.startMs);
+  return next.seen
+    .slice(run.seen.length)
+    .flatMap((id) => facts.history.runs[id] ?? [])
+    .find(
+      (other) => !gaveWay || !facts.callersOf(other).some(({ call }) => awaited.has(call.object)),
+    );
 }
 
 /** No answer, error, read or effect shows a state that was never committed. */

@@ -33,9 +33,9 @@ export function* money(facts: Facts): Iterable<string> {
 
 /** Without faults or hanging methods, every client gets an outcome, and nothing times out. */
 export function* progress(facts: Facts): Iterable<string> {
-  const { faults, runs, requests } = facts.history;
+  const { faults, failovers, runs, requests } = facts.history;
   const hangs = runs.some(({ call }) => actionsOf(call.body).some(({ kind }) => kind === "hang"));
-  if (faults.length > 0 || hangs) return;
+  if (faults.length + failovers.length > 0 || hangs) return;
   for (const run of runs) {
     if (facts.isOverdue(run)) yield `r${run.id} has waited until its timeout`;
   }

@@ -23,6 +23,7 @@ function problemOf(facts: Facts, sender: Run, send: Send): string | undefined {
   if (facts.commitsOf(path).length > 0 || facts.history.cancelled.has(path)) return undefined;
   const letter = facts.history.listed.find((one) => one.path === path);
   if (letter !== undefined) {
+    if (letter.error.startsWith("OKAY")) return `was skipped: ${letter.error}`;
     const hasFailed = runs.some(
       (run) =>
         facts.isOverdue(run) || [run, ...run.invokes].some(({ error }) => error !== undefined),

@@ -25,8 +25,6 @@ export class Faults {
   readonly #cluster: Cluster;
   readonly #client: Client;
   readonly #history: History;
-  /** The member that has asked for each run. */
-  readonly #leaders = new Map<Run, Process | undefined>();
 
   constructor(faults: readonly Fault[], cluster: Cluster, client: Client, history: History) {
     this.#waiting = new Set(faults);
@@ -37,8 +35,8 @@ export class Faults {
 
   /** Triggers the faults that wait for this moment. Runs in the runner. */
   onRun(run: Run, on: Fault["on"]): void {
-    const { kernel, network } = machine();
-    if (on === "start") this.#leaders.set(run, network.lastClientOf(kernel.current));
+    const { kernel } = machine();
+    if (on === "start") this.#noteFailover(run);
     for (const fault of this.#waiting) {
       if (fault.call !== run.call.id || fault.on !== on) continue;
       this.#waiting.delete(fault);
@@ -52,9 +50,15 @@ export class Faults {
     }
   }
 
+  #noteFailover(run: Run): void {
+    const { runs, failovers } = this.#history;
+    const last = runs.findLast((one) => one !== run && one.call.object === run.call.object);
+    if (last !== undefined && last.member !== run.member) failovers.push(run.startMs);
+  }
+
   async #record(fault: Fault, run: Run): Promise<void> {
     const { members } = this.#cluster.of(run.call.object);
-    const leader = this.#leaders.get(run)?.name;
+    const leader = run.member;
     const member = members.find(({ process }) => process.name === leader) ?? members[0];
     const span: History["faults"][number] = { kind: fault.kind, startMs: performance.now() };
     this.#history.faults.push(span);

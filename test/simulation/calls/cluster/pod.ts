@@ -1,3 +1,4 @@
+// The lives of a simulated program, and its log.
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 

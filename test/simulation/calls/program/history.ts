@@ -24,6 +24,8 @@ export interface Run extends Span {
   readonly id: number;
   readonly path: string;
   readonly call: Call;
+  /** The name of the member that has asked for it. */
+  readonly member: string | undefined;
   /** The object's log when the body began. */
   readonly seen: readonly number[];
   /** Set when the runner answers. The body of a run that the host abandons never ends. */
@@ -75,6 +77,8 @@ export class History {
     [];
   readonly effects: Effect[] = [];
   readonly faults: (Span & { readonly kind: Fault["kind"] })[] = [];
+  /** When an object first ran on another member. Raft also hands over without a fault. */
+  readonly failovers: number[] = [];
   /** The paths of the calls whose cancellation was requested. */
   readonly cancelled = new Set<string>();
   /** The direct writes that were acknowledged. */

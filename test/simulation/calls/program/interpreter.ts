@@ -7,6 +7,7 @@ import type { OaaSObject } from "#workloads/sdk/classes/index.ts";
 import type { FunctionHandler, FunctionHandlers } from "#workloads/sdk/serve.ts";
 
 import type { Product } from "../cluster/product.ts";
+import { machine } from "../machine/globals.ts";
 import type { Kernel } from "../machine/kernel.ts";
 import type { Effect, History, Invoke, Run, Span, Thrown } from "./history.ts";
 import type { Action, Call, InvokeAction, StepAction, TransferAction } from "./plan.ts";
@@ -40,17 +41,19 @@ type Step = (
   options?: object,
 ) => Promise<string>;
 
-/** The runs that the current request to the runner has started. */
-const started = new AsyncLocalStorage<Run[]>();
+/** The member behind the current request to the runner, and the runs that it has started. */
+const started = new AsyncLocalStorage<Pick<Run, "member"> & { readonly runs: Run[] }>();
 
 /** The same handlers, which note in each run when its request was answered. */
 export function withAnswerTimes(handlers: FunctionHandlers): FunctionHandlers {
   const timed = Object.entries(handlers).map(([name, handler]): [string, FunctionHandler] => [
     name,
     async (call) => {
+      const { kernel, network } = machine();
+      const member = network.lastClientOf(kernel.current)?.name;
       const runs: Run[] = [];
       try {
-        return await started.run(runs, handler, call);
+        return await started.run({ member, runs }, handler, call);
       } finally {
         for (const run of runs) run.answeredMs = performance.now();
       }
@@ -115,6 +118,7 @@ class Execution {
     this.#run = {
       ...what,
       id: runs.length,
+      member: started.getStore()?.member,
       startMs: stage.kernel.nowMs,
       seen: [...self.runs],
       invokes: [],
@@ -123,7 +127,7 @@ class Execution {
       winners: new Map(),
     };
     runs.push(this.#run);
-    started.getStore()?.push(this.#run);
+    started.getStore()?.runs.push(this.#run);
   }
 
   async complete(): Promise<object> {

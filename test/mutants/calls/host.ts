@@ -1,0 +1,88 @@
+// Deliberate bugs in how a runner keys, awaits and records the requests of a method.
+import type { Mutant } from "#hack/mutants/model.ts";
+
+import { story } from "./story.ts";
+
+/** Nested calls and steps in the runner. */
+export const HOST_MUTANTS: readonly Mutant[] = [
+  {
+    id: "refusal-unsealed",
+    breaks: "A refused credit succeeds after its refund.",
+    file: "workloads/sdk/classes/host/nested/nested-calls.ts",
+    find: "seen.length === 0 ? undefined : this.#sealAll(seen)",
+    replace: "undefined",
+    killers: [story("crash-after-a-refund")],
+  },
+  {
+    id: "unknown-outcome-thrown",
+    breaks: "A method compensates a call that has committed.",
+    file: "workloads/sdk/classes/host/nested/outcomes.ts",
+    find: '? "passing" : "unknown"',
+    replace: '? "failed" : "unknown"',
+    killers: [story("lost-answer")],
+  },
+  {
+    id: "key-without-object",
+    breaks: "Two objects share the key of a nested call.",
+    file: "workloads/sdk/classes/host/nested/keys.ts",
+    find: "ref.cls, ref.id, name, id]",
+    replace: "ref.cls, name, id]",
+    killers: [story("one-key-on-three-objects")],
+  },
+  {
+    id: "key-without-class",
+    breaks: "Two classes share the key of a nested call.",
+    file: "workloads/sdk/classes/host/nested/keys.ts",
+    find: "ref.cls, ref.id, name, id]",
+    replace: "ref.id, name, id]",
+    killers: [story("one-key-on-three-objects")],
+  },
+  {
+    id: "keys-by-position",
+    breaks: "Concurrent nested calls get other keys in a rerun.",
+    file: "workloads/sdk/classes/host/nested/keys.ts",
+    find: "count(call)",
+    replace: 'count("")',
+    killers: [story("rerun-in-another-order")],
+  },
+  {
+    id: "running-steps-dropped",
+    breaks: "A step repeats because its neighbour has failed.",
+    file: "workloads/sdk/classes/host/attempt.ts",
+    find: "await steps?.drain();",
+    replace: "",
+    killers: [story("failing-neighbour")],
+  },
+  {
+    id: "replay-unordered",
+    breaks: "A race has another winner in a retry.",
+    file: "workloads/sdk/classes/host/steps/delivery.ts",
+    find: "other.number <= number",
+    replace: "true",
+    killers: [story("retried-race")],
+  },
+  {
+    id: "caught-failure-unrecorded",
+    breaks: "A step succeeds after its compensation.",
+    file: "workloads/sdk/classes/host/steps/failures.ts",
+    find: "for (const failure of failures) await this.#record(failure);",
+    replace: "",
+    killers: [story("compensated-step")],
+  },
+  {
+    id: "begun-alarm-skipped",
+    breaks: "A replaced alarm stops between its steps.",
+    file: "workloads/sdk/classes/host/host.ts",
+    find: "attempt.hasBegun &&",
+    replace: "false &&",
+    killers: [story("replaced-alarm")],
+  },
+  {
+    id: "request-before-commit",
+    breaks: "A nested call acts on a write that a crash loses.",
+    file: "workloads/sdk/classes/host/unsynced.ts",
+    find: "holdRequests(awaitSync);",
+    replace: "void 0;",
+    killers: [story("crash-in-a-pipeline")],
+  },
+];

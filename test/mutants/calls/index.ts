@@ -1,0 +1,14 @@
+// `npm run mutants -- calls`. Stories of the simulation kill most of these mutants. Unit tests kill
+// those whose timing no story produces.
+import type { Mutant } from "#hack/mutants/model.ts";
+
+import { COMMITS_MUTANTS } from "./commits.ts";
+import { HOST_MUTANTS } from "./host.ts";
+import { TURNS_MUTANTS } from "./turns.ts";
+
+/** Each removes one safeguard of the contract of calls. */
+export const CALLS_MUTANTS: readonly Mutant[] = [
+  ...TURNS_MUTANTS,
+  ...HOST_MUTANTS,
+  ...COMMITS_MUTANTS,
+];

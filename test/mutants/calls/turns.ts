@@ -1,0 +1,85 @@
+// Deliberate bugs in which call gets an object, and when.
+import type { Mutant } from "#hack/mutants/model.ts";
+
+import { story } from "./story.ts";
+
+/** Turns, cycles and holds. */
+export const TURNS_MUTANTS: readonly Mutant[] = [
+  {
+    id: "waiter-dies",
+    breaks: "A younger call is refused without a cycle.",
+    file: "workloads/odgm/invoke/turns/nested-callers.ts",
+    find: "parent === undefined || unknown.has(parent.turn)",
+    replace: "true",
+    killers: [story("shared-target")],
+  },
+  {
+    id: "cycle-unbroken",
+    breaks: "Calls that wait for each other time out.",
+    file: "workloads/odgm/invoke/turns/probe.ts",
+    find: "if (this.#hasCycle) this.#breakCycles();",
+    replace: "",
+    killers: [story("mutual-calls")],
+  },
+  {
+    id: "durable-caller-unseen",
+    breaks: "Probes miss the caller of a durable call.",
+    file: "workloads/odgm/invoke/durable/durable-methods.ts",
+    find: "turns.attach(call, call.id, call.headers,",
+    replace: "turns.attach(call, call.id, {},",
+    killers: [story("cycle-through-a-retry")],
+  },
+  {
+    id: "all-waiters-admitted",
+    breaks: "A holder that gives way admits calls outside its cycle.",
+    file: "workloads/core/grid/turns/line.ts",
+    find: " && front.admits(call)",
+    replace: "",
+    killers: [story("cycle-beside-a-waiter")],
+  },
+  {
+    id: "holder-unwritten",
+    breaks: "Other methods commit between the attempts of a holding call.",
+    file: "workloads/core/grid/invocations/holders.ts",
+    find: "putHolderIds(writer, call, [...ids, entrant.id]);",
+    replace: "",
+    killers: [story("second-payment")],
+  },
+  {
+    id: "hold-ends-with-attempt",
+    breaks: "A failed attempt releases its object after a step.",
+    file: "workloads/core/grid/invocations/state-machine.ts",
+    find: "command.releases === true && ",
+    replace: "",
+    killers: [story("second-payment")],
+  },
+  {
+    id: "holder-left-behind",
+    breaks: "A move copies a call without its hold.",
+    file: "workloads/core/grid/invocations/moving.ts",
+    find: "  const id = key[5] === KIND.invocation ?",
+    replace: "  if (key[5] === KIND.holder) return -1;\n  const id = key[5] === KIND.invocation ?",
+    killers: [story("moved-holder")],
+  },
+  {
+    id: "probe-not-repeated",
+    breaks: "A cycle stays after its probe was lost.",
+    file: "workloads/odgm/invoke/turns/nested-callers.ts",
+    find: "queued === 0 ||",
+    replace: "true ||",
+    killers: [
+      {
+        file: "workloads/odgm/invoke/turns/turns.test.ts",
+        test: "a cycle is found after probes were lost",
+      },
+    ],
+  },
+  {
+    id: "call-before-its-slot",
+    breaks: "A method runs at the target of a move before its holder has arrived.",
+    file: "workloads/odgm/invoke/invocations.ts",
+    find: "if (elsewhere !== undefined) throw elsewhere;",
+    replace: "",
+    killers: [story("send-into-a-move")],
+  },
+];

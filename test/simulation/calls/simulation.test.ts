@@ -1,0 +1,43 @@
+// The stories and a few seeds keep the contract. Thousands of seeds: `npm run sim -- calls`.
+// The simulation replaces the timers of its process, so it runs in a worker.
+import type { ChildProcess } from "node:child_process";
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+
+import { afterAll, beforeAll, expect, it } from "@jest/globals";
+
+import type { SeedOptions, SeedReport } from "../run/suite.ts";
+import { STORIES } from "./program/stories.ts";
+
+const WORKER = join(import.meta.dirname, "../run/worker.ts");
+const MUTANT_HOOK = join(import.meta.dirname, "../../../hack/mutants/hook.mjs");
+const SEEDS = [1, 2, 3, 4, 5, 6];
+
+let worker: ChildProcess;
+
+beforeAll(() => {
+  worker = fork(WORKER, ["calls"], { execArgv: ["--import", MUTANT_HOOK] });
+});
+afterAll(() => void worker.kill());
+
+async function simulate(options: SeedOptions): Promise<SeedReport> {
+  worker.send(options);
+  const [report] = (await once(worker, "message")) as [SeedReport];
+  return report;
+}
+
+it("a seed replays exactly, whichever seeds ran before it", async () => {
+  const reports: SeedReport[] = [];
+  for (const seed of SEEDS) reports.unshift(await simulate({ seed }));
+  for (const report of reports) expect(await simulate({ seed: report.seed })).toEqual(report);
+  expect(new Set(reports.map(({ digest }) => digest)).size).toBe(SEEDS.length);
+});
+
+it.each(Object.keys(STORIES))("the story %s keeps the contract", async (story) => {
+  for (const seed of SEEDS) {
+    const report = await simulate({ story, seed });
+    expect(report).toMatchObject({ seed, violations: [] });
+    expect(report.writes).toBeGreaterThan(0);
+  }
+});
