@@ -17,6 +17,12 @@ export function stillRunningMessage(id: string): string {
   return `invocation "${id}" is stored and continues: repeat the call with this idempotency key`;
 }
 
+/**
+ * Header of a system error that stems from a durable call, and so reaches a caller only when that
+ * call is a dead letter. Under another key the call would repeat its steps.
+ */
+export const GIVEN_UP_HEADER = "oaas-given-up";
+
 /** A call that still fails this long after it was accepted becomes a dead letter. */
 export const DURABLE_RETRY_MS = 24 * 3_600_000;
 

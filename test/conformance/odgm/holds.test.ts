@@ -7,6 +7,7 @@ import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/attempts.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
+import { GIVEN_UP_HEADER } from "#api/workload/durable.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import {
@@ -240,6 +241,22 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
       expect([second.id, second.header(FORMER_KEY_HEADER)]).toEqual(["other", "former"]);
     },
   );
+
+  it("a method learns that its call was given up, even if the last failure invites retries", async () => {
+    const first = await begin("given-up");
+    first.crash();
+    (await shop.fn.attempt("given-up", 2)).crash();
+    (await shop.fn.attempt("given-up", 3)).fail(GrpcCode.unavailable);
+    await requestOf("given-up", "dead");
+    const headers = {
+      [CALLER_HEADER]: first.header(CALLER_HEADER),
+      tracestate: first.header("tracestate"),
+    };
+    expect(await shop.call("given-up", { fn: "thrice", key: "first", headers })).toMatchObject({
+      status: ResponseStatus.SYSTEM_ERROR,
+      headers: { [GIVEN_UP_HEADER]: "true" },
+    });
+  });
 
   it("a seal needs no turn, and takes only a key whose call has not begun", async () => {
     const running = shop.call("sealed", { fn: "method", key: "running" });

@@ -7,6 +7,7 @@ import { errorMessage, joined } from "#api/base/index.ts";
 import { InvocationStatusSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import { GIVEN_UP_HEADER } from "#api/workload/durable.ts";
 import { EFFECT_TOO_LARGE, LATER_MAX } from "#api/workload/write-limits.ts";
 import { lateMessagePrefix } from "#workloads/core/grid/turns/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
@@ -104,7 +105,10 @@ export class OutsideSink implements CallSink {
   }
 
   #withoutSystemError(response: Uint8Array): Uint8Array {
-    const { status, payload, invocationId } = fromBinary(InvocationResponseSchema, response);
+    const { status, payload, invocationId, headers } = fromBinary(
+      InvocationResponseSchema,
+      response,
+    );
     if (OWN_STATUSES.has(status)) return response;
     const message = Buffer.from(payload ?? NOTHING).toString();
     this.#audit.hidden(this.#call, "SYSTEM_ERROR", message);
@@ -114,6 +118,7 @@ export class OutsideSink implements CallSink {
       payload: Buffer.from(replacementOf(message)),
       headers: { "content-type": "text/plain; charset=utf-8" },
     });
+    if (GIVEN_UP_HEADER in headers) bare.headers[GIVEN_UP_HEADER] = "true";
     return toBinary(InvocationResponseSchema, bare);
   }
 

@@ -217,11 +217,15 @@ export function stateAway(cause: GrpcFailure): GrpcFailure {
   return refuse("FUNCTION_UNAVAILABLE", `${STATE_AWAY_MESSAGE}: ${cause.message}`, { cause });
 }
 
-function systemError(message: string): Uint8Array {
+/** The response of a method that has thrown an unexpected error. */
+export function systemError(
+  message: string,
+  headers: Readonly<Record<string, string>> = {},
+): Uint8Array {
   const response = create(InvocationResponseSchema, {
     status: ResponseStatus.SYSTEM_ERROR,
     payload: Buffer.from(message),
-    headers: { "content-type": "text/plain; charset=utf-8" },
+    headers: { ...headers, "content-type": "text/plain; charset=utf-8" },
   });
   return toBinary(InvocationResponseSchema, response);
 }

@@ -48,6 +48,9 @@ export class OaaSError extends Error {
 /** A called method has answered with a failure other than OaaSError, and has written nothing. */
 export class FailedCall extends Error {}
 
+/** The called method, or one that it has called, is a dead letter. Its key must not change. */
+export class GivenUpCall extends Error {}
+
 /** Whether an error is an {@link OaaSError}, also one of another copy of this module. */
 export function isOaaSError(error: unknown): error is OaaSError {
   return typeof error === "object" && error !== null && MARK in error;

@@ -1,4 +1,5 @@
 import type { CancelTimer } from "#api/base/index.ts";
+import { GIVEN_UP_HEADER } from "#api/workload/durable.ts";
 import type {
   Invocation,
   InvocationCommand,
@@ -13,6 +14,7 @@ import type { Cancel } from "../../base/call.ts";
 import { refuse, toFailure } from "../../base/errors.ts";
 import type { Time } from "../../base/timers.ts";
 import { holderAt } from "../admission.ts";
+import { systemError } from "../runner-call.ts";
 import { GIVEN_WAY_MS } from "./durable-attempt.ts";
 import type { DurableCall, DurableEnd, DurableHost, NewDurableCall } from "./durable-call.ts";
 import { keyReused, superseded } from "./durable-call.ts";
@@ -26,6 +28,14 @@ import { replayResult } from "./results.ts";
 const CHECK_MS = 250;
 /** A caller is answered this share of its timeout before its deadline, within these bounds. */
 const MARGIN = { share: 0.1, minMs: 50, maxMs: 1_000 };
+/** The stored failures that a calling method takes as final. */
+const FINAL_REASONS: ReadonlySet<string> = new Set([
+  "CALL_CANCELLED",
+  "CALL_CYCLE",
+  "NO_FUNCTION",
+  "FUNCTION_DISABLED",
+  "RESULT_NOT_KEPT",
+]);
 
 /** The parts of the member that {@link DurableMethods} depends on. */
 export interface MethodsHost extends Pick<DurableHost, "queue" | "stages" | "turns"> {
@@ -203,7 +213,7 @@ export class DurableMethods {
       const stored = invocations && this.#find({ invocations, id });
       if (stored !== undefined && stored.fingerprint !== fingerprint) return keyReused(call.id);
       if (attempted instanceof Uint8Array) return attempted;
-      if (stored?.result !== undefined) return replayResult(stored.result);
+      if (stored?.result !== undefined) return finalResult(waiter, replayResult(stored.result));
       if (shard === undefined) return continuesElsewhere(call);
       if (stored?.durable === undefined && attempted !== undefined) return attempted;
       if (waiter.isNested && attempted?.code === "LOCK_CONFLICT") return attempted;
@@ -241,6 +251,14 @@ export class DurableMethods {
 interface EndedAttempt {
   readonly result: Uint8Array | GrpcFailure;
   readonly repeated: boolean;
+}
+
+/** A call that is given up keeps its last failure, such as a timeout, which invites retries. */
+function finalResult(waiter: Waiter, result: Uint8Array | GrpcFailure): Uint8Array | GrpcFailure {
+  if (!waiter.isNested || result instanceof Uint8Array || FINAL_REASONS.has(result.code))
+    return result;
+  const text = `${waiter.call.fn.name} was given up after ${result.code}: ${result.message}`;
+  return systemError(text, { [GIVEN_UP_HEADER]: "true" });
 }
 
 function notStored({ id }: DurableCall): GrpcFailure {

@@ -1,12 +1,14 @@
 // The headers that the host adds to an answer: the report of a durable attempt for the member, and
 // the description of an error for the caller.
 import { renderAttemptReport, REPORT_HEADER } from "#api/workload/attempts.ts";
+import { GIVEN_UP_HEADER } from "#api/workload/durable.ts";
 
 import { FunctionError, isUndecided, MethodFailure, StorageFull } from "../../errors.ts";
 import type { Answer } from "../../serve.ts";
 import { isOaaSError } from "../errors.ts";
 import type { Attempt } from "./attempt.ts";
 import { encodeError, encodePublicError, ERROR_HEADER } from "./error-codec.ts";
+import { isGivenUp } from "./failure.ts";
 import type { MethodCall } from "./method-call.ts";
 
 type Headers = Readonly<Record<string, string>>;
@@ -23,6 +25,9 @@ export function completedFailure(what: MethodCall, attempt: Attempt, thrown: unk
   const known = thrown instanceof FunctionError ? thrown : undefined;
   const error = known?.code === "APP_ERROR" && isOaaSError(known.cause) ? known.cause : thrown;
   const added = { ...reportHeaders(what, attempt, { error }), ...errorHeaders(what, error) };
+  const isSystemError = (known?.code ?? "SYSTEM_ERROR") === "SYSTEM_ERROR";
+  if (isSystemError && (what.call.durable !== undefined || isGivenUp(error)))
+    added[GIVEN_UP_HEADER] = "true";
   if (Object.keys(added).length === 0) return thrown;
   if (known === undefined) return new MethodFailure(thrown, { headers: added });
   const headers = { ...known.answer.headers, ...added };

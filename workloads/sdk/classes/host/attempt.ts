@@ -9,7 +9,7 @@ import { FunctionError, isLockConflict, notNow, ObjectError } from "../../errors
 import type { ObjectRef } from "../api/object-ref.ts";
 import type { Step } from "../api/step.ts";
 import { isOaaSError } from "../errors.ts";
-import { failureOf } from "./failure.ts";
+import { failureOf, isGivenUp } from "./failure.ts";
 import type { MethodCall } from "./method-call.ts";
 import { NestedCalls } from "./nested/nested-calls.ts";
 import { Halt, Run, shielded } from "./run.ts";
@@ -126,7 +126,7 @@ export class Attempt {
     if (run.abandonment !== undefined) {
       const { error } = run.abandonment;
       run.abort(error);
-      throw isLockConflict(error) ? this.#nested.giveWay() : error;
+      throw isLockConflict(error) ? this.#nested.giveWay(this.#steps?.journal.firstStep()) : error;
     }
     if ("result" in end) return end.result;
     const { error } = end;
@@ -170,7 +170,7 @@ export class Attempt {
     await this.#nested.settle(thrown, isRetried).finally(() => this.#recordYield());
     if (!isRetried || this.run.abandonment !== undefined) return;
     const holds = this.#what.call.terms?.holds === true;
-    if (await steps.failures.escape(thrown.error, holds)) {
+    if ((await steps.failures.escape(thrown.error, holds)) || isGivenUp(thrown.error)) {
       this.run.abandon(standing(thrown.error), "fatal");
     }
   }

@@ -3,10 +3,18 @@
 // only those of a primitive type, because libraries attach whole requests to their errors.
 import { cutText, PlatformError } from "#api/base/index.ts";
 import { CAUSES_MAX } from "#api/workload/attempts.ts";
+import { GIVEN_UP_HEADER } from "#api/workload/durable.ts";
 import type { JsonFields } from "#api/workload/json-fields.ts";
 import { fieldsOf, parseFields, textOf, textsOf } from "#api/workload/json-fields.ts";
 
-import { classesOf, FailedCall, isOaaSError, noteClasses, OaaSError } from "../errors.ts";
+import {
+  classesOf,
+  FailedCall,
+  GivenUpCall,
+  isOaaSError,
+  noteClasses,
+  OaaSError,
+} from "../errors.ts";
 import { decodeValue } from "../state/revive.ts";
 import { encodeValue } from "../state/values.ts";
 
@@ -52,7 +60,8 @@ export function errorOfAnswer(
   message: string,
   headers: Readonly<Record<string, string | undefined>> = {},
 ): Error {
-  const error = isAppError ? new OaaSError(message) : new FailedCall(message);
+  const Failed = headers[GIVEN_UP_HEADER] === undefined ? FailedCall : GivenUpCall;
+  const error = isAppError ? new OaaSError(message) : new Failed(message);
   const described = parseFields(headers[ERROR_HEADER]);
   return described === undefined ? error : filled(error, described, 0);
 }

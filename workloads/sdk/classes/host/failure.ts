@@ -4,6 +4,7 @@ import type { Failure } from "#api/workload/attempts.ts";
 import { CAUSES_MAX, FAILURE_TEXT_BYTES_MAX } from "#api/workload/attempts.ts";
 import { fieldsOf, textOf } from "#api/workload/json-fields.ts";
 
+import { GivenUpCall } from "../errors.ts";
 import { messageOf } from "./error-codec.ts";
 
 const FRAME = /^\s+at (?:.*? \(|async )?(.+):(\d+):\d+\)?$/gm;
@@ -28,6 +29,11 @@ export function causeChainOf(thrown: unknown): readonly unknown[] {
     chain.push(cause);
   }
   return chain;
+}
+
+/** Whether the error stems from a nested call that is a dead letter. */
+export function isGivenUp(thrown: unknown): boolean {
+  return causeChainOf(thrown).some((one) => one instanceof GivenUpCall);
 }
 
 function sourceOf(errors: readonly unknown[]): string | undefined {

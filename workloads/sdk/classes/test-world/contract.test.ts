@@ -194,3 +194,21 @@ it("a durable call that gives way after a step finishes, and its caller does not
   await Promise.all([item("a").invoke("run", "b"), item("b").invoke("run", "a")]);
   expect(await counts("a", "b", "fees", "refunds")).toEqual([1, 1, 2, 0]);
 });
+
+it.each([
+  ["payment", "limited"],
+  ["via", "run"],
+])(
+  "a durable caller of %s does not repeat a nested call that is a dead letter",
+  async (id, method) => {
+    const keys = new Set<string>();
+    const { item } = open(async (self) => {
+      if (self.ref.id === "order") return await other(self, id).invoke(method);
+      if (self.ref.id === "via") return await other(self, "payment").invoke("limited");
+      await stepOf(self)("charge", (key) => void keys.add(key));
+      return await stepOf(self)("mail", failing(1));
+    });
+    await expect(item("order").invoke("limited")).rejects.toThrow("mail is down");
+    expect(keys.size).toBe(1);
+  },
+);

@@ -237,6 +237,15 @@ it("a step that has caught a refusal seals it before its result is recorded", as
   ]);
 });
 
+it("giving way after a step warns that the fields may differ", async () => {
+  const job = new ScriptedCall({ durable: true }, ({ step, call }) =>
+    step("charge", () => 1).then(() => call("credit")),
+  );
+  job.answer = () => conflict();
+  await job.attempt();
+  expect(job.lines).toEqual([expect.stringMatching(/step "charge".*fields may differ/)]);
+});
+
 it("an ordinary method may return with an open call", async () => {
   const job = new ScriptedCall({}, ({ call }) => void call("slow"));
   job.answer = () => new Promise(() => undefined);

@@ -166,16 +166,18 @@ export class NestedCalls {
     this.#forget();
   }
 
-  /** The failure with which a run that was abandoned for a conflict ends. */
-  giveWay(): GrpcFailure {
+  /** The failure with which a run that was abandoned for a conflict ends, perhaps after a step. */
+  giveWay(step: string | undefined): GrpcFailure {
     const { world, ref, name, reruns, call } = this.#what;
     const identity = call.durable === undefined ? identityOf(this.#what) : undefined;
     const earlier = this.summary;
     const [title] = earlier.made.values();
-    if (title !== undefined) {
-      if (identity !== undefined) reruns.keep(identity, earlier);
-      const text = `${name} gives way in a cycle of calls after its call of ${title}`;
-      world.log("warn", `${text}, and runs again: use send for objects that call each other`, ref);
+    if (title !== undefined && identity !== undefined) reruns.keep(identity, earlier);
+    if ((step ?? title) !== undefined) {
+      const effect = step === undefined ? `call of ${title}` : `step ${JSON.stringify(step)}`;
+      const fix = "use send for objects that call each other";
+      const text = `${name} gives way in a cycle of calls after its ${effect}`;
+      world.log("warn", `${text}, and runs again, when its fields may differ: ${fix}`, ref);
     }
     const messages = this.#conflicts().map(({ message }) => message);
     const message = givingWayMessage(messages, this.#effects > 0);

@@ -74,6 +74,11 @@ export class Journal {
     this.#reached.add(name);
   }
 
+  /** The name of a step of the author that has a result. */
+  firstStep(): string | undefined {
+    return [...this.#records.keys()].find((name) => !name.startsWith(RESERVED_PREFIX));
+  }
+
   /** The titles of the successful top-level steps that this attempt has not asked for. */
   unreached(): readonly string[] {
     const records = [...this.#records];
