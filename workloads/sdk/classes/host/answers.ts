@@ -26,7 +26,7 @@ export function completedFailure(what: MethodCall, attempt: Attempt, thrown: unk
   const error = known?.code === "APP_ERROR" && isOaaSError(known.cause) ? known.cause : thrown;
   const added = { ...reportHeaders(what, attempt, { error }), ...errorHeaders(what, error) };
   const isSystemError = (known?.code ?? "SYSTEM_ERROR") === "SYSTEM_ERROR";
-  if (isSystemError && (what.call.durable !== undefined || isGivenUp(error)))
+  if (isSystemError && (REPORT_HEADER in added || isGivenUp(error)))
     added[GIVEN_UP_HEADER] = "true";
   if (Object.keys(added).length === 0) return thrown;
   if (known === undefined) return new MethodFailure(thrown, { headers: added });
