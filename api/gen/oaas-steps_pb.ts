@@ -13,7 +13,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file oaas-steps.proto.
  */
 export const file_oaas_steps: GenFile = /*@__PURE__*/
-  fileDesc("ChBvYWFzLXN0ZXBzLnByb3RvEgRvYWFzIiQKBFN0ZXASDAoEbmFtZRgBIAEoCRIOCgZyZXN1bHQYAiABKAwifQoRUmVjb3JkU3RlcFJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYAyABKAkSFQoNaW52b2NhdGlvbl9pZBgEIAEoCRIYCgRzdGVwGAUgASgLMgoub2Fhcy5TdGVwIicKElJlY29yZFN0ZXBSZXNwb25zZRIRCgljYW5jZWxsZWQYASABKAgieAoQTGlzdFN0ZXBzUmVxdWVzdBIOCgZjbHNfaWQYASABKAkSFAoMcGFydGl0aW9uX2lkGAIgASgNEhEKCW9iamVjdF9pZBgDIAEoCRIVCg1pbnZvY2F0aW9uX2lkGAQgASgJEhQKDGF3YWl0X2NhbmNlbBgFIAEoCCJBChFMaXN0U3RlcHNSZXNwb25zZRIZCgVzdGVwcxgBIAMoCzIKLm9hYXMuU3RlcBIRCgljYW5jZWxsZWQYAiABKAgyhgEKBVN0ZXBzEj8KClJlY29yZFN0ZXASFy5vYWFzLlJlY29yZFN0ZXBSZXF1ZXN0Ghgub2Fhcy5SZWNvcmRTdGVwUmVzcG9uc2USPAoJTGlzdFN0ZXBzEhYub2Fhcy5MaXN0U3RlcHNSZXF1ZXN0Ghcub2Fhcy5MaXN0U3RlcHNSZXNwb25zZWIGcHJvdG8z");
+  fileDesc("ChBvYWFzLXN0ZXBzLnByb3RvEgRvYWFzIiQKBFN0ZXASDAoEbmFtZRgBIAEoCRIOCgZyZXN1bHQYAiABKAwifQoRUmVjb3JkU3RlcFJlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYAyABKAkSFQoNaW52b2NhdGlvbl9pZBgEIAEoCRIYCgRzdGVwGAUgASgLMgoub2Fhcy5TdGVwIicKElJlY29yZFN0ZXBSZXNwb25zZRIRCgljYW5jZWxsZWQYASABKAgiigEKEExpc3RTdGVwc1JlcXVlc3QSDgoGY2xzX2lkGAEgASgJEhQKDHBhcnRpdGlvbl9pZBgCIAEoDRIRCglvYmplY3RfaWQYAyABKAkSFQoNaW52b2NhdGlvbl9pZBgEIAEoCRIUCgxhd2FpdF9jYW5jZWwYBSABKAgSEAoIcHJvZ3Jlc3MYBiABKAkiQQoRTGlzdFN0ZXBzUmVzcG9uc2USGQoFc3RlcHMYASADKAsyCi5vYWFzLlN0ZXASEQoJY2FuY2VsbGVkGAIgASgIMoYBCgVTdGVwcxI/CgpSZWNvcmRTdGVwEhcub2Fhcy5SZWNvcmRTdGVwUmVxdWVzdBoYLm9hYXMuUmVjb3JkU3RlcFJlc3BvbnNlEjwKCUxpc3RTdGVwcxIWLm9hYXMuTGlzdFN0ZXBzUmVxdWVzdBoXLm9hYXMuTGlzdFN0ZXBzUmVzcG9uc2ViBnByb3RvMw");
 
 /**
  * @generated from message oaas.Step
@@ -126,6 +126,14 @@ export type ListStepsRequest = Message<"oaas.ListStepsRequest"> & {
    * @generated from field: bool await_cancel = 5;
    */
   awaitCancel: boolean;
+
+  /**
+   * Tells the member what the attempt waits for, and lists no steps. JSON with the field `open` of
+   * an AttemptReport.
+   *
+   * @generated from field: string progress = 6;
+   */
+  progress: string;
 };
 
 /**

@@ -79,6 +79,30 @@ export interface Failure {
   readonly endedAtMs?: number | undefined;
 }
 
+/** Open steps that a runner reports. */
+export const OPEN_STEPS_MAX = 10;
+const OPEN_NAME_BYTES_MAX = 512;
+
+/** A step or nested call that has begun and has no known outcome. */
+export interface OpenStep {
+  /** As `Failure.step`. */
+  readonly name: string;
+  readonly startedAtMs: number;
+}
+
+/** Reads the field `open` of parsed JSON, and cuts it to its bounds. */
+export function parseOpenSteps(value: unknown): readonly OpenStep[] | undefined {
+  const open = fieldsOf(value)?.["open"];
+  if (!Array.isArray(open)) return undefined;
+  return open
+    .slice(0, OPEN_STEPS_MAX)
+    .map(fieldsOf)
+    .map((fields) => ({
+      name: cutUtf8(textOf(fields?.["name"]) ?? "", OPEN_NAME_BYTES_MAX),
+      startedAtMs: countOf(fields?.["startedAtMs"]) ?? 0,
+    }));
+}
+
 /** The content of {@link REPORT_HEADER}. Without a report, an attempt may have had effects. */
 export interface AttemptReport {
   /** The attempt has begun a step, a nested call or a write, or has found recorded steps. */
@@ -92,6 +116,8 @@ export interface AttemptReport {
   /** The pause before the next attempt, in place of the backoff. */
   readonly retryDelayMs?: number | undefined;
   readonly failure?: Failure | undefined;
+  /** What a failed attempt has stopped waiting for. It may still take effect. */
+  readonly open?: readonly OpenStep[] | undefined;
 }
 
 /** The value of {@link REPORT_HEADER}. */
@@ -111,6 +137,7 @@ export function parseAttemptReport(text: string | undefined): AttemptReport | un
     forget: textsOf(fields["forget"]),
     retryDelayMs: delayMs === undefined ? undefined : Math.min(delayMs, DURABLE_RETRY_MS),
     failure: parseFailure(fields["failure"]),
+    open: parseOpenSteps(fields),
   };
 }
 

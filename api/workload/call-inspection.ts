@@ -85,6 +85,8 @@ export interface CallDetail extends CallSummary {
   readonly result?: CallValue;
   /** In the order of their completion. */
   readonly steps: readonly CallStep[];
+  /** What the latest attempt has begun without a known outcome. It may still take effect. */
+  readonly open_steps?: readonly CallStep[];
   /** Another call that holds the object, and for which this one must wait. */
   readonly held_by?: { readonly id: string; readonly function: string };
 }

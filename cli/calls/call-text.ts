@@ -63,6 +63,13 @@ export function renderCall(call: CallDetail, nowMs: number): string {
     Next: time(call.due_at),
     Ended: time(call.ended_at),
     Steps: renderSteps(call.steps),
+    [call.state === "running" ? "Waits for" : "Unfinished"]: renderTable(
+      (call.open_steps ?? []).map((step) => [
+        step.name,
+        `since ${time(step.started_at) ?? ABSENT}`,
+        "may still take effect",
+      ]),
+    ),
     Failed: time(error?.at),
     "In step": error?.step && renderTable([[error.step.name, timesText(error.step)]]),
     Error: error && `${error.code}: ${error.message ?? "(the message needs allow.write)"}`,

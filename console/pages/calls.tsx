@@ -165,6 +165,12 @@ function Detail({ cls, call }: { readonly cls: ClassRef; readonly call: CallDeta
           . This call cannot run until that one ends.
         </Alert>
       )}
+      {call.open_steps?.map(({ name, started_at: since }, at) => (
+        <Alert key={at} color="gray" className="stored">
+          {call.state === "running" ? "Waits for" : "Unfinished:"} “{name}”, begun{" "}
+          <When time={since} />. It may still take effect.
+        </Alert>
+      ))}
       <Facts
         facts={{
           Object: object && <a href={objectHref(cls, object)}>{object}</a>,

@@ -67,7 +67,7 @@ export function useCallActions(size: "compact-xs" | "sm"): CallActions {
       <Modal opened={asked !== undefined} onClose={close} title="Cancel this call?">
         <Text size="sm" className="stored">
           The call of {asked && describe(asked)} will not run again. Steps that have already run are
-          not undone.
+          not undone, and nested calls that have begun can still finish.
         </Text>
         <Group justify="end" mt="md">
           <Button variant="default" data-autofocus onClick={close}>

@@ -30,6 +30,8 @@ export default class ${name} extends OaaSObject {
     return cents;
   }
   @method() add(cents: number) { return (this.total += cents); }
+  @method({ durable: true }) give() { return this.object("bank.Account/0/held").invoke("add", 50); }
+  @method({ durable: true, timeout: 500 }) order() { return this.object("bank.Account/0/child").invoke("pay"); }
   @method() crash() { mail(); }
   @method() async tell() {
     for (const cents of [1, 2, 3]) await this.object("bank.Account/0/anna").send("add", cents);
@@ -110,6 +112,45 @@ it("shows the failing step, nested calls, the holder and what waits for it", asy
     (await callsOf("ben")).map(({ id }) => getCall(gateway, { cls, id: "ben" }, id)),
   );
   expect(sends.map(({ argument }) => argument?.text)).toEqual(["1", "2", "3"]);
+});
+
+it("shows a waiting nested call, withdraws it on cancel, and makes it on retry", async () => {
+  const [giver, held] = [
+    { cls, id: "giver" },
+    { cls, id: "held" },
+  ];
+  await start("held", "pay", "first");
+  const holder = await firstCall("held", "failing");
+  await start("giver", "give", "first");
+  const { id } = await firstCall("giver", "running");
+  await waitUntil(async () => (await getCall(gateway, giver, id)).open_steps, {
+    what: "the open call",
+    deadlineMs: 20_000,
+  });
+  expect((await oaas(`calls show Account/giver ${id}`)).stdout).toMatch(
+    /^Waits for: +add on \S+held /m,
+  );
+  await changeCall(gateway, giver, id, "cancel");
+  const letter = await getCall(gateway, giver, (await firstCall("giver", "dead")).id);
+  expect(letter.steps).toMatchObject([{ result: { text: expect.stringContaining("withdrawn") } }]);
+  expect(letter.open_steps).toBeUndefined();
+  await changeCall(gateway, held, holder.id, "cancel");
+  expect((await oaas("invoke Account/held add 0")).stdout).toBe("0\n");
+  await changeCall(gateway, giver, letter.id, "retry");
+  await waitUntil(async () => (await callsOf("giver")).length === 0, {
+    what: "the retry",
+    deadlineMs: 20_000,
+  });
+  expect((await oaas("invoke Account/held add 0")).stdout).toBe("50\n");
+});
+
+it("names the nested call that goes on in the letter of its cancelled caller", async () => {
+  const parent = { cls, id: "parent" };
+  await start("parent", "order", "first");
+  await firstCall("child", "failing");
+  await changeCall(gateway, parent, (await firstCall("parent", "failing")).id, "cancel");
+  const letter = await getCall(gateway, parent, (await firstCall("parent", "dead")).id);
+  expect(letter.open_steps).toMatchObject([{ name: "pay on bank.Account/0/child" }]);
 });
 
 it("keeps the failing step in the dead letter of a call without attempts left", async () => {

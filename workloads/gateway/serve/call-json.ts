@@ -36,6 +36,7 @@ export function decodeCallDetail(response: Uint8Array): CallDetail {
     ...summaryOf(call),
     ...(value && (call.state === "finished" ? { result: value } : { argument: value })),
     steps: call.steps.map(stepOf),
+    ...(call.openSteps.length === 0 ? {} : { open_steps: call.openSteps.map(stepOf) }),
     ...(call.holderId === "" ? {} : { held_by: { id: call.holderId, function: call.holderFnId } }),
   };
 }

@@ -63,7 +63,8 @@ export function valueOf(value: Uint8Array, bytesMax: number): StoredCallValue {
   });
 }
 
-function timedStep(
+/** A step without its result. */
+export function timedStep(
   name: string,
   { startedAtMs = 0, endedAtMs = 0 }: StepFacts,
   failed: boolean,

@@ -5,6 +5,8 @@ import { cutUtf8 } from "#api/base/index.ts";
 import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { StoredCallSchema } from "#api/gen/oaas-calls_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
+import type { OpenStep } from "#api/workload/attempts.ts";
+import { parseAttemptReport } from "#api/workload/attempts.ts";
 import type { CallKind, CallState } from "#api/workload/call-inspection.ts";
 import { ALARM_NAME_PREFIX } from "#api/workload/write-limits.ts";
 import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
@@ -20,9 +22,10 @@ import {
 
 import { lastFailureOf } from "../base/last-failure.ts";
 import { failureText } from "../invoke/durable/dead-call.ts";
+import { isSuccessReason } from "../invoke/durable/letter-rules.ts";
 import { storedRequestOf } from "../invoke/durable/stored-request.ts";
 import type { KeptStep, ReportedFailure } from "./describe-steps.ts";
-import { errorOf, stepsOf, valueOf } from "./describe-steps.ts";
+import { errorOf, stepsOf, timedStep, valueOf } from "./describe-steps.ts";
 import type { Listed } from "./found.ts";
 import { callIdOf, isCallSummary, objectOf } from "./found.ts";
 import type { LedPartition } from "./partition.ts";
@@ -63,6 +66,7 @@ export function detailOf(at: LedPartition, found: Listed): StoredCall {
   const call = headOf(at, found);
   if (argument !== undefined) call.argument = valueOf(argument, ARGUMENT_BYTES_MAX);
   call.steps = stepsOf(steps);
+  call.openSteps = openStepsOf(at, found).map((step) => timedStep(step.name, step, false));
   // A send is stored with its sender, and does not wait for that object.
   if (found.kind !== "pending" || call.kind === "send") return call;
   const holder = holderOf(at.invocations.reader, call.objectId);
@@ -70,6 +74,16 @@ export function detailOf(at: LedPartition, found: Listed): StoredCall {
   call.holderId = callIdOf({ kind: "pending", ...holder }, call.partition);
   call.holderFnId = holder.call.fn;
   return call;
+}
+
+/** Those of the last attempt count until the running one has reported its own. */
+function openStepsOf(at: LedPartition, found: Listed): readonly OpenStep[] {
+  if (found.kind !== "pending" && found.kind !== "letter") return [];
+  const { durable, object, lastError } = found.kind === "letter" ? found.dead.call : found.call;
+  if (durable === undefined) return [];
+  if (found.kind === "letter" && isSuccessReason(found.dead.why)) return [];
+  const running = at.host.durable.findAttempt({ ...at, id: found.id }, object);
+  return running?.open ?? parseAttemptReport(lastError?.report)?.open ?? [];
 }
 
 function headOf(at: LedPartition, found: Listed): StoredCall {

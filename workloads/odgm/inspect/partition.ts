@@ -18,7 +18,7 @@ import type { Shard } from "../shards/shard.ts";
 export interface InspectionHost {
   readonly member: Member;
   readonly callers: Callers | undefined;
-  readonly durable: Pick<DurableInvocations, "runningFingerprint" | "cancel">;
+  readonly durable: Pick<DurableInvocations, "runningFingerprint" | "findAttempt" | "cancel">;
   readonly queue: Pick<InvocationQueue, "endPause" | "pauseMsOf">;
   readonly failures: FailedAttempts;
   readonly events: Pick<Events, "dispatcherOf">;

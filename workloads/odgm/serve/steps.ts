@@ -13,13 +13,14 @@ import {
   RecordStepResponseSchema,
 } from "#api/gen/oaas-steps_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { CANCEL_POLL_MS } from "#api/workload/attempts.ts";
+import { CANCEL_POLL_MS, parseOpenSteps } from "#api/workload/attempts.ts";
 import {
   journalLimits,
   STEP_NAME_BYTES_MAX,
   STEPS_BYTES_MAX,
   STEPS_MAX,
 } from "#api/workload/durable.ts";
+import { parseFields } from "#api/workload/json-fields.ts";
 import type { RecordedStep } from "#workloads/core/grid/invocations/index.ts";
 import { keyOfId, readSteps } from "#workloads/core/grid/invocations/index.ts";
 import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
@@ -91,6 +92,11 @@ export function answerSteps(
     throw staleAttempt(id);
   if ("awaitCancel" in request && request.awaitCancel)
     return awaitCancel(running, call.timeoutMs, respond);
+  if ("progress" in request && request.progress !== "") {
+    running.open = parseOpenSteps(parseFields(request.progress));
+    respond.ok([EMPTY_RESPONSE]);
+    return undefined;
+  }
   if (step === undefined) {
     respond.ok([listResponse(running, readSteps(invocations.reader, running.id))]);
     return undefined;

@@ -11,7 +11,7 @@ export const SEAL_HEADER = "x-oprc-seal";
  */
 export const SEALED_PREFIX = "seal of ";
 
-const REASONS = ["CALL_CYCLE", "NO_FUNCTION", "FUNCTION_DISABLED"] as const;
+const REASONS = ["CALL_CYCLE", "NO_FUNCTION", "FUNCTION_DISABLED", "CALL_CANCELLED"] as const;
 const MESSAGE_LENGTH_MAX = 500;
 
 /** The refusal to store. */

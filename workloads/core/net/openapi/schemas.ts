@@ -147,6 +147,7 @@ export const SCHEMAS: Parts = {
         {
           argument: schemaRef("CallValue"),
           result: schemaRef("CallValue"),
+          open_steps: listOf(schemaRef("CallStep")),
           held_by: record({ id: TEXT, function: TEXT }),
         },
       ),

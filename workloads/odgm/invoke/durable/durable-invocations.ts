@@ -21,7 +21,7 @@ import { findStored, keyReused, respondWith, superseded } from "./durable-call.t
 import { DurableRun } from "./durable-run.ts";
 import { acceptCommand, headOf, queueCommand } from "./first-commands.ts";
 import { acceptedResponse, replayResult } from "./results.ts";
-import type { Stage } from "./stages.ts";
+import type { RunningAttempt, Stage } from "./stages.ts";
 import { maySeal, proposeSeal } from "./stored-seal.ts";
 
 /** An invocation that this member is running, with the callbacks that await its result. */
@@ -198,6 +198,12 @@ export class DurableInvocations {
   /** Describes an invocation that this member is running, also one that has no record yet. */
   findRunning(call: RunPlace): Pick<ActiveRun, "fn" | "atMs"> | undefined {
     return this.#running.get(runKey(call));
+  }
+
+  /** The attempt of a durable call, while its function runs on this member. */
+  findAttempt({ collection, id }: RunPlace, object: string): RunningAttempt | undefined {
+    const attempt = this.#host.stages.attemptOn(collection.name, object);
+    return attempt?.id === id ? attempt : undefined;
   }
 
   /** Returns the stage of the exclusive call with this token, if it runs on this member. */

@@ -1,3 +1,4 @@
+import type { OpenStep } from "#api/workload/attempts.ts";
 import { EFFECT_BYTES_MAX } from "#api/workload/write-limits.ts";
 import type { ExclusiveToken, HeldToken } from "#workloads/core/grid/demand/index.ts";
 import { renderExclusiveToken } from "#workloads/core/grid/demand/index.ts";
@@ -21,6 +22,8 @@ export interface RunningAttempt {
   readonly isCancelled: boolean;
   /** Called when the call is being cancelled or the function has ended. Each removes itself. */
   readonly polls: Set<() => void>;
+  /** What it waits for. Each report of its runner replaces it. */
+  open?: readonly OpenStep[] | undefined;
   /** Tells the runner to abort. Once its running steps have ended, the call ends as cancelled. */
   cancel(done: () => void): void;
   /** Aborts the steps of a method if another leader or partition has taken the call over. */

@@ -1,4 +1,5 @@
 // What an object reaches beyond itself. The grid implements it in the cluster, memory in tests.
+import type { OpenStep } from "#api/workload/attempts.ts";
 import type { Seal } from "#workloads/core/grid/demand/index.ts";
 
 import type { Batch, EntryPage, EntryRange, EntryState, ObjectState } from "../../object-client.ts";
@@ -87,6 +88,8 @@ export interface HostWorld extends World {
   ): Promise<{ readonly isCancelled: boolean }>;
   /** Resolves when the running call is being cancelled. Absent where no call can be. */
   awaitCancel?(ref: ObjectRef, callId: string, signal: AbortSignal): Promise<void>;
+  /** Tells the member what the running call waits for. Absent where calls cannot be inspected. */
+  reportOpen?(ref: ObjectRef, callId: string, open: readonly OpenStep[]): Promise<void>;
   /** Stores the refusal of a call as the result of its key. */
   seal(
     ref: ObjectRef,

@@ -151,7 +151,7 @@ export class Attempt {
     const report = { hadEffects, isFatal, unreached, forget: [] };
     if (thrown === undefined) return report;
     const failed = steps?.failures.reportOf(thrown.error) ?? { failure: failureOf(thrown.error) };
-    return { ...report, ...failed };
+    return { ...report, ...failed, open: steps?.openTasks.list() };
   }
 
   async #effect<T>(name: string, request: () => Promise<T>): Promise<T> {

@@ -13,6 +13,7 @@ import {
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
+import type { OpenStep } from "#api/workload/attempts.ts";
 import { CANCEL_POLL_MS } from "#api/workload/attempts.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
 import { GrpcCode, isNotDone } from "#api/workload/reasons.ts";
@@ -159,6 +160,12 @@ export class GridWorld implements HostWorld {
     const options = { headers: handedOn(), timeoutMs: CANCEL_POLL_MS + CALL_MS, signal };
     const poll = () => this.#steps.listSteps(request, options).catch(throwAsObjectError);
     while (!(await withRetries(poll)).cancelled) await delay(PAUSE_MS_MAX, undefined, { signal });
+  }
+
+  async reportOpen(ref: ObjectRef, callId: string, open: readonly OpenStep[]): Promise<void> {
+    const progress = JSON.stringify({ open });
+    const request = create(ListStepsRequestSchema, { ...callScope(ref, callId), progress });
+    await this.#steps.listSteps(request, ownOptions());
   }
 
   signUpload(ref: ObjectRef, key: string, wish: UploadWish): Promise<Upload> {

@@ -11,6 +11,7 @@ import { isLockConflict, notNow } from "../../../errors.ts";
 import type { ObjectRef } from "../../api/object-ref.ts";
 import { isOaaSError } from "../../errors.ts";
 import { decodePayload, encodeArgument } from "../../state/payloads.ts";
+import { messageOf } from "../error-codec.ts";
 import type { MethodCall } from "../method-call.ts";
 import type { Run } from "../run.ts";
 import { Halt } from "../run.ts";
@@ -20,6 +21,11 @@ import { Notes } from "./notes.ts";
 import { outcomeOf, sealFor } from "./outcomes.ts";
 import type { EarlierRun } from "./reruns.ts";
 import { RunLog } from "./reruns.ts";
+
+const WITHDRAWAL: Seal = {
+  reason: "CALL_CANCELLED",
+  message: "withdrawn, because its caller was cancelled",
+};
 
 /** A call with a copy of its argument, which the method may change while the call waits. */
 export interface Callee {
@@ -55,7 +61,9 @@ export class NestedCalls {
   readonly #run: Run;
   /** `resume` replaces it before the method starts. */
   #log: RunLog;
-  readonly #open = new Set<Promise<unknown>>();
+  readonly #open = new Map<NestedCall, Promise<unknown>>();
+  /** The seals that `withdraw` has asked for. They never reject. */
+  readonly #withdrawals = new Map<NestedCall, Promise<void>>();
   /** The refusals that are not sealed yet. */
   readonly #refusals = new Set<Refusal>();
   /** The steps, writes and nested calls that the run has begun, without the refused ones. */
@@ -133,11 +141,19 @@ export class NestedCalls {
   /** Makes an admitted call. It throws only a failure after which the target commits nothing. */
   async call(call: NestedCall): Promise<unknown> {
     const called = this.#call(call);
-    this.#open.add(called);
+    this.#open.set(call, called);
     try {
       return await called;
     } finally {
-      this.#open.delete(called);
+      this.#open.delete(call);
+      if (this.#withdrawals.has(call)) await this.#withdrawals.get(call);
+    }
+  }
+
+  /** Seals the open calls of a cancelled run. Those that still wait at their target never run. */
+  withdraw(): void {
+    for (const call of this.#open.keys()) {
+      if (!this.#withdrawals.has(call)) this.#withdrawals.set(call, this.#withdrawOne(call));
     }
   }
 
@@ -150,7 +166,7 @@ export class NestedCalls {
     isRetried: boolean,
   ): Promise<void> {
     while (this.#conflicts().length > 0 && this.#open.size > 0) {
-      await Promise.allSettled(this.#open);
+      await Promise.allSettled(this.#open.values());
     }
     await Promise.allSettled([...this.#refusals].flatMap(({ sealing }) => sealing ?? []));
     const conflicts = this.#conflicts();
@@ -215,6 +231,22 @@ export class NestedCalls {
       if ((seal ?? this.notes) !== undefined)
         this.#refusals.add({ call, error, seal, within, sealing: undefined });
       throw error;
+    }
+  }
+
+  async #withdrawOne({ target, method, payload, key, onSealed }: NestedCall): Promise<void> {
+    const { world, ref } = this.#what;
+    const { reason, message } = WITHDRAWAL;
+    try {
+      const sealed = await world.seal(target, method, payload, key, WITHDRAWAL, this.#run.signal);
+      // The record gives a manual retry a new key.
+      if (sealed === "sealed") await onSealed?.(new GrpcFailure(GrpcCode.aborted, reason, message));
+    } catch (cause: unknown) {
+      world.log(
+        "warn",
+        `the call of ${method} on ${target} may still run: ${messageOf(cause)}`,
+        ref,
+      );
     }
   }
 

@@ -40,11 +40,13 @@ export class Bodies {
   readonly #what: MethodCall;
   readonly #run: Run;
   readonly #callId: string;
+  readonly #onCancel: () => void;
   readonly #running = new Set<AbortController>();
-  /** Ends the poll for a cancellation. Set when the first step takes its signal. */
+  /** Ends the poll for a cancellation. Set when the first step takes its signal, or by a nested call. */
   #stopPolling: (() => void) | undefined;
 
-  constructor(what: MethodCall, run: Run, callId: string) {
+  constructor(what: MethodCall, run: Run, callId: string, onCancel: () => void) {
+    this.#onCancel = onCancel;
     this.#what = what;
     this.#run = run;
     this.#callId = callId;
@@ -74,6 +76,12 @@ export class Bodies {
     const reason = Object.assign(new Error("the call was cancelled"), { name: "AbortError" });
     this.#run.abandon(reason);
     for (const controller of this.#running) controller.abort(reason);
+    this.#onCancel();
+  }
+
+  /** Listens for a cancellation until `close`. */
+  watchCancel(): void {
+    this.#stopPolling ??= this.#poll();
   }
 
   close(): void {
@@ -87,7 +95,7 @@ export class Bodies {
   ): Promise<unknown> {
     const controller = new AbortController();
     const takeSignal = (): AbortSignal => {
-      if (this.#running.has(controller)) this.#stopPolling ??= this.#poll();
+      if (this.#running.has(controller)) this.watchCancel();
       return controller.signal;
     };
     const context = {

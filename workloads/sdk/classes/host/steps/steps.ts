@@ -21,6 +21,7 @@ import { Delivery } from "./delivery.ts";
 import type { StepFailure } from "./failures.ts";
 import { Failures } from "./failures.ts";
 import { Journal } from "./journal.ts";
+import { OpenTasks } from "./open-tasks.ts";
 import { assertStep, RESERVED_PREFIX } from "./options.ts";
 import type { Settled, Task } from "./task.ts";
 import { briefRecord } from "./task.ts";
@@ -35,6 +36,7 @@ interface StoredCall {
 export class Steps {
   readonly journal: Journal;
   readonly failures: Failures;
+  readonly openTasks: OpenTasks;
   readonly #run: Run;
   readonly #nested: NestedCalls;
   readonly #bodies: Bodies;
@@ -54,7 +56,8 @@ export class Steps {
     this.#nested = nested;
     this.#identity = [world.namespace, ref.cls, ref.id, id, acceptedAtMs];
     this.#warn = (message) => world.warn(message, ref);
-    this.#bodies = new Bodies(what, run, id);
+    this.#bodies = new Bodies(what, run, id, () => nested.withdraw());
+    this.openTasks = new OpenTasks(what, id);
     const store = async (name: string, bytes: Uint8Array): Promise<void> => {
       const { isCancelled } = await world.recordStep(ref, id, name, bytes, run.signal);
       if (isCancelled) this.#bodies.cancel();
@@ -148,6 +151,7 @@ export class Steps {
 
   close(): void {
     this.#bodies.close();
+    this.openTasks.close();
   }
 
   /** A halted request never settles, so the step around it is halted too. */
@@ -227,11 +231,14 @@ export class Steps {
     this.journal.reach(name);
     this.journal.reserve(name, task.label);
     const startedAtMs = Date.now();
+    this.openTasks.add(task, startedAtMs);
+    if (task.callee !== undefined) this.#bodies.watchCancel();
     const settled = await task.effect(name).then(
       (value): Settled => ({ value }),
       (error: unknown): Settled => ({ error }),
     );
     if ("error" in settled && settled.error instanceof Halt) throw settled.error;
+    this.openTasks.delete(task);
     const number = this.journal.nextNumber();
     const within = task.around?.root;
     const failure = "error" in settled ? failureOf(settled.error, task.site) : undefined;

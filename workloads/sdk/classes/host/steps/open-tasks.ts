@@ -1,0 +1,60 @@
+// The steps and nested calls that have begun and have no outcome, which `oaas calls show` lists.
+import type { OpenStep } from "#api/workload/attempts.ts";
+import { OPEN_STEPS_MAX } from "#api/workload/attempts.ts";
+import { stepTitleOf } from "#api/workload/step-records.ts";
+
+import { messageOf } from "../error-codec.ts";
+import type { MethodCall } from "../method-call.ts";
+import type { Task } from "./task.ts";
+
+/** The member is told this long after a change, so a shorter attempt costs no request. */
+const REPORT_AFTER_MS = 1_000;
+
+/** The open tasks of one attempt. A halted one stays, because it may still take effect. */
+export class OpenTasks {
+  readonly #what: MethodCall;
+  readonly #callId: string;
+  /** When each has begun. */
+  readonly #tasks = new Map<Task, number>();
+  /** Set from a change until its report. */
+  #timer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(what: MethodCall, callId: string) {
+    this.#what = what;
+    this.#callId = callId;
+  }
+
+  /** The oldest come first. */
+  list(): readonly OpenStep[] {
+    return [...this.#tasks]
+      .slice(0, OPEN_STEPS_MAX)
+      .map(([{ slot, callee }, startedAtMs]) => ({ name: stepTitleOf(slot, callee), startedAtMs }));
+  }
+
+  add(task: Task, startedAtMs: number): void {
+    this.#tasks.set(task, startedAtMs);
+    this.#reportLater();
+  }
+
+  delete(task: Task): void {
+    this.#tasks.delete(task);
+    this.#reportLater();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+  }
+
+  #reportLater(): void {
+    const { world, ref, call } = this.#what;
+    if (this.#isClosed || call.terms === undefined || world.reportOpen === undefined) return;
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined;
+      world.reportOpen?.(ref, this.#callId, this.list()).catch((cause: unknown) => {
+        world.log("debug", `the open steps were not reported: ${messageOf(cause)}`, ref);
+      });
+    }, REPORT_AFTER_MS);
+  }
+}
