@@ -109,6 +109,8 @@ export interface AttemptReport {
   readonly hadEffects: boolean;
   /** A retry cannot succeed, so the call ends with this response and becomes a dead letter. */
   readonly isFatal: boolean;
+  /** Why a fatal error is not retried, if its message does not say so. */
+  readonly whyFinal?: string | undefined;
   /** Some recorded steps that a final response has not reached. Any of them makes a dead letter. */
   readonly unreached: readonly string[];
   /** Records that the dead letter leaves out, so that a manual retry runs their step again. */
@@ -133,6 +135,7 @@ export function parseAttemptReport(text: string | undefined): AttemptReport | un
   return {
     hadEffects: fields["hadEffects"] !== false,
     isFatal: fields["isFatal"] === true,
+    whyFinal: textOf(fields["whyFinal"]),
     unreached: textsOf(fields["unreached"]),
     forget: textsOf(fields["forget"]),
     retryDelayMs: delayMs === undefined ? undefined : Math.min(delayMs, DURABLE_RETRY_MS),

@@ -7,7 +7,16 @@ import type { Failure } from "./attempts.ts";
 import { parseFailure } from "./attempts.ts";
 import { countOf, parseFields, textOf } from "./json-fields.ts";
 
-const KINDS = ["value", "refused", "failed", "handled", "tried", "retried", "yielded"] as const;
+const KINDS = [
+  "value",
+  "refused",
+  "failed",
+  "handled",
+  "tried",
+  "retried",
+  "yielded",
+  "read",
+] as const;
 
 /**
  * - value: the JSON is what the step has returned.
@@ -18,6 +27,7 @@ const KINDS = ["value", "refused", "failed", "handled", "tried", "retried", "yie
  * - tried: a failed attempt of a step that has attempts left.
  * - retried: withdraws a "handled" record of a call that does not hold its object.
  * - yielded: no step; the JSON lists what the call had done when it gave way in a cycle.
+ * - read: no step; the JSON is a value that the method has read from another object.
  */
 export type StepKind = (typeof KINDS)[number];
 

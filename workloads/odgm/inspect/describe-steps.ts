@@ -33,8 +33,9 @@ export interface KeptStep {
 /** Splits "CODE: message". A text without a code is a refusal of the member itself. */
 export function errorOf({ why, atMs, report }: ReportedFailure): StoredCallError {
   const [head = "", code = "INVALID_REQUEST"] = /^([A-Z0-9_]{1,64}): /.exec(why) ?? [];
-  const failure = parseAttemptReport(report)?.failure;
-  const message = withOrigin(why.slice(head.length), failure);
+  const { failure, whyFinal } = parseAttemptReport(report) ?? {};
+  const final = whyFinal === undefined ? "" : ` (not retried: ${whyFinal})`;
+  const message = withOrigin(why.slice(head.length) + final, failure);
   const error = create(StoredCallErrorSchema, { code, message, atMs: BigInt(atMs) });
   if (failure?.step !== undefined) error.step = timedStep(failure.step, failure, true);
   return error;
@@ -44,7 +45,7 @@ export function errorOf({ why, atMs, report }: ReportedFailure): StoredCallError
 export function stepsOf(kept: readonly KeptStep[]): StoredCallStep[] {
   return kept
     .map((step) => ({ ...step, record: step.result && parseStepRecord(step.result) }))
-    .filter(({ record }) => record?.kind !== "retried" && record?.kind !== "yielded")
+    .filter(({ record }) => !["retried", "yielded", "read"].includes(record?.kind ?? ""))
     .sort((a, b) => (a.record?.number ?? 0) - (b.record?.number ?? 0))
     .map(({ name, result, record }) => {
       const failed = record !== undefined && record.kind !== "value";

@@ -28,13 +28,20 @@ export class Later {
   readonly #calls = new Map<string, LaterCall>();
   readonly #alarms: Map<string, unknown>;
   readonly #targets: Target[] = [];
+  readonly #check: ((action: string) => void) | undefined;
   #isDestroyed = false;
   #isClosed = false;
   /** Read at the first `at`, so that calls for one time get one delay and keep their order. */
   #nowMs: number | undefined;
 
-  /** `alarms`: those that the object has when the method begins. */
-  constructor(ref: ObjectRef, world: Pick<World, "warn">, alarms: Alarms = new Map()) {
+  /** `alarms`: those that the object has when the method begins. `check` may refuse an action. */
+  constructor(
+    ref: ObjectRef,
+    world: Pick<World, "warn">,
+    alarms: Alarms = new Map(),
+    check?: (action: string) => void,
+  ) {
+    this.#check = check;
     this.#ref = ref;
     this.#world = world;
     this.#alarms = new Map(alarms);
@@ -104,10 +111,12 @@ export class Later {
   }
 
   #assertOpen(action: string): void {
-    if (!this.#isClosed) return;
-    throw new Error(
-      `${action} came after the method had ended: await it before the method returns`,
-    );
+    if (this.#isClosed) {
+      throw new Error(
+        `${action} came after the method had ended: await it before the method returns`,
+      );
+    }
+    this.#check?.(action);
   }
 
   #callOf(ref: ObjectRef, fn: string, argument: unknown): TargetCall {

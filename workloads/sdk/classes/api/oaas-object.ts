@@ -173,8 +173,10 @@ export class ObjectProxy {
 
   /** The value of an entry; undefined if there is none. A row is the entry "table/key". */
   async get(key: string): Promise<unknown> {
-    const stored = await readKeys(this.#world, this.ref, [key]);
-    return stored === undefined ? undefined : parseEntry(stored, key);
+    return await this.#read(["get", key], async () => {
+      const stored = await readKeys(this.#world, this.ref, [key]);
+      return stored === undefined ? undefined : parseEntry(stored, key);
+    });
   }
 
   /** The object that a reference of this one names; undefined if it is unset, null or hidden. */
@@ -188,24 +190,30 @@ export class ObjectProxy {
   }
 
   async getRaw(key: string): Promise<Uint8Array | undefined> {
-    return (await readKeys(this.#world, this.ref, [key]))?.entries.get(key);
+    return await this.#read(["getRaw", key], async () => {
+      return (await readKeys(this.#world, this.ref, [key]))?.entries.get(key);
+    });
   }
 
   /** Entries of one version of the object, by name. */
   async getMany(...keys: readonly string[]): Promise<Readonly<Record<string, unknown>>> {
-    const stored = await readKeys(this.#world, this.ref, keys);
-    const valueOf = (key: string): unknown =>
-      stored === undefined || key === SYSTEM_ENTRY ? undefined : parseEntry(stored, key);
-    return Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
+    return await this.#read(["getMany", ...keys], async () => {
+      const stored = await readKeys(this.#world, this.ref, keys);
+      const valueOf = (key: string): unknown =>
+        stored === undefined || key === SYSTEM_ENTRY ? undefined : parseEntry(stored, key);
+      return Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
+    });
   }
 
   /** All entries except tables. */
   async getAll(): Promise<Readonly<Record<string, unknown>>> {
-    const stored = await readFields(this.#world, this.ref);
-    if (stored === undefined) return {};
-    return Object.fromEntries(
-      [...stored.entries.keys()].map((key) => [key, parseEntry(stored, key)]),
-    );
+    return await this.#read(["getAll"], async () => {
+      const stored = await readFields(this.#world, this.ref);
+      if (stored === undefined) return {};
+      return Object.fromEntries(
+        [...stored.entries.keys()].map((key) => [key, parseEntry(stored, key)]),
+      );
+    });
   }
 
   async set(key: string, value: unknown): Promise<void> {
@@ -244,5 +252,9 @@ export class ObjectProxy {
     else if (when === undefined) await this.#world.send(this.ref, name, payload);
     else
       throw new Error("a delayed call is written with the state, and a stateless method has none");
+  }
+
+  #read<T>(query: readonly string[], read: () => Promise<T>): Promise<T> {
+    return this.#world.remember?.(this.ref, query, read) ?? read();
   }
 }

@@ -26,6 +26,8 @@ export interface World {
     key: string,
     options?: Pick<ReadOptions, "newest">,
   ): Promise<EntryState>;
+  /** Runs a read that `query` identifies, unless an earlier attempt has recorded its value. */
+  remember?<T>(ref: ObjectRef, query: readonly string[], read: () => Promise<T>): Promise<T>;
   /** One atomic change; throws ObjectError VERSION_MISMATCH if a version is expected and wrong. */
   write(ref: ObjectRef, batch: Batch): Promise<void>;
   delete(ref: ObjectRef, expectedVersion?: bigint): Promise<void>;

@@ -78,6 +78,28 @@ export class Attempt {
     return shielded(read());
   }
 
+  /** See `World.remember`. */
+  remember<T>(ref: ObjectRef, query: readonly string[], read: () => Promise<T>): Promise<T> {
+    const steps = this.#what.call.terms?.holds === true ? this.#steps : undefined;
+    if (steps === undefined || steps.current !== undefined) return read();
+    return steps.reads.valueOf(ref, query, read);
+  }
+
+  /** Refuses a send, alarm or deletion inside a step. A call that does not hold gets a warning. */
+  checkOutsideStep(action: string): void {
+    const step = this.#steps?.current;
+    if (step === undefined) return;
+    const { world, ref, name, call } = this.#what;
+    const fix = "a retry skips the step and would lose it, so move it after the step";
+    if (call.terms?.holds !== true) {
+      world.warn(`${name} has a send, an alarm or destroy inside a step: ${fix}`, ref);
+      return;
+    }
+    const error = new Error(`${action} is inside step ${JSON.stringify(step)}: ${fix}`);
+    this.run.abandon(error, "fatal");
+    throw error;
+  }
+
   /** A direct change of another object. */
   write<T>(label: string, request: () => Promise<T>): Promise<T> {
     return shielded(this.#steps?.write(label, request) ?? this.#effect(label, request));

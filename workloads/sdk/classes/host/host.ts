@@ -181,7 +181,8 @@ async function callOnObject(
   assertKnownMigrations(system, migrations.length);
   const alarms = new Map(system.alarms);
   if (isAlarm && !isCancelled) alarms.delete(name);
-  const own: Own = { stored, later: new Later(ref, world, alarms), isWritten: false };
+  const later = new Later(ref, world, alarms, (action) => attempt.checkOutsideStep(action));
+  const own: Own = { stored, later, isWritten: false };
   bindOwn(what, object, attempt, own);
   const warn = (message: string): void => world.warn(message, ref);
   const entries = entrySourceOf(world, ref, attempt);

@@ -30,6 +30,7 @@ export function methodWorld(what: MethodCall, attempt: Attempt, own: Own | undef
   return {
     read: (ref, options) => read(() => world.read(ref, options)),
     readEntry: (ref, key) => read(() => world.readEntry(ref, key)),
+    remember: (ref, query, request) => attempt.remember(ref, query, request),
     write: (ref, batch) => {
       if (own !== undefined && mayBeSame(ref, what.ref)) own.isWritten = true;
       return asCaller(attempt.write(`the write to ${ref}`, () => world.write(ref, batch)));

@@ -9,6 +9,7 @@
 import type { AttemptReport, Failure } from "#api/workload/attempts.ts";
 import type { StepFacts, StepRecord } from "#api/workload/step-records.ts";
 import { stepTitleOf } from "#api/workload/step-records.ts";
+import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { isLockConflict } from "../../../errors.ts";
 import { decodeError, encodeError } from "../error-codec.ts";
@@ -21,6 +22,9 @@ import type { Journal } from "./journal.ts";
 import { RESERVED_PREFIX } from "./options.ts";
 import type { Task } from "./task.ts";
 import { briefRecord } from "./task.ts";
+
+const FOLLOWED =
+  "another step or call began after this failure; a step with the option attempts retries first";
 
 /** One failure of a task. */
 export interface StepFailure {
@@ -48,6 +52,7 @@ export class Failures {
   /** The longest `delay` of the steps that the next attempt retries. */
   #retryDelayMs: number | undefined;
   #forget: readonly string[] = [];
+  #whyFinal: string | undefined;
 
   constructor(run: Run, journal: Journal, warn: (message: string) => void) {
     this.#run = run;
@@ -120,8 +125,8 @@ export class Failures {
 
   /**
    * The method threw an error other than OaaSError. Returns whether a retry is useless, because
-   * the error is a recorded failure. A call that does not hold its object withdraws that record, or
-   * the last one if the error is the method's own.
+   * the error is a recorded failure or a call into its own chain. A call that does not hold its
+   * object withdraws that record, or the last one if the error is the method's own.
    */
   async escape(error: unknown, holds: boolean): Promise<boolean> {
     const chain = causeChainOf(error);
@@ -133,7 +138,15 @@ export class Failures {
     if (final.length > 0) {
       const unhandled = final.filter(({ isFollowed }) => isFollowed !== true);
       this.#forget = unhandled.flatMap(({ name }) => [name, ...this.#triesOf(name)]);
+      if (escaped.length > 0 && unhandled.length < final.length) this.#whyFinal = FOLLOWED;
       return escaped.length > 0;
+    }
+    if (
+      holds &&
+      escaped.some((one) => one.error instanceof GrpcFailure && one.error.code === "CALL_CYCLE")
+    ) {
+      this.#whyFinal = "CALL_CYCLE";
+      return true;
     }
     for (const { name, task, record } of recorded) {
       const { step, target, method } = record;
@@ -151,11 +164,18 @@ export class Failures {
   }
 
   /** What the member is told about the error that has ended the attempt. */
-  reportOf(error: unknown): Pick<AttemptReport, "failure" | "forget" | "retryDelayMs"> {
+  reportOf(
+    error: unknown,
+  ): Pick<AttemptReport, "failure" | "forget" | "retryDelayMs" | "whyFinal"> {
     const [origin] = causeChainOf(error).flatMap((one) => this.#origins.get(one) ?? []);
     const own = failureOf(error);
     const failure = { ...origin, ...own, source: origin?.source ?? own.source };
-    return { failure, forget: this.#forget, retryDelayMs: this.#retryDelayMs };
+    return {
+      failure,
+      forget: this.#forget,
+      retryDelayMs: this.#retryDelayMs,
+      whyFinal: this.#whyFinal,
+    };
   }
 
   #record(failure: StepFailure): Promise<void> {

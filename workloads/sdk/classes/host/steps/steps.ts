@@ -23,6 +23,7 @@ import { Failures } from "./failures.ts";
 import { Journal } from "./journal.ts";
 import { OpenTasks } from "./open-tasks.ts";
 import { assertStep, RESERVED_PREFIX } from "./options.ts";
+import { Reads } from "./reads.ts";
 import type { Settled, Task } from "./task.ts";
 import { briefRecord } from "./task.ts";
 
@@ -37,6 +38,7 @@ export class Steps {
   readonly journal: Journal;
   readonly failures: Failures;
   readonly openTasks: OpenTasks;
+  readonly reads: Reads;
   readonly #run: Run;
   readonly #nested: NestedCalls;
   readonly #bodies: Bodies;
@@ -63,6 +65,7 @@ export class Steps {
       if (isCancelled) this.#bodies.cancel();
     };
     this.journal = new Journal(run, records, store, what.call.terms);
+    this.reads = new Reads(this.journal, this.#warn);
     this.failures = new Failures(run, this.journal, this.#warn);
   }
 
@@ -76,6 +79,11 @@ export class Steps {
     const records =
       durable.attempt === 1 ? new Map<string, Uint8Array>() : await world.listSteps(ref, id);
     return new Steps(what, run, nested, { ...durable, id, records });
+  }
+
+  /** The running step that the calling code belongs to. */
+  get current(): string | undefined {
+    return scopesOf(this.#bodies.scope).find(({ state }) => state === "running")?.name;
   }
 
   /** A step of the author. Throws for a name that this attempt has used. */
@@ -202,12 +210,13 @@ export class Steps {
     if (scopesOf(around).some(({ state }) => state === "failed")) throw new Halt();
   }
 
-  /** Makes the errors final that a new effect may react to; undefined if there are none. */
+  /** Makes the errors and reads final that a new effect may react to; undefined if there are none. */
   #admit({ slot, around }: Pick<Task, "slot" | "around">): Promise<void> | undefined {
     const failures = this.failures.before(slot, around);
     const sealed = this.#nested.admit(slot, around?.root);
-    if (sealed === undefined && failures.length === 0) return undefined;
-    return Promise.resolve(sealed)
+    const read = this.reads.record();
+    if ((sealed ?? read) === undefined && failures.length === 0) return undefined;
+    return Promise.all([sealed, read])
       .then(() => this.failures.recordAll(failures))
       .then(() => this.#assertWanted(around));
   }
