@@ -7,13 +7,12 @@ import {
   ObjectInvocationRequestSchema,
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
-import { EVENT_KEY_PREFIX } from "#workloads/core/grid/events/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 
 import { isSuccessReason, letterReasonOf, pendingReasonOf } from "./letter-rules.ts";
 
 function reasonOf(status: ResponseStatus, depth: number, unreached: readonly string[] = []) {
-  const eventInfo = { context: { event_id: `${EVENT_KEY_PREFIX}1` } };
+  const eventInfo = { context: { event_id: "event-1" } };
   const payload = toBinary(TriggerPayloadSchema, create(TriggerPayloadSchema, { eventInfo }));
   const request = toBinary(
     ObjectInvocationRequestSchema,

@@ -197,12 +197,14 @@ export class ObjectProxy {
 
   /** Entries of one version of the object, by name. */
   async getMany(...keys: readonly string[]): Promise<Readonly<Record<string, unknown>>> {
-    return await this.#read(["getMany", ...keys], async () => {
+    const values = await this.#read(["getMany", ...keys], async () => {
       const stored = await readKeys(this.#world, this.ref, keys);
       const valueOf = (key: string): unknown =>
         stored === undefined || key === SYSTEM_ENTRY ? undefined : parseEntry(stored, key);
       return Object.fromEntries(keys.map((key) => [key, valueOf(key)]));
     });
+    // A recorded value lacks the keys of missing entries.
+    return { ...Object.fromEntries(keys.map((key) => [key, undefined])), ...values };
   }
 
   /** All entries except tables. */
