@@ -42,7 +42,7 @@ export class Bodies {
   readonly #callId: string;
   readonly #onCancel: () => void;
   readonly #running = new Set<AbortController>();
-  /** Ends the poll for a cancellation. Set when the first step takes its signal, or by a nested call. */
+  /** Ends the poll for a cancellation. Set by `watchCancel`. */
   #stopPolling: (() => void) | undefined;
 
   constructor(what: MethodCall, run: Run, callId: string, onCancel: () => void) {

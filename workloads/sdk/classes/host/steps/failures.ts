@@ -15,6 +15,7 @@ import { isLockConflict } from "../../../errors.ts";
 import { decodeError, encodeError } from "../error-codec.ts";
 import { causeChainOf, failureOf } from "../failure.ts";
 import { digestOf } from "../nested/keys.ts";
+import { outcomeOf } from "../nested/outcomes.ts";
 import type { Run } from "../run.ts";
 import { Halt } from "../run.ts";
 import type { Scope } from "./bodies.ts";
@@ -125,7 +126,7 @@ export class Failures {
 
   /**
    * The method threw an error other than OaaSError. Returns whether a retry is useless, because
-   * the error is a recorded failure or a call into its own chain. A call that does not hold its
+   * the error is a recorded failure or a permanent refusal. A call that does not hold its
    * object withdraws that record, or the last one if the error is the method's own.
    */
   async escape(error: unknown, holds: boolean): Promise<boolean> {
@@ -141,13 +142,8 @@ export class Failures {
       if (escaped.length > 0 && unhandled.length < final.length) this.#whyFinal = FOLLOWED;
       return escaped.length > 0;
     }
-    if (
-      holds &&
-      escaped.some((one) => one.error instanceof GrpcFailure && one.error.code === "CALL_CYCLE")
-    ) {
-      this.#whyFinal = "CALL_CYCLE";
-      return true;
-    }
+    if (holds) this.#whyFinal = escaped.map((one) => one.error).find(isPermanent)?.code;
+    if (this.#whyFinal !== undefined) return true;
     for (const { name, task, record } of recorded) {
       const { step, target, method } = record;
       const marker: StepRecord = { kind: "retried", note: "", json: "null", step, target, method };
@@ -204,4 +200,11 @@ export class Failures {
     }
     return names;
   }
+}
+
+/** Whether a nested call fails in this way in every attempt. */
+function isPermanent(error: unknown): error is GrpcFailure {
+  return (
+    error instanceof GrpcFailure && (error.code === "CALL_CYCLE" || outcomeOf(error) === "failed")
+  );
 }

@@ -50,9 +50,13 @@ it.each([true, false])("a send inside a step is fatal or logged; holds: %s", asy
   expect(report?.failure?.message ?? job.lines[0]).toContain("move it after the step");
 });
 
-it.each([true, false])("an unhandled CALL_CYCLE ends only a holder: %s", async (holds) => {
+it.each([
+  ["CALL_CYCLE", true],
+  ["CALL_CANCELLED", true],
+  ["CALL_CYCLE", false],
+])("an unhandled %s ends only a holder: %s", async (code, holds) => {
   const job = durable(({ call }) => call("back"), holds);
-  job.answer = () => new GrpcFailure(GrpcCode.failedPrecondition, "CALL_CYCLE", "waits");
+  job.answer = () => new GrpcFailure(GrpcCode.failedPrecondition, code, "refused");
   expect((await job.attempt()).report?.isFatal).toBe(holds);
 });
 

@@ -210,7 +210,7 @@ export class Steps {
     if (scopesOf(around).some(({ state }) => state === "failed")) throw new Halt();
   }
 
-  /** Makes the errors and reads final that a new effect may react to; undefined if there are none. */
+  /** Makes the errors and reads final that a new effect may react to; undefined if none. */
   #admit({ slot, around }: Pick<Task, "slot" | "around">): Promise<void> | undefined {
     const failures = this.failures.before(slot, around);
     const sealed = this.#nested.admit(slot, around?.root);
