@@ -96,6 +96,10 @@ export const STORIES: Readonly<Record<string, Story>> = {
     requests: [at(0, durable(1, 0, step(2), step(3, 0, 400), transfer(3, call(5, 1))))],
     faults: [fault("cancel", "start", 1, { delayMs: 10 })],
   },
+  "cancelled-child": {
+    requests: [at(0, durable(1, 0, invoke(durable(2, 1, step(3, 2)))))],
+    faults: [fault("cancel", "start", 2)],
+  },
   "one-key-on-three-objects": {
     requests: [0, 1, 2].map((object) =>
       at(0, call(object + 1, object, tick(object + 4, 3)), "key"),
