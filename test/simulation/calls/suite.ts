@@ -40,7 +40,8 @@ async function smallest(versions: Versions, plan: Plan): Promise<Plan> {
 async function runSeed(options: SeedOptions): Promise<SeedReport> {
   const { seed, steps, story, sources, traceAll = false } = options;
   const versions = { own, first: sources === undefined ? own : await productAt(sources) };
-  const generated = story === undefined ? generatePlan(seed, steps) : storyPlan(story, seed);
+  const generated =
+    story === undefined ? generatePlan(seed, steps, options.upgrades) : storyPlan(story, seed);
   const drawn = options.upgrades === true ? asUpgrade(generated) : generated;
   const plan = options.shrinks === true ? await smallest(versions, drawn) : drawn;
   const history = await runPlan(versions, plan, traceAll);

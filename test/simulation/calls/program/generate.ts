@@ -38,8 +38,8 @@ interface Scope {
 }
 
 /** The plan of a seed. `requests` overrides the number of client calls. */
-export function generatePlan(seed: number, requests?: number): Plan {
-  return new Generator(seededRng(Math.imul(seed, 0x9e3779b1))).plan(seed, requests);
+export function generatePlan(seed: number, requests?: number, isForUpgrade = false): Plan {
+  return new Generator(seededRng(Math.imul(seed, 0x9e3779b1)), isForUpgrade).plan(seed, requests);
 }
 
 /** The same programs with an upgrade as their only fault, and with keys that a release accepts. */
@@ -58,9 +58,12 @@ class Generator {
   readonly #kinds: readonly Kind[];
   readonly #objects: readonly number[];
   readonly #durableShare: number;
+  /** Call format 1 keys nested calls by position, so they must keep their order in an upgrade. */
+  readonly #invokePauseMs: number;
   #lastId = 0;
 
-  constructor(rng: Rng) {
+  constructor(rng: Rng, isForUpgrade: boolean) {
+    this.#invokePauseMs = isForUpgrade ? 0 : 8;
     this.#rng = rng;
     this.#kinds = [
       this.#chance(0.04) ? "hang" : "sleep",
@@ -192,7 +195,7 @@ class Generator {
     return {
       kind: "invoke",
       call: this.#call(this.#pick(isBack ? chain : free), depth + 1, chain),
-      ms: this.#pick([0, 0, 8]),
+      ms: this.#pick([0, 0, this.#invokePauseMs]),
       isCaught: isBack || this.#chance(0.35),
       isStamped: this.#chance(0.08),
     };
