@@ -8,7 +8,8 @@ export default tseslint.config(
     files: ["**/*.ts", "**/*.tsx"],
     extends: [tseslint.configs.base],
     languageOptions: {
-      parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname },
+      // One program for all layers. The project service needs time quadratic in the number of files.
+      parserOptions: { project: "tsconfig.lint.json", tsconfigRootDir: import.meta.dirname },
     },
     rules: {
       "@typescript-eslint/no-floating-promises": "error",
@@ -37,10 +38,16 @@ export default tseslint.config(
   },
   { files: ["hack/**", "test/**", "**/*.test.ts"], rules: { "no-console": "off" } },
   {
+    files: ["console/**/*.{ts,tsx}"],
+    languageOptions: {
+      parserOptions: { project: ["console/tsconfig.json", "tsconfig.lint.json"] },
+    },
+  },
+  {
     files: ["examples/**/*.ts"],
     // The tsconfig.json of a single example expects an installed package "oaas".
     languageOptions: {
-      parserOptions: { projectService: false, project: "examples/tsconfig.json" },
+      parserOptions: { project: "examples/tsconfig.json" },
     },
     rules: {
       "no-console": "off",

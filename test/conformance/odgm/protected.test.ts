@@ -335,6 +335,7 @@ describe("the link", () => {
         "STATS",
         "CAPABILITIES",
         "AWAIT_VERSION",
+        "ASK_LEADER",
         "OPEN_SESSION",
         "CLOSE_SESSION",
         "GROUP",
