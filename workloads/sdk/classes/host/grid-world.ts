@@ -282,8 +282,8 @@ export class GridWorld implements HostWorld {
         return await this.#functions.invokeObj(request, { headers, timeoutMs, ...aborting });
       } catch (cause: unknown) {
         if (!(cause instanceof GrpcFailure) || headers === plain) throw cause;
+        if (cause.code === "UNSUPPORTED" && SEAL_HEADER in more) throw cause;
         if (cause.code === "UNSUPPORTED") {
-          if (SEAL_HEADER in more) throw cause;
           // The class remembers no calls and has done nothing: without a key, and only once.
           headers = plain;
           continue;
