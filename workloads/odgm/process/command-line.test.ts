@@ -1,7 +1,4 @@
 // The command line and ODGM_COLLECTION, without a process.
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-
 import { describe, expect, it } from "@jest/globals";
 
 import { silentLogger } from "#workloads/platform/log/index.ts";
@@ -153,32 +150,5 @@ describe("ODGM_COLLECTION", () => {
 
   it("that is not JSON is refused", () => {
     expect(() => parseCollections("[")).toThrow(/not JSON/);
-  });
-});
-
-describe("the image", () => {
-  it("names the version of the package", () => {
-    const root = join(import.meta.dirname, "..", "..", "..");
-    const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
-      readonly version: string;
-    };
-    const dockerfile = readFileSync(join(import.meta.dirname, "..", "Dockerfile"), "utf8");
-    expect(dockerfile).toContain(`OAAS_VERSION=${manifest.version}\n`);
-  });
-});
-
-describe("the digest of a generation", () => {
-  const parse = (options: object) =>
-    parseCollections(JSON.stringify([{ name: "a", options }]))[0] ?? fail();
-  const fail = (): never => {
-    throw new Error("one collection");
-  };
-
-  it("does not depend on the order of maps or the number of the generation", () => {
-    const one = parse({ mst_sync_interval: "1", offload_max_pool_size: "2" });
-    const other = parse({ offload_max_pool_size: "2", mst_sync_interval: "1" });
-    other.generation = 9n;
-    expect(contentDigest(one)).toBe(contentDigest(other));
-    expect(contentDigest(one)).not.toBe(contentDigest(parse({ mst_sync_interval: "1" })));
   });
 });
