@@ -40,9 +40,9 @@ export default class Cart extends OaaSObject {
 
   /**
    * Pays for an order. While the provider is down, the call is retried and the order stays open.
-   * Each attempt holds the cart's lock, so the short timeout lets the user go on shopping.
+   * Attempts are short and the cart is free between them, so the user can go on shopping.
    */
-  @method({ durable: true, timeout: 3_000 })
+  @method({ durable: { hold: false }, timeout: 3_000 })
   async settle(key: string) {
     const order = await this.orders.get(key);
     if (order?.state !== "open") return;

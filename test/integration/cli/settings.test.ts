@@ -50,7 +50,7 @@ it("a class that is added by hand gets a warning with its entry", async () => {
 }, 60_000);
 
 it("errors name file, line and field, and a misnamed file is an error", async () => {
-  await expect(read("Order")).rejects.toThrow(/^oaas\.yaml:8: spec\.deployments\[0\]\.class: /);
+  await expect(read("Order")).rejects.toThrow(/^oaas\.yaml:10: spec\.deployments\[0\]\.class: /);
   await rename(join(folder, SETTINGS_FILE), join(folder, "oaas.yml"));
   await expect(read("Cart")).rejects.toThrow("oaas.yml: settings are read only from oaas.yaml");
 }, 60_000);
