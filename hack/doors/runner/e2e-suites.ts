@@ -46,7 +46,7 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
   // Stored formats select it too.
   {
     name: "upgrade",
-    minutes: 5,
+    minutes: 15,
     about: ["config/operators", "docs/guides/upgrade.md"],
     cluster: "own",
   },
@@ -79,7 +79,7 @@ const OTHERS: readonly E2eSuite[] = [
   { name: "identity", minutes: 2, about: [GATEWAY, "workloads/odgm/serve", ...CLASSES] },
   {
     name: "applications",
-    minutes: 2.5,
+    minutes: 6,
     about: ["examples/shop", "examples/chat", "workloads/sdk/client", ...CLASSES, ...GRID],
   },
   { name: "class-suite", minutes: 1, about: CLASSES },
