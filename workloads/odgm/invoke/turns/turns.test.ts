@@ -241,7 +241,7 @@ describe("a cycle", () => {
     expect(bed.after(1_100)).toEqual(["a.in LOCK_CONFLICT"]);
   });
 
-  it("refuses nobody if the holder has changed during the probe", () => {
+  it("refuses no waiter if the holder has changed during the probe", () => {
     begin("a.1", "b.1", "c.1");
     bed.take("a.first", { by: "c.1" });
     callEachOther();
