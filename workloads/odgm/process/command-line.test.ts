@@ -152,3 +152,19 @@ describe("ODGM_COLLECTION", () => {
     expect(() => parseCollections("[")).toThrow(/not JSON/);
   });
 });
+
+describe("the digest of a generation", () => {
+  const parse = (options: object) =>
+    parseCollections(JSON.stringify([{ name: "a", options }]))[0] ?? fail();
+  const fail = (): never => {
+    throw new Error("one collection");
+  };
+
+  it("does not depend on the order of maps or the number of the generation", () => {
+    const one = parse({ mst_sync_interval: "1", offload_max_pool_size: "2" });
+    const other = parse({ offload_max_pool_size: "2", mst_sync_interval: "1" });
+    other.generation = 9n;
+    expect(contentDigest(one)).toBe(contentDigest(other));
+    expect(contentDigest(one)).not.toBe(contentDigest(parse({ mst_sync_interval: "1" })));
+  });
+});
