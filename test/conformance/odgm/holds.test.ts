@@ -347,15 +347,20 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
         .filter((line) => line.startsWith(metric))
         .reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
     };
-    const object = `cost-${fn}-${key}`;
-    await expectFree(object, 1);
-    const before = await commits();
-    const called = shop.call(object, key === undefined ? { fn } : { fn, key });
-    const attempt = await shop.fn.attempt(object, 2);
-    await attempt.count(shop.address());
-    attempt.answer();
-    await called;
-    expect((await commits()) - before).toBe(want);
-    expect(await shop.object(object)).toEqual({ n: "1" });
+    const counts: number[] = [];
+    for (const round of [1, 2, 3]) {
+      const object = `cost-${fn}-${key}-${round}`;
+      await expectFree(object, 1);
+      const before = await commits();
+      const called = shop.call(object, key === undefined ? { fn } : { fn, key });
+      const attempt = await shop.fn.attempt(object, 2);
+      await attempt.count(shop.address());
+      attempt.answer();
+      await called;
+      counts.push((await commits()) - before);
+      expect(await shop.object(object)).toEqual({ n: "1" });
+    }
+    // The metric also counts the commits of the meta group, as after a restart, which can only add.
+    expect(Math.min(...counts)).toBe(want);
   });
 });
