@@ -26,6 +26,8 @@ const CLASS = {
 const WRITERS = ["a", "b", "c", "d"];
 /** More keys than one commit rewrites. */
 const OLD_KEYS = 1_100;
+/** Undelivered events per writer. Writes outrun deliveries, so a slow run would pile them up. */
+const BACKLOG_MAX = 150;
 
 const watcher = new EventTarget();
 const away = new EventTarget();
@@ -120,7 +122,11 @@ it("loses no write, alarm, event or idempotency key, and reuses no event name", 
   expect(session).not.toBe("");
   const writers = WRITERS.map(async (id) => {
     let count = 0;
-    for (; isWriting; count += 1) await create(id, `watch-${count}`);
+    for (; isWriting; count += 1) {
+      const isNear = (): boolean => count - watcher.about("watch", id).length <= BACKLOG_MAX;
+      await waitUntil(isNear, soon(`the events of ${id} to catch up`));
+      await create(id, `watch-${count}`);
+    }
     return count;
   });
   await Promise.all(WRITERS.map((id) => watcher.whenTold(id, 3)));
