@@ -14,8 +14,13 @@ export const ORIGIN_HEADER = "x-oprc-origin";
 /** Most characters of {@link OWNER_HEADER}. */
 export const OWNER_LENGTH_MAX = 4_096;
 
-/** What a member delivers. The sender of an `ordered` send awaits it before it makes the next. */
-export type Delivery = "send" | "ordered" | "alarm" | "event";
+const DELIVERIES = ["send", "ordered", "alarm", "event", "step"] as const;
+
+/**
+ * What a member delivers. The sender of an `ordered` send awaits it before it makes the next, and a
+ * `step` is a call that a macro makes.
+ */
+export type Delivery = (typeof DELIVERIES)[number];
 
 /** A stored call that is retried, and so repeats the calls that it makes. */
 export interface CallOwner {
@@ -53,6 +58,5 @@ export function parseOwner(text: string | undefined): CallOwner | undefined {
 
 /** Reads the value of {@link ORIGIN_HEADER}; undefined if it is absent or unknown. */
 export function parseDelivery(text: string | undefined): Delivery | undefined {
-  const isKnown = text === "send" || text === "ordered" || text === "alarm" || text === "event";
-  return isKnown ? text : undefined;
+  return DELIVERIES.find((delivery) => delivery === text);
 }

@@ -64,6 +64,7 @@ export class DurableBed {
       hold,
       ...methods,
       { ...pay, name: "brief", timeoutMs: 1_000 },
+      ...(shape.functions ?? []),
     ];
     return new DurableBed(await BackupBed.start({ ...shape, functions }, program), fn);
   }

@@ -346,7 +346,11 @@ it("retries a dead send after a restore into other partitions", async () => {
 }, 90_000);
 
 it("keeps a refused durable call as a letter if it has steps or no caller", async () => {
-  const calls = await Inspector.start({ shardType: "Basic", members: 1, partitions: 1 });
+  const args = [{ name: "event_info", value: "$.input.event_info" }];
+  const steps = [{ name: "pay", function: "pay", target: "macro", args }];
+  const macro = JSON.stringify({ steps });
+  const functions = [{ name: "forward", url: "", macro, timeoutMs: 60_000 }];
+  const calls = await Inspector.start({ shardType: "Basic", members: 1, partitions: 1, functions });
   const { shop } = calls;
   try {
     for (const object of ["send", "alarm"]) {
@@ -359,10 +363,18 @@ it("keeps a refused durable call as a letter if it has steps or no caller", asyn
     await calls.write("trigger", { set: { bill: "1" } });
     const event = await shop.fn.attempt("trigger", 1);
     event.answer("no", ResponseStatus.APP_ERROR);
-    // Only the origin marks an event. The step of a macro can have an event's depth and payload.
+    // A client's input gets the depth of an event by passing through a macro.
+    const forged = { fn: "forward", payload: event.payload, headers: calls.alice };
+    const forwarded = shop.call("flow", forged);
+    const step = await shop.fn.attempt("macro", 1);
+    expect(step.payload).toBe(event.payload);
+    step.answer("no", ResponseStatus.APP_ERROR);
+    await forwarded;
+    // An older release sends an event without an origin.
     for (const [object, payload, tracestate] of [
       ["foreign", event.payload, "oaas=d1"],
-      ["macro", event.payload, "oaas=d1"],
+      ["older", event.payload, "oaas=d1"],
+      ["method", event.payload, "oaas=d1,oaas-parent=turn:lock:age:0:0::shop.Cart"],
       ["client", event.payload, "vendor=1"],
       ["nested", "{}", "oaas=d1"],
     ] as const) {
@@ -390,6 +402,7 @@ it("keeps a refused durable call as a letter if it has steps or no caller", asyn
       "alarm",
       "charged",
       "foreign",
+      "older",
       "send",
       "trigger",
     ]);

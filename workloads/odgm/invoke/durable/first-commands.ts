@@ -1,8 +1,10 @@
 // The commands that create the record of a call.
-import { eventDepth } from "#workloads/core/grid/events/index.ts";
+import { ORIGIN_HEADER } from "#api/workload/owners.ts";
+import { eventDepth, isEventPayload } from "#workloads/core/grid/events/index.ts";
 import type { InvocationHead } from "#workloads/core/grid/invocations/index.ts";
 import { withPrincipalMark, withStoredPrincipal } from "#workloads/core/grid/invocations/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
+import { isNested } from "#workloads/core/grid/turns/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { principalIn } from "../../meta/principals.ts";
@@ -10,6 +12,7 @@ import { withStoredTrace } from "../../meta/stored-trace.ts";
 import { originOf, ownerOf } from "../sends/call-origin.ts";
 import type { NewDurableCall } from "./durable-call.ts";
 import { invocationFingerprint } from "./results.ts";
+import { decodedRequestOf } from "./stored-request.ts";
 
 /**
  * The fixed fields of the record. A synchronous call stores no principal: a retry brings its own.
@@ -47,5 +50,17 @@ export function queueCommand(call: NewDurableCall) {
 export function acceptCommand(call: NewDurableCall) {
   const depth = eventDepth(call.headers);
   const hold = call.fn.hold && call.invocations.hasCallFormat() ? true : undefined;
-  return { ...queueCommand(call), kind: "accept" as const, depth, hold, begins: false };
+  const queued = queueCommand(call);
+  const origin = queued.origin === "client" && isOlderEvent(call) ? "event" : queued.origin;
+  return { ...queued, kind: "accept" as const, origin, depth, hold, begins: false };
+}
+
+/**
+ * Whether an older release delivers an event with this call. It sends no origin, so the event is
+ * recognized by its depth and payload. A macro or a method that forwards a client's input can have
+ * both, but names its origin or its parent.
+ */
+function isOlderEvent({ headers, request }: NewDurableCall): boolean {
+  if (ORIGIN_HEADER in headers || isNested(headers) || eventDepth(headers) === 0) return false;
+  return isEventPayload(decodedRequestOf(request).payload);
 }

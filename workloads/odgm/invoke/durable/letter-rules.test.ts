@@ -18,13 +18,13 @@ function reasonOf(status: ResponseStatus, depth: number, unreached: readonly str
     ObjectInvocationRequestSchema,
     create(ObjectInvocationRequestSchema, { payload }),
   );
-  const call = { origin: "client", durable: { depth }, work: { onObject: true, request } };
+  const call = { ttlMs: 0, durable: { depth }, work: { onObject: true, request } };
   const response = toBinary(InvocationResponseSchema, create(InvocationResponseSchema, { status }));
   const report = { hadEffects: true, isFatal: false, unreached, forget: [] };
   return letterReasonOf(call as unknown as Invocation, response, report, () => false);
 }
 
-it("a refused event without an origin header leaves a letter, and a client's call does not", () => {
+it("a refused event of call format 1 leaves a letter, and a client's call does not", () => {
   expect(reasonOf(ResponseStatus.APP_ERROR, 1)).toMatch(/^APP_ERROR/);
   expect(reasonOf(ResponseStatus.APP_ERROR, 0)).toBeUndefined();
 });

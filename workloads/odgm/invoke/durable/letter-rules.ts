@@ -66,14 +66,10 @@ export function letterReasonOf(
   return isLost ? failureText(response) : undefined;
 }
 
-/**
- * An event from an older release has the origin "client", and a record of call format 1 has none.
- * Depth, lifetime and options stand in for it.
- */
+/** A record of call format 1 has no origin. Its depth, lifetime and options stand in for that. */
 function hasReader(call: Invocation): boolean {
-  if ((call.origin ?? "client") !== "client") return false;
+  if (call.origin !== undefined) return call.origin === "client";
   const { payload, options } = storedRequestOf(call);
   const isEvent = (call.durable?.depth ?? 0) > 0 && isEventPayload(payload);
-  if (isEvent) return false;
-  return call.origin === "client" || (call.ttlMs < SENT_MS && !(ALARM_OPTION in options));
+  return !isEvent && call.ttlMs < SENT_MS && !(ALARM_OPTION in options);
 }

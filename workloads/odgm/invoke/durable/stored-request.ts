@@ -7,7 +7,11 @@ import { queuedRequestOf } from "#workloads/core/grid/invocations/index.ts";
 
 /** The request of a stored call, for display. That of a send names the target. */
 export function storedRequestOf(call: Invocation): ObjectInvocationRequest {
-  const bytes = queuedRequestOf(call)?.request ?? new Uint8Array(0);
+  return decodedRequestOf(queuedRequestOf(call)?.request ?? new Uint8Array(0));
+}
+
+/** The request in these bytes, or an empty one if they are malformed. */
+export function decodedRequestOf(bytes: Uint8Array): ObjectInvocationRequest {
   try {
     return fromBinary(ObjectInvocationRequestSchema, bytes);
   } catch {

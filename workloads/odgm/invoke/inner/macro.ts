@@ -9,6 +9,7 @@ import { InvocationRequestSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb
 import type { Macro } from "#api/oaas/v1alpha1/index.ts";
 import { encodeExactJson, parseExactJson } from "#api/workload/exact-json.ts";
 import { readFlow } from "#api/workload/flow/index.ts";
+import { ORIGIN_HEADER } from "#api/workload/owners.ts";
 import { IDEMPOTENCY_KEY_BYTES_MAX } from "#workloads/core/grid/demand/index.ts";
 import { jsonOfEntry } from "#workloads/core/grid/entries/index.ts";
 import { eventDepth, eventTrace } from "#workloads/core/grid/events/index.ts";
@@ -264,6 +265,7 @@ class MacroRun {
       ...trace,
       tracestate: [trace.tracestate, ...(locks ?? [])].join(","),
       ...callerHeaders(this.#host, this.#job),
+      [ORIGIN_HEADER]: "step",
     };
   }
 

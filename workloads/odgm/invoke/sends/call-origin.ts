@@ -45,6 +45,7 @@ export function ownerOf(headers: DataCall["headers"]): string | undefined {
 /** The origin to store with a call. Only the result of a `client` call has a reader. */
 export function originOf(headers: DataCall["headers"]): "client" | "send" | "alarm" | "event" {
   const delivery = parseDelivery(headers[ORIGIN_HEADER]);
+  if (delivery === "step") return "client";
   if (delivery !== undefined) return delivery === "ordered" ? "send" : delivery;
   const isOlderSend = headers[RETRIED_BY_HEADER] === "send" && !(OWNER_HEADER in headers);
   return isOlderSend ? "send" : "client";
