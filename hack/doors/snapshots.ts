@@ -5,13 +5,8 @@ import { join } from "node:path";
 
 import { parseDocument } from "yaml";
 
-import {
-  downloadModule,
-  EXTERNAL_SNAPSHOTTER,
-  sidecarImage,
-  sidecarImages,
-  SNAPSHOT_CONTROLLER,
-} from "#hack/cluster/build/sidecars.ts";
+import { EXTERNAL_SNAPSHOTTER, SNAPSHOT_CONTROLLER } from "#hack/cluster/build/published.ts";
+import { downloadModule, sidecarImage, sidecarImages } from "#hack/cluster/build/sidecars.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";

@@ -3,7 +3,8 @@
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { CSI_DRIVER_NAME, csiPaths } from "#api/workload/csi.ts";
-import { buildPublished, CSI_SANITY } from "#hack/cluster/build/sidecars.ts";
+import { CSI_SANITY } from "#hack/cluster/build/published.ts";
+import { buildPublished } from "#hack/cluster/build/sidecars.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { deployStorage } from "#hack/doors/storage.ts";
 import { buildImages } from "#hack/images/index.ts";

@@ -1,14 +1,22 @@
-// Compiles a program of sources.ts with the Go toolchain. Used when no ready-built program answers.
+// Compiles a program of sources.ts or published.ts with the Go toolchain.
 import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { PROGRESS_INTERVAL_MS } from "../progress.ts";
 import { check, ClusterError } from "../run.ts";
 import type { CommandRunner, Say } from "../run.ts";
 import { GO_VERSION_MIN } from "../versions.ts";
+import { COREDNS, PROVISIONER, renderSharedGoMod } from "./published.ts";
+import type { PublishedProgram } from "./published.ts";
 import { renderGoMod } from "./sources.ts";
 import type { Recipe } from "./sources.ts";
 
 const BUILD_DEADLINE_MS = 40 * 60_000;
+/** Equal for all builds, which then share Go's cache. The linker would drop debugging data. */
+const GO_ENV = {
+  CGO_ENABLED: "0",
+  GOFLAGS: "-mod=mod -trimpath -buildvcs=false -gcflags=all=-dwarf=false",
+  GOWORK: "off",
+};
 
 /** Compiles the recipe into an existing, empty folder. Throws with advice if Go is missing. */
 export async function compile(
@@ -19,22 +27,49 @@ export async function compile(
 ): Promise<void> {
   await requireGo(runner);
   say(`compiling ${recipe.name} ${recipe.version} (once; cold: ${recipe.coldBuild})`);
-  const env = { CGO_ENABLED: "0", GOFLAGS: "-mod=mod -trimpath -buildvcs=false", GOWORK: "off" };
-  const upstream = await upstreamGoMod(runner, recipe, { cwd: folder, env });
-  writeFileSync(join(folder, "go.mod"), renderGoMod(recipe, upstream));
+  const goMod =
+    recipe.module === COREDNS.module
+      ? renderSharedGoMod(await upstreamGoMod(runner, PROVISIONER, folder))
+      : renderGoMod(recipe, await upstreamGoMod(runner, recipe, folder));
+  writeFileSync(join(folder, "go.mod"), goMod);
   writeFileSync(join(folder, "main.go"), recipe.main);
-  const progress = compileProgress(say, recipe.name);
+  const args = ["-ldflags", recipe.ldflags, "-o", recipe.name, "."];
+  await goBuild(runner, compileProgress(say, recipe.name), args, folder);
+  for (const link of recipe.links) symlinkSync(recipe.name, join(folder, link));
+}
+
+/** Compiles the program to `path`, and leaves go.mod and go.sum in its existing folder. */
+export async function compilePublished(
+  runner: CommandRunner,
+  say: Say,
+  { name, module, version }: PublishedProgram,
+  path: string,
+): Promise<void> {
+  await requireGo(runner);
+  say(`compiling ${name} ${version} (once)`);
+  const folder = dirname(path);
+  const goMod = renderSharedGoMod(await upstreamGoMod(runner, PROVISIONER, folder));
+  writeFileSync(join(folder, "go.mod"), goMod);
+  const args = ["-ldflags", `-s -w -X main.version=${version}`, "-o", path];
+  await goBuild(runner, compileProgress(say, name), [...args, `${module}/cmd/${name}`], folder);
+}
+
+async function goBuild(
+  runner: CommandRunner,
+  progress: ReturnType<typeof compileProgress>,
+  args: readonly string[],
+  folder: string,
+): Promise<void> {
   try {
-    await check(runner, ["go", "build", "-v", "-ldflags", recipe.ldflags, "-o", recipe.name, "."], {
+    await check(runner, ["go", "build", "-v", ...args], {
       cwd: folder,
-      env,
+      env: GO_ENV,
       onStderr: progress.seen,
       timeoutMs: BUILD_DEADLINE_MS,
     });
   } finally {
     progress.stop();
   }
-  for (const link of recipe.links) symlinkSync(recipe.name, join(folder, link));
 }
 
 async function requireGo(runner: CommandRunner): Promise<void> {
@@ -53,14 +88,14 @@ async function requireGo(runner: CommandRunner): Promise<void> {
 
 async function upstreamGoMod(
   runner: CommandRunner,
-  recipe: Recipe,
-  options: { readonly cwd: string; readonly env: Readonly<Record<string, string>> },
+  { module, version }: Pick<Recipe, "module" | "version">,
+  folder: string,
 ): Promise<string> {
-  const wanted = `${recipe.module}@${recipe.version}`;
+  const wanted = `${module}@${version}`;
   const result = await check(runner, ["go", "mod", "download", "-json", wanted], {
-    ...options,
+    cwd: folder,
     // Outside of any module; -mod would be refused.
-    env: { ...options.env, GOFLAGS: "" },
+    env: { ...GO_ENV, GOFLAGS: "" },
   });
   const { GoMod: path } = JSON.parse(result.stdout) as { readonly GoMod?: string };
   if (path === undefined) {

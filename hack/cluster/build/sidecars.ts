@@ -1,8 +1,7 @@
 // The sidecars of CSI drivers that Kubernetes publishes as images and as Go modules. A cluster on
 // this machine reaches no registry, so that they are compiled once and packed under the images' own
-// names: manifests are the same everywhere. Their go.mod files have replace lines, which count in
-// the module itself only: a copy of its source is built, not a program that requires it.
-import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+// names: manifests are the same everywhere.
+import { existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 
 import { writeAtomic } from "#hack/images/base-layer.ts";
@@ -13,55 +12,9 @@ import { check } from "../run.ts";
 import type { CommandRunner } from "../run.ts";
 import type { Say } from "./binaries.ts";
 import { cachesFolder } from "./binaries.ts";
-
-/** A program whose main package is `cmd/NAME` of a published Go module. */
-export interface PublishedProgram {
-  readonly name: string;
-  readonly module: string;
-  readonly version: string;
-  /**
-   * A module that go.mod replaces with a subfolder. Go publishes such a folder as a module of its
-   * own and leaves it out of this one, so the build takes the published module of the same version.
-   */
-  readonly nestedModule?: string;
-}
-
-/** The published modules of external-snapshotter; the nested one holds the CRDs. */
-export const EXTERNAL_SNAPSHOTTER = {
-  module: "github.com/kubernetes-csi/external-snapshotter/v8",
-  nestedModule: "github.com/kubernetes-csi/external-snapshotter/client/v8",
-  version: "v8.6.0",
-} as const;
-
-/** The controller that a cluster runs once, for the snapshots of all its CSI drivers. */
-export const SNAPSHOT_CONTROLLER = programOfSnapshotter("snapshot-controller");
-
-/** Those that `config/csi/controller.yaml` names, in these versions. */
-export const SIDECARS: readonly PublishedProgram[] = [
-  {
-    name: "csi-provisioner",
-    module: "github.com/kubernetes-csi/external-provisioner/v6",
-    version: "v6.4.1",
-  },
-  {
-    name: "csi-resizer",
-    module: "github.com/kubernetes-csi/external-resizer/v2",
-    version: "v2.3.1",
-  },
-  programOfSnapshotter("csi-snapshotter"),
-];
-
-function programOfSnapshotter(name: string): PublishedProgram {
-  const { module, nestedModule, version } = EXTERNAL_SNAPSHOTTER;
-  return { name, module, nestedModule, version };
-}
-
-/** The conformance suite of CSI drivers. */
-export const CSI_SANITY: PublishedProgram = {
-  name: "csi-sanity",
-  module: "github.com/kubernetes-csi/csi-test/v5",
-  version: "v5.6.0",
-};
+import { compilePublished } from "./compile.ts";
+import type { PublishedProgram } from "./published.ts";
+import { SIDECARS } from "./published.ts";
 
 const BUILD_DEADLINE_MS = 40 * 60_000;
 
@@ -109,33 +62,14 @@ export async function downloadModule(
 export async function buildPublished(
   runner: CommandRunner,
   say: Say,
-  { name, module, version, nestedModule }: PublishedProgram,
+  published: PublishedProgram,
 ): Promise<string> {
+  const { name, version } = published;
   const folder = join(cachesFolder(), "bin", `${name}-${version}-linux-${process.arch}`);
   const program = join(folder, name);
   if (existsSync(program)) return program;
-  say(`building ${name} ${version} (once; cold: about 2 minutes)`);
-  const published = await downloadModule(runner, module, version);
-  const source = join(folder, "source.part");
-  rmSync(source, { recursive: true, force: true });
-  cpSync(published, source, { recursive: true });
-  await check(runner, ["chmod", "-R", "u+w", source]);
-  rmSync(join(source, "vendor"), { recursive: true, force: true });
-  if (nestedModule !== undefined) {
-    const replace = `-replace=${nestedModule}=${nestedModule}@${version}`;
-    await check(runner, ["go", "mod", "edit", replace], { cwd: source, env: { GOWORK: "off" } });
-  }
-  const ldflags = `-s -w -X main.version=${version}`;
-  await check(
-    runner,
-    ["go", "build", "-ldflags", ldflags, "-o", `../${name}.part`, `./cmd/${name}`],
-    {
-      cwd: source,
-      env: { CGO_ENABLED: "0", GOFLAGS: "-mod=mod -trimpath -buildvcs=false", GOWORK: "off" },
-      timeoutMs: BUILD_DEADLINE_MS,
-    },
-  );
+  mkdirSync(folder, { recursive: true });
+  await compilePublished(runner, say, published, `${program}.part`);
   renameSync(`${program}.part`, program);
-  rmSync(source, { recursive: true, force: true });
   return program;
 }

@@ -1,12 +1,8 @@
 // The programs that a cluster needs and that no distribution carries in the wanted version, as Go
 // sources: a main package of a few lines over published modules and the go.mod beside it. Pure:
 // compile.ts writes and compiles them where no ready-built program (releases.ts) answers.
-import {
-  COREDNS_VERSION,
-  ETCD_VERSION,
-  KUBERNETES_VERSION,
-  METRICS_SERVER_VERSION,
-} from "../versions.ts";
+import { ETCD_VERSION, KUBERNETES_VERSION, METRICS_SERVER_VERSION } from "../versions.ts";
+import { COREDNS } from "./published.ts";
 
 /** One Go program to build. */
 export interface Recipe {
@@ -71,17 +67,17 @@ export const RECIPES: readonly Recipe[] = [
     ldflags: "-s -w",
     links: [],
     staging: false,
-    coldBuild: "about 30 seconds",
+    coldBuild: "about 1 minute",
   },
   {
     name: "coredns",
-    version: COREDNS_VERSION,
-    module: "github.com/coredns/coredns",
+    version: COREDNS.version,
+    module: COREDNS.module,
     main: renderCorednsMain(),
     ldflags: "-s -w",
     links: [],
     staging: false,
-    coldBuild: "about 1 minute",
+    coldBuild: "about 3 minutes",
   },
 ];
 

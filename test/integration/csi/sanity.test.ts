@@ -8,7 +8,8 @@ import { writeFileSync } from "node:fs";
 
 import { afterEach, expect, it } from "@jest/globals";
 
-import { buildPublished, CSI_SANITY } from "#hack/cluster/build/sidecars.ts";
+import { CSI_SANITY } from "#hack/cluster/build/published.ts";
+import { buildPublished } from "#hack/cluster/build/sidecars.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 
 import { NodeOfTest } from "./driver-process.ts";
