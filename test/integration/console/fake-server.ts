@@ -53,6 +53,11 @@ export const ADD = {
   "x-oaas-function": "add",
   requestBody: { content: { "application/json": { schema: INPUT } } },
 };
+const MAIL = {
+  name: "mail",
+  started_at: "2030-01-01T00:00:00.000Z",
+  ended_at: "2030-01-01T00:00:00.040Z",
+};
 const CALL: CallDetail = {
   id: "c1",
   kind: "durable",
@@ -61,8 +66,11 @@ const CALL: CallDetail = {
   object: ODD_TEXT,
   function: "settle",
   attempts: 7,
-  last_error: { code: "SYSTEM_ERROR", message: ODD_TEXT },
+  holds: true,
+  held_by: { id: "c0", function: "pay" },
+  last_error: { code: "SYSTEM_ERROR", message: ODD_TEXT, step: MAIL },
   steps: [{ name: "charge" }],
+  open_steps: [{ name: "take on shop.Stock/0/tea", started_at: MAIL.started_at }],
 };
 
 /** A volume with two copies, of which the second may be under repair. */

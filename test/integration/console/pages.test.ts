@@ -134,6 +134,17 @@ describeOrSkip("the console's pages", CHROMIUM_SKIP_REASON, () => {
     ]);
   });
 
+  it("names the failing step of a call, its nested calls and the holder", async () => {
+    await link("Objects").click();
+    await link(ODD_TEXT).click();
+    await page.getByText("holds its object").waitFor();
+    await link("settle").click();
+    await page.getByText("in step “mail”").waitFor();
+    await page.getByText("ran for 40 ms").waitFor();
+    await page.getByText("Unfinished: “take on shop.Stock/0/tea”").waitFor();
+    expect(await link("pay").getAttribute("href")).toContain("c0");
+  });
+
   it("asks for the methods of a package whose name has a dot", async () => {
     const asked = page.waitForRequest("**/openapi.json");
     await open("objects/default/shop.eu.Cart/a");
