@@ -29,6 +29,7 @@ import { ObjectClient } from "../../object-client.ts";
 import { GridWorld } from "./grid-world.ts";
 import { ObjectProxy } from "../api/oaas-object.ts";
 import { ObjectRef } from "../api/object-ref.ts";
+import { ScriptedCall } from "../testing/scripted-call.ts";
 
 it("a method waits for its object while no data pod answers", async () => {
   const host = "127.0.0.1";
@@ -198,4 +199,21 @@ it("a nested call says what retries the method that makes it", async () => {
   world.close();
   await server.close(0);
   expect(said).toBe("durable");
+});
+
+it("a result that is not JSON reaches no catch, because its call has committed", async () => {
+  const invokeObj = () =>
+    Promise.resolve(create(InvocationResponseSchema, { payload: Buffer.from("credited") }));
+  const server = await startGrpcServer({ listen: { host: "127.0.0.1", port: 0 } }, (server) =>
+    addService(server, OprcFunction, { invokeObj } as never),
+  );
+  const address = `127.0.0.1:${server.port}`;
+  const options = { dataService: address, class: "shop.Cart", gateway: address };
+  const world = new GridWorld({ ...options, log: silentLogger });
+  const job = new ScriptedCall({}, ({ call }) => call("credit").catch(() => "refunded"));
+  job.world.invoke = (...request) => world.invoke(...request);
+  const { result, error } = await job.attempt();
+  world.close();
+  await server.close(0);
+  expect([result, String(error)]).toEqual([undefined, expect.stringContaining("has run, but")]);
 });

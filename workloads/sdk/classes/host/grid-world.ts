@@ -40,7 +40,7 @@ import type {
   EntryState,
   ObjectState,
 } from "../../object-client.ts";
-import { errorOfAnswer } from "./error-codec.ts";
+import { errorOfAnswer, messageOf } from "./error-codec.ts";
 import { outcomeOf, sealFor } from "./nested/outcomes.ts";
 import { GridFiles } from "./grid-files.ts";
 import type { ObjectRef } from "../api/object-ref.ts";
@@ -208,7 +208,15 @@ export class GridWorld implements HostWorld {
     signal?: AbortSignal,
     formerKey?: string,
   ): Promise<unknown> {
-    return answerOf(await this.#call(ref, method, payload, { key, formerKey, signal }));
+    const response = await this.#call(ref, method, payload, { key, formerKey, signal });
+    try {
+      return answerOf(response);
+    } catch (cause: unknown) {
+      if (response.status !== ResponseStatus.OKAY) throw cause;
+      // The target has committed, so the method must not catch this.
+      const text = `${method} on ${ref} has run, but its result is unreadable: ${messageOf(cause)}`;
+      throw new GrpcFailure(GrpcCode.failedPrecondition, "RESULT_NOT_KEPT", text, { cause });
+    }
   }
 
   async send(
