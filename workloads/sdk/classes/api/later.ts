@@ -33,6 +33,8 @@ export class Later {
   #isClosed = false;
   /** Read at the first `at`, so that calls for one time get one delay and keep their order. */
   #nowMs: number | undefined;
+  /** The calls with `at`. Delays count from the commit, so `close` subtracts the time spent. */
+  readonly #timed = new Set<LaterCall>();
 
   /** `alarms`: those that the object has when the method begins. `check` may refuse an action. */
   constructor(
@@ -108,6 +110,13 @@ export class Later {
   /** The method has returned: anything further would be lost, so it throws. */
   close(): void {
     this.#isClosed = true;
+    if (this.#nowMs === undefined) return;
+    const passedMs = Math.max(0, Date.now() - this.#nowMs);
+    for (const [name, one] of this.#calls) {
+      if (!this.#timed.delete(one)) continue;
+      const afterMs = Math.max(0, one.afterMs - passedMs);
+      this.#calls.set(name, { name, afterMs, call: one.call });
+    }
   }
 
   #assertOpen(action: string): void {
@@ -129,7 +138,9 @@ export class Later {
     const afterMs = when === undefined ? 0 : this.#delayOf(when);
     // The last one of a name counts, at its place.
     this.#calls.delete(name);
-    this.#calls.set(name, { name, afterMs, call });
+    const later = { name, afterMs, call };
+    this.#calls.set(name, later);
+    if (when !== undefined && !("after" in when)) this.#timed.add(later);
   }
 
   /** The source of a class is compiled without a type check, and a time often comes from JSON. */

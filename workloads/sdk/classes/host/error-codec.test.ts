@@ -6,6 +6,7 @@ import type { When } from "../api/later.ts";
 import { FailedCall, OaaSError } from "../errors.ts";
 import { ScriptedCall } from "../testing/scripted-call.ts";
 import { decodeError, encodeError, ERROR_HEADER, errorOfAnswer } from "./error-codec.ts";
+import { failureOf } from "./failure.ts";
 
 class Refused extends OaaSError {}
 class Declined extends Refused {
@@ -77,4 +78,14 @@ it("names the mistake of a method that sets an entry of its own object", async (
       ? Promise.resolve()
       : Promise.reject(new ObjectError("VERSION_MISMATCH", "expected 0, got 1", {}));
   expect(String((await job.attempt()).error)).toContain("assign the field instead");
+});
+
+it.each([
+  ["blank lines", `${"\n".repeat(300_000)}end`],
+  ["a line like a frame", `\n    at ${" (".repeat(150_000)}`],
+])("finds the source line quickly behind a message with %s", (_what, message) => {
+  const stack = `Error: ${message}\n    at pay (/app/shop.ts:12:3)`;
+  const startMs = performance.now();
+  expect(failureOf({ message, stack }).source).toBe("shop.ts:12");
+  expect(performance.now() - startMs).toBeLessThan(5_000);
 });

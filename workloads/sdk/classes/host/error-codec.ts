@@ -40,6 +40,14 @@ export function encodeError(thrown: unknown, warn: Warn): string {
   return JSON.stringify(describe(thrown, 0, warn));
 }
 
+/** Cuts the message of an error to what {@link encodeError} keeps of it. */
+export function cutMessage(thrown: unknown): void {
+  const [error, message] = [fieldsOf(thrown), messageOf(thrown)];
+  if (error === undefined || message.length <= MESSAGE_LENGTH_MAX) return;
+  const value = cutText(message, MESSAGE_LENGTH_MAX);
+  Reflect.defineProperty(error, "message", { value, writable: true, configurable: true });
+}
+
 /** The part of an OaaSError that clients may see; undefined if its message says everything. */
 export function encodePublicError(error: OaaSError, warn: Warn): string | undefined {
   const { name } = error;

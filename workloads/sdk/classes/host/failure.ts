@@ -7,7 +7,8 @@ import { fieldsOf, textOf } from "#api/workload/json-fields.ts";
 import { GivenUpCall } from "../errors.ts";
 import { messageOf } from "./error-codec.ts";
 
-const FRAME = /^\s+at (?:.*? \(|async )?(.+):(\d+):\d+\)?$/gm;
+/** A stack begins with the message, which can be any input, so long lines are not searched. */
+const FRAME = /^ +at (?=.{1,1024}$)(?:.*? \(|async )?(.+):(\d+):\d+\)?$/gm;
 const LIBRARY = /^node:|node_modules[/\\]/;
 
 /** The failure of what was thrown. `site` gives the source line if the error names none. */

@@ -7,11 +7,20 @@ const STALLED_MS = 1_000;
 /** The open requests of one run of a method. */
 export class Waits {
   /** `track` adds a request and removes it when it settles. The oldest is first. */
-  readonly #open = new Set<{ readonly sinceMs: number }>();
+  readonly #open = new Set<{ readonly sinceMs: number; readonly request: Promise<unknown> }>();
+
+  get isEmpty(): boolean {
+    return this.#open.size === 0;
+  }
+
+  /** Resolves when the requests that are open now have settled. */
+  ended(): Promise<unknown> {
+    return Promise.allSettled([...this.#open].map(({ request }) => request));
+  }
 
   /** Returns the outcome of the request, which counts as open until then. */
   async track<T>(request: Promise<T>): Promise<T> {
-    const wait = { sinceMs: performance.now() };
+    const wait = { sinceMs: performance.now(), request };
     this.#open.add(wait);
     try {
       return await request;

@@ -7,6 +7,7 @@ import { parseConflict, renderConflict } from "#workloads/core/grid/turns/index.
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { isLockConflict } from "../../../errors.ts";
+import { FailedCall } from "../../errors.ts";
 import type { Ended, Tools } from "../../testing/scripted-call.ts";
 import { ScriptedCall } from "../../testing/scripted-call.ts";
 import { after, driveTimers } from "../../testing/virtual-time.ts";
@@ -224,6 +225,51 @@ it("a durable method gets a refusal again that no target can seal", async () => 
   await job.attempt();
   await job.attempt();
   expect(job.requests).toEqual(["debit", "credit", "refund", "commit", "commit"]);
+});
+
+describe.each(["ACCESS_DENIED", "UNAUTHENTICATED", "NO_CLASS"] as const)(
+  "a durable call that meets %s in a retry",
+  (reason) => {
+    it.each<[string, Body]>([
+      ["method", transfer],
+      ["step", (tools) => tools.step("transfer", () => transfer(tools))],
+    ])("does not refund in its %s a call that an earlier attempt has made", async (_in, body) => {
+      const job = new ScriptedCall({ durable: true }, body);
+      job.answer = (method) => (method === "credit" ? after(60_000) : null);
+      await job.attempt();
+      job.answer = (method) => (method === "credit" ? refusal(reason) : null);
+      const { report } = await job.attempt();
+      job.answer = () => null;
+      await job.attempt();
+      expect(job.requests).toEqual(["debit", "credit", "credit", "credit", "commit"]);
+      expect(report).toMatchObject({ isFatal: false, open: expect.any(Array) });
+      expect(report?.failure?.message).toContain("may have run in an earlier attempt");
+    });
+
+    it("refunds a call that no earlier attempt has reached", async () => {
+      const job = new ScriptedCall({ durable: true }, transfer);
+      job.answer = () => new FailedCall("down");
+      await job.attempt();
+      job.answer = (method) => (method === "credit" ? refusal(reason) : null);
+      await job.attempt();
+      expect(job.requests).toEqual(["debit", "debit", "credit", "refund", "commit"]);
+    });
+  },
+);
+
+it("a refund that quotes a sealed conflict has the same key after a crash", async () => {
+  const job = new ScriptedCall({}, ({ call }) =>
+    call("credit").catch((error: Error) => call("refund", error.message)),
+  );
+  let failure = conflict();
+  job.answer = (method) => (method === "credit" ? failure : null);
+  job.world.seal = (_ref, _method, _payload, _key, { reason, message }) => {
+    failure = refusal(reason, message);
+    return Promise.resolve("sealed");
+  };
+  await job.attempt();
+  await job.attempt();
+  expect(job.keys.slice(2)).toEqual(job.keys.slice(0, 2));
 });
 
 it("a step that has caught a refusal seals it before its result is recorded", async () => {

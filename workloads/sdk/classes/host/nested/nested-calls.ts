@@ -18,7 +18,7 @@ import { Halt } from "../run.ts";
 import type { CallKeys } from "./keys.ts";
 import { identityOf, keysOf } from "./keys.ts";
 import { Notes } from "./notes.ts";
-import { outcomeOf, sealFor } from "./outcomes.ts";
+import { isBarrier, outcomeOf, sealFor } from "./outcomes.ts";
 import type { EarlierRun } from "./reruns.ts";
 import { RunLog } from "./reruns.ts";
 
@@ -41,6 +41,8 @@ export interface NestedCall extends Callee, CallKeys {
   readonly name: string;
   /** The top-level step around it. */
   readonly within?: string | undefined;
+  /** An earlier attempt may have made it without recording its outcome. */
+  readonly mayHaveRun?: boolean;
   /** Called when a seal has used the key up. */
   readonly onSealed?: (refusal: GrpcFailure) => Promise<void>;
 }
@@ -223,6 +225,10 @@ export class NestedCalls {
       if (!(error instanceof GrpcFailure) || outcomeOf(error) === "failed") throw error;
       if (outcomeOf(error) !== "refused") {
         throw this.#run.abandon(error, error.code === "RESULT_NOT_KEPT" ? "fatal" : "failed");
+      }
+      if (call.mayHaveRun === true && isBarrier(error)) {
+        const text = `${method} on ${target} may have run in an earlier attempt, and is refused`;
+        throw this.#run.abandon(new Error(`${text}: ${error.message}`, { cause: error }));
       }
       const { hasEffects, releases } = parseConflict(error.message);
       if (error.code === "LOCK_CONFLICT" && hasEffects && releases.length > 0) this.#made(call);

@@ -2,7 +2,6 @@
 // which the target has committed nothing, so every reason that is not listed counts as unknown.
 import { GrpcCode } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/demand/index.ts";
-import { parseConflict } from "#workloads/core/grid/turns/index.ts";
 import type { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 const SEALS: ReadonlyMap<string, Seal["reason"]> = new Map([
@@ -25,6 +24,8 @@ const REFUSING_STATUSES: ReadonlySet<number> = new Set([
   GrpcCode.unauthenticated,
   GrpcCode.unimplemented,
 ]);
+/** A gateway gives these without asking the target for the result of the key. */
+const BARRIERS: ReadonlySet<string> = new Set(["ACCESS_DENIED", "UNAUTHENTICATED", "NO_CLASS"]);
 const PASSING: ReadonlySet<string> = new Set([
   "OUTCOME_UNKNOWN",
   "DEADLINE_EXCEEDED",
@@ -56,8 +57,16 @@ export function outcomeOf({ code, status, retry }: GrpcFailure): CallOutcome {
   return retry.kind !== "never" || PASSING.has(code) ? "passing" : "unknown";
 }
 
-/** What makes a refusal the result of its key; undefined if the request cannot reach a target. */
+/** Whether a refusal may hide the result of an earlier request with the same key. */
+export function isBarrier({ code }: GrpcFailure): boolean {
+  return BARRIERS.has(code);
+}
+
+/**
+ * What makes a refusal the result of its key; undefined if the request cannot reach a target. The
+ * message stays whole, because the method may pass it to a call whose key must stay in a rerun.
+ */
 export function sealFor({ code, message }: GrpcFailure): Seal | undefined {
   const reason = SEALS.get(code);
-  return reason && { reason, message: parseConflict(message).text };
+  return reason && { reason, message };
 }

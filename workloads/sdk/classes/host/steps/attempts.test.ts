@@ -57,6 +57,21 @@ describe("concurrent steps", () => {
     expect([...job.records.keys()]).toEqual(["first", "fast", "slow"]);
   });
 
+  it("a race keeps a winner that reads before its step", async () => {
+    const job = durable(({ step, self }) => {
+      const other = self.object("p.C/0/other");
+      const fast = async () => {
+        await other.get("a");
+        await other.get("b");
+        return await step("fast", () => "fast");
+      };
+      return Promise.race([step("slow", () => after(500, "slow")), fast()]);
+    });
+    job.terms = { holds: false, hasScopedKeys: true };
+    job.world.read = () => after(10, undefined);
+    expect([(await job.attempt()).result, (await job.attempt()).result]).toEqual(["fast", "fast"]);
+  });
+
   it("the loser of a race neither changes the state nor starts a step", async () => {
     const late = jest.fn();
     const job = durable(({ step, self }) => {
@@ -134,7 +149,30 @@ describe("time", () => {
   });
 });
 
+it("an alarm for a time is not put off by the steps after it", async () => {
+  const job = durable(async ({ step, self }) => {
+    const at = Date.now() + 100_000;
+    self.setAlarm("run", { at });
+    await step("slow", () => after(60_000));
+    await self.object(self.ref).send("run", null, { at });
+    await self.object(self.ref).send("run", null, { after: 5 });
+  });
+  await job.attempt(LONG);
+  expect(job.commits[0]?.later?.map(({ afterMs }) => afterMs)).toEqual([40_000, 40_000, 5]);
+});
+
 describe("a failure", () => {
+  it("with a long message gives a refund the same argument in a retry", async () => {
+    const job = durable(({ step, call }) =>
+      step("charge", () => Promise.reject(new Error("<html>".repeat(1_000)))).catch(
+        (error: Error) => call("refund", error.message),
+      ),
+    );
+    await job.attempt();
+    await job.attempt();
+    expect(job.requests).toEqual(["refund", "commit", "commit"]);
+  });
+
   it.each<[string, (tools: Tools) => Promise<unknown>]>([
     ["a step", ({ step }) => step("refund", () => 1)],
     ["a call", ({ call }) => call("refund")],

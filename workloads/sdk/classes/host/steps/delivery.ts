@@ -14,7 +14,16 @@ interface Result {
 export class Delivery {
   /** Sorted by number, and equal numbers by arrival. */
   readonly #results: Result[] = [];
+  readonly #holdOf: (number: number) => Promise<unknown> | undefined;
   #isScheduled = false;
+
+  /**
+   * `holdOf` gives what a result must wait for, such as a read after which the method may ask for
+   * an earlier one. It must not reject.
+   */
+  constructor(holdOf: (number: number) => Promise<unknown> | undefined) {
+    this.#holdOf = holdOf;
+  }
 
   /** Settles like `recorded`, when all waiting results with lower numbers are delivered. */
   async inOrder<T>(number: number, recorded: Promise<T>): Promise<T> {
@@ -36,8 +45,13 @@ export class Delivery {
     this.#isScheduled = true;
     setImmediate(() => {
       this.#isScheduled = false;
-      if (this.#results[0]?.deliver !== undefined) this.#results.shift()?.deliver?.();
-      this.#schedule();
+      const [first] = this.#results;
+      if (first?.deliver === undefined) return;
+      const hold = this.#holdOf(first.number);
+      if (hold === undefined) {
+        this.#results.shift()?.deliver?.();
+        this.#schedule();
+      } else void hold.then(() => this.#schedule());
     });
   }
 }

@@ -12,7 +12,7 @@ import { stepTitleOf } from "#api/workload/step-records.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { isLockConflict } from "../../../errors.ts";
-import { decodeError, encodeError } from "../error-codec.ts";
+import { cutMessage, decodeError, encodeError } from "../error-codec.ts";
 import { causeChainOf, failureOf } from "../failure.ts";
 import { digestOf } from "../nested/keys.ts";
 import { outcomeOf } from "../nested/outcomes.ts";
@@ -89,6 +89,8 @@ export class Failures {
       throw this.#run.hasEnded ? new Halt() : this.#run.abandon(error, "step-retry");
     }
     this.#count(task);
+    // The method may pass the message to a call, whose key must be the same in a replay.
+    cutMessage(error);
     const encoded = encodeError(error, this.#warn);
     const record = { ...about, kind: "handled" as const, note: "", json: "null", error: encoded };
     const failure: StepFailure = { task, error, name, record };

@@ -74,6 +74,17 @@ export class Journal {
     this.#reached.add(name);
   }
 
+  /** Whether this attempt has yet to ask for a top-level result with a lower completion number. */
+  hasUnreachedBefore(limit: number): boolean {
+    return [...this.#records].some(
+      ([name, record]) =>
+        (record.kind === "value" || record.kind === "refused") &&
+        record.within === undefined &&
+        (record.number ?? limit) < limit &&
+        !this.#reached.has(name),
+    );
+  }
+
   /** The name of a step of the author that has a result. */
   firstStep(): string | undefined {
     return [...this.#records.keys()].find((name) => !name.startsWith(RESERVED_PREFIX));

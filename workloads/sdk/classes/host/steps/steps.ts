@@ -42,7 +42,7 @@ export class Steps {
   readonly #run: Run;
   readonly #nested: NestedCalls;
   readonly #bodies: Bodies;
-  readonly #delivery = new Delivery();
+  readonly #delivery: Delivery;
   /** Callers may reuse an id once its result has expired, so the time of acceptance is a part. */
   readonly #identity: readonly (string | number)[];
   readonly #warn: (message: string) => void;
@@ -50,12 +50,23 @@ export class Steps {
   readonly #taken = new Set<string>();
   /** The requests that have not settled. */
   readonly #open = new Set<Promise<unknown>>();
+  /**
+   * Whether no earlier attempt can have come this far. `#perform` sets it when the method gets a
+   * new outcome and waits for nothing else.
+   */
+  #isAhead: boolean;
+  /** The top-level steps that have begun since then. */
+  readonly #newSteps = new Set<string>();
 
   private constructor(what: MethodCall, run: Run, nested: NestedCalls, stored: StoredCall) {
     const { world, ref } = what;
     const { id, acceptedAtMs, records } = stored;
     this.#run = run;
     this.#nested = nested;
+    this.#isAhead = what.call.durable?.attempt === 1;
+    this.#delivery = new Delivery((number) =>
+      !run.waits.isEmpty && this.journal.hasUnreachedBefore(number) ? run.waits.ended() : undefined,
+    );
     this.#identity = [world.namespace, ref.cls, ref.id, id, acceptedAtMs];
     this.#warn = (message) => world.warn(message, ref);
     this.#bodies = new Bodies(what, run, id, () => nested.withdraw());
@@ -95,6 +106,7 @@ export class Steps {
     }
     const around = this.#bodies.scope;
     const root = around?.root ?? name;
+    if (around === undefined && this.#isAhead) this.#newSteps.add(name);
     const scope: Scope = { name, root, around, inner: [], open: new Set(), state: "running" };
     const effect = (): Promise<unknown> =>
       this.#bodies.run(scope, body, this.#keyOf(name), options);
@@ -118,12 +130,14 @@ export class Steps {
     const slot = `${equal}.${count}`;
     const label = `the call of ${method} on ${target}`;
     const callee = { target: target.toString(), method };
+    const isNew = around === undefined ? this.#isAhead : this.#newSteps.has(around.root);
     const effect = (name: string): Promise<unknown> =>
       this.#nested.call({
         ...call,
         key: this.#keyOf(name),
         name: slot,
         within: around?.root,
+        mayHaveRun: !isNew,
         onSealed: (error) => this.journal.add(name, label, briefRecord("failed", callee, error)),
       });
     const task: Task = { slot, label, around, options: {}, callee, site: new Error(label), effect };
@@ -185,7 +199,10 @@ export class Steps {
     this.#begin(task);
     this.#taken.add(slot);
     for (const scope of scopesOf(around)) scope.inner.push(slot);
-    const end = await (this.#replay(task) ?? this.#execute(task));
+    const replayed = this.#replay(task);
+    const end = await (replayed ?? this.#execute(task));
+    const isAlone = around === undefined && this.#open.size === 1 && this.#run.waits.isEmpty;
+    if (replayed === undefined && isAlone) this.#isAhead = true;
     if ("kind" in end) return this.#resultOf(task, end);
     for (const one of [slot, ...inner]) this.#taken.delete(one);
     this.failures.reset(inner);
