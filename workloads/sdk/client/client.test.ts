@@ -107,6 +107,19 @@ it.each([
   expect(error).toMatchObject({ ...want, idempotencyKey: sent[0]?.headers["idempotency-key"] });
 });
 
+const declined = { name: "Declined", code: "card", data: { at: new Date(5) } };
+const described = (note: string) =>
+  JSON.stringify({ name: "Declined", fields: { code: "card", data: declined.data }, note });
+
+it.each([
+  [described('{"data":{"at":"Date"}}'), declined],
+  [described('{"data":"Unknown"}'), undefined],
+  ["no JSON", undefined],
+])("an error has the name, code and data of its OaaSError: %s", async (header, thrown) => {
+  const { account } = setUp([() => refusal(422, "APP_ERROR", { "x-oprc-h-oaas-error": header })]);
+  expect(await settled(account.recent())).toMatchObject({ code: "APP_ERROR", thrown });
+});
+
 it("retries under one key, and follows a 202 to the result", async () => {
   const pending = () => new Response("{}", { status: 202, headers: { location: "/api/r" } });
   const busy = () => refusal(503, "NO_LEADER", { "retry-after": "1" });

@@ -1,9 +1,17 @@
 // The error of a call or watch, and how it is read from the gateway's answer.
+import { decodeValue } from "../classes/state/revive.ts";
 
 /** One violation of a method's `input` schema. */
 export interface Issue {
   readonly path: readonly (string | number)[];
   readonly message: string;
+}
+
+/** What a client learns of an OaaSError beside its message. */
+export interface Thrown {
+  readonly name: string;
+  readonly code: unknown;
+  readonly data: unknown;
 }
 
 /** What is known about a failure. */
@@ -14,6 +22,7 @@ export interface Fault {
   readonly code: string;
   readonly message: string;
   readonly issues?: readonly Issue[];
+  readonly thrown?: Thrown | undefined;
   /** How long the gateway asks to wait before a retry. */
   readonly retryAfterMs?: number;
   readonly cause?: unknown;
@@ -29,6 +38,8 @@ export class CallError extends Error {
   readonly code: string;
   /** Empty unless the argument violates the method's `input`. */
   readonly issues: readonly Issue[];
+  /** The method's OaaSError, if that has a code, data or a class of its own. */
+  readonly thrown: Thrown | undefined;
   /** Repeat the call with this key to learn its outcome without running it twice. */
   readonly idempotencyKey: string | undefined;
 
@@ -37,6 +48,7 @@ export class CallError extends Error {
     this.status = fault.status;
     this.code = fault.code;
     this.issues = fault.issues ?? [];
+    this.thrown = fault.thrown;
     this.idempotencyKey = idempotencyKey;
   }
 }
@@ -58,6 +70,7 @@ export function faultOf({ status, headers }: Response, body: string): Fault {
     code: typeof code === "string" ? code : `HTTP_${status}`,
     message:
       typeof told.message === "string" ? told.message : body.slice(0, TEXT_MAX) || `HTTP ${status}`,
+    thrown: thrownIn(headers.get("x-oprc-h-oaas-error")),
     ...(Array.isArray(issues) ? { issues: issues as readonly Issue[] } : {}),
     ...(Number.isFinite(seconds) ? { retryAfterMs: seconds * 1000 } : {}),
   };
@@ -68,6 +81,18 @@ export function networkFault(url: string, cause: unknown): Fault {
   const reason = cause instanceof Error ? cause.message : String(cause);
   const advice = "check the address and, for a web page, the package's origins";
   return { status: 0, code: "NETWORK", message: `${url}: ${reason}; ${advice}`, cause };
+}
+
+function thrownIn(header: string | null): Thrown | undefined {
+  const { name, fields, note } = objectIn(header ?? "{}");
+  if (typeof name !== "string" || typeof note !== "string") return undefined;
+  try {
+    const { code, data } = decodeValue(JSON.stringify(fields), note) as Partial<Thrown>;
+    return { name, code, data };
+  } catch {
+    // A newer release may name a type that this one lacks. The message is still there.
+    return undefined;
+  }
 }
 
 function objectIn(body: string): Readonly<Record<string, unknown>> {

@@ -2,7 +2,7 @@
 export { connect, files, watch } from "./connect.ts";
 export type { Client, ObjectOptions } from "./connect.ts";
 export { CallError } from "./errors.ts";
-export type { Issue } from "./errors.ts";
+export type { Issue, Thrown } from "./errors.ts";
 export { upload } from "./files.ts";
 export type { FileOptions, RemoteFiles, UploadOptions } from "./files.ts";
 export type { Upload } from "../classes/api/upload.ts";
