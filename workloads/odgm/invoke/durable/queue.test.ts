@@ -275,6 +275,29 @@ it("starts nothing on a held object but the retry of its holder", () => {
   expect(bed.started.slice(2)).toEqual(["alarm a", "send", "00000"]);
 });
 
+it("resumes a holder after the call that it has admitted, although an older call waits", () => {
+  bed.accept("a", "1 older");
+  bed.accept("a", "2 holder", { hold: true, begins: true });
+  bed.accept("a", "3 admitted", { hold: true, begins: true, admittedBy: "2 holder" });
+  bed.restart();
+  pass(2_000);
+  expect(bed.started).toEqual(["3 admitted"]);
+  bed.end("done");
+  expect(bed.started).toEqual(["3 admitted", "2 holder"]);
+  bed.end("done");
+  expect(bed.started.at(-1)).toBe("1 older");
+});
+
+it("resumes a call that its caller has made the holder while it waited in its lane", () => {
+  for (const id of ["1 running", "2 older", "3 holder"]) bed.accept("a", id, { hold: true });
+  const atMs = Date.now();
+  pass(5);
+  bed.shards[0].run({ command: { kind: "start", id: "3 holder", atMs, admittedBy: "1 running" } });
+  bed.end("done");
+  pass(2_000);
+  expect(bed.started).toEqual(["1 running", "3 holder"]);
+});
+
 it("starts nothing after it has lost the lead, and goes on when it has it again", () => {
   for (const label of "12") bed.send("a", "b", label);
   pass(5);

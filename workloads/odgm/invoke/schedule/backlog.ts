@@ -89,6 +89,7 @@ export class Backlog {
   /** Takes in the call with this id, or the first send of its queue, if that is due and idle. */
   offer(listed: ListedInvocation): void {
     const name = sendQueueOf(listed) ?? listed.id;
+    this.#dropNewHolder(name);
     if (this.#isClosed || this.#calls.has(name) || this.#pauses.has(name)) return;
     if (this.#host.isRunning(this.at, listed.id)) return;
     this.#host.guard.run(() => this.#admit(name, listed.id));
@@ -181,6 +182,14 @@ export class Backlog {
     const call = this.#calls.get(id);
     if (call?.isRunning === false) this.remove(call);
     this.#dropPause(id);
+  }
+
+  /** A nested caller can make a call the holder while it waits in its lane, which then stops. */
+  #dropNewHolder(name: string): void {
+    const call = this.#calls.get(name);
+    if (call?.isRunning !== false || (call.kind !== "durable" && call.kind !== "timed")) return;
+    const stored = this.#host.guard.run(() => this.find(call));
+    if (stored?.call.heldSince !== undefined) this.remove(call);
   }
 
   #dropPause(name: string): void {

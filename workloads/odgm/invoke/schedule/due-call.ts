@@ -53,6 +53,8 @@ export function standingOf(
   }
   const isHolder = holderOf(invocations.reader, object)?.id === listed.id;
   if (isHolder) return { kind: "resumed", ...WITHOUT_TURN };
+  // It has admitted the present holder. The calls in the object's lane wait for both.
+  if (call.heldSince !== undefined) return { kind: "resumed", lane: undefined, target };
   return { kind: call.origin === "alarm" ? "timed" : "durable", ...inTurn };
 }
 
