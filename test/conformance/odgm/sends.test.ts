@@ -212,6 +212,22 @@ describe("one member", () => {
     for (const { object, id } of attempts) await shop.ended(object, id);
   });
 
+  it("delivers the send for which the durable target of another sender waits", async () => {
+    shop.fn.onAttempt = (attempt) => {
+      if (shop.fn.of("order").some(({ payload }) => payload === "paid")) attempt.answer();
+      else attempt.report({ hadEffects: false, retryDelayMs: 200 });
+    };
+    try {
+      await write(shop, ["cart", "order"], ["hold ship"]);
+      await shop.fn.attempt("order", 1);
+      await write(shop, ["bank", "order"], ["plain paid"]);
+      await whenStored(shop, "bank", []);
+      await whenStored(shop, "cart", []);
+    } finally {
+      shop.fn.onAttempt = () => undefined;
+    }
+  }, 90_000);
+
   it("keeps an expired receipt for its owner, and refuses a duplicate after it", async () => {
     await write(shop, ["done", "gone"], ["plain 1"]);
     await write(shop, ["pending", "caller"], ["plain 1"]);

@@ -18,6 +18,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 import { refuse } from "../../base/errors.ts";
 import { nodeTimers } from "../../base/timers.ts";
 import { PAGE_MAX } from "../schedule/due-index.ts";
+import type { Sending } from "../sends/call-origin.ts";
 import type { DurableEnd } from "./durable-call.ts";
 import type { QueueHost } from "./queue.ts";
 import { InvocationQueue } from "./queue.ts";
@@ -80,6 +81,7 @@ interface Started {
   readonly id: string;
   readonly label: string;
   readonly shard: Partition;
+  readonly sending?: Sending | undefined;
 }
 
 /** A member with one class. A call is known by its label, which it carries as its function. */
@@ -296,6 +298,22 @@ it("resumes a call that its caller has made the holder while it waited in its la
   bed.end("done");
   pass(2_000);
   expect(bed.started).toEqual(["1 running", "3 holder"]);
+});
+
+it("lets other senders pass a send that keeps awaiting its durable target", () => {
+  for (const label of ["a1", "a2"]) bed.send("a", "t", label);
+  pass(5);
+  for (const from of "bc") bed.send(from, "t", from);
+  const [first] = bed.running.values();
+  for (const want of [["a1"], ["a1", "b"], ["a1", "b"]]) {
+    expect(first?.sending?.mayAwait()).toBe(true);
+    pass(10_000);
+    expect(bed.started).toEqual(want);
+  }
+  bed.end("done", "a1");
+  expect(bed.started).toEqual(["a1", "b"]);
+  bed.drain();
+  expect(bed.started).toEqual(["a1", "b", "c", "a2"]);
 });
 
 it("starts nothing after it has lost the lead, and goes on when it has it again", () => {

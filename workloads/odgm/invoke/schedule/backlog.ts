@@ -107,10 +107,15 @@ export class Backlog {
   /** Forgets the call, and makes the next one of its lane ready. */
   remove(call: DueCall): void {
     if (!this.has(call)) return;
+    this.#calls.delete(call.name);
+    this.ready(call.kind).delete(call);
+    this.leaveLane(call);
+  }
+
+  /** Makes the next call of its lane ready. The call keeps its name, so its own queue waits. */
+  leaveLane(call: DueCall): void {
     const { lanes } = this.#host;
-    const { name, kind, lane = "" } = call;
-    this.#calls.delete(name);
-    this.ready(kind).delete(call);
+    const { lane = "" } = call;
     const line = lanes.get(lane);
     const wasFirst = line?.first === call;
     line?.delete(call, () => lanes.get(lane));

@@ -185,12 +185,16 @@ export class Scheduler {
     let release = budget.take(kind, cls, bytes);
     due.isRunning = true;
     this.#young.get(kind)?.set(due, time.clock.monotonicMs());
+    let hasAwaited = false;
     const mayAwait = (): boolean => {
       release();
       this.wake();
       if (backlog.at.shard.lead.kind !== "here" || !backlog.has(due)) return false;
       if (!budget.hasRoom("awaiting", cls)) return false;
       release = budget.take("awaiting", cls, bytes);
+      // Its target may retry for a day without holding the object, which other senders then reach.
+      if (hasAwaited) backlog.leaveLane(due);
+      hasAwaited = true;
       return true;
     };
     const end = (pauseMs?: number): void => {
