@@ -54,6 +54,11 @@ export default class Account extends OaaSObject {
   }
 
   @method({ durable: true })
+  async thank({ via, ...tip }: any) {
+    await this.object(ref(via)).invoke("tip", tip);
+  }
+
+  @method({ durable: true })
   credit({ by }: any) {
     this.balance += by;
   }
@@ -77,6 +82,11 @@ export default class Account extends OaaSObject {
   }
 
   @method()
+  tip({ to, gate }: any) {
+    this.object(ref(to)).invoke("add", { by: 1, gate }).catch(() => meet(gate));
+  }
+
+  @method()
   codeOf({ to }: any) {
     return this.object(ref(to)).invoke("quick").catch((error) => error.code);
   }
@@ -90,11 +100,16 @@ export default class Account extends OaaSObject {
 `;
 const QUICK_MS = 2_000;
 const methods = [
-  ...["add", "transfer", "buy", "all", "codeOf", "fill"].map((name) => ({
+  ...["add", "transfer", "buy", "all", "tip", "codeOf", "fill"].map((name) => ({
     name,
     timeoutMs: 60_000,
   })),
-  ...["pay", "credit"].map((name) => ({ name, timeoutMs: 60_000, durable: true, hold: true })),
+  ...["pay", "thank", "credit"].map((name) => ({
+    name,
+    timeoutMs: 60_000,
+    durable: true,
+    hold: true,
+  })),
   { name: "quick", timeoutMs: QUICK_MS },
 ];
 
@@ -220,6 +235,15 @@ describe("in packages with rules", () => {
   it.each(["shop", "bank"])("a call back through the %s fails with CALL_CYCLE", async (side) => {
     const calls = [[`${side}/middle`, "codeOf", { to: "shop/origin" }]];
     expect(await call("shop/origin", "all", { calls })).toEqual(["CALL_CYCLE"]);
+  });
+
+  it("the open call of an ordinary method outlasts the durable call above it", async () => {
+    const [to, gate] = ["bank/waiter", "tip/1"];
+    const free = await occupy(to);
+    await call("shop/guest", "thank", { via: "shop/table", to, gate });
+    await free();
+    await waitUntil(() => runsAt(gate) === 1, { what: "the end of the tip", deadlineMs: 60_000 });
+    expect(await balances(to)).toEqual([1]);
   });
 
   it("waiting ends at the caller's deadline, and not at the method's timeout", async () => {

@@ -6,12 +6,13 @@ import { renderAttemptTerms, TERMS_HEADER } from "#api/workload/attempts.ts";
 import { FORMER_KEY_HEADER, hasCallFormat } from "#api/workload/call-format.ts";
 import type { DurableAttempt } from "#api/workload/durable.ts";
 import { DURABLE_HEADER, renderDurableAttempt, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
-import { ORIGIN_HEADER } from "#api/workload/owners.ts";
+import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/owners.ts";
 import { CALLER_HEADER, SEAL_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { isFromTrustedTurn } from "#workloads/core/grid/turns/index.ts";
 
 import type { DataCall } from "../base/call.ts";
 import { principalIn, withPrincipal } from "../meta/principals.ts";
+import { inheritedOwner } from "./sends/call-origin.ts";
 
 /** A call of a function, as far as its headers depend on it. */
 interface HeaderSource {
@@ -68,6 +69,9 @@ export function functionHeaders(
   if (durable !== undefined) {
     headers[DURABLE_HEADER] = renderDurableAttempt(durable);
     headers[RETRIED_BY_HEADER] = "durable";
+  } else {
+    const owner = inheritedOwner(call.headers);
+    if (owner !== undefined) headers[OWNER_HEADER] = owner;
   }
   if (fn.protocol !== "Http" && !fn.external) {
     headers[TERMS_HEADER] = renderAttemptTerms(terms ?? termsOf(spec, call.headers));

@@ -66,6 +66,15 @@ export function sendOwner(at: OwnerPlace, send: Invocation, namespace = ""): str
   return render(at, { kind: "send", namespace, stamp: stampOf(send) });
 }
 
+/**
+ * The owner of the calls that an ordinary function makes. They can outlast a durable call above
+ * it, so they are owned as by a send: the owner keeps their receipts, and its end refuses none.
+ */
+export function inheritedOwner(headers: DataCall["headers"]): string | undefined {
+  const owner = parseOwner(headers[OWNER_HEADER]);
+  return owner && renderOwner({ ...owner, kind: "send" });
+}
+
 /** The {@link CallOwner.stamp} of a pending call, or of the call in a dead letter. */
 export function stampOf({ durable, work }: Invocation): string {
   if (durable !== undefined) return String(durable.acceptedAtMs);
