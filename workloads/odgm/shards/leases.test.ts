@@ -3,6 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
@@ -208,6 +209,18 @@ describe.each([
     expect(await bed.outcomes()).toEqual(Array(3).fill("SHARD_NOT_READY"));
     expect(bed.shard.invocations.hasCallFormat()).toBe(false);
   });
+});
+
+it("a Basic shard keeps a held logged token while 11,000 other objects are called", async () => {
+  const { bed } = await basic();
+  const write = (token: ExclusiveToken | GrpcFailure): void => {
+    assert("term" in token, "a token");
+    for (let at = 0; at < 11_000; at += 1) bed.lease(`other-${at}`).release();
+    bed.shard.write(WRITE, { ...OPTIONS, token }, bed.hear);
+  };
+  bed.shard.issueToken("o", write, () => true);
+  await bed.outcomes();
+  expect(bed.version).toBe(1);
 });
 
 it("a Basic shard that has used the format keeps it after a restart", async () => {
