@@ -77,6 +77,7 @@ export {
   firstSend,
   lastSendPosition,
   orderedName,
+  SendMarks,
   sendQueueOf,
   sendQueuePrefix,
 } from "./send-order.ts";

@@ -60,6 +60,37 @@ export function lastSendPosition(reader: RecordReader, queue: string): number {
   return 0;
 }
 
+/** A range of a queue gets a mark when a search passes this many ended sends. */
+const PASSED_MIN = 32;
+/** Ranges with a mark. Beyond that, all are forgotten. */
+const MARKS_MAX = 4_096;
+
+/**
+ * Where the ended sends of long queues stop. They stay until the sweep has deleted all results that
+ * expired before them, and without a mark every search would read them again.
+ */
+export class SendMarks {
+  /** By range: an id before which no send is pending. `set` advances it, and `note` deletes it. */
+  readonly #ids = new Map<string, string>();
+
+  get(prefix: string): string | undefined {
+    return this.#ids.get(prefix);
+  }
+
+  set(prefix: string, id: string): void {
+    if (this.#ids.size === MARKS_MAX && !this.#ids.has(prefix)) this.#ids.clear();
+    this.#ids.set(prefix, id);
+  }
+
+  /** Must hear of every send that becomes pending, because a retried letter keeps its place. */
+  note(id: string): void {
+    const [, queue, due] = ORDERED_ID.exec(id) ?? [];
+    if (queue === undefined) return;
+    const prefix = due === undefined ? `${queue}now` : `${queue}at`;
+    if (id < (this.#ids.get(prefix) ?? "")) this.#ids.delete(prefix);
+  }
+}
+
 /**
  * The only send of a queue that may be delivered. A delayed send stands behind those that were
  * stored before it became due. A send that was attempted stays first, whatever the clock does.
@@ -68,25 +99,33 @@ export function firstSend(
   reader: RecordReader,
   queue: string,
   nowMs: number,
+  marks: SendMarks,
 ): PendingSend | undefined {
-  const prompt = firstPending(reader, `${queue}now`);
+  const prompt = firstPending(reader, `${queue}now`, marks);
   if (prompt !== undefined && prompt.call.attempt > 0) return prompt;
-  const delayed = firstPending(reader, `${queue}at`);
+  const delayed = firstPending(reader, `${queue}at`, marks);
   if (delayed === undefined) return prompt;
   const hasJoined = delayed.call.atMs <= (prompt?.call.atMs ?? nowMs);
   return hasJoined || delayed.call.attempt > 0 ? delayed : prompt;
 }
 
-function firstPending(reader: RecordReader, prefix: string): PendingSend | undefined {
-  for (const { key } of reader.scan(rangeOf(reader, prefix))) {
+function firstPending(
+  reader: RecordReader,
+  prefix: string,
+  marks: SendMarks,
+): PendingSend | undefined {
+  let passed = 0;
+  for (const { key } of reader.scan(rangeOf(reader, prefix, marks.get(prefix)))) {
     const id = parseKey(key).entryKey;
     const call = findPendingCall(reader, id);
     if (call !== undefined) return { id, call };
+    passed += 1;
+    if (passed >= PASSED_MIN) marks.set(prefix, id);
   }
   return undefined;
 }
 
-function rangeOf({ number }: RecordReader, prefix: string): StoreRange {
+function rangeOf({ number }: RecordReader, prefix: string, from = `${prefix} `): StoreRange {
   const keyOf = (id: string): Uint8Array => recordKeyOf(number, INVOCATION_KINDS.first, id);
-  return { start: keyOf(`${prefix} `), end: keyOf(`${prefix}!`) };
+  return { start: keyOf(from), end: keyOf(`${prefix}!`) };
 }

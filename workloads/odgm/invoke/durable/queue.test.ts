@@ -5,7 +5,8 @@ import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { STORED_CALLS_OPTION } from "#api/workload/options.ts";
 import type { Invocation, InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
-import { queueLater, runInvocation } from "#workloads/core/grid/invocations/index.ts";
+import { queueLater, runInvocation, timeText } from "#workloads/core/grid/invocations/index.ts";
+import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import type {
   LaterCall,
   ObjectWrite,
@@ -25,6 +26,8 @@ import { InvocationQueue } from "./queue.ts";
 import { storedRequestOf } from "./stored-request.ts";
 
 const NOTHING = new Uint8Array(0);
+/** The record kind of the expiry index. */
+const EXPIRY = 17;
 
 /** A shard with its records, which counts what is read. */
 class Partition {
@@ -214,6 +217,29 @@ it("lets a delayed send join the order when it is due", () => {
   expect(bed.started.join("")).toBe("12345");
   pass(60_000);
   expect(bed.started.at(-1)).toBe("late");
+});
+
+it("does not reread the ended sends of a queue, and finds one that is queued again", () => {
+  const [shard] = bed.shards;
+  // The sweep reaches ended sends only after all results that have expired earlier.
+  for (const id of labels(12_000)) shard.set(recordKeyOf(0, EXPIRY, timeText(1) + id), NOTHING);
+  const deliver = (label: string) => {
+    bed.send("a", "b", label);
+    pass(5);
+    const [{ id } = { id: "" }] = bed.running.values();
+    bed.end("done");
+    return id;
+  };
+  const [first = ""] = labels(150).map(deliver);
+  shard.reads = 0;
+  deliver("last");
+  expect(shard.reads).toBeLessThan(400);
+  const again = { name: first.replace("later a ", ""), afterMs: 0, request: requestOf("b", "old") };
+  bed.send("a", "b", "new");
+  queueLater([again], { object: "a", slot: 0 }, shard, Date.now());
+  pass(5);
+  bed.drain();
+  expect(bed.started.slice(-3)).toEqual(["last", "old", "new"]);
 });
 
 it("gives one place to a target with many senders, and reaches them all", () => {

@@ -4,6 +4,7 @@ import {
   findPendingCall,
   firstSend,
   INVOCATION_KINDS,
+  SendMarks,
   sendQueueOf,
 } from "#workloads/core/grid/invocations/index.ts";
 
@@ -57,6 +58,7 @@ export class Backlog {
   /** The calls that wait after a failed attempt. A new leader retries them at once. */
   readonly #pauses = new Map<string, Pause>();
   readonly #ready = new Map<AttemptKind, WaitingLine<DueCall>>();
+  readonly #marks = new SendMarks();
   #isClosed = false;
 
   constructor(at: LedPartition, host: BacklogHost) {
@@ -64,6 +66,7 @@ export class Backlog {
     this.#host = host;
     const indexOf = (kind: number): DueIndex =>
       new DueIndex(at.invocations.reader, kind, (listed, isWritten) => {
+        this.#marks.note(listed.id);
         if (isWritten) this.#dropReplaced(listed.id);
         this.offer(listed);
       });
@@ -99,7 +102,7 @@ export class Backlog {
   find({ name, id }: Pick<DueCall, "name" | "id">) {
     const { reader } = this.at.invocations;
     const nowMs = this.#host.time.clock.nowMs();
-    if (name !== id) return firstSend(reader, name, nowMs);
+    if (name !== id) return firstSend(reader, name, nowMs, this.#marks);
     const call = findPendingCall(reader, id);
     return call !== undefined && call.atMs <= nowMs ? { id, call } : undefined;
   }
