@@ -18,6 +18,7 @@ import {
 } from "#workloads/core/grid/demand/index.ts";
 import type { GrpcClient } from "#workloads/platform/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
+import { ObjectClient } from "#workloads/sdk/index.ts";
 
 import { failureOf } from "./data-client.ts";
 import { ASYNC, DurableBed } from "./durable-bed.ts";
@@ -363,4 +364,30 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
     // The metric also counts the commits of the meta group, as after a restart, which can only add.
     expect(Math.min(...counts)).toBe(want);
   });
+});
+
+it("a trigger waits for an object that is held, and uses none of its attempts", async () => {
+  const source = { key: "order", events: ["Created"] };
+  const triggers = [{ name: "placed", source, target: { function: "plain", object: "held" } }];
+  const resolvedClassJson = JSON.stringify({ triggers, events: { timeoutMs: 500 } });
+  const shape = { shardType: "Basic", members: 1, partitions: 1, resolvedClassJson } as const;
+  const shop = await DurableBed.start(shape);
+  const objects = new ObjectClient({ address: shop.address() });
+  try {
+    await shop.call("held", { fn: "hold", key: "first", headers: ASYNC });
+    const holder = await shop.fn.attempt("held", 1);
+    const cart = { class: COLLECTION, partition: 0, object: "cart" };
+    await objects.batchSet(cart, { set: { order: "1" } });
+    const verdicts = async () => {
+      const metrics = await fetch(`http://${shop.bed.grid.pod(0).odgm.at("health")}/metrics`);
+      return (await metrics.text()).match(/^odgm_event_tries_total.* [1-9]/gm)?.join();
+    };
+    expect(await waitUntil(verdicts, eventually("an attempt"))).toContain('result="busy"');
+    holder.answer();
+    expect((await shop.fn.attempt("held", 2)).payload).toContain('"source_object_id":"cart"');
+  } finally {
+    objects.close();
+    shop.close();
+    await clearAll();
+  }
 });

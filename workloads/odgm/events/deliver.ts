@@ -13,6 +13,7 @@ import {
 } from "#workloads/core/grid/demand/index.ts";
 import type { EventSource, Verdict } from "#workloads/core/grid/events/index.ts";
 import { eventCallKey, eventPayload, eventTrace } from "#workloads/core/grid/events/index.ts";
+import { lateMessagePrefix } from "#workloads/core/grid/turns/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
@@ -119,9 +120,14 @@ export function deliver(
   const call = { ...target, ...payload, id, timeoutMs, headers, isWanted, isAsyncIfDurable: true };
   invoker.invoke({ ...call, spanName: `trigger ${kind} ${source.cls}` }, (outcome) => {
     const { verdict, why } = verdictOf(outcome);
-    const isUnreached = outcome.kind === "failed" && mayBeInOtherSite(spec, outcome.failure);
-    done(isUnreached ? "unreached" : verdict, why);
+    if (outcome.kind !== "failed") done(verdict, why);
+    else if (hadNoTurn(outcome.failure, target.object)) done("busy", why);
+    else done(mayBeInOtherSite(spec, outcome.failure) ? "unreached" : verdict, why);
   });
+}
+
+function hadNoTurn({ code, message }: GrpcFailure, object = ""): boolean {
+  return code === "DEADLINE_EXCEEDED" && message.startsWith(lateMessagePrefix(object));
 }
 
 /**

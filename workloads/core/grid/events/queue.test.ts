@@ -91,6 +91,22 @@ describe("a queue of events", () => {
     expect(fateOf("refused", 1)).toEqual({ kind: "dead" });
   });
 
+  it("keeps an event while its target is busy, and then gives it all its attempts", () => {
+    const queue = new EventQueue();
+    const [a1, a2] = [event(1, "a"), event(2, "a")];
+    for (const each of [a1, a2]) queue.add(each);
+    const fatesOf = (stored: StoredEvent, verdict: "busy" | "unreached", count: number) =>
+      Array.from({ length: count }, () => {
+        queue.startDue(Infinity, 1);
+        return queue.finishAttempt(stored, verdict, 0).kind;
+      });
+    expect(fatesOf(a1, "busy", 300)).not.toContain("dead");
+    for (const each of [a1, a2]) {
+      const fates = fatesOf(each, "unreached", UNREACHED_TRIES_MAX);
+      expect(fates.indexOf("dead")).toBe(UNREACHED_TRIES_MAX - 1);
+    }
+  });
+
   it("forgets what is elsewhere by now, also an event that is being tried", () => {
     const queue = new EventQueue();
     const [a1, a2, b3, c4] = [event(1, "a"), event(2, "a"), event(3, "b"), event(4, "c")];

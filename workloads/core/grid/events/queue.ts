@@ -8,9 +8,11 @@ import { eventIdText } from "./event.ts";
  * - `taken`: the target function succeeded, which acknowledges the event.
  * - `failed`: the function returned an error. The event is retried.
  * - `unreached`: the function was not reached, or the outcome is unknown. The event is retried.
+ * - `busy`: the target object had no turn for it, as while a durable call holds that object. The
+ *   event is retried without limit.
  * - `refused`: a permanent error, which a retry would get again. The event is not retried.
  */
-export type Verdict = "taken" | "failed" | "unreached" | "refused";
+export type Verdict = "taken" | "failed" | "unreached" | "busy" | "refused";
 
 /**
  * The next step for an event after a delivery attempt.
@@ -42,6 +44,8 @@ interface Lane {
   tries: number;
   /** Attempts of the first event with the verdict `failed`. `finishAttempt` increments it. */
   failures: number;
+  /** Attempts of the first event with the verdict `busy`. `finishAttempt` increments it. */
+  waits: number;
   /** Earliest time of the next attempt. `finishAttempt` sets it for a retry; 0 means at once. */
   notBeforeMs: number;
   /** True while the first event is being delivered: from `startDue` until `finishAttempt`. */
@@ -55,11 +59,14 @@ export interface EventProgress extends Readonly<
   readonly stored: StoredEvent;
 }
 
-/** Decides the next step for an event. `tries` counts its attempts, including this one. */
-export function fateOf(verdict: Verdict, tries: number): Fate {
+/**
+ * Decides the next step for an event. `tries` counts its attempts, including this one, and `waits`
+ * those of them with the verdict `busy`.
+ */
+export function fateOf(verdict: Verdict, tries: number, waits = 0): Fate {
   if (verdict === "taken") return { kind: "taken" };
   const triesMax = verdict === "failed" ? FAILED_TRIES_MAX : UNREACHED_TRIES_MAX;
-  if (verdict === "refused" || tries >= triesMax) return { kind: "dead" };
+  if (verdict === "refused" || tries - waits >= triesMax) return { kind: "dead" };
   return { kind: "again", inMs: backoffMs({ baseMs: RETRY_MS, maxMs: RETRY_MS_MAX }, tries - 1) };
 }
 
@@ -96,7 +103,7 @@ export class EventQueue {
     const lane = this.lanes.get(name);
     if (lane !== undefined) lane.events.push(stored);
     else {
-      const rest = { tries: 0, failures: 0, notBeforeMs: 0, isInFlight: false };
+      const rest = { tries: 0, failures: 0, waits: 0, notBeforeMs: 0, isInFlight: false };
       this.lanes.set(name, { name, events: [stored], ...rest });
     }
   }
@@ -146,13 +153,14 @@ export class EventQueue {
     this.inFlight -= 1;
     lane.isInFlight = false;
     if (verdict === "failed") lane.failures += 1;
-    const fate = fateOf(verdict, lane.tries);
+    if (verdict === "busy") lane.waits += 1;
+    const fate = fateOf(verdict, lane.tries, lane.waits);
     if (fate.kind === "again") {
       lane.notBeforeMs = nowMs + fate.inMs;
       return fate;
     }
     lane.events.shift();
-    lane.tries = lane.failures = 0;
+    lane.tries = lane.failures = lane.waits = 0;
     lane.notBeforeMs = 0;
     // Moves the lane to the end of the map, so that a long lane cannot starve the others.
     this.lanes.delete(name);
@@ -205,7 +213,7 @@ export class EventQueue {
     if (!isCancelled || lane === undefined || at < 0) return;
     this.markSettled(stored);
     lane.events.splice(at, 1);
-    if (at === 0) lane.notBeforeMs = lane.failures = lane.tries = 0;
+    if (at === 0) lane.notBeforeMs = lane.failures = lane.waits = lane.tries = 0;
     if (lane.events.length === 0) this.lanes.delete(lane.name);
   }
 
