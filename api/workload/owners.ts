@@ -24,7 +24,10 @@ export type Delivery = (typeof DELIVERIES)[number];
 
 /** A stored call that is retried, and so repeats the calls that it makes. */
 export interface CallOwner {
-  /** `send` includes alarms, and a durable call as the owner of an ordinary function's calls. */
+  /**
+   * `send` includes alarms, queued calls, and a durable call as the owner of an ordinary function's
+   * calls.
+   */
   readonly kind: "send" | "durable";
   /** Empty for a member without certificates. */
   readonly namespace: string;

@@ -4,7 +4,7 @@ import { status } from "@grpc/grpc-js";
 
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/owners.ts";
+import { ORIGIN_HEADER, OWNER_HEADER, parseOwner } from "#api/workload/owners.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
@@ -197,7 +197,10 @@ describe("one member", () => {
   let shop: DurableBed;
 
   beforeAll(async () => {
-    shop = await DurableBed.start({ shardType: "Basic", members: 1, partitions: 1 }, JUMPING);
+    const macro = JSON.stringify({ steps: [{ name: "one", function: "plain", target: "step" }] });
+    const functions = [{ name: "flow", url: "", macro, timeoutMs: 60_000 }];
+    const shape = { shardType: "Basic", members: 1, partitions: 1, functions } as const;
+    shop = await DurableBed.start(shape, JUMPING);
   });
   afterAll(() => shop.close());
 
@@ -228,6 +231,17 @@ describe("one member", () => {
     }
   }, 90_000);
 
+  it.each([
+    ["a queued call", "plain", "queued", "queued"],
+    ["a macro", "flow", "run", "step"],
+  ])("%s owns the calls that it makes", async (_name, fn, object, called) => {
+    await shop.call(object, { fn, key: object, headers: ASYNC });
+    const attempt = await shop.fn.attempt(called, 1);
+    expect(parseOwner(attempt.header(OWNER_HEADER))).toMatchObject({ kind: "send", object });
+    attempt.answer();
+    await shop.ended(object, object);
+  });
+
   it("keeps an expired receipt for its owner, and refuses a duplicate after it", async () => {
     await write(shop, ["done", "gone"], ["plain 1"]);
     await write(shop, ["pending", "caller"], ["plain 1"]);
@@ -240,6 +254,12 @@ describe("one member", () => {
     const answered = shop.call("kept", nested);
     (await shop.fn.attempt("kept", 1)).answer("first");
     const first = await answered;
+    await shop.call("client", { fn: "plain", key: "client", headers: ASYNC });
+    const owner = (await shop.fn.attempt("client", 1)).header(OWNER_HEADER);
+    const ofQueued = { ...nested, headers: { [OWNER_HEADER]: owner } };
+    const alsoAnswered = shop.call("also-kept", ofQueued);
+    (await shop.fn.attempt("also-kept", 1)).answer("second");
+    const second = await alsoAnswered;
     sent.answer();
     await whenStored(shop, "done", []);
 
@@ -251,6 +271,7 @@ describe("one member", () => {
       );
     await waitUntil(isDeleted, eventually("the deletion of a receipt"));
     expect(await shop.call("kept", nested)).toEqual(first);
+    expect(await shop.call("also-kept", ofQueued)).toEqual(second);
     const headers = { [OWNER_HEADER]: sent.header(OWNER_HEADER), [ORIGIN_HEADER]: "ordered" };
     const duplicate = shop.call("gone", { fn: "plain", key: sent.id, payload: "1", headers });
     await expect(duplicate).rejects.toMatchObject({ code: "CALL_CANCELLED" });

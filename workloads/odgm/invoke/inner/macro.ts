@@ -9,7 +9,7 @@ import { InvocationRequestSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb
 import type { Macro } from "#api/oaas/v1alpha1/index.ts";
 import { encodeExactJson, parseExactJson } from "#api/workload/exact-json.ts";
 import { readFlow } from "#api/workload/flow/index.ts";
-import { ORIGIN_HEADER } from "#api/workload/owners.ts";
+import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/owners.ts";
 import { IDEMPOTENCY_KEY_BYTES_MAX } from "#workloads/core/grid/demand/index.ts";
 import { jsonOfEntry } from "#workloads/core/grid/entries/index.ts";
 import { eventDepth, eventTrace } from "#workloads/core/grid/events/index.ts";
@@ -33,6 +33,7 @@ import { isProtected } from "../../meta/protection.ts";
 import { readTables } from "../../shards/objects.ts";
 import type { ObjectView, StoredObject } from "../../shards/shard.ts";
 import type { CallEnded } from "../function-call.ts";
+import { inheritedOwner } from "../sends/call-origin.ts";
 import { jsonResponse, parsePayload, refusalResponse, resultOf } from "./answer.ts";
 import { entryTypes } from "./entry-types.ts";
 import type { InnerHost, InnerJob } from "./inner-job.ts";
@@ -261,8 +262,10 @@ class MacroRun {
     const { call } = this.#job;
     const trace = eventTrace(key, this.#depth, xxh3);
     const locks = call.headers["tracestate"]?.split(",").filter((one) => !one.startsWith("oaas="));
+    const owner = inheritedOwner(call.headers);
     return {
       ...trace,
+      ...(owner === undefined ? {} : { [OWNER_HEADER]: owner }),
       tracestate: [trace.tracestate, ...(locks ?? [])].join(","),
       ...callerHeaders(this.#host, this.#job),
       [ORIGIN_HEADER]: "step",

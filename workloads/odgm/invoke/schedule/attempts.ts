@@ -3,6 +3,7 @@
 // the failure is the call's result. A durable call stores its next due time instead.
 import type { Logger } from "#api/base/index.ts";
 import { backoffMs } from "#api/base/index.ts";
+import { OWNER_HEADER } from "#api/workload/owners.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import type { Invocation, InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
 import {
@@ -107,7 +108,9 @@ function prepareOrdinary(host: AttemptHost, attempt: Attempt): DurableCall | und
   const { at, stored } = attempt;
   try {
     const sending = stored.fn === SEND_FUNCTION ? sendingOf(host, attempt) : undefined;
-    const call = { ...host.prepare(at, stored), ...at, sending };
+    const prepared = host.prepare(at, stored);
+    const headers = sending ? prepared.headers : asOwner(host, attempt, prepared.headers);
+    const call = { ...prepared, ...at, headers, sending };
     const attemptsMax = sending || stored.origin === "send" ? SEND_ATTEMPTS_MAX : ATTEMPTS_MAX;
     if (stored.attempt < attemptsMax) return call;
     const text = `invocation "${keyOfId(at.id)}" was not answered in ${attemptsMax} calls`;
@@ -119,6 +122,17 @@ function prepareOrdinary(host: AttemptHost, attempt: Attempt): DurableCall | und
     host.log.warn("an invocation waits", { id: at.id, reason: toFailure(cause).code });
     return undefined;
   }
+}
+
+/** A queued call repeats its nested calls after an outage of any length, so it owns them. */
+function asOwner(
+  { callers }: AttemptHost,
+  { at, stored }: Attempt,
+  headers: DurableCall["headers"],
+): DurableCall["headers"] {
+  const { object } = stored;
+  if (object === "" || !at.invocations.hasCallFormat()) return headers;
+  return { ...headers, [OWNER_HEADER]: sendOwner({ ...at, object }, stored, callers?.namespace) };
 }
 
 function sendingOf({ callers }: AttemptHost, { at, stored, mayAwait }: Attempt): Sending {

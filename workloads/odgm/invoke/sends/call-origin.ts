@@ -61,7 +61,7 @@ export function durableOwner(at: OwnerPlace, acceptedAtMs: number, namespace = "
   return render(at, { kind: "durable", namespace, stamp: String(acceptedAtMs) });
 }
 
-/** The owner of the call that a send or an alarm makes. */
+/** The owner of the calls that a send, an alarm or a queued call makes. */
 export function sendOwner(at: OwnerPlace, send: Invocation, namespace = ""): string {
   return render(at, { kind: "send", namespace, stamp: stampOf(send) });
 }
