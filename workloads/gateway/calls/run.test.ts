@@ -51,6 +51,8 @@ function play(options: {
   readonly waitingBytesMax?: number;
   /** "b:1" is in the gateway's site, the others are in other clusters. */
   readonly hasSites?: boolean;
+  /** What the routing table gives once an attempt was sent. */
+  readonly laterRoute?: CallFault;
   /** Who calls. Without it the gateway has no certificates. */
   readonly from?: "a class" | "a stranger" | "a client";
 }) {
@@ -95,10 +97,13 @@ function play(options: {
       (_at, _session, done) => options.isMute === true || done(undefined),
       () => `s${(names += 1)}`,
     ),
-    resolve: ({ moved }) =>
-      moved === undefined
+    resolve: ({ moved }) => {
+      const { laterRoute: fault } = options;
+      if (fault !== undefined && sent.length > 0) return { kind: "fault", fault };
+      return moved === undefined
         ? destination
-        : { ...destination, partition: moved, address: options.newOwner ?? "", replicas: [] },
+        : { ...destination, partition: moved, address: options.newOwner ?? "", replicas: [] };
+    },
     isAway: (address, identity) => {
       expect(identity).toBe(options.hasSites === true ? address : "");
       return away.includes(address);
@@ -372,6 +377,28 @@ describe("what may have been done", () => {
       expect(ends.map(reasonOf)).toEqual(["OUTCOME_UNKNOWN"]);
     }
   });
+
+  it.each(["NO_CLASS", "NO_PARTITION", "NO_FUNCTION", "ACCESS_DENIED", "UNSUPPORTED"] as const)(
+    "is not called undone because a member then says %s",
+    (next) => {
+      const call = { method: Method.INVOKE_OBJ, headers: { idempotencyKey: "k" } };
+      const endsOf = (says: readonly Said[]) => play({ ...call, says }).ends.map(reasonOf);
+      expect([endsOf(["LINK_LOST", next]), endsOf([next])]).toEqual([["OUTCOME_UNKNOWN"], [next]]);
+    },
+  );
+
+  it.each(["NO_CLASS", "INVALID_OBJECT_ID"] as const)(
+    "is not called undone because its route then gives %s",
+    (reason) => {
+      const laterRoute = { code: REASON_ROWS[reason].code, reason, message: "no" };
+      const call = { method: Method.INVOKE_OBJ, headers: { idempotencyKey: "k" }, laterRoute };
+      const endsOf = (says: readonly Said[]) => play({ ...call, says }).ends.map(reasonOf);
+      expect([endsOf(["LINK_LOST"]), endsOf(["NO_LEADER"])]).toEqual([
+        ["OUTCOME_UNKNOWN"],
+        [reason],
+      ]);
+    },
+  );
 
   it("under a session that has expired meanwhile is not sent under another one", () => {
     const { sent, ends } = play({ says: ["LINK_LOST", "SESSION_EXPIRED", "ok"] });

@@ -137,7 +137,8 @@ export class CallRun {
     const destination = this.#host.resolve(call);
     switch (destination.kind) {
       case "fault":
-        this.#fail(destination.fault);
+        // The route can vanish between two attempts, and says nothing about the earlier one.
+        this.#fail(destination.fault, false);
         return;
       case "function":
         this.#callFunction(destination);
@@ -526,11 +527,10 @@ export class CallRun {
     return { code, reason: "NO_LEADER", message: "no leader could be reached in time" };
   }
 
-  #fail(fault: CallFault): void {
+  #fail(fault: CallFault, isDecided = isVerdict(fault)): void {
     if (this.#ended) return;
     this.#end();
-    const isDoubtful = this.#inDoubt && !isVerdict(fault);
-    const told = isDoubtful ? unknownOutcome(fault) : this.#outward(fault);
+    const told = this.#inDoubt && !isDecided ? unknownOutcome(fault) : this.#outward(fault);
     this.#answered(told);
     this.#sink.fail(told);
   }

@@ -2,10 +2,20 @@
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 
+/** A member gives these before it looks for the result of an earlier attempt. */
+const BEFORE_PARTITION: ReadonlySet<string> = new Set([
+  "NO_CLASS",
+  "NO_PARTITION",
+  "NO_FUNCTION",
+  "ACCESS_DENIED",
+  "UNAUTHENTICATED",
+  "UNSUPPORTED",
+]);
+
 /**
- * Whether the failure was decided by the partition itself, which knows the write by its identity:
- * then it is also the answer of an earlier attempt. A deadline error already implies an unknown
- * outcome.
+ * Whether a member's failure was decided by the partition itself, which knows the write by its
+ * identity: then it is also the answer of an earlier attempt. A deadline error already implies an
+ * unknown outcome.
  */
 export function isVerdict({ code, reason }: CallFault): boolean {
   switch (code) {
@@ -17,7 +27,7 @@ export function isVerdict({ code, reason }: CallFault): boolean {
     case GrpcCode.failedPrecondition:
       return reason === "KEY_REUSED";
     default:
-      return true;
+      return !BEFORE_PARTITION.has(reason);
   }
 }
 
