@@ -80,6 +80,17 @@ it.each([
   expect(fates).toEqual([want]);
 });
 
+it.each([
+  [ROLLOUT_ATTEMPTS - 1, "undone"],
+  [ROLLOUT_ATTEMPTS, "decided"],
+])("a send to a missing class after %d attempts is %s", (attempts, want) => {
+  const host = hostOf((_call, respond) => void respond.fail(refuse("NO_CLASS", "no")));
+  const sending = { delivery: "ordered", owner: "", attempts, mayAwait: () => true } as const;
+  const fates: string[] = [];
+  send(host, { ...job, sending }, (_, fate) => fates.push(fate));
+  expect(fates).toEqual([want]);
+});
+
 it("follows a target that has left the partition which the call names", () => {
   const asked: number[] = [];
   const host = hostOf(({ request }, respond) => {

@@ -20,7 +20,10 @@ import { callerHeaders } from "./inner-job.ts";
 
 /** Option of the request that has its idempotency key. */
 export const KEY_OPTION = "oaas-key";
-/** Attempts for which a missing method of the sender's package is awaited: about ten minutes. */
+/**
+ * Attempts for which a missing class, or a missing method of the sender's package, is awaited:
+ * about ten minutes.
+ */
 export const ROLLOUT_ATTEMPTS = 27;
 
 /** The target has committed nothing, for a reason that lies outside the call. */
@@ -98,6 +101,8 @@ function mayPass(host: InnerHost, job: InnerJob, failure: GrpcFailure): boolean 
   const { code } = failure;
   if (reasonRow(code)?.later === true || PASSING_REASONS.has(code)) return true;
   if (code === "NO_FUNCTION") return mayBeRollingOut(job);
+  // A package that is deleted and applied again has no routes meanwhile.
+  if (code === "NO_CLASS" && (job.sending?.attempts ?? Infinity) < ROLLOUT_ATTEMPTS) return true;
   return mayBeInOtherSite(host.specOf(job.spec.collection), failure);
 }
 
