@@ -1,3 +1,4 @@
+// Reads the request of a stored call, which may be malformed.
 import { create, fromBinary } from "@bufbuild/protobuf";
 
 import type { ObjectInvocationRequest } from "#api/gen/oprc-invoke_pb.ts";
