@@ -216,6 +216,27 @@ describe("a failure", () => {
     expect((await job.attempt()).result).toBe(then);
   });
 
+  describe.each<[string, (tools: Tools) => Promise<unknown>]>([
+    ["a call", ({ call }) => call("refund")],
+    ["a call inside a step", ({ step, call }) => step("refund", () => call("refund"))],
+    ["a write", ({ self }) => self.object("p.C/0/other").set("refund", 1)],
+  ])("that %s has compensated stays one without a hold", (_what, refund) => {
+    it.each([true, false])("if the method throws; wrapped: %s", async (wraps) => {
+      const credit = flaky();
+      const job = durable((tools) =>
+        tools.step("credit", credit).catch(async (error: unknown) => {
+          await refund(tools);
+          throw wraps ? new Error("the transfer failed") : error;
+        }),
+      );
+      job.terms = { holds: false, hasScopedKeys: true };
+      const failed = { report: { isFatal: !wraps, forget: [] }, error: expect.any(Error) };
+      const attempts = [await job.attempt(), await job.attempt(), await job.attempt()];
+      expect(attempts).toMatchObject([failed, failed, failed]);
+      expect(credit).toHaveBeenCalledTimes(1);
+    });
+  });
+
   it("is hidden while the step has attempts, and then final until a manual retry", async () => {
     const [charge, seen] = [jest.fn(down), jest.fn()];
     const job = durable(({ step }) =>

@@ -37,6 +37,8 @@ export interface StepFailure {
   recording?: Promise<void>;
   /** Set when the method asks for another task after it. */
   isFollowed?: true;
+  /** Set when that task changes another object, and so may be a refund. */
+  isCompensated?: true;
 }
 
 /** The failures of one attempt. */
@@ -103,9 +105,15 @@ export class Failures {
     this.#thrown.push(failure);
   }
 
-  /** The method has asked for a task, which may also be replayed. */
-  follow(): void {
-    for (const failure of this.#thrown) failure.isFollowed = true;
+  /** The method has asked for a step, a nested call or a write, which may also be replayed. */
+  follow(slot: string, isStep: boolean): void {
+    if (this.#thrown.length === 0) return;
+    // A replayed step does not ask for its nested calls again.
+    const changesObject = !isStep || this.#journal.hasCallWithin(slot);
+    for (const failure of this.#thrown) {
+      failure.isFollowed = true;
+      if (changesObject && failure.task.slot !== slot) failure.isCompensated = true;
+    }
   }
 
   /** The failures that a new effect may be a reaction to. A retry of the same task is none. */
@@ -129,7 +137,8 @@ export class Failures {
   /**
    * The method threw an error other than OaaSError. Returns whether a retry is useless, because
    * the error is a recorded failure or a permanent refusal. A call that does not hold its
-   * object withdraws that record, or the last one if the error is the method's own.
+   * object withdraws that record, or the last one if the error is the method's own, unless a
+   * nested call or a write has followed it.
    */
   async escape(error: unknown, holds: boolean): Promise<boolean> {
     const chain = causeChainOf(error);
@@ -137,14 +146,18 @@ export class Failures {
     for (const { task } of escaped) this.#delay(task);
     const suspects = escaped.length > 0 || holds ? escaped : this.#thrown.slice(-1);
     const recorded = suspects.filter(({ recording }) => recording !== undefined);
-    const final = recorded.filter(({ task }) => holds || task.options.attempts !== undefined);
+    const final = recorded.filter(
+      ({ task, isCompensated }) =>
+        holds || isCompensated === true || task.options.attempts !== undefined,
+    );
     if (final.length > 0) {
       const unhandled = final.filter(({ isFollowed }) => isFollowed !== true);
       this.#forget = unhandled.flatMap(({ name }) => [name, ...this.#triesOf(name)]);
       if (escaped.length > 0 && unhandled.length < final.length) this.#whyFinal = FOLLOWED;
       return escaped.length > 0;
     }
-    if (holds) this.#whyFinal = escaped.map((one) => one.error).find(isPermanent)?.code;
+    const refusals = escaped.map((one) => one.error).filter((one) => one instanceof GrpcFailure);
+    this.#whyFinal = refusals.find((one) => isPermanent(one, holds))?.code;
     if (this.#whyFinal !== undefined) return true;
     for (const { name, task, record } of recorded) {
       const { step, target, method } = record;
@@ -204,9 +217,7 @@ export class Failures {
   }
 }
 
-/** Whether a nested call fails in this way in every attempt. */
-function isPermanent(error: unknown): error is GrpcFailure {
-  return (
-    error instanceof GrpcFailure && (error.code === "CALL_CYCLE" || outcomeOf(error) === "failed")
-  );
+/** Whether a nested call fails in this way in every attempt. Only a hold keeps a cycle in place. */
+function isPermanent(error: GrpcFailure, holds: boolean): boolean {
+  return outcomeOf(error) === "failed" || (holds && error.code === "CALL_CYCLE");
 }

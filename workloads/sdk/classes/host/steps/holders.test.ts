@@ -51,13 +51,14 @@ it.each([true, false])("a send inside a step is fatal or logged; holds: %s", asy
 });
 
 it.each([
-  ["CALL_CYCLE", true],
-  ["CALL_CANCELLED", true],
-  ["CALL_CYCLE", false],
-])("an unhandled %s ends only a holder: %s", async (code, holds) => {
+  ["CALL_CYCLE", true, true],
+  ["CALL_CYCLE", false, false],
+  ["CALL_CANCELLED", true, true],
+  ["CALL_CANCELLED", false, true],
+])("an unhandled %s with holds: %s ends the call: %s", async (code, holds, isFatal) => {
   const job = durable(({ call }) => call("back"), holds);
   job.answer = () => new GrpcFailure(GrpcCode.failedPrecondition, code, "refused");
-  expect((await job.attempt()).report?.isFatal).toBe(holds);
+  expect((await job.attempt()).report?.isFatal).toBe(isFatal);
 });
 
 it("a failure that a later step has made final says so", async () => {

@@ -148,7 +148,7 @@ export class Steps {
   async write<T>(label: string, effect: () => Promise<T>): Promise<T> {
     const task = { slot: label, label, around: this.#bodies.scope };
     const write = async (): Promise<T> => {
-      this.#begin(task);
+      this.#begin(task, false);
       await this.#admit(task);
       return await effect();
     };
@@ -196,7 +196,7 @@ export class Steps {
    */
   async #perform(task: Task, inner: readonly string[]): Promise<unknown> {
     const { slot, around } = task;
-    this.#begin(task);
+    this.#begin(task, task.callee === undefined);
     this.#taken.add(slot);
     for (const scope of scopesOf(around)) scope.inner.push(slot);
     const replayed = this.#replay(task);
@@ -211,7 +211,7 @@ export class Steps {
     throw end.error;
   }
 
-  #begin({ slot, label, around }: Pick<Task, "slot" | "label" | "around">): void {
+  #begin({ slot, label, around }: Pick<Task, "slot" | "label" | "around">, isStep: boolean): void {
     this.#assertWanted(around);
     if (this.#run.hasEnded && !scopesOf(around).some(({ state }) => state === "running")) {
       throw new Error(
@@ -219,7 +219,7 @@ export class Steps {
       );
     }
     this.#nested.begin(slot, around?.root);
-    this.failures.follow();
+    this.failures.follow(slot, isStep);
   }
 
   #assertWanted(around: Scope | undefined): void {
