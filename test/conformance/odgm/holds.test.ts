@@ -368,7 +368,8 @@ describe.each(["Basic", "Raft"] as const)("on %s", (shardType) => {
 
 it("a trigger waits for an object that is held, and uses none of its attempts", async () => {
   const source = { key: "order", events: ["Created"] };
-  const triggers = [{ name: "placed", source, target: { function: "plain", object: "held" } }];
+  // The class folds ids, so the target knows the object by another spelling.
+  const triggers = [{ name: "placed", source, target: { function: "plain", object: "Held" } }];
   const resolvedClassJson = JSON.stringify({ triggers, events: { timeoutMs: 500 } });
   const shape = { shardType: "Basic", members: 1, partitions: 1, resolvedClassJson } as const;
   const shop = await DurableBed.start(shape);
@@ -384,7 +385,7 @@ it("a trigger waits for an object that is held, and uses none of its attempts", 
     };
     expect(await waitUntil(verdicts, eventually("an attempt"))).toContain('result="busy"');
     holder.answer();
-    expect((await shop.fn.attempt("held", 2)).payload).toContain('"source_object_id":"cart"');
+    expect((await shop.fn.attempt("Held", 1)).payload).toContain('"source_object_id":"cart"');
   } finally {
     objects.close();
     shop.close();

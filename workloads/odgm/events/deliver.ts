@@ -13,7 +13,7 @@ import {
 } from "#workloads/core/grid/demand/index.ts";
 import type { EventSource, Verdict } from "#workloads/core/grid/events/index.ts";
 import { eventCallKey, eventPayload, eventTrace } from "#workloads/core/grid/events/index.ts";
-import { lateMessagePrefix } from "#workloads/core/grid/turns/index.ts";
+import { isLateMessage } from "#workloads/core/grid/turns/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
@@ -121,13 +121,13 @@ export function deliver(
   invoker.invoke({ ...call, spanName: `trigger ${kind} ${source.cls}` }, (outcome) => {
     const { verdict, why } = verdictOf(outcome);
     if (outcome.kind !== "failed") done(verdict, why);
-    else if (hadNoTurn(outcome.failure, target.object)) done("busy", why);
+    else if (hadNoTurn(outcome.failure)) done("busy", why);
     else done(mayBeInOtherSite(spec, outcome.failure) ? "unreached" : verdict, why);
   });
 }
 
-function hadNoTurn({ code, message }: GrpcFailure, object = ""): boolean {
-  return code === "DEADLINE_EXCEEDED" && message.startsWith(lateMessagePrefix(object));
+function hadNoTurn({ code, message }: GrpcFailure): boolean {
+  return code === "DEADLINE_EXCEEDED" && isLateMessage(message);
 }
 
 /**

@@ -3,7 +3,7 @@ export { givingWayMessage, parseConflict, renderConflict } from "./conflict.ts";
 export type { Conflict, Release } from "./conflict.ts";
 export { findVictims, turnsAwaitedBy } from "./cycles.ts";
 export type { Victim, Waiter } from "./cycles.ts";
-export { lateMessagePrefix } from "./late.ts";
+export { isLateMessage, lateMessagePrefix } from "./late.ts";
 export { Line } from "./line.ts";
 export { isFromTrustedTurn, isNested, parentOf, withoutParent, withParent } from "./parent.ts";
 export type { Parent } from "./parent.ts";
