@@ -37,6 +37,8 @@ function play(options: {
   readonly headers?: Partial<CallHeaders>;
   readonly hasLeader?: boolean;
   readonly timeoutMs?: number;
+  /** After the first attempt, the clock moves this far before any timer fires. */
+  readonly stallsMs?: number;
   /** Members that hold the partition; all by default. */
   readonly replicas?: readonly string[];
   /** Members that are not connected. */
@@ -147,6 +149,9 @@ function play(options: {
     { answered: (fault) => counted.push(fault ?? "ok"), left: () => undefined },
   );
   run.start();
+  if (options.stallsMs !== undefined) {
+    jest.spyOn(performance, "now").mockReturnValue(performance.now() + options.stallsMs);
+  }
   jest.advanceTimersByTime(60_000);
   return { sent, canFailOver, retriedBy, ends, counted, about: () => about, host };
 }
@@ -177,6 +182,7 @@ beforeEach(() => {
 });
 
 afterEach(() => {
+  jest.restoreAllMocks();
   jest.useRealTimers();
 });
 
@@ -255,6 +261,12 @@ describe("what was surely not done", () => {
   it("is given up at the deadline, and said to be so", () => {
     const { ends } = play({ says: ["NO_LEADER"], timeoutMs: 1_000 });
     expect(ends.map(reasonOf)).toEqual(["NO_LEADER"]);
+  });
+
+  it("is not sent again by a process that has stalled past the deadline", () => {
+    const headers = { idempotencyKey: "k" };
+    const { sent, ends } = play({ says: ["LINK_LOST", "ok"], headers, stallsMs: 86_400_000 });
+    expect([sent.length, ends.map(reasonOf)]).toEqual([1, ["DEADLINE_EXCEEDED"]]);
   });
 
   it("is told as the members said it, not as who could not be reached", () => {

@@ -88,6 +88,11 @@ const ASKED_BEFORE_ANY = 1.5;
 const ELECTION_MS = 2_000;
 const NO_REFUSALS: ReadonlyMap<string, number> = new Map();
 const NO_HEADERS: Readonly<Record<string, string>> = {};
+const TOO_LATE: CallFault = {
+  code: GrpcCode.deadlineExceeded,
+  reason: "DEADLINE_EXCEEDED",
+  message: "no answer in time",
+};
 const NOTHING = new Uint8Array(0);
 const NOTHING_TO_CANCEL = (): void => undefined;
 
@@ -511,7 +516,13 @@ export class CallRun {
     if (this.#ended) return true;
     if (this.#delivered) return false;
     const mayWait = mayPass && this.#call.isImpatient !== true;
-    return this.#retries.again(this.#deadlineAtMs, mayWait, () => this.start());
+    return this.#retries.again(this.#deadlineAtMs, mayWait, () => this.#retry());
+  }
+
+  /** A stalled process can get here long after the deadline, when stored results have expired. */
+  #retry(): void {
+    if (performance.now() < this.#deadlineAtMs) this.start();
+    else this.#fail(this.#told ?? TOO_LATE);
   }
 
   #note({ code, reason, message }: CallFault): void {

@@ -243,7 +243,9 @@ export class Invocations {
     // An asynchronous call never shares its caller's turn: it runs later and takes one itself.
     const needsTurn = needsObjectLock(fn) && call.respondAsync !== true;
     const turn = needsTurn ? inheritedTurn(host.turns, call, at) : undefined;
-    if (turn !== undefined) return runReentrant(host, given, turn, respond);
+    // A call that has committed in an earlier run of its caller gets its result, not CALL_CYCLE.
+    if (turn !== undefined && !hasResult(given, at))
+      return runReentrant(host, given, turn, respond);
     // The target of a move cannot tell by itself that it lacks the object, its holder and receipts.
     const elsewhere = at.collection.refusalAt(at.shard, at.object ?? at.key);
     if (elsewhere !== undefined) throw elsewhere;
@@ -334,6 +336,12 @@ export class Invocations {
       cancel?.();
     };
   }
+}
+
+function hasResult(job: Job & { readonly call: DataCall }, at: LedPlace): boolean {
+  const { invocations } = at.shard;
+  if (invocations === undefined || at.key === "") return false;
+  return findStored(newDurableCall(job, { ...at, invocations }))?.result !== undefined;
 }
 
 /** Where a call runs on its leader, and its key. */

@@ -202,6 +202,12 @@ export class ObjectTurns {
   }
 
   #begin(claim: Claim, holder: string | undefined): void {
+    // After a stall the turn can come before the timer, and the results of an earlier run's nested
+    // calls may have expired meanwhile.
+    if (!isStored(claim) && this.#host.time.clock.monotonicMs() > claim.leavesAtMs) {
+      this.#refuseLate(claim);
+      return;
+    }
     const { headers, fn } = claim.request;
     const parent = parentOf(headers);
     const self = {
@@ -301,13 +307,13 @@ export class ObjectTurns {
     if (!this.#waiting.has(claim) || isStored(claim) || claim.leavesAtMs === Infinity) return;
     const { clock, timers } = this.#host.time;
     claim.stopDeadline?.();
-    claim.stopDeadline = timers.schedule(
-      Math.max(0, claim.leavesAtMs - clock.monotonicMs()),
-      () => {
-        const running = this.#running?.claim.request.fn.name;
-        this.#refuse(claim, lateRefusal(claim.at, this.#holder(claim), running));
-      },
-    );
+    const leftMs = Math.max(0, claim.leavesAtMs - clock.monotonicMs());
+    claim.stopDeadline = timers.schedule(leftMs, () => this.#refuseLate(claim));
+  }
+
+  #refuseLate(claim: Claim): void {
+    const running = this.#running?.claim.request.fn.name;
+    this.#refuse(claim, lateRefusal(claim.at, this.#holder(claim), running));
   }
 
   #startWaiting(claim: Claim): void {

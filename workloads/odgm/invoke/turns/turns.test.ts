@@ -197,6 +197,17 @@ describe("turns", () => {
     expect(bed.after(1_000)).toEqual(["a.2 NO_LEADER", "a.3 NO_LEADER"]);
   });
 
+  it("do not go to a call whose deadline has passed during a stall", () => {
+    bed.take("a.1");
+    bed.take("a.late", { waitMs: 1_000 });
+    bed.take("a.stored", { waitMs: 1_000, isStored: true });
+    const { clock } = nodeTime;
+    const stall = jest.spyOn(clock, "monotonicMs").mockReturnValue(clock.monotonicMs() + 1_000);
+    bed.end("a.1");
+    stall.mockRestore();
+    expect(bed.after(0)).toEqual(["a.1", "a.late DEADLINE_EXCEEDED", "a.stored"]);
+  });
+
   it("go only to the holder, which a late caller is told of", () => {
     bed.holders.set("a", "a.pay");
     bed.take("a.late", { waitMs: 1_000 });
