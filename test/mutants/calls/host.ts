@@ -70,6 +70,22 @@ export const HOST_MUTANTS: readonly Mutant[] = [
     killers: [story("compensated-step")],
   },
   {
+    id: "refunded-failure-withdrawn",
+    breaks: "Without a hold, a credit succeeds after its refund.",
+    file: "workloads/sdk/classes/host/steps/failures.ts",
+    find: "isCompensated === true || ",
+    replace: "",
+    killers: [story("failure-after-a-refund")],
+  },
+  {
+    id: "cancelled-child-retried",
+    breaks: "Without a hold, a caller asks for a cancelled call for a day.",
+    file: "workloads/sdk/classes/host/steps/failures.ts",
+    find: 'outcomeOf(error) === "failed" ||',
+    replace: '(holds && outcomeOf(error) === "failed") ||',
+    killers: [story("cancelled-child-without-hold")],
+  },
+  {
     id: "begun-alarm-skipped",
     breaks: "A replaced alarm stops between its steps.",
     file: "workloads/sdk/classes/host/host.ts",

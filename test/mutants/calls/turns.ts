@@ -14,6 +14,27 @@ export const TURNS_MUTANTS: readonly Mutant[] = [
     killers: [story("shared-target")],
   },
   {
+    id: "committed-call-refused",
+    breaks: "A rerun gets CALL_CYCLE for a call that has committed, and never ends.",
+    file: "workloads/odgm/invoke/invocations.ts",
+    find: " && !hasResult(given, at)",
+    replace: "",
+    killers: [story("committed-call-back")],
+  },
+  {
+    id: "late-call-begun",
+    breaks: "After a stall, a call begins although the results of its nested calls have expired.",
+    file: "workloads/odgm/invoke/turns/object-turns.ts",
+    find: "monotonicMs() > claim.leavesAtMs",
+    replace: "monotonicMs() < 0",
+    killers: [
+      {
+        file: "workloads/odgm/invoke/turns/turns.test.ts",
+        test: "turns do not go to a call whose deadline has passed during a stall",
+      },
+    ],
+  },
+  {
     id: "cycle-unbroken",
     breaks: "Calls that wait for each other time out.",
     file: "workloads/odgm/invoke/turns/probe.ts",

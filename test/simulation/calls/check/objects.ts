@@ -2,6 +2,7 @@
 // only candidate for a linearization, and no search is needed.
 import type { Run } from "../program/history.ts";
 import { TICK } from "../program/interpreter.ts";
+import { actionsOf } from "../program/plan.ts";
 import type { Facts } from "./facts.ts";
 
 /** Each commit builds on the one before it, and the order agrees with real time. */
@@ -55,9 +56,9 @@ export function* reruns(facts: Facts): Iterable<string> {
       if (next === undefined || facts.isRenewed(path) || facts.isOverdue(run)) continue;
       if (facts.isDisturbed(run.startMs, next.startMs)) continue;
       const conflict = run.invokes.find(({ error }) => error?.kind === "conflict");
-      // A step with attempts left ends its run without an error in the body.
-      const spans =
-        run.endMs === undefined ? facts.history.effects.filter((one) => one.run === run) : [run];
+      // A step with attempts left ends its run, and the body never sees its error.
+      const steps = facts.history.effects.filter((one) => one.run === run);
+      const spans = [run, ...steps.filter(({ step }) => hasAttempts(run, step))];
       const isJustified =
         conflict === undefined
           ? spans.some(({ error }) => error !== undefined && error.kind !== "refusal")
@@ -65,6 +66,12 @@ export function* reruns(facts: Facts): Iterable<string> {
       if (!isJustified) yield `${path} ran again after r${run.id}, without a failure or a cycle`;
     }
   }
+}
+
+function hasAttempts({ call }: Run, step: string): boolean {
+  return actionsOf(call.body).some(
+    (action) => action.kind === "step" && `s${action.id}` === step && action.attempts !== undefined,
+  );
 }
 
 /** From its first effect, a durable call sees no commit of another method, except in a cycle. */

@@ -1,7 +1,10 @@
 // The invariants of sends and alarms.
-import type { Run, Send } from "../program/history.ts";
+import type { Run, Send, Span } from "../program/history.ts";
 import { OBJECTS } from "../program/plan.ts";
 import type { Facts } from "./facts.ts";
+
+/** A step's result is stored within this time, unless a fault intervenes. */
+const RECORD_MS = 200;
 
 /** The sends and alarms of a commit take effect or have a letter. Those of other runs never run. */
 export function* sends(facts: Facts): Iterable<string> {
@@ -32,8 +35,18 @@ function problemOf(facts: Facts, sender: Run, send: Send): string | undefined {
     const hasExpired = send.call.isDurable && facts.hasFault("outage");
     return hasFailed || hasExpired ? undefined : `died of a passing fault: ${letter.error}`;
   }
-  const hasBegun = send.call.isDurable && runs.some((run) => facts.hasEffects(run));
+  const hasBegun = send.call.isDurable && runs.some((run) => mustFinish(facts, run));
   return isReplaced(facts, send) && !hasBegun ? undefined : "has neither a commit nor a letter";
+}
+
+/** An alarm can be replaced until it holds its object, or under Interleave has recorded a result. */
+function mustFinish(facts: Facts, run: Run): boolean {
+  if (facts.holds(run.call.object)) return facts.hasEffects(run);
+  const steps = facts.history.effects.filter((one) => one.run === run && one.error === undefined);
+  const calls = run.invokes.filter(({ result }) => result !== undefined);
+  const isRecorded = ({ startMs, endMs = Infinity }: Span): boolean =>
+    !facts.isDisturbed(startMs, endMs + RECORD_MS);
+  return calls.length > 0 || steps.some(isRecorded);
 }
 
 function isReplaced(facts: Facts, send: Send): boolean {

@@ -100,6 +100,28 @@ export const STORIES: Readonly<Record<string, Story>> = {
     requests: [at(0, durable(1, 0, invoke(durable(2, 1, step(3, 2)))))],
     faults: [fault("cancel", "start", 2)],
   },
+  "cancelled-child-without-hold": {
+    requests: [at(0, durable(1, 0, invoke(durable(2, 1, step(3, 2)))))],
+    faults: [fault("cancel", "start", 2)],
+    interleaves: true,
+  },
+  "failure-after-a-refund": {
+    requests: [at(0, durable(1, 0, transfer(3, call(5, 1, fail(7))), fail(8)))],
+    interleaves: true,
+  },
+  "committed-call-back": {
+    requests: [
+      at(
+        0,
+        durable(1, 0, invoke(call(2, 1, SLEEP, { ...invoke(call(3, 0)), isCaught: true }, SLEEP))),
+      ),
+    ],
+    faults: [
+      fault("kill-member", "start", 2, AT_CALLER),
+      fault("kill-runner", "end", 3, { ...AT_CALLER, delayMs: 15, lastsMs: 1_500 }),
+    ],
+    interleaves: true,
+  },
   "one-key-on-three-objects": {
     requests: [0, 1, 2].map((object) =>
       at(0, call(object + 1, object, tick(object + 4, 3)), "key"),
