@@ -21,11 +21,16 @@ const TEST_TIMEOUT_MS: Readonly<Record<JestProject, number>> = {
 
 const ROOT = join(import.meta.dirname, "..", "..");
 
-/** The command line of Node for these projects, without the path of Node itself. */
+/**
+ * The command line of Node for these projects, without the path of Node itself. `atOnce` files of a
+ * serial project run at the same time, for a caller who knows that they share nothing.
+ */
 export function jestArguments(
   projects: readonly JestProject[],
   args: readonly string[],
+  atOnce = 1,
 ): readonly string[] {
+  const serial = atOnce === 1 ? "--runInBand" : `--maxWorkers=${atOnce}`;
   const isGolden = args.includes("--golden");
   const isSerial = projects.some((project) => SERIAL.includes(project));
   const timeoutMs = Math.max(...projects.map((project) => TEST_TIMEOUT_MS[project]));
@@ -36,7 +41,7 @@ export function jestArguments(
     ...projects,
     ...(isGolden ? ["--ci=false", "--updateSnapshot"] : ["--ci"]),
     // By itself it leaves a core free, which is half of them on a small machine.
-    isSerial ? "--runInBand" : "--maxWorkers=100%",
+    isSerial ? serial : "--maxWorkers=100%",
     `--testTimeout=${timeoutMs}`,
     ...args.filter((arg) => arg !== "--golden"),
   ];

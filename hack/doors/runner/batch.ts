@@ -4,6 +4,7 @@ import { join } from "node:path";
 
 import { jestArguments, type JestProject } from "../jest.ts";
 import { runNode, type RunOptions } from "../run-node.ts";
+import { SIDE_BY_SIDE } from "./schedule.ts";
 import type { Suite } from "./suite.ts";
 import { tallyCheck, tallyJest, type Counts } from "./tally.ts";
 import { ROOT } from "./tree.ts";
@@ -27,7 +28,7 @@ export async function runBatch(
   options: RunOptions & { readonly ended: AbortSignal },
   report: Report,
 ): Promise<Counts> {
-  const [{ name, command, tier }] = suites;
+  const [{ name, command, tier, isLowPriority = false }] = suites;
   const startMs = performance.now();
   const verdicts = new Map<Suite, Verdict>();
   const onFile = (verdict: FileVerdict): void => {
@@ -40,7 +41,7 @@ export async function runBatch(
   const label = command.kind === "node" && tier === "random" ? command.args.join(" ") : name;
   const counts =
     command.kind === "node"
-      ? tallyCheck(label, await runNode(command.args, options))
+      ? tallyCheck(label, await runNode(command.args, { ...options, isLowPriority }))
       : await runJestFiles(suites, command.project, options, onFile);
   if (options.ended.aborted) return tallyStopped(suites, verdicts);
   const { passed, failed, skips } = counts;
@@ -63,7 +64,7 @@ async function runJestFiles(
   options: RunOptions,
   onFile: (verdict: FileVerdict) => void,
 ): Promise<Counts> {
-  const [{ name, step }] = suites;
+  const [{ name, step, isNamespaced }] = suites;
   const stem = join(REPORTS, name.replaceAll("/", "-"));
   const [path, verdictsPath] = [`${stem}.json`, `${stem}.verdicts`];
   mkdirSync(REPORTS, { recursive: true });
@@ -71,8 +72,9 @@ async function runJestFiles(
   const files = suites.flatMap((suite) => fileOf(suite) ?? []);
   const paths = files.length === 0 ? [] : ["--runTestsByPath", ...files];
   const output = ["--reporters", ...REPORTERS, "--json", `--outputFile=${path}`];
+  const atOnce = isNamespaced === true ? SIDE_BY_SIDE : 1;
   const exitCode = await followVerdicts(verdictsPath, onFile, () =>
-    runNode(jestArguments([project], [...output, ...paths]), {
+    runNode(jestArguments([project], [...output, ...paths], atOnce), {
       ...options,
       env: { ...options.env, OAAS_TEST_VERDICTS: verdictsPath },
       last: { path, lingerMs: LINGER_MS },

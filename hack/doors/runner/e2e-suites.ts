@@ -13,6 +13,11 @@ export interface E2eSuite {
   readonly about: readonly string[];
   /** `own`: it starts its own clusters. `none`: it needs none. Absent: it uses the shared one. */
   readonly cluster?: "own" | "none";
+  /**
+   * It changes only its own namespaces, has class names of its own and measures nothing, so it can
+   * run beside other such suites.
+   */
+  readonly isNamespaced?: true;
 }
 
 const ODGM = "workloads/odgm/main.ts";
@@ -33,16 +38,16 @@ const CLASSES = ["workloads/runner", "workloads/sdk/classes"];
 export const SHORT_E2E: readonly E2eSuite[] = [
   { name: "quickstart", minutes: 1.5, about: [...OPERATOR, ...GRID] },
   { name: "raft", minutes: 1.5, about: GRID },
-  { name: "mst", minutes: 0.5, about: GRID },
-  { name: "drift", minutes: 0.5, about: OPERATOR },
+  { name: "mst", minutes: 0.5, isNamespaced: true, about: GRID },
+  { name: "drift", minutes: 0.5, isNamespaced: true, about: OPERATOR },
   { name: "operator", minutes: 0.5, about: OPERATOR },
-  { name: "trouble", minutes: 0.5, about: OPERATOR },
+  { name: "trouble", minutes: 0.5, isNamespaced: true, about: OPERATOR },
 ];
 
 /** The long suites that show that no data is lost. */
 export const GUARDING_DATA: readonly E2eSuite[] = [
   { name: "handover", minutes: 10, about: CLAIMS },
-  { name: "backup", minutes: 1, about: BACKUPS },
+  { name: "backup", minutes: 1, isNamespaced: true, about: BACKUPS },
   // Stored formats select it too.
   {
     name: "upgrade",
@@ -66,13 +71,13 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
     ],
     cluster: "own",
   },
-  { name: "disaster", minutes: 4, about: BACKUPS },
+  { name: "disaster", minutes: 4, isNamespaced: true, about: BACKUPS },
   { name: "restore", minutes: 2, about: BACKUPS, cluster: "own" },
   { name: "claim-database", minutes: 12, about: [...CLAIMS, "docs/runbooks/wrong-disk.md"] },
   { name: "snapshots", minutes: 6, about: [...CLAIMS, "config/optional/snapshots"] },
   { name: "claim-sanity", minutes: 3, about: CLAIMS },
   { name: "ost-target", minutes: 6, about: [OST, "controllers/ost-target"] },
-  { name: "deletion", minutes: 3, about: [...OPERATOR, ...RUNBOOKS] },
+  { name: "deletion", minutes: 3, isNamespaced: true, about: [...OPERATOR, ...RUNBOOKS] },
 ];
 
 const OTHERS: readonly E2eSuite[] = [
@@ -82,16 +87,22 @@ const OTHERS: readonly E2eSuite[] = [
     minutes: 6,
     about: ["examples/shop", "examples/chat", "workloads/sdk/client", ...CLASSES, ...GRID],
   },
-  { name: "class-suite", minutes: 1, about: CLASSES },
+  { name: "class-suite", minutes: 1, isNamespaced: true, about: CLASSES },
   {
     name: "model",
     minutes: 1,
+    isNamespaced: true,
     about: ["hack/convert", "controllers/opackage", "workloads/odgm/invoke"],
   },
-  { name: "oaas", minutes: 1, about: ["cli/cluster", "cli/calls", "bin"] },
+  { name: "oaas", minutes: 1, isNamespaced: true, about: ["cli/cluster", "cli/calls", "bin"] },
   { name: "console", minutes: 2.5, about: ["cli/console", "console", "hack/console"] },
   { name: "calls", minutes: 3, about: [GATEWAY, "workloads/odgm/invoke"] },
-  { name: "code", minutes: 5, about: [...CLASSES, "controllers/class-runtime/render"] },
+  {
+    name: "code",
+    minutes: 5,
+    isNamespaced: true,
+    about: [...CLASSES, "controllers/class-runtime/render"],
+  },
   { name: "tenants", minutes: 3, about: [...OPERATOR, "workloads/gateway/routing"] },
   { name: "outage", minutes: 3, about: [...OPERATOR, "config"] },
   { name: "scale-to-zero", minutes: 3, about: ["operators/oaas/zero", GATEWAY] },

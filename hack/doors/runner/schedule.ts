@@ -11,6 +11,8 @@ export const CLUSTER_UP_SECONDS = 150;
 export const OVERRUN_SECONDS = 300;
 /** Test files share a Jest process up to this expected time, which saves its start for each. */
 const BATCH_SECONDS = 120;
+/** So many namespaced e2e suites run at the same time. */
+export const SIDE_BY_SIDE = 3;
 const OVER_BUDGET = "no time left in the budget; a later run makes it up";
 
 /** A suite with its place in the schedule. */
@@ -66,10 +68,13 @@ function promise(suites: readonly Selected[], secondsLeft: number): readonly Pla
   });
 }
 
-/** Promised suites first; among them those of the shared cluster, so that it starts only once. */
+/**
+ * Promised suites first; among them those of the shared cluster, so that it starts only once. Its
+ * namespaced suites come together, because they form one batch.
+ */
 function inRunningOrder(lane: readonly Planned[]): readonly Planned[] {
-  const groupOf = ({ isPromised, cluster }: Planned): number =>
-    (isPromised ? 0 : 2) + (cluster === "shared" ? 0 : 1);
+  const groupOf = ({ isPromised, cluster, isNamespaced }: Planned): number =>
+    (isPromised ? 0 : 3) + (cluster === "shared" ? Number(isNamespaced === true) : 2);
   return lane.toSorted((a, b) => groupOf(a) - groupOf(b));
 }
 
@@ -92,16 +97,14 @@ export function* batchesOf(
     }
     const isShared = suite.cluster === "shared";
     const setUp = isShared && !isClusterUp ? CLUSTER_UP_SECONDS : 0;
-    const seconds: number = (open?.seconds ?? 0) + setUp + suite.seconds;
+    const suites: Batch["suites"] = open === undefined ? [suite] : [...open.suites, suite];
+    const added = workSeconds(suites) - workSeconds(open?.suites ?? []);
+    const seconds: number = (open?.seconds ?? 0) + setUp + added;
     const urgent = lane.slice(at + 1).filter((one) => one.isPromised && one.rank < suite.rank);
-    const share = suite.isRequired ? Infinity : secondsLeft() - laneSeconds(urgent);
+    const keptSeconds = isShared ? workSeconds(urgent) : laneSeconds(urgent);
+    const share = suite.isRequired ? Infinity : secondsLeft() - keptSeconds;
     if (seconds <= share) {
-      const limitSeconds = share + OVERRUN_SECONDS;
-      open = {
-        suites: open === undefined ? [suite] : [...open.suites, suite],
-        seconds,
-        limitSeconds,
-      };
+      open = { suites, seconds, limitSeconds: share + OVERRUN_SECONDS };
       // The shared cluster is removed before any suite that does not use it.
       isClusterUp = isShared;
     } else {
@@ -139,7 +142,8 @@ export function forecast(
 }
 
 function canJoin({ suites: [first], seconds }: Batch, suite: Selected): boolean {
-  const isFile = suite.command.kind === "jest" && suite.cluster === undefined;
+  if (first.isNamespaced === true) return suite.isNamespaced === true;
+  const isFile = suite.command.kind === "jest" && (first.cluster ?? suite.cluster) === undefined;
   const isAlike = suite.step === first.step && suite.isRequired === first.isRequired;
   return isFile && isAlike && seconds + suite.seconds <= BATCH_SECONDS;
 }
@@ -156,7 +160,15 @@ function runSeconds(suites: readonly Selected[]): number {
 
 function laneSeconds(lane: readonly Selected[]): number {
   const setUp = lane.some(({ cluster }) => cluster === "shared") ? CLUSTER_UP_SECONDS : 0;
-  return setUp + sum(lane.map(({ seconds }) => seconds));
+  return setUp + workSeconds(lane);
+}
+
+/** The suites one after the other, except that the namespaced ones share their time. */
+function workSeconds(suites: readonly Selected[]): number {
+  const secondsOf = (isNamespaced: boolean): number[] =>
+    suites.filter((one) => (one.isNamespaced === true) === isNamespaced).map((one) => one.seconds);
+  const together = secondsOf(true);
+  return sum(secondsOf(false)) + Math.max(sum(together) / SIDE_BY_SIDE, ...together);
 }
 
 function sum(values: readonly number[]): number {

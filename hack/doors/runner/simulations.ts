@@ -56,6 +56,7 @@ export function simulationSuites(firstNewSeed: number): readonly Suite[] {
       tier: "regular",
       about: [`test/simulation/${folder}/suite.ts`],
       harness: ["test/simulation/run"],
+      isLowPriority: true,
       guardsData: step !== "sim-operators",
     };
     const drawn: Suite = {

@@ -10,12 +10,18 @@ export const CHECK_STEPS: readonly string[] = ["format", "lint", "types", "tidy"
 export const PHASES: readonly (readonly (readonly string[])[])[] = [
   [["lint"], ["format", "types", "tidy", "gen"]],
   [["unit"]],
-  [["sim-volume", "sim-odgm", "sim-calls", "sim-s3", "sim-operators", "simulation"]],
+  [["simulation"]],
   [
     ["data-plane", "mutation"],
     ["conformance", "integration"],
   ],
-  [["e2e"], ["mutants-volume", "mutants-odgm", "mutants-calls", "mutants"]],
+  [
+    ["e2e"],
+    [
+      ...["sim-volume", "sim-odgm", "sim-calls", "sim-s3", "sim-operators"],
+      ...["mutants-volume", "mutants-odgm", "mutants-calls", "mutants"],
+    ],
+  ],
 ];
 
 /** Every step, in order. */

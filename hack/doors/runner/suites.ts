@@ -117,5 +117,6 @@ function e2e(suite: E2eSuite): Suite {
     system: systemOf(suite),
     guardsData: SHORT_E2E.includes(suite) || GUARDING_DATA.includes(suite),
     cluster: suite.cluster ?? "shared",
+    isNamespaced: suite.isNamespaced === true,
   };
 }
