@@ -16,6 +16,7 @@ it("shows steps in their order of completion, and records of other writers as th
     kept("$a", { number: 2, target: "bank.Account/0/shop", method: "add" }),
     kept("$b", { number: 3, kind: "handled", step: "mail", failure: FAILURE }),
     kept("$c", { kind: "retried", step: "mail" }),
+    kept("$c.kept", { kind: "kept", step: "mail" }),
     kept("charge", { number: 1 }),
     { name: "foreign", result: Buffer.from("raw") },
   ]);

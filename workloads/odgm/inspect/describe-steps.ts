@@ -45,7 +45,7 @@ export function errorOf({ why, atMs, report }: ReportedFailure): StoredCallError
 export function stepsOf(kept: readonly KeptStep[]): StoredCallStep[] {
   return kept
     .map((step) => ({ ...step, record: step.result && parseStepRecord(step.result) }))
-    .filter(({ record }) => !["retried", "yielded", "read"].includes(record?.kind ?? ""))
+    .filter(({ record }) => !["retried", "kept", "yielded", "read"].includes(record?.kind ?? ""))
     .sort((a, b) => (a.record?.number ?? 0) - (b.record?.number ?? 0))
     .map(({ name, result, record }) => {
       const failed = record !== undefined && record.kind !== "value";

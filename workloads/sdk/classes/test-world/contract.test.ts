@@ -97,6 +97,19 @@ describe("a durable call", () => {
     expect([keys.size, await counts("a")]).toEqual([want, [1]]);
   });
 
+  it("without a hold makes no credit after a refund that a step has written", async () => {
+    const credit = failing(1);
+    const { item, counts } = open(async (self) => {
+      await stepOf(self)("credit", credit).catch(async () => {
+        await stepOf(self)("refund", () => other(self, "payer").set("count", 1));
+        throw new Error("the transfer failed");
+      });
+      self.count += 1;
+    });
+    await expect(item("a").invoke("interleaved")).rejects.toThrow("the transfer failed");
+    expect(await counts("a", "payer")).toEqual([0, 1]);
+  });
+
   it("is named to a caller that waits until its deadline", async () => {
     const { world, item } = open((self) => stepOf(self)("mail", failing(1)));
     await item("a").send("durable");

@@ -220,6 +220,14 @@ describe("a failure", () => {
     ["a call", ({ call }) => call("refund")],
     ["a call inside a step", ({ step, call }) => step("refund", () => call("refund"))],
     ["a write", ({ self }) => self.object("p.C/0/other").set("refund", 1)],
+    [
+      "a write inside a step",
+      ({ step, self }) => step("refund", () => self.object("p.C/0/other").set("refund", 1)),
+    ],
+    [
+      "a call that the next attempt does not reach",
+      async ({ call, attempt }) => (attempt === 2 ? undefined : await call("refund")),
+    ],
   ])("that %s has compensated stays one without a hold", (_what, refund) => {
     it.each([true, false])("if the method throws; wrapped: %s", async (wraps) => {
       const credit = flaky();
@@ -235,6 +243,22 @@ describe("a failure", () => {
       expect(attempts).toMatchObject([failed, failed, failed]);
       expect(credit).toHaveBeenCalledTimes(1);
     });
+  });
+
+  it("that was compensated inside a step stays one after a crash, without a hold", async () => {
+    const credit = flaky();
+    const job = durable(({ step, call }) =>
+      step("transfer", () =>
+        step("credit", credit).catch(async (error: unknown) => {
+          await step("refund", () => call("refund"));
+          throw error;
+        }),
+      ),
+    );
+    job.terms = { holds: false, hasScopedKeys: true };
+    const attempts = [await job.attempt(), await job.attempt(), await job.attempt()];
+    expect(attempts.map(({ report }) => report?.isFatal)).toEqual([true, true, true]);
+    expect(credit).toHaveBeenCalledTimes(1);
   });
 
   it("is hidden while the step has attempts, and then final until a manual retry", async () => {

@@ -6,6 +6,7 @@
 //   $!DIGEST.N          its Nth failure ("handled")
 //   $!DIGEST.N.T        the Tth failed attempt before that one ("tried")
 //   $!DIGEST.N.retried  withdraws the Nth failure
+//   $!DIGEST.N.kept     forbids that, if the failure was recorded before its compensation began
 import type { AttemptReport, Failure } from "#api/workload/attempts.ts";
 import type { StepFacts, StepRecord } from "#api/workload/step-records.ts";
 import { stepTitleOf } from "#api/workload/step-records.ts";
@@ -26,6 +27,8 @@ import { briefRecord } from "./task.ts";
 
 const FOLLOWED =
   "another step or call began after this failure; a step with the option attempts retries first";
+/** The note of a failure that was already compensated when it was recorded. */
+const KEPT = "kept";
 
 /** One failure of a task. */
 export interface StepFailure {
@@ -35,10 +38,12 @@ export interface StepFailure {
   readonly record: StepRecord;
   /** Set when it is being recorded, and for one that is replayed. */
   recording?: Promise<void>;
-  /** Set when the method asks for another task after it. */
+  /** Set when the method asks for another task after it, and with `isCompensated`. */
   isFollowed?: true;
-  /** Set when that task changes another object, and so may be a refund. */
+  /** Set when such a task changes another object, and so may be a refund, in any attempt. */
   isCompensated?: true;
+  /** Set when its "kept" record is being stored. */
+  keeping?: Promise<void>;
 }
 
 /** The failures of one attempt. */
@@ -73,7 +78,9 @@ export class Failures {
       if (this.#journal.get(`${name}.retried`) !== undefined) continue;
       const error = decodeError(record.error);
       this.noteOrigin(task, error, record);
-      return { task, error, name, record, recording: Promise.resolve() };
+      const failure: StepFailure = { task, error, name, record, recording: Promise.resolve() };
+      if (this.#isKept(name)) failure.isFollowed = failure.isCompensated = true;
+      return failure;
     }
   }
 
@@ -107,12 +114,9 @@ export class Failures {
 
   /** The method has asked for a step, a nested call or a write, which may also be replayed. */
   follow(slot: string, isStep: boolean): void {
-    if (this.#thrown.length === 0) return;
-    // A replayed step does not ask for its nested calls again.
-    const changesObject = !isStep || this.#journal.hasCallWithin(slot);
     for (const failure of this.#thrown) {
       failure.isFollowed = true;
-      if (changesObject && failure.task.slot !== slot) failure.isCompensated = true;
+      if (!isStep && failure.task.slot !== slot) failure.isCompensated = true;
     }
   }
 
@@ -127,6 +131,22 @@ export class Failures {
   /** Records them in their order, so that a crash leaves no gap in the numbers. */
   async recordAll(failures: readonly StepFailure[]): Promise<void> {
     for (const failure of failures) await this.#record(failure);
+  }
+
+  /** The recorded failures whose compensation a later attempt would not know of. */
+  unkept(): readonly StepFailure[] {
+    return this.#thrown.filter(
+      ({ name, recording, isCompensated }) =>
+        isCompensated === true && recording !== undefined && !this.#isKept(name),
+    );
+  }
+
+  /** Records their compensation, because a later attempt may skip it or fail before it. */
+  async keepAll(): Promise<void> {
+    for (const failure of this.unkept()) {
+      await failure.recording;
+      if (!this.#isKept(failure.name)) await (failure.keeping ??= this.#mark(failure, "kept"));
+    }
   }
 
   /** The step around these slots has failed. Its next run meets them as a new attempt would. */
@@ -159,11 +179,7 @@ export class Failures {
     const refusals = escaped.map((one) => one.error).filter((one) => one instanceof GrpcFailure);
     this.#whyFinal = refusals.find((one) => isPermanent(one, holds))?.code;
     if (this.#whyFinal !== undefined) return true;
-    for (const { name, task, record } of recorded) {
-      const { step, target, method } = record;
-      const marker: StepRecord = { kind: "retried", note: "", json: "null", step, target, method };
-      await this.#journal.add(`${name}.retried`, task.label, marker);
-    }
+    for (const failure of recorded) await this.#mark(failure, "retried");
     return false;
   }
 
@@ -190,8 +206,21 @@ export class Failures {
   }
 
   #record(failure: StepFailure): Promise<void> {
-    const { name, task, record } = failure;
-    return (failure.recording ??= this.#journal.add(name, task.label, record));
+    const { name, task, record, isCompensated } = failure;
+    const note = isCompensated === true ? KEPT : "";
+    return (failure.recording ??= this.#journal.add(name, task.label, { ...record, note }));
+  }
+
+  #mark({ name, task, record }: StepFailure, kind: "retried" | "kept"): Promise<void> {
+    const { step, target, method } = record;
+    const marker: StepRecord = { kind, note: "", json: "null", step, target, method };
+    return this.#journal.add(`${name}.${kind}`, task.label, marker);
+  }
+
+  #isKept(name: string): boolean {
+    return (
+      this.#journal.get(name)?.note === KEPT || this.#journal.get(`${name}.kept`) !== undefined
+    );
   }
 
   #delay({ options: { delay } }: Task): void {

@@ -85,14 +85,6 @@ export class Journal {
     );
   }
 
-  /** Whether a nested call inside this top-level step has a result. */
-  hasCallWithin(step: string): boolean {
-    return [...this.#records].some(
-      ([name, record]) =>
-        record.within === step && name.startsWith(RESERVED_PREFIX) && isResult(record),
-    );
-  }
-
   /** The name of a step of the author that has a result. */
   firstStep(): string | undefined {
     return [...this.#records.keys()].find((name) => !name.startsWith(RESERVED_PREFIX));

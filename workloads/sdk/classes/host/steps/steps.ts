@@ -46,6 +46,7 @@ export class Steps {
   /** Callers may reuse an id once its result has expired, so the time of acceptance is a part. */
   readonly #identity: readonly (string | number)[];
   readonly #warn: (message: string) => void;
+  readonly #holds: boolean;
   /** The slots that this attempt has begun. One that fails without a result is given back. */
   readonly #taken = new Set<string>();
   /** The requests that have not settled. */
@@ -63,6 +64,7 @@ export class Steps {
     const { id, acceptedAtMs, records } = stored;
     this.#run = run;
     this.#nested = nested;
+    this.#holds = what.call.terms?.holds === true;
     this.#isAhead = what.call.durable?.attempt === 1;
     this.#delivery = new Delivery((number) =>
       !run.waits.isEmpty && this.journal.hasUnreachedBefore(number) ? run.waits.ended() : undefined,
@@ -232,9 +234,12 @@ export class Steps {
     const failures = this.failures.before(slot, around);
     const sealed = this.#nested.admit(slot, around?.root);
     const read = this.reads.record();
-    if ((sealed ?? read) === undefined && failures.length === 0) return undefined;
+    // A holder withdraws no failure.
+    const keeps = !this.#holds && this.failures.unkept().length > 0;
+    if ((sealed ?? read) === undefined && failures.length === 0 && !keeps) return undefined;
     return Promise.all([sealed, read])
       .then(() => this.failures.recordAll(failures))
+      .then(() => (this.#holds ? undefined : this.failures.keepAll()))
       .then(() => this.#assertWanted(around));
   }
 
