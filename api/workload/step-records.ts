@@ -27,7 +27,7 @@ const KINDS = [
  *   the step has no attempts left.
  * - tried: a failed attempt of a step that has attempts left.
  * - retried: withdraws a "handled" record of a call that does not hold its object.
- * - kept: a nested call or a write has followed a "handled" record, so it cannot be withdrawn.
+ * - kept: a nested call or a write has followed a "handled" nested call, which therefore stays.
  * - yielded: no step; the JSON lists what the call had done when it gave way in a cycle.
  * - read: no step; the JSON is a value that the method has read from another object.
  */

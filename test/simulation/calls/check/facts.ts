@@ -7,6 +7,7 @@ import type { Fault, Plan } from "../program/plan.ts";
 const AFTERMATH_MS = 10_000;
 /** A probe can report a cycle whose waits were this far apart. */
 const PROBE_MS = 100;
+const DAY_MS = 24 * 3_600_000;
 
 /** Queries over the history of one seed. */
 export class Facts {
@@ -17,6 +18,7 @@ export class Facts {
   /** The calls that clients and methods have made. */
   readonly invokes: readonly Invoke[];
   readonly #repeated: readonly string[];
+  readonly #expired: readonly string[];
 
   constructor(plan: Plan, history: History) {
     this.plan = plan;
@@ -27,6 +29,7 @@ export class Facts {
     );
     this.invokes = [...history.requests, ...history.runs.flatMap(({ invokes }) => invokes)];
     this.#repeated = this.#findRepeated();
+    this.#expired = history.requests.map(({ path }) => path).filter((one) => this.#hasExpired(one));
   }
 
   logOf(object: number): readonly number[] {
@@ -89,10 +92,23 @@ export class Facts {
 
   /**
    * Whether the call can have been made under several keys. A durable method repeats a nested call
-   * that has failed as a new call, which makes its own nested calls anew.
+   * that has failed as a new call, which makes its own nested calls anew. So does a client's
+   * request that reaches a pod after its key has expired.
    */
   isRenewed(path: string): boolean {
-    return this.#repeated.some((failed) => path.startsWith(`${failed}/`));
+    const isBelow = (ancestor: string): boolean => path.startsWith(`${ancestor}/`);
+    return (
+      this.#repeated.some(isBelow) || this.#expired.some((one) => one === path || isBelow(one))
+    );
+  }
+
+  /** Whether a request ran again after an outage, although no pending call has kept its key. */
+  #hasExpired(path: string): boolean {
+    const runs = this.runsOf(path);
+    const lastMs = runs.at(-1)?.startMs ?? 0;
+    return runs.some(
+      (run) => lastMs - run.startMs > DAY_MS && (!run.call.isDurable || this.positionOf(run) >= 0),
+    );
   }
 
   /** The nested calls that have failed in a durable method, and that a later run has made again. */

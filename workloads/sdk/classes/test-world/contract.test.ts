@@ -100,10 +100,13 @@ describe("a durable call", () => {
   it("without a hold makes no credit after a refund that a step has written", async () => {
     const credit = failing(1);
     const { item, counts } = open(async (self) => {
-      await stepOf(self)("credit", credit).catch(async () => {
-        await stepOf(self)("refund", () => other(self, "payer").set("count", 1));
-        throw new Error("the transfer failed");
-      });
+      if (self.ref.id === "payee") return credit();
+      await other(self, "payee")
+        .invoke("run")
+        .catch(async () => {
+          await stepOf(self)("refund", () => other(self, "payer").set("count", 1));
+          throw new Error("the transfer failed");
+        });
       self.count += 1;
     });
     await expect(item("a").invoke("interleaved")).rejects.toThrow("the transfer failed");

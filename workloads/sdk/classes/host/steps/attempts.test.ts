@@ -8,7 +8,7 @@ import { parseStepRecord } from "#api/workload/step-records.ts";
 import { EFFECT_TOO_LARGE } from "#api/workload/write-limits.ts";
 
 import { ObjectError } from "../../../errors.ts";
-import { OaaSError } from "../../errors.ts";
+import { FailedCall, OaaSError } from "../../errors.ts";
 import { ALARM_OPTION } from "../../state/alarms.ts";
 import { encodeSystemEntry, parseSystemEntry } from "../../state/system-entry.ts";
 import type { Tools } from "../../testing/scripted-call.ts";
@@ -32,6 +32,13 @@ const down = (): never => {
 };
 /** A provider that fails once. */
 const flaky = () => jest.fn(() => "done").mockImplementationOnce(down);
+/** Takes the hold from a call, and lets its nested call "credit" fail once. */
+function failCredit(job: ScriptedCall) {
+  const credit = jest.fn<() => unknown>().mockReturnValueOnce(new FailedCall("down"));
+  job.terms = { holds: false, hasScopedKeys: true };
+  job.answer = (method) => (method === "credit" ? credit() : null);
+  return credit;
+}
 const aborted = (signal: AbortSignal) =>
   new Promise((resolve) => signal.addEventListener("abort", () => resolve(signal.reason.name)));
 
@@ -228,16 +235,15 @@ describe("a failure", () => {
       "a call that the next attempt does not reach",
       async ({ call, attempt }) => (attempt === 2 ? undefined : await call("refund")),
     ],
-  ])("that %s has compensated stays one without a hold", (_what, refund) => {
+  ])("of a call that %s has compensated stays one without a hold", (_what, refund) => {
     it.each([true, false])("if the method throws; wrapped: %s", async (wraps) => {
-      const credit = flaky();
       const job = durable((tools) =>
-        tools.step("credit", credit).catch(async (error: unknown) => {
+        tools.call("credit").catch(async (error: unknown) => {
           await refund(tools);
           throw wraps ? new Error("the transfer failed") : error;
         }),
       );
-      job.terms = { holds: false, hasScopedKeys: true };
+      const credit = failCredit(job);
       const failed = { report: { isFatal: !wraps, forget: [] }, error: expect.any(Error) };
       const attempts = [await job.attempt(), await job.attempt(), await job.attempt()];
       expect(attempts).toMatchObject([failed, failed, failed]);
@@ -245,17 +251,24 @@ describe("a failure", () => {
     });
   });
 
+  it("of a step is retried without a hold, although a call has followed it", async () => {
+    const charge = flaky();
+    const job = durable(({ step, call }) => step("charge", charge).finally(() => call("audit")));
+    job.terms = { holds: false, hasScopedKeys: true };
+    expect((await job.attempt()).report?.isFatal).toBe(false);
+    expect((await job.attempt()).result).toBe("done");
+  });
+
   it("that was compensated inside a step stays one after a crash, without a hold", async () => {
-    const credit = flaky();
     const job = durable(({ step, call }) =>
       step("transfer", () =>
-        step("credit", credit).catch(async (error: unknown) => {
+        call("credit").catch(async (error: unknown) => {
           await step("refund", () => call("refund"));
           throw error;
         }),
       ),
     );
-    job.terms = { holds: false, hasScopedKeys: true };
+    const credit = failCredit(job);
     const attempts = [await job.attempt(), await job.attempt(), await job.attempt()];
     expect(attempts.map(({ report }) => report?.isFatal)).toEqual([true, true, true]);
     expect(credit).toHaveBeenCalledTimes(1);

@@ -40,7 +40,7 @@ export interface StepFailure {
   recording?: Promise<void>;
   /** Set when the method asks for another task after it, and with `isCompensated`. */
   isFollowed?: true;
-  /** Set when such a task changes another object, and so may be a refund, in any attempt. */
+  /** Of a nested call: set when such a task changes another object, and so may be a refund. */
   isCompensated?: true;
   /** Set when its "kept" record is being stored. */
   keeping?: Promise<void>;
@@ -116,7 +116,8 @@ export class Failures {
   follow(slot: string, isStep: boolean): void {
     for (const failure of this.#thrown) {
       failure.isFollowed = true;
-      if (!isStep && failure.task.slot !== slot) failure.isCompensated = true;
+      const { callee, slot: failed } = failure.task;
+      if (callee !== undefined && !isStep && failed !== slot) failure.isCompensated = true;
     }
   }
 
@@ -157,8 +158,8 @@ export class Failures {
   /**
    * The method threw an error other than OaaSError. Returns whether a retry is useless, because
    * the error is a recorded failure or a permanent refusal. A call that does not hold its
-   * object withdraws that record, or the last one if the error is the method's own, unless a
-   * nested call or a write has followed it.
+   * object withdraws that record, or the last one if the error is the method's own, unless it
+   * is that of a nested call which another one or a write has followed.
    */
   async escape(error: unknown, holds: boolean): Promise<boolean> {
     const chain = causeChainOf(error);
