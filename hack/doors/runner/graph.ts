@@ -26,6 +26,15 @@ export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
   "test/guides/examples/project.ts": ["examples", "workloads/sdk/client"],
   "test/integration/images/push.test.ts": PROGRAMS,
   "hack/doors/embedded/launch.ts": ["examples/shop"],
+  "test/guides/first-operator.test.ts": [
+    "controllers/runtime",
+    "controllers/runtime/testing/index.ts",
+    "hack/gen/crd-main.ts",
+  ],
+  "test/integration/volumes/claims.test.ts": ["config", "crds"],
+  "test/e2e/support/model/probe-image.ts": ["test/e2e/support/model/probe"],
+  "test/e2e/support/sites/scenario.ts": ["docs/runbooks/lost-hub.md", "docs/runbooks/lost-site.md"],
+  "hack/release/config.ts": ["config", "crds"],
   "hack/console/build.ts": ["console"],
   "hack/package/main.ts": [
     ...["bin", "cli", "workloads/sdk/classes", "hack/gen/crd-main.ts", "hack/operator"],
@@ -142,6 +151,8 @@ export class Graph {
   #resolvePath(file: string, name: string): readonly string[] {
     return [resolveImport(file, name), posix.normalize(name)].flatMap((path) => {
       if (this.#known.has(path)) return [path];
+      // The command oaas names its programs without an extension, which differs in the package.
+      if (path.endsWith("/main") && this.#known.has(`${path}.ts`)) return [`${path}.ts`];
       // A folder that a test or a tool names stands for its data: manifests, archives, Go sources.
       if (!/^(test|hack)\//.test(file)) return [];
       const files = this.#folders.get(path.replace(/\/$/, "")) ?? [];

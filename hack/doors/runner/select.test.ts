@@ -1,6 +1,7 @@
 // The selection on the real tree.
 import { describe, expect, it } from "@jest/globals";
 
+import { ODGM_MUTANTS } from "#test/mutants/odgm/index.ts";
 import { SUITES } from "#test/simulation/run/suite.ts";
 
 import { E2E_SUITES, needNoCluster } from "./e2e-suites.ts";
@@ -123,6 +124,40 @@ describe("a change of one file", () => {
     const [before, after] = [inputHasher(tree, graph), inputHasher({ ...tree, read }, graph)];
     const some = suites.filter(({ name }) => /^(lint|sim-odgm|e2e\/(drift|claim))$/.test(name));
     expect(names(some.filter((suite) => before(suite) !== after(suite)))).toEqual(outdates);
+  });
+});
+
+describe("the inputs of a suite", () => {
+  function isInput(file: string, name: string): boolean {
+    const read = (path: string): Buffer => Buffer.from(path === file ? "edit" : "");
+    const [before, after] = [() => Buffer.alloc(0), read].map((one) =>
+      suites.filter((suite) => suite.name === name).map(inputHasher({ ...tree, read: one }, graph)),
+    );
+    return String(before) !== String(after);
+  }
+
+  it.each([
+    ["guides/first-operator", "controllers/runtime/base/metrics.ts"],
+    ["guides/first-operator", "hack/gen/crd-main.ts"],
+    ["conformance/runner/dev", "cli/dev/class/main.ts"],
+    ["guides/class-tests", "cli/tests/hook/main.ts"],
+    ["integration/cli/console", "console/main.tsx"],
+    ["integration/release/chart", "config/operators/oaas/deployment.yaml"],
+    ["integration/volumes/claims", "crds/issuers.oaas.io.yaml"],
+    ["integration/sites/three-clusters", "docs/runbooks/lost-hub.md"],
+    ["integration/volumes/claims", "docs/runbooks/restore-after-namespace-deletion.md"],
+    ["integration/sites/three-clusters", "docs/guides/sites.md"],
+    ["e2e/s3", "docs/runbooks/wrong-disk.md"],
+    ["e2e/model", "test/e2e/support/model/probe/main.ts"],
+  ])("%s has %s, which it finds by a computed path", (name, file) => {
+    expect(tree.files).toContain(file);
+    expect(isInput(file, name)).toBe(true);
+  });
+
+  it("mutants-odgm has every mutated file and every killing test", () => {
+    const used = graph.reach(["test/mutants/odgm"]);
+    const files = ODGM_MUTANTS.flatMap((one) => [one, ...one.killers]).map(({ file }) => file);
+    expect(files.filter((file) => !used.has(file))).toEqual([]);
   });
 });
 

@@ -23,6 +23,11 @@ const IMPORT = /^(import|export)\s+(?:([^;"]*?)\s+from\s+)?"([^"\n]+)";/gm;
 const EXPORT = /^export (?:async |abstract )?(?:function\*?|const|let|class) (\w+)/gm;
 /** One string, or several in a row as in `join(ROOT, "bin", "oaas.mjs")`. */
 const PATH = /"[\w.#/-]+"(?:,\s*"[\w./-]+")*/g;
+/** A constant that holds a path, and a template that begins with a constant. */
+const CONSTANT = /^const (\w+) = "([\w./-]+)";/gm;
+const TEMPLATE = /`\$\{(\w+)\}([\w./-]+)`/g;
+/** A page whose commands are run by test/e2e/support/runbook.ts. */
+const PAGE = /\bopen(Runbook|Guide)\(\s*"([\w-]+)"/g;
 
 /** Imports of types are left out: a change of types alone is the compiler's to check. */
 export function parseSource(text: string): Source {
@@ -36,7 +41,23 @@ export function parseSource(text: string): Source {
     return [parts.join("/"), ...parts.filter((part) => /\w[./]\w/.test(part))];
   });
   const exports = new Set([...text.matchAll(EXPORT)].map(([, name = ""]) => name));
-  return { imports, exports, paths: paths.filter((path) => /\w/.test(path)) };
+  return {
+    imports,
+    exports,
+    paths: [...paths.filter((path) => /\w/.test(path)), ...builtPaths(text)],
+  };
+}
+
+function builtPaths(text: string): readonly string[] {
+  const constants = new Map([...text.matchAll(CONSTANT)].map(([, name, path]) => [name, path]));
+  const templates = [...text.matchAll(TEMPLATE)].flatMap(([, name, rest = ""]) => {
+    const start = constants.get(name);
+    return start === undefined ? [] : [start + rest];
+  });
+  const pages = [...text.matchAll(PAGE)].map(
+    ([, kind = "", name = ""]) => `docs/${kind.toLowerCase()}s/${name}.md`,
+  );
+  return [...templates, ...pages];
 }
 
 function parseNames(clause: string): ReadonlyMap<string, string> {
