@@ -83,10 +83,27 @@ it("orders by failure, time unproven, the change, and data", () => {
   expect(selected.map(({ name }) => name)).toEqual(want.map(({ name }) => name));
 });
 
-it("treats a torn entry as missing", () => {
+it("does not let a suite wait for a date that a wrong clock has recorded", () => {
+  for (const name of ["a", "b"]) record.add(name, PASS, "v1", 1);
+  record.markOutdated("a", "v2", 50);
+  record.markOutdated("b", "v2", 9_000_000);
+  const { selected } = select([suite("a"), suite("b")], "v2");
+  expect(selected.map(({ name }) => name)).toEqual(["b", "a"]);
+});
+
+it.each(['{"pass":', "null"])("treats the damaged entry %s as missing", (text) => {
   record.add("a", PASS, "v1", 1);
-  writeFileSync(join(folder, "a.json"), '{"pass":');
+  writeFileSync(join(folder, "a.json"), text);
   expect(record.read("a")).toEqual({});
+});
+
+it("warns once about a folder that cannot be written, and lets the run go on", () => {
+  writeFileSync(join(folder, "file"), "");
+  const warnings: string[] = [];
+  const broken = new PassRecord(join(folder, "file", "record"), (line) => void warnings.push(line));
+  for (const name of ["a", "b"]) broken.add(name, PASS, "v1", 1);
+  expect(broken.read("a")).toEqual({});
+  expect(warnings).toEqual([expect.stringContaining("ENOTDIR")]);
 });
 
 it("hashes the command and the variables that tests read, but no others", () => {

@@ -1,7 +1,9 @@
 // The record of passes. A suite is proven while its inputs have the hash of its last pass. Each
 // suite has its own file in the cache folder, so clones share the record without a lock.
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+
+import { errorMessage } from "#api/base/index.ts";
 
 import type { Verdict } from "./verdicts.ts";
 
@@ -35,28 +37,34 @@ export function entryAfter(
   return { pass: { inputs, tests: passed }, seconds };
 }
 
-/** Orders unproven suites, lowest first: failed ones, those that never ran, then by age. */
+/**
+ * Orders unproven suites, lowest first: failed ones, those that never ran, then by age. A date in
+ * the future comes from a wrong clock, and counts as never.
+ */
 export function unprovenSinceOf(entry: Entry, runStartMs: number): number {
   if (entry.hasFailed === true) return -1;
-  return entry.unprovenSinceMs ?? (entry.pass === undefined ? 0 : runStartMs);
+  const sinceMs = entry.unprovenSinceMs ?? (entry.pass === undefined ? 0 : runStartMs);
+  return sinceMs > runStartMs ? 0 : sinceMs;
 }
 
-/** The entries in a folder. */
+/** The entries in a folder. The record is a cache, so a fault of its files never ends a run. */
 export class PassRecord {
   readonly #folder: string;
+  readonly #warn: (line: string) => void;
+  /** Set by the first write that fails, so that only this one is reported. */
+  #hasWarned = false;
 
-  constructor(folder: string) {
+  constructor(folder: string, warn: (line: string) => void = console.error) {
     this.#folder = folder;
+    this.#warn = warn;
   }
 
-  /** A file that a power failure has torn counts as empty, so its suite runs again. */
+  /** A file that is missing, damaged or unreadable counts as empty, so its suite runs again. */
   read(name: string): Entry {
-    const path = this.#pathOf(name);
     try {
-      return existsSync(path) ? (JSON.parse(readFileSync(path, "utf8")) as Entry) : {};
-    } catch (cause) {
-      if (cause instanceof SyntaxError) return {};
-      throw cause;
+      return (JSON.parse(readFileSync(this.#pathOf(name), "utf8")) as Entry | null) ?? {};
+    } catch {
+      return {};
     }
   }
 
@@ -74,9 +82,14 @@ export class PassRecord {
 
   #write(name: string, entry: Entry): void {
     const path = this.#pathOf(name);
-    mkdirSync(this.#folder, { recursive: true });
-    writeFileSync(`${path}.${process.pid}`, JSON.stringify(entry));
-    renameSync(`${path}.${process.pid}`, path);
+    try {
+      mkdirSync(this.#folder, { recursive: true });
+      writeFileSync(`${path}.${process.pid}`, JSON.stringify(entry));
+      renameSync(`${path}.${process.pid}`, path);
+    } catch (cause) {
+      if (!this.#hasWarned) this.#warn(`results are not recorded: ${errorMessage(cause)}`);
+      this.#hasWarned = true;
+    }
   }
 
   #pathOf(name: string): string {
