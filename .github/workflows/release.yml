@@ -23,7 +23,7 @@ jobs:
     needs: version
     uses: ./.github/workflows/suites.yml
     with:
-      options: --all
+      options: --all --fresh
       minutes: 360
 
   images:

@@ -2,7 +2,7 @@
 import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { statSync } from "node:fs";
-import { constants, setPriority } from "node:os";
+import { constants } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 
@@ -20,8 +20,6 @@ export interface RunOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Output is told in one piece at the end. */
   readonly isQuiet?: boolean;
-  /** It and the programs that it starts get the lowest scheduling priority. */
-  readonly isLowPriority?: boolean;
   /** File that it writes last, and how long it may go on after that before it is ended. */
   readonly last?: { readonly path: string; readonly lingerMs: number };
   /** Ends it, and everything that it has started; absent: SIGINT, SIGTERM and SIGHUP do. */
@@ -34,7 +32,7 @@ export interface RunOptions {
  */
 export async function runNode(
   args: readonly string[],
-  { env = {}, isQuiet = false, isLowPriority = false, ended, last }: RunOptions = {},
+  { env = {}, isQuiet = false, ended, last }: RunOptions = {},
 ): Promise<number> {
   const signals = ended === undefined ? new Signals() : undefined;
   const stop = ended ?? signals?.ended;
@@ -46,8 +44,6 @@ export async function runNode(
     env: { NODE_COMPILE_CACHE: COMPILE_CACHE, ...process.env, ...env },
     detached: true,
   });
-  if (isLowPriority && child.pid !== undefined)
-    setPriority(child.pid, constants.priority.PRIORITY_LOW);
   const said: Buffer[] = [];
   child.stdout?.on("data", (chunk: Buffer) => said.push(chunk));
   child.stderr?.on("data", (chunk: Buffer) => said.push(chunk));

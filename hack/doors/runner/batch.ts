@@ -28,7 +28,7 @@ export async function runBatch(
   options: RunOptions & { readonly ended: AbortSignal },
   report: Report,
 ): Promise<Counts> {
-  const [{ name, command, tier, isLowPriority = false }] = suites;
+  const [{ name, command, tier }] = suites;
   const startMs = performance.now();
   const verdicts = new Map<Suite, Verdict>();
   const onFile = (verdict: FileVerdict): void => {
@@ -41,7 +41,7 @@ export async function runBatch(
   const label = command.kind === "node" && tier === "random" ? command.args.join(" ") : name;
   const counts =
     command.kind === "node"
-      ? tallyCheck(label, await runNode(command.args, { ...options, isLowPriority }))
+      ? tallyCheck(label, await runNode(command.args, options))
       : await runJestFiles(suites, command.project, options, onFile);
   if (options.ended.aborted) return tallyStopped(suites, verdicts);
   const { passed, failed, skips } = counts;

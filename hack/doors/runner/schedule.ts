@@ -142,10 +142,10 @@ export function forecast(
 }
 
 function canJoin({ suites: [first], seconds }: Batch, suite: Selected): boolean {
+  if (suite.step !== first.step || suite.isRequired !== first.isRequired) return false;
   if (first.isNamespaced === true) return suite.isNamespaced === true;
   const isFile = suite.command.kind === "jest" && (first.cluster ?? suite.cluster) === undefined;
-  const isAlike = suite.step === first.step && suite.isRequired === first.isRequired;
-  return isFile && isAlike && seconds + suite.seconds <= BATCH_SECONDS;
+  return isFile && seconds + suite.seconds <= BATCH_SECONDS;
 }
 
 function inSteps<One extends Selected>(suites: readonly One[], steps: readonly string[]): One[] {

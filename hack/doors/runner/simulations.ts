@@ -44,6 +44,8 @@ export function simulationSuites(firstNewSeed: number): readonly Suite[] {
         subject,
         `--start=${start}`,
         `--seeds=${count}`,
+        // The other core is for the cluster of the e2e suites.
+        "--workers=1",
         ...rest,
       ],
     });
@@ -56,7 +58,6 @@ export function simulationSuites(firstNewSeed: number): readonly Suite[] {
       tier: "regular",
       about: [`test/simulation/${folder}/suite.ts`],
       harness: ["test/simulation/run"],
-      isLowPriority: true,
       guardsData: step !== "sim-operators",
     };
     const drawn: Suite = {
@@ -67,7 +68,7 @@ export function simulationSuites(firstNewSeed: number): readonly Suite[] {
     };
     if (quickSeeds === undefined) return [fixed, drawn];
     const command = run(1, quickSeeds, "--regressions");
-    const quick: Suite = { ...fixed, name: `${name}/quick`, tier: "quick", command, seconds: 12 };
+    const quick: Suite = { ...fixed, name: `${name}/quick`, tier: "quick", command, seconds: 20 };
     return [quick, fixed, drawn];
   });
 }

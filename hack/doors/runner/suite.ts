@@ -27,8 +27,6 @@ export interface Suite {
   readonly system?: readonly string[];
   /** It shows that no data is lost, so it goes before equally urgent suites. */
   readonly guardsData?: boolean;
-  /** Its result does not depend on time, so it takes only the CPU time that others leave. */
-  readonly isLowPriority?: boolean;
   /** For e2e suites: the shared cluster, clusters of its own, or none. */
   readonly cluster?: "shared" | "own" | "none";
   /** It stays in its namespaces of the shared cluster, so it runs beside other such suites. */
