@@ -29,6 +29,18 @@ it("shows steps in their order of completion, and records of other writers as th
   ]);
 });
 
+it("shows each failed try of a nested call once", () => {
+  const tried = (kind: StepRecord["kind"], method: string, number?: number) => ({
+    name: `$${kind}${number}`,
+    result: encodeStepRecord({ kind, note: "", json: "null", target: "p.C/0/a", method, number }),
+  });
+  const steps = stepsOf([
+    ...[tried("failed", "credit", 1), tried("failed", "credit", 2), tried("handled", "credit", 2)],
+    ...[tried("failed", "sealed"), tried("handled", "sealed", 3)],
+  ]);
+  expect(steps.map(({ name }) => name.split(" ")[0])).toEqual(["credit", "credit", "sealed"]);
+});
+
 it("puts source and causes into the message, which gateways hide from readers", () => {
   const report = JSON.stringify({
     failure: { ...FAILURE, step: "mail", startedAtMs: 3, endedAtMs: 5 },

@@ -43,8 +43,18 @@ export function errorOf({ why, atMs, report }: ReportedFailure): StoredCallError
 
 /** The steps in the order of their completion. Records without a number come first. */
 export function stepsOf(kept: readonly KeptStep[]): StoredCallStep[] {
-  return kept
-    .map((step) => ({ ...step, record: step.result && parseStepRecord(step.result) }))
+  const parsed = kept.map((one) => ({ ...one, record: one.result && parseStepRecord(one.result) }));
+  // A nested call that the method has caught has two records: of its used key, and of its error.
+  // That of a sealed key has no number.
+  const callOf = ({ target, method }: StepRecord, number?: number): string =>
+    JSON.stringify([target, method, number]);
+  const caught = new Set(
+    parsed.flatMap(({ record }) =>
+      record?.kind === "handled" ? [callOf(record), callOf(record, record.number)] : [],
+    ),
+  );
+  return parsed
+    .filter(({ record }) => record?.kind !== "failed" || !caught.has(callOf(record, record.number)))
     .filter(({ record }) => !["retried", "kept", "yielded", "read"].includes(record?.kind ?? ""))
     .sort((a, b) => (a.record?.number ?? 0) - (b.record?.number ?? 0))
     .map(({ name, result, record }) => {
