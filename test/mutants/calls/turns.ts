@@ -35,6 +35,19 @@ export const TURNS_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    id: "stored-call-younger",
+    breaks: "A chain has two ages, and gives way in turn with a chain between them.",
+    file: "workloads/odgm/invoke/turns/object-turns.ts",
+    find: "ages.toSorted()[0] ?? ",
+    replace: "",
+    killers: [
+      {
+        file: "workloads/odgm/invoke/turns/turns.test.ts",
+        test: "a cycle ranks a stored call by the chain of the caller that awaits it",
+      },
+    ],
+  },
+  {
     id: "cycle-unbroken",
     breaks: "Calls that wait for each other time out.",
     file: "workloads/odgm/invoke/turns/probe.ts",

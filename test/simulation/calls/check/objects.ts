@@ -1,6 +1,6 @@
 // The invariants of turns and commits. Every run appends its id to a log, so the final log is the
 // only candidate for a linearization, and no search is needed.
-import type { Run } from "../program/history.ts";
+import type { Run, Thrown } from "../program/history.ts";
 import { TICK } from "../program/interpreter.ts";
 import { actionsOf } from "../program/plan.ts";
 import type { Facts } from "./facts.ts";
@@ -55,17 +55,28 @@ export function* reruns(facts: Facts): Iterable<string> {
       const next = runs[at + 1];
       if (next === undefined || facts.isRenewed(path) || facts.isOverdue(run)) continue;
       if (facts.isDisturbed(run.startMs, next.startMs)) continue;
-      const conflict = run.invokes.find(({ error }) => error?.kind === "conflict");
+      // A sealed conflict is replayed, so any of them, or none, can be the cause.
+      const conflicts = run.invokes.filter(({ error }) => error?.kind === "conflict");
       // A step with attempts left ends its run, and the body never sees its error.
       const steps = facts.history.effects.filter((one) => one.run === run);
       const spans = [run, ...steps.filter(({ step }) => hasAttempts(run, step))];
       const isJustified =
-        conflict === undefined
-          ? spans.some(({ error }) => error !== undefined && error.kind !== "refusal")
-          : facts.hasCycle(run.call.object, conflict.startMs, conflict.endMs ?? Infinity);
+        spans.some(({ error }) => error?.kind === "failure" || error?.kind === "cycle") ||
+        conflicts.some(
+          ({ startMs, endMs = Infinity, error }) =>
+            facts.hasCycle(run.call.object, startMs, endMs) ||
+            // The replay of a sealed conflict fails the attempt like any other error.
+            (isReplayed(runs.slice(0, at), error) && run.error?.message === error?.message),
+        );
       if (!isJustified) yield `${path} ran again after r${run.id}, without a failure or a cycle`;
     }
   }
+}
+
+function isReplayed(earlier: readonly Run[], conflict: Thrown | undefined): boolean {
+  return earlier.some(({ invokes }) =>
+    invokes.some(({ error }) => error?.message === conflict?.message),
+  );
 }
 
 function hasAttempts({ call }: Run, step: string): boolean {

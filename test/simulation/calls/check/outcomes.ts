@@ -2,6 +2,9 @@
 import { actionsOf } from "../program/plan.ts";
 import type { Facts } from "./facts.ts";
 
+/** More runs of one call than its faults and cycles can explain. */
+const RUNS_MAX = 100;
+
 /** A run that threw never commits, nor does a call whose error a client or a commit relies on. */
 export function* errors(facts: Facts): Iterable<string> {
   const committed = facts.history.runs.filter((run) => facts.positionOf(run) >= 0);
@@ -31,8 +34,14 @@ export function* money(facts: Facts): Iterable<string> {
   }
 }
 
-/** Without faults or hanging methods, every client gets an outcome, and nothing times out. */
+/**
+ * No call is caught in a livelock. Without faults or hanging methods, every client gets an outcome,
+ * and nothing times out.
+ */
 export function* progress(facts: Facts): Iterable<string> {
+  for (const [path, { length }] of facts.calls) {
+    if (length > RUNS_MAX) yield `${path} has run ${length} times`;
+  }
   const { faults, failovers, runs, requests } = facts.history;
   const hangs = runs.some(({ call }) => actionsOf(call.body).some(({ kind }) => kind === "hang"));
   if (faults.length + failovers.length > 0 || hangs) return;

@@ -210,12 +210,15 @@ export class ObjectTurns {
     }
     const { headers, fn } = claim.request;
     const parent = parentOf(headers);
+    // A stored call has lost its caller's headers. With two ages in one chain, another chain
+    // between them would win and lose in turn, and no call would end.
+    const ages = this.callers.parentsOf(claim.name).flatMap((one) => one?.age ?? []);
     const self = {
       namespace: this.#host.leaders.namespace,
       cls: claim.at.collection.name,
       partition: claim.at.shard.partition,
       turn: randomText(ID_BYTES),
-      age: parent?.age ?? chainOf(headers) ?? "",
+      age: ages.toSorted()[0] ?? parent?.age ?? chainOf(headers) ?? "",
       isDurable: fn.durable || parent?.isDurable === true,
     };
     const turn = new Turn({

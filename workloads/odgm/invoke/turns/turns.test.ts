@@ -235,6 +235,14 @@ describe("a cycle", () => {
     expect(bed.run("b.1").turn.self.age).toBe(age);
   });
 
+  it("ranks a stored call by the chain of the caller that awaits it", () => {
+    begin("root.1", "a.1");
+    bed.attach("b.1", "root.1");
+    bed.hold("b.1", { isStored: true });
+    callEachOther();
+    expect(bed.after()).toEqual(["b.in LOCK_CONFLICT"]);
+  });
+
   it("is broken at once although its victim has waited for long", () => {
     begin("a.1", "b.1");
     bed.take("a.in", { by: "b.1" });
