@@ -236,7 +236,8 @@ describe("a cycle", () => {
   });
 
   it("ranks a stored call by the chain of the caller that awaits it", () => {
-    begin("root.1", "a.1");
+    begin("root.1");
+    bed.hold("a.1");
     bed.attach("b.1", "root.1");
     bed.hold("b.1", { isStored: true });
     callEachOther();
