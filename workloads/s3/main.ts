@@ -1,4 +1,6 @@
 // Entry of the s3 image. The rawstor operator writes its configuration (api/workload/s3.ts).
+import { Command } from "commander";
+
 import { errorMessage } from "#api/base/index.ts";
 import type { S3GatewayConfig } from "#api/workload/s3.ts";
 import { s3Env } from "#api/workload/s3.ts";
@@ -10,6 +12,10 @@ import { startGateway } from "./program.ts";
 
 /** Less than the pod's grace period of 30 s. */
 const SHUTDOWN_MS = 25_000;
+
+new Command("s3")
+  .description(`The S3 gateway of an S3Store. It reads ${s3Env.config} and ${s3Env.node}.`)
+  .parse();
 
 const log = createLogger({ service: "s3", level: "info", format: "json" });
 

@@ -24,6 +24,7 @@ export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
   "test/integration/doors/convert.test.ts": ["hack/convert/main.ts"],
   "test/integration/doors/workload.test.ts": ["hack/bootstrap.mjs", "hack/doors/workload.ts"],
   "test/guides/examples/project.ts": ["examples", "workloads/sdk/client"],
+  "test/integration/images/help.test.ts": PROGRAMS,
   "test/integration/images/push.test.ts": PROGRAMS,
   "hack/doors/embedded/launch.ts": ["examples/shop"],
   "test/guides/first-operator.test.ts": [
