@@ -7,7 +7,7 @@ import { PROGRAMS } from "./graph.ts";
 /** One file, `test/e2e/NAME.test.ts`. */
 export interface E2eSuite {
   readonly name: string;
-  /** Expected on two quiet cores, with the cluster up. */
+  /** Expected on two cores, with the cluster up; for a namespaced suite, beside two others. */
   readonly minutes: number;
   /** Entry points and folders. A change to them, or to anything they import, selects the suite. */
   readonly about: readonly string[];
@@ -47,11 +47,11 @@ export const SHORT_E2E: readonly E2eSuite[] = [
 /** The long suites that show that no data is lost. */
 export const GUARDING_DATA: readonly E2eSuite[] = [
   { name: "handover", minutes: 10, about: CLAIMS },
-  { name: "backup", minutes: 1, isNamespaced: true, about: BACKUPS },
+  { name: "backup", minutes: 2.5, isNamespaced: true, about: BACKUPS },
   // Stored formats select it too.
   {
     name: "upgrade",
-    minutes: 15,
+    minutes: 12,
     about: ["config/operators", "docs/guides/upgrade.md"],
     cluster: "own",
   },
@@ -62,7 +62,7 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
   { name: "stripes", minutes: 5, about: CLAIMS },
   {
     name: "s3",
-    minutes: 11,
+    minutes: 9,
     about: [
       "workloads/s3/main.ts",
       "controllers/s3",
@@ -71,13 +71,13 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
     ],
     cluster: "own",
   },
-  { name: "disaster", minutes: 4, isNamespaced: true, about: BACKUPS },
-  { name: "restore", minutes: 2, about: BACKUPS, cluster: "own" },
+  { name: "disaster", minutes: 3, isNamespaced: true, about: BACKUPS },
+  { name: "restore", minutes: 1.5, about: BACKUPS, cluster: "own" },
   { name: "claim-database", minutes: 12, about: [...CLAIMS, "docs/runbooks/wrong-disk.md"] },
   { name: "snapshots", minutes: 6, about: [...CLAIMS, "config/optional/snapshots"] },
   { name: "claim-sanity", minutes: 3, about: CLAIMS },
   { name: "ost-target", minutes: 6, about: [OST, "controllers/ost-target"] },
-  { name: "deletion", minutes: 3, isNamespaced: true, about: [...OPERATOR, ...RUNBOOKS] },
+  { name: "deletion", minutes: 6, isNamespaced: true, about: [...OPERATOR, ...RUNBOOKS] },
 ];
 
 const OTHERS: readonly E2eSuite[] = [
@@ -90,32 +90,37 @@ const OTHERS: readonly E2eSuite[] = [
   { name: "class-suite", minutes: 1, isNamespaced: true, about: CLASSES },
   {
     name: "model",
-    minutes: 1,
+    minutes: 2,
     isNamespaced: true,
     about: ["hack/convert", "controllers/opackage", "workloads/odgm/invoke"],
   },
-  { name: "oaas", minutes: 1, isNamespaced: true, about: ["cli/cluster", "cli/calls", "bin"] },
+  { name: "oaas", minutes: 1.5, isNamespaced: true, about: ["cli/cluster", "cli/calls", "bin"] },
   { name: "console", minutes: 2.5, about: ["cli/console", "console", "hack/console"] },
   { name: "calls", minutes: 3, about: [GATEWAY, "workloads/odgm/invoke"] },
   {
     name: "code",
-    minutes: 5,
+    minutes: 8,
     isNamespaced: true,
     about: [...CLASSES, "controllers/class-runtime/render"],
   },
-  { name: "tenants", minutes: 3, about: [...OPERATOR, "workloads/gateway/routing"] },
-  { name: "outage", minutes: 3, about: [...OPERATOR, "config"] },
-  { name: "scale-to-zero", minutes: 3, about: ["operators/oaas/zero", GATEWAY] },
+  { name: "tenants", minutes: 2, about: [...OPERATOR, "workloads/gateway/routing"] },
+  { name: "outage", minutes: 2.5, about: [...OPERATOR, "config"] },
+  { name: "scale-to-zero", minutes: 6, about: ["operators/oaas/zero", GATEWAY] },
   { name: "goals", minutes: 5, about: ["operators/oaas/goals", "controllers/class-runtime"] },
-  { name: "release", minutes: 2, about: ["hack/release", "hack/images/push"], cluster: "own" },
-  { name: "argocd", minutes: 6, about: ["config/argocd", "docs/guides/argocd.md"], cluster: "own" },
+  { name: "release", minutes: 2.5, about: ["hack/release", "hack/images/push"], cluster: "own" },
+  {
+    name: "argocd",
+    minutes: 3.5,
+    about: ["config/argocd", "docs/guides/argocd.md"],
+    cluster: "own",
+  },
   {
     name: "sites",
-    minutes: 12,
+    minutes: 7.5,
     about: [...OPERATOR, ...GRID, "config/optional/relay", "docs/guides/sites.md"],
     cluster: "own",
   },
-  { name: "stock-kernel", minutes: 10, about: [DRIVER], cluster: "none" },
+  { name: "stock-kernel", minutes: 5.5, about: [DRIVER], cluster: "none" },
 ];
 
 /** All of them, in order. */

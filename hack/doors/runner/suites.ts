@@ -36,7 +36,7 @@ const SITES_SUITE: Suite = {
   name: nameOf(SITES_TEST),
   step: "e2e",
   command: { kind: "jest", project: "integration", file: SITES_TEST },
-  seconds: 600,
+  seconds: 270,
   tier: "long",
   about: [SITES_TEST, "operators/oaas", "workloads/odgm/main.ts", "workloads/gateway/main.ts"],
   system: systemOf({ about: [] }),
