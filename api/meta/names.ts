@@ -76,6 +76,8 @@ export const ANNOTATIONS = {
   /** Lets a deletion go on although what a finalizer waits for cannot be undone. */
   abandonOaas: "oaas.io/abandon",
   abandonRawstor: "rawstor.io/abandon",
+  /** On the pods of targets: the pods that have the label `vacated`, separated by commas. */
+  vacatedPods: "rawstor.io/vacated-pods",
   /** Names the stale copy that may become the current one of a lost volume. */
   promoteCopy: "rawstor.io/promote-copy",
   /** On an OstTarget, with the incarnation of its disk: it may be deleted with objects on it. */

@@ -6,7 +6,7 @@ import type {
   Pod,
 } from "kubernetes-types/core/v1.js";
 
-import { LABELS, labelValue, REASONS } from "#api/meta/index.ts";
+import { ANNOTATIONS, LABELS, labelValue, REASONS } from "#api/meta/index.ts";
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET } from "#api/rawstor/v1alpha1/index.ts";
 import { ostHealthPaths, ostPorts, refusalOfExitCode, settingsOfEnv } from "#api/workload/ost.ts";
@@ -60,6 +60,10 @@ export async function observe(
     seen: live?.metadata.uid === asked?.metadata.uid ? seen : { kind: "absent" },
     othersDown: othersDown(key.name, reader, port, namespace),
     lastCopyOf: lastCopyOf(key.name, reader),
+    vacatedPods: reader
+      .list(KINDS.Pod, { namespace, labels: { [LABELS.vacated]: "true" } })
+      .map(({ metadata }) => metadata.name)
+      .sort(),
     snapshots: snapshotsOn(key.name, reader),
     ...(node === undefined ? {} : { nodeLabels: node.metadata.labels ?? {} }),
     ...(pod === undefined ? {} : { pod }),
@@ -150,6 +154,7 @@ function observePod(pod: Live<Pod>, port: TargetPort): TargetPod {
   // A refused program runs for a moment at every retry; that is no news until it is ready.
   const refusal = ready || ended === undefined ? undefined : refusalOfExitCode(ended.exitCode);
   const trouble = troubleOf(pod);
+  const vacatedPods = pod.metadata.annotations?.[ANNOTATIONS.vacatedPods] ?? "";
   return {
     name: pod.metadata.name,
     namespace: pod.metadata.namespace ?? "",
@@ -160,6 +165,7 @@ function observePod(pod: Live<Pod>, port: TargetPort): TargetPod {
     mayFormat: mayFormat(pod),
     isProtected: pod.metadata.labels?.[LABELS.lastCopy] === "true",
     ...(pod.metadata.labels?.[LABELS.vacated] === "true" ? { isVacated: true } : {}),
+    ...(vacatedPods === "" ? {} : { vacatedPods }),
     ...(refusal === undefined ? {} : { refusal }),
     ...(trouble === undefined ? {} : { trouble }),
   };
@@ -192,15 +198,16 @@ function troubleOf(pod: Live<Pod>): TargetPod["trouble"] {
   return { reason: REASONS.Unschedulable, message: scheduled.message ?? "" };
 }
 
-/** The targets that a pod or another child belongs to, by its label. */
+/** The targets that a pod or another child belongs to, by its label. A vacated pod concerns all. */
 export function targetsOf(
   object: { readonly metadata: { readonly labels?: object } },
   reader: Reader,
 ): readonly ObjectKey[] {
   const labels = (object.metadata.labels ?? {}) as Readonly<Record<string, string>>;
   const value = labels[LABELS.target];
+  const isVacated = labels[LABELS.vacated] === "true";
   return reader
     .list(TARGET)
-    .filter((target) => labelValue(target.metadata.name) === value)
+    .filter((target) => isVacated || labelValue(target.metadata.name) === value)
     .map((target) => ({ namespace: "", name: target.metadata.name }));
 }

@@ -84,12 +84,13 @@ class FakePort implements TargetPort {
     return Promise.resolve();
   }
 
-  protectPod({ namespace, name, isProtected, isVacated }: ProtectPod): Promise<void> {
+  protectPod({ namespace, name, isProtected, isVacated, vacatedPods }: ProtectPod): Promise<void> {
     const labels = {
       "rawstor.io/last-copy": String(isProtected),
       "rawstor.io/vacated": String(isVacated),
     };
-    world.server.userPatch(KINDS.Pod, { namespace, name }, { metadata: { labels } });
+    const annotations = { "rawstor.io/vacated-pods": vacatedPods };
+    world.server.userPatch(KINDS.Pod, { namespace, name }, { metadata: { labels, annotations } });
     return Promise.resolve();
   }
 
@@ -300,6 +301,26 @@ describe("a target on a lost node", () => {
     world.server.userPatch(KINDS.Node, { namespace: "", name: "node-1" }, { status }, "status");
     world.server.userPatch(KINDS.Pod, POD, { status }, "status", "kubelet");
   }
+
+  it("changes the pods that stay in the budget, so that Kubernetes recomputes it", async () => {
+    await becomeReady();
+    const labels = {
+      "app.kubernetes.io/component": "ost",
+      "rawstor.io/target": "other",
+      "rawstor.io/vacated": "true",
+    };
+    const metadata = { ...inSystem("other-0"), labels };
+    const spec = { containers: [{ name: "ost", image: "ost" }] };
+    world.server.userApply(KINDS.Pod, {
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata,
+      spec,
+    } as KubeObject);
+    await world.settled();
+    const { annotations } = world.server.read(KINDS.Pod, POD)?.metadata ?? {};
+    expect(annotations?.["rawstor.io/vacated-pods"]).toBe("other-0");
+  });
 
   it("leaves the disruption budget once its volumes have healed, though Terminating", async () => {
     await becomeReady();

@@ -1,5 +1,5 @@
 import type { Clock, Logger } from "#api/base/index.ts";
-import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
+import { ANNOTATIONS, FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { OstStatus } from "#api/workload/ost.ts";
 import type {
   CloseDisk,
@@ -131,9 +131,11 @@ export class OperatorTargetPort implements TargetPort {
     this.#restarted.set(pod.name, { uid: pod.uid, atMs: this.#world.clock.monotonicMs() });
   }
 
-  async protectPod({ namespace, name, uid, isProtected, isVacated }: ProtectPod): Promise<void> {
+  async protectPod(call: ProtectPod): Promise<void> {
+    const { namespace, name, uid, isProtected, isVacated, vacatedPods } = call;
+    const annotations = { [ANNOTATIONS.vacatedPods]: vacatedPods };
     const labels = { [LABELS.lastCopy]: String(isProtected), [LABELS.vacated]: String(isVacated) };
-    const metadata = { namespace, name, labels };
+    const metadata = { namespace, name, labels, annotations };
     const pod = { apiVersion: "v1", kind: "Pod", metadata };
     try {
       await this.#client.apply(KINDS.Pod, pod, {

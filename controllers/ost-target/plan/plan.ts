@@ -37,6 +37,8 @@ export interface TargetPod {
   readonly isProtected?: boolean;
   /** It has the label by which the disruption budgets ignore it. */
   readonly isVacated?: boolean;
+  /** Its annotation of that name, unless empty. */
+  readonly vacatedPods?: string;
   /** The program's own reason for refusing the disk, until a later run is ready. */
   readonly refusal?: OstRefusal;
   /** Why it does not run otherwise, in the kubelet's or scheduler's words. */
@@ -86,6 +88,8 @@ export interface Observed {
   readonly snapshots?: OstTargetStatus["snapshots"];
   /** It is down for more than a restart, and no volume needs it but deleted ones, which wait. */
   readonly vacated?: { readonly deletions: number };
+  /** The pods of all targets that have left the disruption budget, sorted. */
+  readonly vacatedPods?: readonly string[];
 }
 
 /** Pods of this class stop last at node shutdown and are not preempted. */
@@ -117,6 +121,11 @@ export interface ProtectPod extends Omit<RestartPod, "kind"> {
   readonly kind: "protect-pod";
   readonly isProtected: boolean;
   readonly isVacated: boolean;
+  /**
+   * An annotation. Kubernetes recomputes only the budget that selects a changed pod, so the budget
+   * would count a vacated pod until one of the others changes.
+   */
+  readonly vacatedPods: string;
 }
 
 /** The program of `target` shall take no new objects, for the end that `holder` names. */
@@ -243,15 +252,19 @@ export function calls(
   return [...open(observed, next), ...protect(observed), ...restart(observed, next, template)];
 }
 
-function protect({ pod, lastCopyOf = [], vacated }: Observed): readonly TargetCall[] {
+function protect(observed: Observed): readonly TargetCall[] {
+  const { pod, lastCopyOf = [], vacated } = observed;
   if (pod === undefined) return [];
   const isProtected = lastCopyOf.length > 0;
   const isVacated = vacated !== undefined;
   const isProtectionRight = pod.deleting || isProtected === (pod.isProtected ?? false);
   // On a lost node the pod stays Terminating, and a budget goes on counting it.
-  if (isProtectionRight && isVacated === (pod.isVacated ?? false)) return [];
+  const isVacancyRight = isVacated === (pod.isVacated ?? false);
+  const vacatedPods = observed.vacatedPods?.join() ?? "";
+  const isListRight = pod.deleting || vacatedPods === (pod.vacatedPods ?? "");
+  if (isProtectionRight && isVacancyRight && isListRight) return [];
   const { namespace, name, uid } = pod;
-  return [{ kind: "protect-pod", namespace, name, uid, isProtected, isVacated }];
+  return [{ kind: "protect-pod", namespace, name, uid, isProtected, isVacated, vacatedPods }];
 }
 
 function open({ seen, target }: Observed, next: TargetPlan): readonly TargetCall[] {
