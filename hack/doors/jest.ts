@@ -22,8 +22,8 @@ const TEST_TIMEOUT_MS: Readonly<Record<JestProject, number>> = {
 const ROOT = join(import.meta.dirname, "..", "..");
 
 /**
- * The command line of Node for these projects, without the path of Node itself. `atOnce` files of a
- * serial project run at the same time, for a caller who knows that they share nothing.
+ * The command line of Node for these projects, without the path of Node itself. Jest runs `atOnce`
+ * files of a serial project at the same time. The test runner raises it for namespaced e2e suites.
  */
 export function jestArguments(
   projects: readonly JestProject[],

@@ -37,7 +37,7 @@ export interface TargetPod {
   readonly isProtected?: boolean;
   /** It has the label by which the disruption budgets ignore it. */
   readonly isVacated?: boolean;
-  /** Its annotation of that name, unless empty. */
+  /** The value of the annotation rawstor.io/vacated-pods; absent if that is empty. */
   readonly vacatedPods?: string;
   /** The program's own reason for refusing the disk, until a later run is ready. */
   readonly refusal?: OstRefusal;
@@ -122,8 +122,8 @@ export interface ProtectPod extends Omit<RestartPod, "kind"> {
   readonly isProtected: boolean;
   readonly isVacated: boolean;
   /**
-   * An annotation. Kubernetes recomputes only the budget that selects a changed pod, so the budget
-   * would count a vacated pod until one of the others changes.
+   * The annotation rawstor.io/vacated-pods. Kubernetes recomputes only the budget that selects a
+   * changed pod, so the budget would count a vacated pod until one of its own pods changes.
    */
   readonly vacatedPods: string;
 }

@@ -14,8 +14,8 @@ export interface E2eSuite {
   /** `own`: it starts its own clusters. `none`: it needs none. Absent: it uses the shared one. */
   readonly cluster?: "own" | "none";
   /**
-   * It changes only its own namespaces, has class names of its own and measures nothing, so it can
-   * run beside other such suites.
+   * The suite changes only its own namespaces, has class names of its own and measures nothing, so
+   * it can run beside other such suites.
    */
   readonly isNamespaced?: true;
 }

@@ -29,6 +29,6 @@ export interface Suite {
   readonly guardsData?: boolean;
   /** For e2e suites: the shared cluster, clusters of its own, or none. */
   readonly cluster?: "shared" | "own" | "none";
-  /** It stays in its namespaces of the shared cluster, so it runs beside other such suites. */
+  /** The suite stays in its namespaces of the shared cluster, and runs beside other such suites. */
   readonly isNamespaced?: boolean;
 }

@@ -45,7 +45,7 @@ export function errorOf({ why, atMs, report }: ReportedFailure): StoredCallError
 export function stepsOf(kept: readonly KeptStep[]): StoredCallStep[] {
   const parsed = kept.map((one) => ({ ...one, record: one.result && parseStepRecord(one.result) }));
   // A nested call that the method has caught has two records: of its used key, and of its error.
-  // That of a sealed key has no number.
+  // The record of a sealed key has no completion number.
   const callOf = ({ target, method }: StepRecord, number?: number): string =>
     JSON.stringify([target, method, number]);
   const caught = new Set(
