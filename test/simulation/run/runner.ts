@@ -43,7 +43,7 @@ export interface RunResult {
   readonly elapsedMs: number;
 }
 
-/** Runs seeds `start` to `start + seeds - 1`, and those of `also`. Rejects if a seed throws. */
+/** Runs seeds `start` to `start + seeds - 1`, and those of `also`. Rejects if a worker dies. */
 export async function runSeeds(options: RunOptions): Promise<RunResult> {
   const { suite, start, seeds: length, also = [], onReport, workers, ...rest } = options;
   const outside = also.filter((seed) => seed < start || seed >= start + length);
@@ -86,8 +86,9 @@ async function work(
   const worker = fork(path, [suite], { execArgv: FLAGS });
   try {
     await new Promise<void>((resolve, reject) => {
+      let seed: SeedOptions | undefined;
       const give = (): void => {
-        const seed = take();
+        seed = take();
         if (seed === undefined) resolve();
         else worker.send(seed);
       };
@@ -97,7 +98,7 @@ async function work(
       });
       worker.on("error", reject);
       worker.on("exit", (code, signal) => {
-        reject(new Error(`a worker of the simulation ended with ${code ?? signal}`));
+        reject(new Error(`the worker that ran seed ${seed?.seed} ended with ${code ?? signal}`));
       });
       give();
     });
