@@ -102,7 +102,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
   {
     id: "copy-not-filled",
     breaks: "a copy that was away counts as current without the writes it has missed",
-    file: `${CLIENT}/maintenance.ts`,
+    file: `${CLIENT}/replica-rebuild.ts`,
     find: 'await write(piece, await io.request({ kind: "read", ...piece }));',
     replace: 'await io.request({ kind: "read", ...piece });',
     killers: [inSimulation("fills a copy that was away, while it takes every new write")],

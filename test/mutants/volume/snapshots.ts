@@ -118,7 +118,7 @@ export const SNAPSHOT_MUTANTS: readonly Mutant[] = [
   {
     id: "rebuild-skips-layers",
     breaks: "a copy becomes current without the snapshots",
-    file: `${CLIENT}/maintenance.ts`,
+    file: `${CLIENT}/replica-rebuild.ts`,
     find: "await layers.fill()",
     replace: "membership.spec.epoch",
     killers: [inPowerCuts],
@@ -126,7 +126,7 @@ export const SNAPSHOT_MUTANTS: readonly Mutant[] = [
   {
     id: "synced-in-any-epoch",
     breaks: "a copy becomes current without a snapshot that was taken at the end of its rebuild",
-    file: `${CLIENT}/maintenance.ts`,
+    file: `${CLIENT}/replica-rebuild.ts`,
     find: '{ kind: "synced", holder, target, seenEpoch }',
     replace: '{ kind: "synced", holder, target }',
     killers: [
