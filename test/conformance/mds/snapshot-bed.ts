@@ -32,6 +32,7 @@ import { openVolume } from "#workloads/rawstor/index.ts";
 import type { OpenVolumeOptions } from "#workloads/rawstor/volume/open-volume.ts";
 import { connectWith } from "#workloads/rawstor/volume/open-volume.ts";
 
+import type { TargetOptions } from "./volume-bed.ts";
 import { ID, keyOf, Target } from "./volume-bed.ts";
 
 /** The size of a chunk of a striped volume. */
@@ -146,10 +147,16 @@ export interface SnapshotBed {
 }
 
 /** Resolves when the volume is made. */
-export async function startSnapshotBed(sizeBytes: number, count = 1): Promise<SnapshotBed> {
+export async function startSnapshotBed(
+  sizeBytes: number,
+  count = 1,
+  targetOptions: TargetOptions = {},
+): Promise<SnapshotBed> {
   const folder = await mkdtemp(join(tmpdir(), "snapshot-bed-"));
   const [first, ...later] = await Promise.all(
-    Array.from({ length: count }, (_, index) => startStripe(folder, sizeBytes, index, count)),
+    Array.from({ length: count }, (_, index) =>
+      startStripe(folder, sizeBytes, { index, count }, targetOptions),
+    ),
   );
   assert(first !== undefined, "a volume has a stripe");
   const stripes = [first, ...later] as const;
@@ -206,10 +213,10 @@ export async function startSnapshotBed(sizeBytes: number, count = 1): Promise<Sn
 async function startStripe(
   folder: string,
   volumeBytes: number,
-  index: number,
-  count: number,
+  { index, count }: { readonly index: number; readonly count: number },
+  options: TargetOptions,
 ): Promise<Stripe> {
-  const targetOf = (name: string) => new Target(join(folder, `s${String(index)}`, name));
+  const targetOf = (name: string) => new Target(join(folder, `s${String(index)}`, name), options);
   const targets = [targetOf("t0"), targetOf("t1")] as const;
   await Promise.all(targets.map((target) => target.start()));
   const stripe = count === 1 ? undefined : { volumeId: ID, index, count, chunkBytes: CHUNK_BYTES };

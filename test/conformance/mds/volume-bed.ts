@@ -3,10 +3,12 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { assert } from "#api/base/index.ts";
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { parseOstSettings } from "#api/workload/ost.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { newMap } from "#api/workload/volume-map.ts";
+import { SimulatedDisk } from "#test/support/disk/index.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { Repair } from "#workloads/mds/repair.ts";
@@ -21,6 +23,12 @@ import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
+import type { OstProcess } from "../ost/ost-process.ts";
+import { startOst as startOstProcess } from "../ost/ost-process.ts";
+
+/** Busy polling would take the processor from the other programs of a test. */
+const PROCESS_ARGS = ["--overcommit-percent", "10000", "--spin-microseconds", "0"];
+
 /** The id of the volume. */
 export const ID = "0195f6c2-7a1e-7c3d-9b40-5e2f10a4c6d8";
 /** The cluster key of the bed's targets. */
@@ -28,22 +36,58 @@ export const KEY = Buffer.from("k".repeat(32));
 /** The key of a volume on the bed's targets. */
 export const keyOf = (volumeId: string): Uint8Array => volumeKeyOf(KEY, volumeId);
 
+/** How the targets of a bed run. */
+export interface TargetOptions {
+  /** Runs each target as a process on a {@link SimulatedDisk}, overcommitted a hundredfold. */
+  readonly hasSimulatedDisks?: boolean;
+  /** More flags for those processes. */
+  readonly args?: readonly string[];
+}
+
 /** A target that can be stopped and started again at the same address. */
 export class Target {
   port = 0;
-  readonly #folder: string;
+  readonly dataDir: string;
+  readonly #keyFile: string;
+  readonly #args: readonly string[];
+  readonly #disk: SimulatedDisk | undefined;
   #running: RunningOst | undefined;
+  #process: OstProcess | undefined;
 
-  constructor(folder: string) {
-    this.#folder = folder;
+  constructor(folder: string, options: TargetOptions = {}) {
+    this.dataDir = join(folder, "data");
+    this.#keyFile = join(folder, "key");
+    this.#args = options.args ?? [];
+    this.#disk = options.hasSimulatedDisks === true ? new SimulatedDisk() : undefined;
+  }
+
+  get disk(): SimulatedDisk {
+    assert(this.#disk !== undefined, "the bed was started with hasSimulatedDisks");
+    return this.#disk;
+  }
+
+  /** The running process of a target on a simulated disk. */
+  get process(): OstProcess {
+    assert(this.#process !== undefined, "the target runs as a process");
+    return this.#process;
+  }
+
+  /** The file of a volume's live object; workloads/ost/layout.ts has the positions in it. */
+  objectPath(volumeId = ID): string {
+    return join(this.dataDir, "objects", volumeId);
   }
 
   async start(): Promise<void> {
-    const dataDir = join(this.#folder, "data");
-    const keyFile = join(this.#folder, "key");
+    const [dataDir, keyFile, disk] = [this.dataDir, this.#keyFile, this.#disk];
     await mkdir(dataDir, { recursive: true });
     await writeFile(keyFile, KEY);
     const listen = `127.0.0.1:${this.port}`;
+    if (disk !== undefined) {
+      const args = ["--listen", listen, "--key-file", keyFile, ...PROCESS_ARGS, ...this.#args];
+      this.#process ??= await startOstProcess({ dataDir, disk, args });
+      this.port = this.#process.port;
+      return;
+    }
     const settings = parseOstSettings({ listen, dataDir, keyFile, format: "IfBlank" });
     if (settings.kind !== "ok") throw new Error(JSON.stringify(settings));
     this.#running ??= await startOst(settings.config, silentLogger);
@@ -53,7 +97,26 @@ export class Target {
   async stop(): Promise<void> {
     await this.#running?.close();
     this.#running = undefined;
+    if (this.#process !== undefined) await this.#end("SIGTERM");
   }
+
+  /** Ends the process of a target on a simulated disk without notice. */
+  kill(): Promise<void> {
+    return this.#end("SIGKILL");
+  }
+
+  async #end(signal: NodeJS.Signals): Promise<void> {
+    this.process.kill(signal);
+    const { code, stderr } = await this.process.ended;
+    this.#process = undefined;
+    if (code !== null && code !== 0) throw new Error(`ost ended with ${code}:\n${stderr}`);
+  }
+}
+
+/** What {@link startVolumeBed} starts besides the copies. */
+export interface VolumeBedOptions extends TargetOptions {
+  /** Targets without a copy. They follow the others in `targets`, and are named alike. */
+  readonly spareTargets?: number;
 }
 
 /** What {@link startVolumeBed} has started. */
@@ -71,9 +134,16 @@ export interface VolumeBed {
 }
 
 /** Resolves when the volume is made. */
-export async function startVolumeBed(copies: number, sizeBytes: number): Promise<VolumeBed> {
+export async function startVolumeBed(
+  copies: number,
+  sizeBytes: number,
+  options: VolumeBedOptions = {},
+): Promise<VolumeBed> {
   const folder = await mkdtemp(join(tmpdir(), "volume-bed-"));
-  const targets = Array.from({ length: copies }, (_, at) => new Target(join(folder, `t${at}`)));
+  const targets = Array.from(
+    { length: copies + (options.spareTargets ?? 0) },
+    (_, at) => new Target(join(folder, `t${at}`), options),
+  );
   await Promise.all(targets.map((target) => target.start()));
   const places = targets.map(({ port }, at) => ({
     target: `t${at}`,
@@ -81,7 +151,8 @@ export async function startVolumeBed(copies: number, sizeBytes: number): Promise
   }));
   const policy = { copies, minCopies: 1, failureDomain: "Host" } as const;
   const nodes = Object.fromEntries(places.map(({ target }) => [target, target]));
-  const store = new OneMapStore(ID, newMap({ sizeBytes, policy, copies: places }), nodes);
+  const first = newMap({ sizeBytes, policy, copies: places.slice(0, copies) });
+  const store = new OneMapStore(ID, first, nodes);
   const repair = new Repair(store, { keyOf, node: "mds", log: silentLogger });
   const worker = new Worker(store, targetObjects(keyOf), repair, silentLogger);
   worker.start();

@@ -5,6 +5,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import type { SimulatedDisk } from "#test/support/disk/index.ts";
+import { DISK_NODE_ARGS } from "#test/support/disk/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import type { OstClient } from "#workloads/rawstor/index.ts";
 
@@ -49,6 +51,8 @@ export interface StartOptions {
   readonly wrapper?: readonly string[];
   /** The program of another release. */
   readonly main?: string;
+  /** Puts the files in `dataDir`, which must exist, on this disk. */
+  readonly disk?: SimulatedDisk;
 }
 
 const started = new Set<ChildProcess>();
@@ -58,15 +62,20 @@ function spawnOst(options: StartOptions): {
   readonly ended: Promise<Ended>;
   readonly lines: { text: string };
 } {
-  const { dataDir, args = [], noFormat = false, wrapper = [] } = options;
-  const command = [...wrapper, process.execPath, options.main ?? OST_MAIN, "--data", dataDir];
+  const { dataDir, args = [], noFormat = false, wrapper = [], disk } = options;
+  const node = [process.execPath, ...(disk === undefined ? [] : DISK_NODE_ARGS)];
+  const command = [...wrapper, ...node, options.main ?? OST_MAIN, "--data", dataDir];
   if (!noFormat) command.push("--format");
   command.push("--listen", "127.0.0.1:0", ...args);
   const [program = "", ...rest] = command;
-  const child = spawn(program, rest, { stdio: ["ignore", "ignore", "pipe"] });
+  const child = spawn(program, rest, {
+    env: { ...process.env, ...disk?.envOf(dataDir) },
+    stdio: ["ignore", "ignore", "pipe", disk === undefined ? "ignore" : "ipc"],
+  });
+  disk?.attach(child);
   started.add(child);
   const lines = { text: "" };
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+  child.stderr?.setEncoding("utf8").on("data", (text: string) => {
     lines.text += text;
   });
   const ended = new Promise<Ended>((resolve, reject) => {

@@ -1,0 +1,26 @@
+// Loaded with `--import` in front of a target: installs the disk and obeys the test.
+import { interceptLibcCalls } from "./libc-calls.ts";
+import { Medium } from "./medium.ts";
+import type { DiskCommand, DiskReport, DiskSetup } from "./messages.ts";
+import { SETUP_VARIABLE } from "./messages.ts";
+import { interceptNodeCalls } from "./node-calls.ts";
+import { DiskFiles, unsupported } from "./system.ts";
+
+if (process.send === undefined) unsupported("worker threads and child processes");
+
+const setup = JSON.parse(process.env[SETUP_VARIABLE] ?? "") as DiskSetup;
+const report = (message: DiskReport): void => void process.send?.(message);
+const medium = new Medium(setup, (sector) => report({ kind: "healed", sector }));
+const files = new DiskFiles(setup.folder);
+await interceptNodeCalls(medium, files);
+interceptLibcCalls(medium, files);
+
+process.on("message", (command: DiskCommand) => {
+  if (command.kind === "speed") medium.speed = command.speed;
+  if (command.kind === "break") medium.break(command.sector);
+  if (command.kind === "drop-cache") medium.dropCache();
+  report({ kind: "done", counts: medium.counts });
+});
+// The target must not outlive a test that was killed.
+process.on("disconnect", () => process.exit(1));
+process.channel?.unref();
