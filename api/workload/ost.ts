@@ -61,6 +61,9 @@ export const ostProbes = {
   readiness: { path: "/readyz", periodSeconds: 5, timeoutSeconds: 3, failureThreshold: 1 },
 } as const;
 
+/** Each cold read and each sync holds a thread, and Node's four would limit the disk's queue. */
+export const ostPoolThreads = 64;
+
 /** Time from SIGTERM in which everything is flushed and regions are marked clean. */
 export const ostTerminationGraceSeconds = 60;
 

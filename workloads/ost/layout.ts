@@ -71,6 +71,11 @@ export function sumsPosition(group: number): number {
   return HEADER_BYTES + group * STRIDE_BYTES;
 }
 
+/** The group whose checksum page or data lies at this position of the file. */
+export function groupAt(position: number): number {
+  return Math.floor((position - HEADER_BYTES) / STRIDE_BYTES);
+}
+
 /** Where the byte at `offset` of the object lies in its file. */
 export function dataPosition(offset: number): number {
   const group = Math.floor(offset / GROUP_BYTES);

@@ -5,7 +5,7 @@ import { writeFileSync } from "node:fs";
 import { errorReasons } from "#api/base/index.ts";
 import { NBD_COMMAND } from "#api/workload/nbd.ts";
 import type { OstConfig } from "#api/workload/ost.ts";
-import { ostExitCodes, ostTerminationGraceSeconds } from "#api/workload/ost.ts";
+import { ostExitCodes, ostPoolThreads, ostTerminationGraceSeconds } from "#api/workload/ost.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 
@@ -28,7 +28,16 @@ if (command === undefined) {
   process.stderr.write(command.error);
   process.exitCode = command.code;
 } else {
+  enlargePool();
   await run(command.config);
+}
+
+/** Node has started its pool by now, so a new size takes effect only if it is executed again. */
+function enlargePool(): void {
+  if (process.env["UV_THREADPOOL_SIZE"] !== undefined) return;
+  process.env["UV_THREADPOOL_SIZE"] = String(ostPoolThreads);
+  const { execPath, execArgv, argv } = process;
+  process.execve?.(execPath, [execPath, ...execArgv, ...argv.slice(1)]);
 }
 
 async function run(config: OstConfig): Promise<void> {

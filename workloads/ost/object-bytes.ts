@@ -4,7 +4,7 @@
 import { closeSync, constants, openSync } from "node:fs";
 
 import { assert } from "#api/base/index.ts";
-import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import type { DataRegions, ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import {
   FilesError,
   punchHole,
@@ -19,6 +19,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { mismatches, sumBlocks, sumOf } from "./blocks.ts";
 import type { DiskContext } from "./context.ts";
+import { findDataRegions } from "./data-regions.ts";
 import { OstError } from "./errors.ts";
 import type { GroupKey } from "./intents.ts";
 import { groupKey } from "./intents.ts";
@@ -28,6 +29,7 @@ import {
   dataPosition,
   GROUP_BLOCKS,
   GROUP_BYTES,
+  groupCount,
   SUMS_BYTES,
   sumsPosition,
 } from "./layout.ts";
@@ -167,6 +169,12 @@ export class ObjectBytes {
     const { first, count } = cover(segment);
     for (let i = 0; i < count; i++) into[i] = (sums[first + i] ?? 0n) ^ zeroSum;
     return true;
+  }
+
+  /** The next groups from `first` on that are not holes. */
+  dataRegions(first: number): Promise<DataRegions> {
+    const groups = { first, count: groupCount(this.#object.sizeBytes) };
+    return findDataRegions(this.#open(), groups, (one) => this.#disk.intents.has(this.#key(one)));
   }
 
   /** Whether the checksums in memory show that the segment's blocks are all zeros. */

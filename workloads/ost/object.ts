@@ -6,7 +6,7 @@
 // Order of a write: group announced and old blocks kept for snapshots, both durably -> checksums
 // and data to the page cache -> for a sync write, one fdatasync of the file, shared with all others
 // that wait.
-import type { FillToken, ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import type { DataRegions, FillToken, ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { GroupSync } from "#workloads/platform/files/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 
@@ -142,6 +142,12 @@ export class StoredObject {
   checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
     this.#assertThere();
     return this.#hold(this.#checksums(offset, lengthBytes));
+  }
+
+  /** The next groups from `first` on that may differ from zeros. */
+  dataRegions(first: number): Promise<DataRegions> {
+    this.#assertThere();
+    return this.#hold(this.#bytes.dataRegions(first));
   }
 
   /** Reads whole blocks of one group without checking them. They must not change meanwhile. */

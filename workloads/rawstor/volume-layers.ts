@@ -1,13 +1,20 @@
 // The layers of a copy, over TCP. Contract: workloads/core/rawstor/ost/volumes/layer-port.ts.
 import type {
   ByteRange,
+  DataRegions,
   LayerInfo,
   NewLayer,
   ObjectId,
+  TargetHello,
   TargetLayer,
   TargetLayers,
 } from "#workloads/core/rawstor/ost/index.ts";
-import { decodeRegions, encodeBody, GRAIN_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+import {
+  decodeRegions,
+  encodeBody,
+  FEATURE_DATA_REGIONS,
+  GRAIN_BYTES,
+} from "#workloads/core/rawstor/ost/index.ts";
 
 import type { Ask } from "./volume-connection.ts";
 import { answerOf, unlessMissing } from "./volume-connection.ts";
@@ -17,8 +24,10 @@ type Opened = Pick<TargetLayer, "name" | "sequence" | "sizeBytes" | "state">;
 /** The layer commands of one connection. */
 export class RemoteLayers implements TargetLayers {
   readonly #ask: Ask;
+  readonly #hello: TargetHello;
 
-  constructor(ask: Ask) {
+  constructor(ask: Ask, hello: TargetHello) {
+    this.#hello = hello;
     this.#ask = ask;
   }
 
@@ -44,7 +53,7 @@ export class RemoteLayers implements TargetLayers {
         payload: encodeBody({ id, name }),
       });
       const ask: Ask = (call) => this.#ask({ ...call, object: response.result });
-      return new RemoteLayer(answerOf<Opened>(response), ask);
+      return new RemoteLayer(answerOf<Opened>(response), ask, this.#hello);
     });
   }
 }
@@ -55,8 +64,10 @@ class RemoteLayer implements TargetLayer {
   readonly sizeBytes: number;
   readonly state: Opened["state"];
   readonly #ask: Ask;
+  readonly #hello: TargetHello;
 
-  constructor(opened: Opened, ask: Ask) {
+  constructor(opened: Opened, ask: Ask, hello: TargetHello) {
+    this.#hello = hello;
     this.name = opened.name;
     this.sequence = opened.sequence;
     this.sizeBytes = opened.sizeBytes;
@@ -89,6 +100,14 @@ class RemoteLayer implements TargetLayer {
       else ranges.push({ offset: at, lengthBytes: GRAIN_BYTES });
     }
     return ranges;
+  }
+
+  async heldRegions(first: number, base?: string): Promise<DataRegions | undefined> {
+    if (this.#hello.features?.includes(FEATURE_DATA_REGIONS) !== true) return undefined;
+    const payload = encodeBody({ base });
+    return answerOf<DataRegions>(
+      await this.#ask({ command: "layer-regions", offset: first, payload }),
+    );
   }
 
   async fill(offset: number, payload: Uint8Array): Promise<void> {

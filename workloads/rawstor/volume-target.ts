@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 
 import type {
+  DataRegions,
   FillToken,
   HelloAnswer,
   ObjectId,
@@ -21,6 +22,7 @@ import {
   decodeRegions,
   encodeBody,
   encodeRegions,
+  FEATURE_DATA_REGIONS,
   FEATURE_LAYERS,
   ID_ZERO,
   VOLUME_PROTOCOL_VERSION,
@@ -117,7 +119,7 @@ class RemoteVolumeTarget implements VolumeTarget {
     this.hello = hello;
     this.#epoch = epoch;
     const hasLayers = hello.features?.includes(FEATURE_LAYERS) === true;
-    this.layers = hasLayers ? new RemoteLayers((call) => this.#call(call)) : undefined;
+    this.layers = hasLayers ? new RemoteLayers((call) => this.#call(call), hello) : undefined;
   }
 
   get broken(): boolean {
@@ -166,7 +168,7 @@ class RemoteVolumeTarget implements VolumeTarget {
     return unlessMissing(async () => {
       const response = await this.#call({ command: "open", payload: encodeBody({ id }) });
       const { sizeBytes } = answerOf<{ readonly sizeBytes: number }>(response);
-      return new RemoteTargetObject({ id, sizeBytes }, (call) =>
+      return new RemoteTargetObject({ id, sizeBytes, hello: this.hello }, (call) =>
         this.#call({ ...call, object: response.result }),
       );
     });
@@ -185,8 +187,13 @@ class RemoteTargetObject implements TargetObject {
   readonly id: ObjectId;
   readonly sizeBytes: number;
   readonly #ask: Ask;
+  readonly #hello: TargetHello;
 
-  constructor(object: { readonly id: ObjectId; readonly sizeBytes: number }, ask: Ask) {
+  constructor(
+    object: { readonly id: ObjectId; readonly sizeBytes: number; readonly hello: TargetHello },
+    ask: Ask,
+  ) {
+    this.#hello = object.hello;
     this.id = object.id;
     this.sizeBytes = object.sizeBytes;
     this.#ask = ask;
@@ -223,6 +230,11 @@ class RemoteTargetObject implements TargetObject {
   async checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
     const { payload } = await this.#ask({ command: "checksums", offset, lengthBytes });
     return new BigUint64Array(new Uint8Array(payload).buffer);
+  }
+
+  async dataRegions(first: number): Promise<DataRegions | undefined> {
+    if (this.#hello.features?.includes(FEATURE_DATA_REGIONS) !== true) return undefined;
+    return answerOf<DataRegions>(await this.#ask({ command: "data-regions", offset: first }));
   }
 
   async damagedBlocks(first: number): Promise<readonly number[]> {

@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { ostPoolThreads } from "#api/workload/ost.ts";
 import type { SimulatedDisk } from "#test/support/disk/index.ts";
 import { DISK_NODE_ARGS } from "#test/support/disk/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
@@ -69,7 +70,8 @@ function spawnOst(options: StartOptions): {
   command.push("--listen", "127.0.0.1:0", ...args);
   const [program = "", ...rest] = command;
   const child = spawn(program, rest, {
-    env: { ...process.env, ...disk?.envOf(dataDir) },
+    // With the size of its pool given, the program need not execute itself again.
+    env: { UV_THREADPOOL_SIZE: String(ostPoolThreads), ...process.env, ...disk?.envOf(dataDir) },
     stdio: ["ignore", "ignore", "pipe", disk === undefined ? "ignore" : "ipc"],
   });
   disk?.attach(child);

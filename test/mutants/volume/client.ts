@@ -87,8 +87,8 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     id: "uneven-copies-opened",
     breaks: "two reads of one block differ after a client died while it wrote",
     file: `${CLIENT}/takeover.ts`,
-    find: "const regions = links.length < 2 ? [] : [...dirty];",
-    replace: "const regions = links.length < 9 ? [] : [...dirty];",
+    find: "await equalize(ordered, ranges, time);",
+    replace: "await equalize([], ranges, time);",
     killers: [inSimulation("makes copies equal after a client that died in the middle of a write")],
   },
   {
@@ -103,8 +103,8 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     id: "copy-not-filled",
     breaks: "a copy that was away counts as current without the writes it has missed",
     file: `${CLIENT}/replica-rebuild.ts`,
-    find: 'await write(piece, await io.request({ kind: "read", ...piece }));',
-    replace: 'await io.request({ kind: "read", ...piece });',
+    find: "object.fill(token, piece.offset, data)",
+    replace: "object.fill(token, piece.offset, data.subarray(0, 0))",
     killers: [inSimulation("fills a copy that was away, while it takes every new write")],
   },
   {

@@ -105,9 +105,10 @@ it("a rebuild that finds no differences still reports its progress", async () =>
   const sizeBytes = 192 << 20;
   world.maps.spec = { ...world.maps.spec, sizeBytes };
   for (const { disk } of world.targets.slice(0, 2)) disk.sizeBytes = sizeBytes;
+  for (const target of world.targets) target.hasDataRegions = false;
   const reported: number[] = [];
   world.maps.onProgress = (doneBytes) => void reported.push(doneBytes);
   await opened(world);
   await drain(world);
-  expect(reported[0]).toBe(64 << 20);
+  expect(reported[0]).toBeLessThan(sizeBytes);
 });

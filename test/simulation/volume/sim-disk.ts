@@ -1,6 +1,6 @@
 // What a target has on its disk and in its memory: blocks of 4 KiB, marks, epoch and map. A loss of
 // power takes what was not flushed, in part and torn.
-import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
+import type { DataRegions, VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
 import { CHECKSUM_BLOCK_BYTES, REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
@@ -26,6 +26,18 @@ export function checksumsOf(
     if (data !== undefined && index >= 0 && index < sums.length) sums[index] = xxh3(data);
   }
   return sums;
+}
+
+/** The regions of these blocks from `first` on, two at a time. */
+export function regionsOf(
+  blocks: readonly number[],
+  first: number,
+  sizeBytes: number,
+): DataRegions {
+  const all = new Set(blocks.map((block) => Math.floor((block * BLOCK) / REGION_BYTES)));
+  const regions = [...all].filter((region) => region >= first).sort((a, b) => a - b);
+  const end = Math.min(regions[2] ?? Infinity, Math.ceil(sizeBytes / REGION_BYTES));
+  return { regions: regions.filter((region) => region < end), end };
 }
 
 /** The disk of one target. */

@@ -1,6 +1,7 @@
 // The layer operations of a simulated connection, as `layer-port.ts` of the protocol has them.
 import type {
   ByteRange,
+  DataRegions,
   LayerInfo,
   NewLayer,
   ObjectId,
@@ -16,7 +17,7 @@ import { RawstorError } from "#workloads/rawstor/index.ts";
 
 import type { SimChain, StoredLayer } from "./sim-chain.ts";
 import type { SimDisk } from "./sim-disk.ts";
-import { checksumsOf } from "./sim-disk.ts";
+import { checksumsOf, regionsOf } from "./sim-disk.ts";
 
 const BLOCK = CHECKSUM_BLOCK_BYTES;
 
@@ -25,6 +26,7 @@ export interface LayerHost {
   readonly disk: SimDisk;
   readonly isFull: boolean;
   readonly failsSync: boolean;
+  readonly hasDataRegions: boolean;
   readonly onEvent: (event: "layer-repaired") => void;
   resumeDeletions(): void;
 }
@@ -131,6 +133,14 @@ class SimLayer implements TargetLayer {
     });
   }
 
+  heldRegions(first: number, base?: string): Promise<DataRegions | undefined> {
+    return this.#look(0, 0, ({ layers }, { hasDataRegions }) => {
+      const members = membersBetween(layers, layers.indexOf(this.#layer), base);
+      const blocks = members.flatMap(({ grains }) => [...grains.keys()]);
+      return hasDataRegions ? regionsOf(blocks, first, this.sizeBytes) : undefined;
+    });
+  }
+
   fill(offset: number, payload: Uint8Array): Promise<void> {
     return this.#store(offset, payload, (target, block, data) => {
       if (this.#layer.state !== "filling") throw refusal("the layer is complete");
@@ -163,10 +173,14 @@ class SimLayer implements TargetLayer {
     });
   }
 
-  #look<T>(offset: number, lengthBytes: number, look: (chain: SimChain) => T): Promise<T> {
+  #look<T>(
+    offset: number,
+    lengthBytes: number,
+    look: (chain: SimChain, target: LayerHost) => T,
+  ): Promise<T> {
     const act = (target: LayerHost): T => {
       this.#assertUsable(chainOf(target), offset, lengthBytes);
-      return look(target.disk.chain);
+      return look(target.disk.chain, target);
     };
     return this.#ask(act, { isFree: this.#layer.state === "complete" });
   }

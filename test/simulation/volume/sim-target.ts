@@ -2,6 +2,7 @@
 // disk and a network that loses, delays and cuts.
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type {
+  DataRegions,
   FillToken,
   ObjectId,
   TargetObject,
@@ -13,7 +14,7 @@ import type { RawstorErrorCode } from "#workloads/rawstor/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
 import type { Step } from "./sim-chain.ts";
-import { SimDisk } from "./sim-disk.ts";
+import { regionsOf, SimDisk } from "./sim-disk.ts";
 import { SimLayers } from "./sim-layers.ts";
 import type { SimTime } from "./sim-time.ts";
 
@@ -41,6 +42,8 @@ export class SimTarget {
   failsSync = false;
   /** False for a target of an earlier release. */
   hasLayers = true;
+  /** False for a target of an earlier release, which cannot list its holes. */
+  hasDataRegions = true;
   /** May call `crash`, which ends the work on layers at that very step. */
   onEvent: (event: TargetEvent) => void = () => undefined;
   boot = 1;
@@ -364,6 +367,14 @@ class SimObject implements TargetObject {
 
   checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
     return this.#connection.ask(({ disk }) => disk.checksums(offset, lengthBytes));
+  }
+
+  dataRegions(first: number): Promise<DataRegions | undefined> {
+    return this.#connection.ask(({ disk, hasDataRegions }) =>
+      hasDataRegions
+        ? regionsOf([...disk.blocks, ...disk.damaged], first, disk.sizeBytes ?? 0)
+        : undefined,
+    );
   }
 
   /** As after a scrub, two at a time. */

@@ -5,13 +5,15 @@
 // `prepare` in the turn in which it writes. That is enough, because a block that a layer reads from
 // the live object cannot be written before it is copied, and copying needs the lock.
 import { assert } from "#api/base/index.ts";
+import type { DataRegions } from "#workloads/core/rawstor/ost/index.ts";
 import { keepersOf, membersBetween } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3Blocks } from "#workloads/platform/hash/blocks.ts";
 
 import type { DiskContext } from "../context.ts";
+import { listRegions } from "../data-regions.ts";
 import { OstError } from "../errors.ts";
 import type { Segment } from "../layout.ts";
-import { BLOCK_BYTES, GROUP_BLOCKS, ZERO_BLOCK_HASH } from "../layout.ts";
+import { BLOCK_BYTES, GROUP_BLOCKS, groupCount, ZERO_BLOCK_HASH } from "../layout.ts";
 import type { ChangeGuard, StoredObject } from "../object.ts";
 import type { Journal } from "./journal.ts";
 import type { Blocks, Layer } from "./layer.ts";
@@ -21,6 +23,8 @@ import { bytesOf, groupOf, hashesOf, runsOf, spansOf } from "./spans.ts";
 
 /** A sequential writer's next blocks are copied with the first, so that they share its sync. */
 const COPY_AHEAD_BLOCKS = 64;
+/** The spans whose index pages one request reads at a time. Older clients ask for 512 at once. */
+const INDEX_READS_MAX = 16;
 /** The checksum for a damaged block whose own would make it read as zeros. */
 const UNKNOWN_HASH = 0n;
 
@@ -92,7 +96,7 @@ export class Chain implements ChangeGuard {
   /** The stored checksums of a layer's content. */
   async checksums(layer: Layer, first: number, lengthBytes: number): Promise<BigUint64Array> {
     const hashes = new BigUint64Array(lengthBytes / BLOCK_BYTES);
-    await this.#eachSpan(layer, first, lengthBytes, async (span, index) => {
+    await this.#eachSpanAtOnce(layer, first, lengthBytes, async (span, index) => {
       for (const source of await this.#resolve(index, span)) {
         hashes.set(await this.#hashesOf(source), source.span.first - first);
       }
@@ -103,13 +107,21 @@ export class Chain implements ChangeGuard {
   /** A bitmap of the blocks from `first` on in which a layer may differ from the layer `base`. */
   async held(layer: Layer, first: number, lengthBytes: number, base?: string): Promise<Uint8Array> {
     const bits = new Uint8Array(Math.ceil(lengthBytes / BLOCK_BYTES / 8));
-    await this.#eachSpan(layer, first, lengthBytes, async (span, index) => {
+    await this.#eachSpanAtOnce(layer, first, lengthBytes, async (span, index) => {
       for (const member of membersBetween(this.layers, index, base)) {
         for (const run of (await member.split(span)).held)
           setBits(bits, run.first - first, run.count);
       }
     });
     return bits;
+  }
+
+  /** The next groups from `first` on in which a layer may differ from the layer `base`. */
+  heldRegions(layer: Layer, first: number, base?: string): DataRegions {
+    this.#context.disk.assertWritable();
+    const members = membersBetween(this.layers, this.#indexOf(layer), base);
+    const isHeld = (group: number): boolean => members.some((one) => one.hasGroup(group));
+    return listRegions(first, groupCount(layer.sizeBytes), isHeld);
   }
 
   /** Durably sets the content of a filling layer. */
@@ -260,6 +272,22 @@ export class Chain implements ChangeGuard {
         this.assertOpen(layer);
         await work(span, this.#indexOf(layer));
       });
+    }
+  }
+
+  /** As `#eachSpan`, but several spans wait for the disk at a time. */
+  async #eachSpanAtOnce(
+    layer: Layer,
+    first: number,
+    lengthBytes: number,
+    work: (span: Span, index: number) => Promise<void>,
+  ): Promise<void> {
+    const spans = spansOf(first * BLOCK_BYTES, lengthBytes);
+    for (let at = 0; at < spans.length; at += INDEX_READS_MAX) {
+      const batch = spans.slice(at, at + INDEX_READS_MAX);
+      await allOf(
+        batch.map((one) => this.#eachSpan(layer, one.first, one.count * BLOCK_BYTES, work)),
+      );
     }
   }
 

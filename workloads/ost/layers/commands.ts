@@ -15,6 +15,7 @@ import type { Answer } from "../volumes/answers.ts";
 import {
   assertBlocks,
   assertOffset,
+  assertRegion,
   bytes,
   DAMAGED_LISTED_MAX,
   done,
@@ -30,6 +31,7 @@ const READS: ReadonlySet<VolumeCommand> = new Set([
   "layer-read",
   "layer-checksums",
   "layer-held",
+  "layer-regions",
   "layer-damaged",
 ]);
 
@@ -94,15 +96,23 @@ async function serveRead(
     const damaged = volumes.layers.damagedBlocks(layer, offset).slice(0, DAMAGED_LISTED_MAX);
     return json({ damaged });
   }
+  if (command === "layer-regions") {
+    assertRegion(layer, offset);
+    return json(chain.heldRegions(layer, offset, baseIn(payload)));
+  }
   assertBlocks(layer, offset, lengthBytes);
   if (lengthBytes > CHECKSUMS_RANGE_BYTES_MAX) throw invalid("length: above 1 GiB");
   const first = offset / BLOCK_BYTES;
   if (command === "layer-checksums") {
     return bytes((await chain.checksums(layer, first, lengthBytes)).buffer);
   }
+  return bytes(await chain.held(layer, first, lengthBytes, baseIn(payload)));
+}
+
+function baseIn(payload: Uint8Array): string | undefined {
   const { base } = decodeBody(payload);
-  if (base !== undefined && typeof base !== "string") throw invalid("base: not a layer's name");
-  return bytes(await chain.held(layer, first, lengthBytes, base));
+  if (base === undefined || typeof base === "string") return base;
+  throw invalid("base: not a layer's name");
 }
 
 /** Reads the whole blocks that cover a range, and answers the part that was asked for. */

@@ -76,6 +76,10 @@ export class Layers {
   readonly #reservations = new SerialQueue();
   /** The room that is granted to layers whose headers do not say so yet. */
   #comingBytes = 0;
+  /** The bytes of the fills that are running, by layer. */
+  readonly #fillBytes = new WeakMap<Layer, number>();
+  /** Serializes the extensions of reservations, so that fills which run together share one. */
+  readonly #extensions = new SerialQueue();
   #journal: Journal | undefined;
   #nextHandle = 1;
 
@@ -196,14 +200,15 @@ export class Layers {
 
   /** Sets the content of a range of a filling layer. Throws OST_NO_ROOM. */
   async fill({ chain, layer }: ChainedLayer, first: number, payload: Uint8Array): Promise<void> {
-    if (layer.state === "filling" && promisedBytesOf(chain, layer) < payload.byteLength) {
-      const moreBytes = Math.max(2 * payload.byteLength, EXTENSION_BYTES);
-      await this.#withRoom(layer.name, moreBytes, () => {
-        const reservedBytes = Math.max(layer.header.reservedBytes, layer.storedBytes) + moreBytes;
-        return layer.update({ reservedBytes });
-      });
+    // Fills run side by side, so the reservation must cover all that are running.
+    this.#addFillBytes(layer, payload.byteLength);
+    try {
+      if (this.#lacksRoom(chain, layer))
+        await this.#extensions.run(() => this.#extend(chain, layer));
+      await chain.fill(layer, first, payload);
+    } finally {
+      this.#addFillBytes(layer, -payload.byteLength);
     }
-    await chain.fill(layer, first, payload);
   }
 
   /** Marks a layer as complete, durably. Its fills are durable already. */
@@ -245,6 +250,24 @@ export class Layers {
       await removeFile(place.path);
     }
     if (places.length > 0) await this.#syncFolder();
+  }
+
+  #addFillBytes(layer: Layer, bytes: number): void {
+    this.#fillBytes.set(layer, (this.#fillBytes.get(layer) ?? 0) + bytes);
+  }
+
+  #lacksRoom(chain: Chain, layer: Layer): boolean {
+    const fillBytes = this.#fillBytes.get(layer) ?? 0;
+    return layer.state === "filling" && promisedBytesOf(chain, layer) < fillBytes;
+  }
+
+  async #extend(chain: Chain, layer: Layer): Promise<void> {
+    if (!this.#lacksRoom(chain, layer)) return;
+    const moreBytes = Math.max(2 * (this.#fillBytes.get(layer) ?? 0), EXTENSION_BYTES);
+    await this.#withRoom(layer.name, moreBytes, () => {
+      const reservedBytes = Math.max(layer.header.reservedBytes, layer.storedBytes) + moreBytes;
+      return layer.update({ reservedBytes });
+    });
   }
 
   #chainOf(object: StoredObject): Chain {

@@ -1,5 +1,9 @@
 // The answers of the volume protocol, and the checks of requests that its commands share.
-import { CHECKSUM_BLOCK_BYTES, encodeBody } from "#workloads/core/rawstor/ost/index.ts";
+import {
+  CHECKSUM_BLOCK_BYTES,
+  encodeBody,
+  REGION_BYTES,
+} from "#workloads/core/rawstor/ost/index.ts";
 
 import { OstError } from "../errors.ts";
 
@@ -48,6 +52,12 @@ export function assertBlocks(object: Sized, offset: number, lengthBytes: number)
   assertWithin(object, offset, lengthBytes);
   if (offset % CHECKSUM_BLOCK_BYTES === 0 && lengthBytes % CHECKSUM_BLOCK_BYTES === 0) return;
   throw invalid("offset and length: multiples of 4096");
+}
+
+/** Throws OST_INVALID unless the object has a region of this number. */
+export function assertRegion(object: Sized, region: number): void {
+  if (region >= 0 && region * REGION_BYTES < object.sizeBytes) return;
+  throw invalid("offset: not the number of a region of the object");
 }
 
 /** An answer with a JSON payload. */

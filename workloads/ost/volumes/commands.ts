@@ -20,6 +20,7 @@ import type { Answer } from "./answers.ts";
 import {
   assertBlocks,
   assertOffset,
+  assertRegion,
   assertWithin,
   bytes,
   DAMAGED_LISTED_MAX,
@@ -35,6 +36,12 @@ type Answered = Answer | Promise<Answer>;
 /** Commands that need no epoch. */
 const withoutEpoch = new Set<VolumeCommand>(["install", "record", "space", "release"]);
 
+/**
+ * Commands that change no content and may take long. Their epoch is checked when they start, but a
+ * new epoch does not wait for them, because all of the client's I/O waits for that epoch.
+ */
+const slowAndHarmless = new Set<VolumeCommand>(["flush", "checksums", "data-regions"]);
+
 /** Throws OstError, FencedError or FilesError, or rejects with them. */
 export function serveVolume(
   volumes: Volumes,
@@ -45,6 +52,10 @@ export function serveVolume(
   if (volume === ID_ZERO) return serveAdministrator(volumes, request);
   if (withoutEpoch.has(request.command)) return serveVolumeItself(volumes, client, request);
   if (request.command.startsWith("layer-")) return serveLayers(volumes, volume, request);
+  if (slowAndHarmless.has(request.command)) {
+    void volumes.run(volume, request.epoch, () => undefined);
+    return serveObject(volumes, client, request);
+  }
   return volumes.run(volume, request.epoch, () => serveObject(volumes, client, request));
 }
 
@@ -122,6 +133,9 @@ function serveBytes(object: StoredObject, request: VolumeRequest): Answered {
       assertBlocks(object, offset, lengthBytes);
       if (lengthBytes > CHECKSUMS_RANGE_BYTES_MAX) throw invalid("length: above 1 GiB");
       return object.checksums(offset, lengthBytes).then((hashes) => bytes(hashes.buffer));
+    case "data-regions":
+      assertRegion(object, offset);
+      return object.dataRegions(offset).then(json);
     case "fill":
       assertBlocks(object, offset, payload.byteLength);
       return after(object.fill(token, offset, payload));

@@ -13,6 +13,7 @@ import type {
 } from "#workloads/core/rawstor/ost/index.ts";
 import {
   CHECKSUM_BLOCK_BYTES,
+  FEATURE_DATA_REGIONS,
   FEATURE_LAYERS,
   RELEASED,
   WITH_LAYERS,
@@ -91,7 +92,7 @@ export class Volumes {
       cluster,
       target,
       incarnation: { boot: await bootId(), failedSyncs: state.failedSyncs },
-      features: [FEATURE_LAYERS],
+      features: [FEATURE_LAYERS, FEATURE_DATA_REGIONS],
     };
   }
 

@@ -16,6 +16,7 @@ export {
   initialMapBytes,
   lockExclusive,
   networkFileSystem,
+  nextData,
   readCached,
   releaseMapped,
   reserveSpace,

@@ -1,5 +1,6 @@
-// The few system calls that Node does not offer, through koffi: flock, fallocate, preadv2, madvise.
-// Bound at first use. Only flock exists on macOS, too; system.ts decides what is called where.
+// The few system calls that Node does not offer, through koffi: flock, fallocate, preadv2, madvise
+// and lseek. Bound at first use. Only flock exists on macOS, too; system.ts decides what is called
+// where.
 import { readFileSync, realpathSync } from "node:fs";
 
 import koffi from "koffi";
@@ -7,9 +8,21 @@ import koffi from "koffi";
 import type { FilesErrorCode } from "./errors.ts";
 import { FilesError } from "./errors.ts";
 
+/** With `async`, the call runs on a thread of the pool. */
+interface Lseek {
+  (fd: number, offset: number, whence: number): number;
+  async(
+    fd: number,
+    offset: number,
+    whence: number,
+    done: (error: unknown, at: number) => void,
+  ): void;
+}
+
 interface Libc {
   readonly fallocate: (fd: number, mode: number, offset: number, length: number) => number;
   readonly preadv2: (fd: number, iov: Buffer, count: number, at: number, flags: number) => number;
+  readonly lseek: Lseek;
   readonly madvise: (start: number, length: number, advice: number) => number;
 }
 
@@ -19,6 +32,7 @@ const FALLOC_FL_KEEP_SIZE = 1;
 const FALLOC_FL_PUNCH_HOLE = 2;
 const RWF_NOWAIT = 8;
 const MADV_DONTNEED = 4;
+const SEEK_DATA = 3;
 
 let bound: Libc | undefined;
 let flock: ((fd: number, operation: number) => number) | undefined;
@@ -34,6 +48,7 @@ function libc(): Libc {
     preadv2: self.func(
       "int64_t preadv2(int fd, const void *iov, int count, int64_t offset, int flags)",
     ),
+    lseek: self.func("int64_t lseek(int fd, int64_t offset, int whence)"),
     madvise: self.func("int madvise(uintptr_t start, size_t length, int advice)"),
   };
   return bound;
@@ -89,6 +104,23 @@ export function punchHole(fd: number, offset: number, length: number): void {
  */
 export function reserveSpace(fd: number, offset: number, length: number): void {
   fallocate("reserve", fd, 0, offset, length);
+}
+
+/**
+ * The first position from `position` on that is not in a hole, or Infinity if there is none. A file
+ * system without holes answers `position`. It moves the file's offset. Throws FILES_IO.
+ */
+export async function nextData(fd: number, position: number): Promise<number> {
+  const { lseek } = libc();
+  let found = await new Promise<number>((resolve) => {
+    lseek.async(fd, position, SEEK_DATA, (error, at) => resolve(error === null ? at : -1));
+  });
+  // The errno of another thread is lost. The repeated call finds the file's extents in memory.
+  if (found < 0) found = lseek(fd, position, SEEK_DATA);
+  if (found >= 0) return found;
+  if (koffi.errno() === koffi.os.errno["ENXIO"]) return Infinity;
+  if (koffi.errno() === koffi.os.errno["EINVAL"]) return position;
+  throw failure("lseek");
 }
 
 const iov = Buffer.alloc(16);

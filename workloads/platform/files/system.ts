@@ -57,6 +57,11 @@ export function readCached(fd: number, buffer: Uint8Array, position: number): nu
   return isLinux() ? libc.readCached(fd, buffer, position) : undefined;
 }
 
+/** The first position from `position` on that may hold data, or Infinity. Off Linux: `position`. */
+export function nextData(fd: number, position: number): Promise<number> {
+  return isLinux() ? libc.nextData(fd, position) : Promise.resolve(position);
+}
+
 /** On Linux, takes the pages of a file out of this process's read-only maps of it. */
 export function releaseMapped(path: string): void {
   if (isLinux()) libc.releaseMapped(path);

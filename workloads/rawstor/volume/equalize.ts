@@ -1,61 +1,34 @@
-// Resyncs a byte range between replicas. It compares per-block checksums first, so that only the
-// blocks that differ cross the network.
-import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
-
+// Resyncs ranges between the replicas of a volume that is not being written.
+import type { Piece } from "./compare-copy.ts";
+import { compareAndCopy, objectOf } from "./compare-copy.ts";
 import type { CopyLink } from "./copy-link.ts";
 import { CopyError } from "./copy-link.ts";
+import type { VolumeTime } from "./ports.ts";
+import { Throttle } from "./throttle.ts";
 
-/** The largest amount of data that a resync copies with one read and one write. */
-const PIECE_BYTES_MAX = 1 << 20;
-
-/** A byte range of the volume. */
-export interface Piece {
-  readonly offset: number;
-  readonly lengthBytes: number;
-}
-
-/** Returns the parts of a range in which two replicas' checksums differ, in ascending order. */
-export async function findDifferences(
-  one: Pick<CopyLink, "checksums">,
-  other: Pick<CopyLink, "checksums">,
-  { offset, lengthBytes }: Piece,
-): Promise<readonly Piece[]> {
-  const [a, b] = await Promise.all([one, other].map((link) => link.checksums(offset, lengthBytes)));
-  const pieces: Piece[] = [];
-  let begin: number | undefined;
-  const count = Math.ceil(lengthBytes / CHECKSUM_BLOCK_BYTES);
-  for (let block = 0; block <= count; block += 1) {
-    const differs = block < count && a?.[block] !== b?.[block];
-    const isAtSizeLimit =
-      begin !== undefined && (block - begin) * CHECKSUM_BLOCK_BYTES >= PIECE_BYTES_MAX;
-    if (begin !== undefined && (!differs || isAtSizeLimit)) {
-      pieces.push(pieceOf(offset, begin, block, offset + lengthBytes));
-      begin = undefined;
-    }
-    if (differs) begin ??= block;
-  }
-  return pieces;
-}
-
-function pieceOf(offset: number, from: number, to: number, end: number): Piece {
-  const start = offset + from * CHECKSUM_BLOCK_BYTES;
-  return { offset: start, lengthBytes: Math.min(end, offset + to * CHECKSUM_BLOCK_BYTES) - start };
-}
+export type { Piece };
 
 /**
- * Makes a range identical on all replicas by copying it from the first replica in `links`. Where
+ * Makes ranges identical on all replicas by copying them from the first replica in `links`. Where
  * that replica is damaged, the next undamaged one is the source. The caller must prevent concurrent
- * writes to the range.
+ * writes to the ranges. Even after a failure, no write of the resync is still running.
  */
-export async function equalize(links: readonly CopyLink[], range: Piece): Promise<void> {
+export async function equalize(
+  links: readonly CopyLink[],
+  ranges: readonly Piece[],
+  time: VolumeTime,
+): Promise<void> {
   const [first, ...others] = links;
   if (first === undefined) return;
+  const throttle = new Throttle({ time });
   for (const other of others) {
-    for (const piece of await findDifferences(first, other, range)) {
+    const copy = async (piece: Piece): Promise<void> => {
       const { from, data } = await readUndamaged(links, piece);
       const to = from === first ? [other] : links.filter((link) => link !== from);
       for (const link of to) await link.runChange((object) => object.write(piece.offset, data));
-    }
+    };
+    const [source, target] = [objectOf(() => first), objectOf(() => other)];
+    await compareAndCopy({ ranges, source, target, copy, throttle });
   }
 }
 

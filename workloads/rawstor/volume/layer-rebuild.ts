@@ -1,19 +1,26 @@
 // The part of a rebuild that gives a replica the volume's snapshots (docs/design/snapshots.md). It
 // runs while the volume is in use, and while snapshots are taken and deleted.
 import { readyLayers } from "#api/workload/volume-snapshots.ts";
-import type { LayerInfo, VolumeTarget } from "#workloads/core/rawstor/ost/index.ts";
-import { CHECKSUMS_RANGE_BYTES_MAX } from "#workloads/core/rawstor/ost/index.ts";
+import type {
+  DataRegions,
+  LayerInfo,
+  TargetLayer,
+  VolumeTarget,
+} from "#workloads/core/rawstor/ost/index.ts";
+import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 
 import { RawstorError } from "../errors.ts";
+import type { Comparable, Piece } from "./compare-copy.ts";
+import { compareAndCopy } from "./compare-copy.ts";
 import type { CopyLink } from "./copy-link.ts";
-import type { Piece } from "./equalize.ts";
-import { findDifferences } from "./equalize.ts";
-import { currentLayerLinks, LayerLink, mayHaveLayers, readLayer } from "./layer-link.ts";
+import { allEnded, currentLayerLinks, LayerLink, mayHaveLayers, readLayer } from "./layer-link.ts";
 import type { Membership } from "./membership.ts";
+import type { Throttle } from "./throttle.ts";
+import { rotated } from "./throttle.ts";
 import type { VolumeIo } from "./volume-io.ts";
 
-/** The size of the range whose checksums are compared in one request. */
-const COMPARE_BYTES = 64 << 20;
+/** The most index pages that one request makes a target of an older release read, one by one. */
+const INDEX_PAGES_MAX = 32;
 /** How many layers one call of `fill` takes on, counting those that it has to compare again. */
 const FILLS_MAX = 256;
 
@@ -23,8 +30,8 @@ export interface LayerRebuildParts {
   readonly io: VolumeIo;
   /** The replica that is being rebuilt. */
   readonly link: CopyLink;
-  /** Called after each piece that was copied; it limits the rate and reports progress. */
-  readonly onCopied: (piece: Piece, totalBytes: number) => Promise<void>;
+  readonly throttle: Throttle;
+  readonly onProgress: (doneBytes: number, totalBytes: number) => Promise<void>;
 }
 
 /** Makes the layers of one `Syncing` replica equal to those of the current replicas. */
@@ -37,16 +44,16 @@ export class LayerRebuild {
     this.#copy = new LayerLink(parts.link, parts.membership.options.volume);
   }
 
-  /** Deletes the layers that belong to no Ready snapshot, and returns the others. */
-  async deleteDropped(): Promise<readonly LayerInfo[]> {
-    const { membership } = this.#parts;
-    if (!mayHaveLayers(membership.spec)) return [];
-    const present = await this.#copy.list();
-    const ready = readyLayers(membership.spec);
+  /**
+   * Deletes the layers that belong to no Ready snapshot. The replica must not take part in new
+   * snapshots yet, because their layers exist before they are Ready.
+   */
+  async deleteDropped(): Promise<void> {
+    const present = await this.#list();
+    const ready = readyLayers(this.#parts.membership.spec);
     for (const { name } of present.filter((one) => !ready.includes(one.name))) {
       await this.#copy.run((layers, id) => layers.delete(id, name));
     }
-    return present.filter(({ name }) => ready.includes(name));
   }
 
   /**
@@ -57,7 +64,7 @@ export class LayerRebuild {
     const { membership } = this.#parts;
     for (let count = 0; count < FILLS_MAX; count += 1) {
       const { spec } = membership;
-      const present = await this.deleteDropped();
+      const present = await this.#list();
       const ready = readyLayers(spec);
       const at = ready.findLastIndex(
         (name) => !present.some((one) => one.name === name && one.state === "complete"),
@@ -65,7 +72,7 @@ export class LayerRebuild {
       const name = ready[at];
       if (name === undefined) return spec.epoch;
       try {
-        await this.#fillLayer(name, ready[at + 1]);
+        await this.fillLayer(name, ready[at + 1]);
       } catch (cause: unknown) {
         const isDeleted = !readyLayers(membership.spec).includes(name);
         if (!isDeleted || !(cause instanceof RawstorError)) throw cause;
@@ -74,23 +81,27 @@ export class LayerRebuild {
     throw new RawstorError("RAWSTOR_BUSY", `${this.#copy.target}: its snapshots keep changing`);
   }
 
-  /** `base` is the next newer layer, which is complete on this replica, or else the live object. */
-  async #fillLayer(name: string, base: string | undefined): Promise<void> {
-    const original = (await this.#source.list()).find((one) => one.name === name);
-    if (original === undefined) {
-      throw new RawstorError("RAWSTOR_NOT_FOUND", `${this.#source.target}: no layer ${name}`);
-    }
+  /**
+   * Fills one layer. `base` is the next newer layer, which must be complete on this replica, or
+   * else undefined for the live object.
+   */
+  async fillLayer(name: string, base: string | undefined): Promise<void> {
+    const { throttle, onProgress } = this.#parts;
+    const { original, holders } = await this.#findOriginal(name);
     const { sizeBytes } = original;
     const connection = await this.#create(original);
-    for (let offset = 0; offset < sizeBytes; offset += CHECKSUMS_RANGE_BYTES_MAX) {
-      const lengthBytes = Math.min(CHECKSUMS_RANGE_BYTES_MAX, sizeBytes - offset);
-      const held = await Promise.all(
-        [this.#source, this.#copy].map((one) =>
-          one.runOn(name, (layer) => layer.heldRanges(offset, lengthBytes, base)),
-        ),
-      );
-      for (const range of spansOf(held.flat())) await this.#copyDifferences(original, range);
-    }
+    // Each fill is durable when it is answered, so there are no checkpoints. Fills that run
+    // together share the sync of the target's journal.
+    await compareAndCopy({
+      ranges: [{ offset: 0, lengthBytes: sizeBytes }],
+      source: this.#comparable(() => this.#sources(holders)[0], name, base),
+      target: this.#comparable(() => this.#copy, name, base),
+      copy: (piece) => this.#copyPiece(this.#sources(holders), name, piece),
+      throttle,
+      // A region costs a cold read for each newer layer that has blocks in it.
+      windowRegions: 1,
+      onProgress: (offset) => onProgress(offset, sizeBytes),
+    });
     // A new connection may mean that the target has crashed and lost fills. The layer then stays
     // incomplete, and `fill` compares it again.
     await this.#copy.runOn(name, async (layer, present) => {
@@ -120,51 +131,67 @@ export class LayerRebuild {
     }
   }
 
-  async #copyDifferences({ name, sizeBytes }: LayerInfo, range: Piece): Promise<void> {
-    const { membership, onCopied } = this.#parts;
-    const checksumsOf = (one: LayerLink): Pick<CopyLink, "checksums"> => ({
-      checksums: (offset, lengthBytes) =>
-        one.runOn(name, (layer) => layer.checksums(offset, lengthBytes)),
-    });
-    this.#assertOpen();
-    const pieces = await findDifferences(checksumsOf(this.#source), checksumsOf(this.#copy), range);
-    for (const piece of pieces) {
-      this.#assertOpen();
-      const data = await readLayer(currentLayerLinks(membership), name, piece);
-      await this.#copy.runOn(name, (layer) => layer.fill(piece.offset, data));
-      await onCopied(piece, sizeBytes);
-    }
+  async #list(): Promise<readonly LayerInfo[]> {
+    return mayHaveLayers(this.#parts.membership.spec) ? this.#copy.list() : [];
   }
 
-  #assertOpen(): void {
-    if (!this.#parts.membership.isClosing) return;
-    throw new RawstorError("RAWSTOR_CLOSED", "the volume is closing");
+  /** Finds the layer, and the targets of the current replicas on which it is complete. */
+  async #findOriginal(name: string) {
+    const lists = await allEnded(
+      currentLayerLinks(this.#parts.membership).map(async (one) =>
+        (await one.list()).map((layer) => ({ target: one.target, layer })),
+      ),
+    );
+    const found = lists
+      .flat()
+      .filter(({ layer }) => layer.name === name && layer.state === "complete");
+    const original = found[0]?.layer;
+    if (original !== undefined) return { original, holders: found.map(({ target }) => target) };
+    throw new RawstorError("RAWSTOR_NOT_FOUND", `no current copy has the layer ${name}`);
   }
 
-  get #source(): LayerLink {
-    const [source] = currentLayerLinks(this.#parts.membership);
-    if (source !== undefined) return source;
+  #sources(holders: readonly string[]): readonly [LayerLink, ...LayerLink[]] {
+    const { membership, throttle } = this.#parts;
+    const current = currentLayerLinks(membership).filter(({ target }) => holders.includes(target));
+    const [first, ...others] = rotated(current, throttle);
+    if (first !== undefined) return [first, ...others];
     throw new RawstorError("RAWSTOR_UNREACHABLE", "there is no current copy to fill it from");
+  }
+
+  #comparable(linkOf: () => LayerLink, name: string, base: string | undefined): Comparable {
+    const regionsOf = async (layer: TargetLayer, first: number): Promise<DataRegions> => {
+      const ready = readyLayers(this.#parts.membership.spec);
+      const end = base !== undefined && ready.includes(base) ? ready.indexOf(base) : ready.length;
+      const depth = Math.max(1, end - ready.indexOf(name));
+      return (await layer.heldRegions(first, base)) ?? regionsByRanges(layer, first, base, depth);
+    };
+    return {
+      checksums: (offset, lengthBytes) =>
+        linkOf().runOn(name, (layer) => layer.checksums(offset, lengthBytes)),
+      dataRegions: (first) => linkOf().runOn(name, (layer) => regionsOf(layer, first)),
+    };
+  }
+
+  async #copyPiece(sources: readonly LayerLink[], name: string, piece: Piece): Promise<void> {
+    const data = await readLayer(sources, name, piece);
+    await this.#copy.runOn(name, (layer) => layer.fill(piece.offset, data));
   }
 }
 
-/**
- * Covers the ranges with few spans of at most COMPARE_BYTES, in ascending order. Comparing the gaps
- * between scattered ranges costs less than a request for each range.
- */
-function spansOf(ranges: readonly Piece[]): readonly Piece[] {
-  const windows = new Map<number, { readonly from: number; readonly to: number }>();
-  for (const { offset, lengthBytes } of ranges) {
-    const end = offset + lengthBytes;
-    for (let from = offset; from < end;) {
-      const index = Math.floor(from / COMPARE_BYTES);
-      const to = Math.min(end, (index + 1) * COMPARE_BYTES);
-      const known = windows.get(index) ?? { from, to };
-      windows.set(index, { from: Math.min(known.from, from), to: Math.max(known.to, to) });
-      from = to;
-    }
+/** `heldRegions` for a target of an older release, which reads the index of `depth` layers. */
+async function regionsByRanges(
+  layer: TargetLayer,
+  first: number,
+  base: string | undefined,
+  depth: number,
+): Promise<DataRegions> {
+  const end = first + Math.ceil(INDEX_PAGES_MAX / depth);
+  const from = first * REGION_BYTES;
+  const lengthBytes = Math.min(end * REGION_BYTES, layer.sizeBytes) - from;
+  const regions = new Set<number>();
+  for (const held of await layer.heldRanges(from, lengthBytes, base)) {
+    const last = Math.floor((held.offset + held.lengthBytes - 1) / REGION_BYTES);
+    for (let one = Math.floor(held.offset / REGION_BYTES); one <= last; one += 1) regions.add(one);
   }
-  return [...windows.values()]
-    .sort((a, b) => a.from - b.from)
-    .map(({ from, to }) => ({ offset: from, lengthBytes: to - from }));
+  return { regions: [...regions], end };
 }

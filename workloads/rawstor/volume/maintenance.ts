@@ -8,6 +8,8 @@ import { CopyError } from "./copy-link.ts";
 import { DirtyCleaner } from "./dirty-cleaner.ts";
 import type { Membership } from "./membership.ts";
 import { ReplicaRebuild } from "./replica-rebuild.ts";
+import type { StripeLayers } from "./stripe-layers.ts";
+import type { Throttle } from "./throttle.ts";
 import type { VolumeIo } from "./volume-io.ts";
 
 /** The first delay before a failed maintenance task is retried. It doubles with each failure. */
@@ -24,8 +26,9 @@ export interface MaintenanceParts {
    * after writes; `clearDirtyRegions` deletes them.
    */
   readonly dirtyRegions: Map<number, number>;
-  /** The rate limit for copying data to a replica that is being rebuilt. */
-  readonly rebuildBytesPerSecond: number;
+  readonly layers: StripeLayers;
+  /** Paces the requests of rebuilds. */
+  readonly throttle: Throttle;
   /** Reports a replica that failed during maintenance, so that it is left out of the map. */
   readonly onFailed: (target: string, cause: CopyError) => void;
 }
@@ -33,7 +36,8 @@ export interface MaintenanceParts {
 /**
  * The background work of an open volume. In order of priority, it grows the volume, records
  * restarts of targets, rebuilds out-of-date replicas, retires surplus replicas, and clears dirty
- * marks. The volume calls `step` in a loop, so only one task runs at a time.
+ * marks. The volume calls `step` in a loop, so these tasks run one at a time. Only the copying of
+ * one rebuild, which may take hours, runs beside them.
  */
 export class Maintenance {
   readonly #parts: MaintenanceParts;
@@ -45,6 +49,8 @@ export class Maintenance {
   #reportedAtMs = -Infinity;
   readonly #cleaner: DirtyCleaner;
   readonly #rebuild: ReplicaRebuild;
+  /** The rebuild that is copying. `#startRebuild` sets it, and resets it when it has ended. */
+  #copying: Promise<unknown> | undefined;
 
   constructor(parts: MaintenanceParts) {
     this.#parts = parts;
@@ -57,7 +63,6 @@ export class Maintenance {
     this.#rebuild = new ReplicaRebuild({
       ...parts,
       onProgress: (doneBytes, totalBytes) => this.#reportProgress(doneBytes, totalBytes),
-      onDone: () => this.#report(undefined),
     });
   }
 
@@ -76,7 +81,7 @@ export class Maintenance {
     const stale = copies.find(
       (copy) => copy.state !== "Current" && copy.retiring !== true && this.#isDue(copy.target),
     );
-    if (stale !== undefined) return this.#runTask(stale.target, () => this.#rebuild.run(stale));
+    if (stale !== undefined && this.#copying === undefined) return this.#startRebuild(stale);
     const retiring = copies.find((copy) => this.#mayRetire(copy));
     if (retiring !== undefined) return this.#runTask(retiring.target, () => this.#retire(retiring));
     return this.#cleaner.step();
@@ -89,6 +94,11 @@ export class Maintenance {
       retiring === true ? state === "Out" : state === "Current",
     );
     return growToBytes <= sizeBytes && isInPlace;
+  }
+
+  /** Resolves when no rebuild is copying. A rebuild ends soon once the volume is closing. */
+  async rebuildEnded(): Promise<void> {
+    await this.#copying;
   }
 
   /** Whether the volume is waiting to grow and no attempt to grow it has failed. */
@@ -105,6 +115,22 @@ export class Maintenance {
   #isDue(target: string): boolean {
     const { time } = this.#parts.membership.options;
     return time.nowMs() >= (this.#failures.get(target)?.untilMs ?? -Infinity);
+  }
+
+  /** Resolves when the replica receives writes, or to false if it has failed before that. */
+  #startRebuild(copy: MapCopy): Promise<boolean> {
+    return new Promise((resolve) => {
+      const rebuild = async (): Promise<void> => {
+        const begun = await this.#rebuild.begin(copy);
+        resolve(true);
+        await this.#rebuild.finish(begun);
+        await this.#report(undefined);
+      };
+      this.#copying = this.#runTask(copy.target, rebuild).finally(() => {
+        this.#copying = undefined;
+        resolve(false);
+      });
+    });
   }
 
   async #runTask(task: string, run: () => Promise<void>): Promise<boolean> {
@@ -184,7 +210,7 @@ export class Maintenance {
 
   async #reportProgress(doneBytes: number, totalBytes: number): Promise<void> {
     const nowMs = this.#parts.membership.options.time.nowMs();
-    if (nowMs < this.#reportedAtMs + REPORT_INTERVAL_MS) return;
+    if (doneBytes === 0 || nowMs < this.#reportedAtMs + REPORT_INTERVAL_MS) return;
     this.#reportedAtMs = nowMs;
     await this.#report({ totalBytes, doneBytes });
   }

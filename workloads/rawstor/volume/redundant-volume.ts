@@ -15,8 +15,10 @@ import type { MembershipOptions } from "./membership.ts";
 import { Membership } from "./membership.ts";
 import { BlockRepair } from "./block-repair.ts";
 import { pause } from "./ports.ts";
+import { unlessOnlySlow } from "./slow-replica.ts";
 import { StripeLayers } from "./stripe-layers.ts";
 import { takeOver } from "./takeover.ts";
+import { Throttle } from "./throttle.ts";
 import { Maintenance } from "./maintenance.ts";
 import { failureOf, VolumeIo } from "./volume-io.ts";
 import { waitReason } from "./wait-reason.ts";
@@ -38,6 +40,8 @@ const TICK_MS = 500;
 const MAINTENANCE_IDLE_MS = 1_000;
 const RECOVERY_POLL_MS = 500;
 const GROWTH_POLL_MS = 100;
+/** How often a rebuild makes a request that gets no answer, before it has to start again. */
+const REBUILD_ATTEMPTS = 3;
 /** The largest read sent to one replica. Longer reads are split into concurrent requests. */
 const READ_BYTES_MAX = 1 << 20;
 const WRITE_BYTES_MAX = 16 << 20;
@@ -114,24 +118,32 @@ export class RedundantVolume implements RemoteDevice {
       onDamaged: (targets, offset, lengthBytes) =>
         void this.#blockRepair.repair(targets, offset, lengthBytes),
     });
+    const onFailed = unlessOnlySlow(membership.links, this.#onFailed);
+    const throttle = new Throttle({
+      time,
+      bytesPerSecond: () => options.rebuildBytesPerSecond,
+      isClosing: () => membership.isClosing,
+      attempts: REBUILD_ATTEMPTS,
+    });
     this.#blockRepair = new BlockRepair({
       membership,
       io: this.#io,
       onWritten: ({ offset, lengthBytes }) => this.#recordWrite(offset, lengthBytes),
-      onFailed: this.#onFailed,
-    });
-    this.#maintenance = new Maintenance({
-      membership,
-      io: this.#io,
-      dirtyRegions: this.#dirtyRegions,
-      rebuildBytesPerSecond: options.rebuildBytesPerSecond,
-      onFailed: this.#onFailed,
+      onFailed,
     });
     this.layers = new StripeLayers({
       membership,
       io: this.#io,
       failure: () => (this.health.kind === "failed" ? this.health.reason : undefined),
-      onFailed: this.#onFailed,
+      onFailed,
+    });
+    this.#maintenance = new Maintenance({
+      membership,
+      io: this.#io,
+      dirtyRegions: this.#dirtyRegions,
+      layers: this.layers,
+      throttle,
+      onFailed,
     });
     for (const region of regions) this.#dirtyRegions.set(region, -Infinity);
     this.#unsubscribes.push(options.maps.watch(() => (this.#isMapStale = true)));
@@ -278,6 +290,7 @@ export class RedundantVolume implements RemoteDevice {
     this.#membership.isClosing = true;
     this.#wakeMaintenance();
     await this.#maintenanceLoop;
+    await this.#maintenance.rebuildEnded();
     // Keep the dirty marks after lost writes: the next client may need them to detect the loss.
     if (!this.isFenced && !this.#hasLostWrites) await this.#clearAllDirtyRegions();
     this.abort();
@@ -395,6 +408,10 @@ export class RedundantVolume implements RemoteDevice {
     this.#hasLostWrites ||= hasLostWrites;
     if (hasLostWrites) this.#membership.isResumable = false;
     this.#io.handle({ kind: "back", target, hasLostWrites });
+    // A syncing replica may have the writes that were lost, in ranges that it has already compared.
+    for (const copy of hasLostWrites ? copiesIn(this.spec, "Syncing") : []) {
+      this.#io.handle({ kind: "lost", target: copy.target, failure: "gone" });
+    }
     return true;
   }
 

@@ -1,35 +1,47 @@
 import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
-import { CHECKSUMS_RANGE_BYTES_MAX } from "#workloads/core/rawstor/ost/index.ts";
+import type { FillToken } from "#workloads/core/rawstor/ost/index.ts";
 
 import { RawstorError } from "../errors.ts";
+import type { Piece } from "./compare-copy.ts";
+import { compareAndCopy, objectOf } from "./compare-copy.ts";
 import type { CopyLink } from "./copy-link.ts";
 import { CopyError } from "./copy-link.ts";
-import type { Piece } from "./equalize.ts";
-import { findDifferences } from "./equalize.ts";
+import { readUndamaged } from "./equalize.ts";
 import { LayerRebuild } from "./layer-rebuild.ts";
 import type { Membership } from "./membership.ts";
-import { pause } from "./ports.ts";
+import type { StripeLayers } from "./stripe-layers.ts";
+import type { Throttle } from "./throttle.ts";
+import { rotated } from "./throttle.ts";
 import type { VolumeIo } from "./volume-io.ts";
 
 /** How often a rebuilt replica is checked again because the epoch changed before it was current. */
 const SYNCED_ATTEMPTS_MAX = 32;
-/** The size of the range whose checksums a rebuild compares in one request. */
-const COMPARE_BYTES = Math.min(64 << 20, CHECKSUMS_RANGE_BYTES_MAX);
 
 /** The dependencies of {@link ReplicaRebuild}. */
 export interface ReplicaRebuildParts {
   readonly membership: Membership;
   readonly io: VolumeIo;
-  /** The rate limit for copying data to a replica that is being rebuilt. */
-  readonly rebuildBytesPerSecond: number;
+  readonly layers: StripeLayers;
+  readonly throttle: Throttle;
   /** Reports a replica that failed during the rebuild, so that it is left out of the map. */
   readonly onFailed: (target: string, cause: CopyError) => void;
   readonly onProgress: (doneBytes: number, totalBytes: number) => Promise<void>;
-  readonly onDone: () => Promise<void>;
 }
 
-/** Brings an out-of-date replica up to date. */
+/** A rebuild whose replica receives every write. */
+export interface BegunRebuild {
+  readonly link: CopyLink;
+  readonly token: FillToken;
+  readonly layers: LayerRebuild;
+  /** The ranges in which the replica may differ from the current ones. */
+  readonly ranges: Iterable<Piece>;
+}
+
+/**
+ * Rebuilds an out-of-date replica while the volume stays in use. The replica goes from `Out` to
+ * `Syncing`, starts to receive new writes, is sent the blocks that differ from a current replica,
+ * and then those of the snapshots, is flushed, and becomes `Current`.
+ */
 export class ReplicaRebuild {
   readonly #parts: ReplicaRebuildParts;
 
@@ -37,13 +49,9 @@ export class ReplicaRebuild {
     this.#parts = parts;
   }
 
-  /**
-   * Rebuilds an out-of-date replica while the volume stays in use. The replica goes from `Out` to
-   * `Syncing`, starts to receive new writes, is sent the blocks that differ from a current replica,
-   * and then those of the snapshots, is flushed, and becomes `Current`.
-   */
-  async run(copy: MapCopy): Promise<void> {
-    const { membership, io, onFailed } = this.#parts;
+  /** Makes the replica receive every write. The volume must not grow meanwhile. */
+  async begin(copy: MapCopy): Promise<BegunRebuild> {
+    const { membership, onFailed } = this.#parts;
     const { holder, volume } = membership.options;
     const { target } = copy;
     if (copy.state === "Syncing") {
@@ -62,17 +70,31 @@ export class ReplicaRebuild {
       else if (present.sizeBytes < sizeBytes) await one.resize(volume, sizeBytes);
     });
     link.reopen();
-    const onCopied = (piece: Piece, total: number): Promise<void> => this.#pace(piece, total);
-    const layers = new LayerRebuild({ membership, io, link, onCopied });
+    const layers = new LayerRebuild({ ...this.#parts, link });
     await layers.deleteDropped();
     const token = await this.#addToWriteSet(link, sizeBytes);
-    await this.#copyDifferences(link, sizeBytes, (piece, data) =>
-      link.runChange((object) => object.fill(token, piece.offset, data)),
-    );
+    return { link, token, layers, ranges: [{ offset: 0, lengthBytes: sizeBytes }] };
+  }
+
+  /** Copies the data and makes the replica current. Other maintenance may run meanwhile. */
+  async finish({ link, token, layers, ranges }: BegunRebuild): Promise<void> {
+    const { membership, io, throttle, onProgress } = this.#parts;
+    await compareAndCopy({
+      ranges,
+      source: objectOf(() => this.#sources(link)[0]),
+      target: objectOf(() => link),
+      copy: (piece) => this.#copyPiece(link, token, piece),
+      throttle,
+      checkpoint: () => link.flush(),
+      onProgress: (offset) => onProgress(offset, membership.spec.sizeBytes),
+    });
+    await link.flush();
+    this.#parts.layers.includeInSnapshots(link);
     await this.#makeCurrent(link, layers);
     io.handle({ kind: "members", ...membership.members });
+    // The replica may have the layer of a snapshot that was deleted while it was being filled.
+    this.#parts.layers.reviewSoon();
     await link.run((object) => object.endFill(token));
-    await this.#parts.onDone();
   }
 
   /** Fills the layers and marks the replica current. Repeats that if the epoch has changed. */
@@ -111,38 +133,24 @@ export class ReplicaRebuild {
     }
   }
 
-  async #copyDifferences(
-    link: CopyLink,
-    sizeBytes: number,
-    write: (piece: Piece, data: Uint8Array) => Promise<void>,
-  ): Promise<void> {
-    const { membership, io } = this.#parts;
-    for (let offset = 0; offset < sizeBytes; offset += COMPARE_BYTES) {
-      const lengthBytes = Math.min(COMPARE_BYTES, sizeBytes - offset);
-      if (membership.isClosing) throw new RawstorError("RAWSTOR_CLOSED", "the volume is closing");
-      // Report also while nothing differs: another mds takes over a repair that stays silent.
-      if (offset > 0) await this.#parts.onProgress(offset, sizeBytes);
-      const source = this.#pickSource(link.target);
-      for (const piece of await findDifferences(source, link, { offset, lengthBytes })) {
-        // Use the normal read path, which picks any current replica and repairs damaged blocks.
-        await write(piece, await io.request({ kind: "read", ...piece }));
-        await this.#pace(piece, sizeBytes);
-      }
-    }
+  /**
+   * The read needs no lock. A write that it misses reaches the rebuilt replica too, and the target
+   * keeps that write whether it arrives before or after the fill.
+   */
+  async #copyPiece(link: CopyLink, token: FillToken, piece: Piece): Promise<void> {
+    const { data } = await readUndamaged(this.#sources(link), piece);
+    await link.runChange((object) => object.fill(token, piece.offset, data));
   }
 
-  /** Keeps a rebuild to its rate limit after it has copied a piece, and reports its progress. */
-  async #pace(piece: Piece, totalBytes: number): Promise<void> {
-    const { membership, rebuildBytesPerSecond } = this.#parts;
-    await pause(membership.options.time, (piece.lengthBytes / rebuildBytesPerSecond) * 1_000);
-    await this.#parts.onProgress(piece.offset, totalBytes);
-  }
-
-  #pickSource(target: string): CopyLink {
-    const { membership } = this.#parts;
-    const [copy] = copiesIn(membership.spec, "Current").filter((one) => one.target !== target);
-    const link = copy === undefined ? undefined : membership.links.get(copy.target);
-    if (link !== undefined) return link;
+  /** The current replicas. A local one is the first, until a request gets no answer. */
+  #sources({ target }: CopyLink): readonly [CopyLink, ...CopyLink[]] {
+    const { membership, throttle } = this.#parts;
+    const links = membership.members.members
+      .filter(({ state }) => state === "Current")
+      .sort((a, b) => Number(b.isLocal) - Number(a.isLocal))
+      .flatMap((one) => membership.links.get(one.target) ?? []);
+    const [first, ...others] = rotated(links, throttle);
+    if (first !== undefined) return [first, ...others];
     throw new CopyError("gone", target, "there is no current copy to fill it from");
   }
 }

@@ -2,15 +2,16 @@
 // review that keeps the layers of the current replicas in line with the stripe's own map.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { HolderChange } from "#api/workload/volume-map.ts";
+import { copiesIn } from "#api/workload/volume-map.ts";
 import { readyLayers } from "#api/workload/volume-snapshots.ts";
 import type { LayerIdentity, LayerInfo } from "#workloads/core/rawstor/ost/index.ts";
 import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { RawstorError } from "../errors.ts";
+import type { CopyLink } from "./copy-link.ts";
 import { CopyError } from "./copy-link.ts";
-import type { LayerLink } from "./layer-link.ts";
-import { allEnded, currentLayerLinks, mayHaveLayers, readLayer } from "./layer-link.ts";
+import { allEnded, currentLayerLinks, LayerLink, mayHaveLayers, readLayer } from "./layer-link.ts";
 import type { Membership } from "./membership.ts";
 import type { VolumeIo } from "./volume-io.ts";
 
@@ -58,6 +59,8 @@ export class StripeLayers {
   #isReviewing = false;
   /** The space that was last reported, serialized; undefined before the first report. */
   #reportedSpace: string | undefined;
+  /** The links to rebuilt replicas whose live objects are filled. Each rebuild has a new link. */
+  readonly #filled = new WeakSet<CopyLink>();
 
   constructor(parts: StripeLayersParts) {
     this.#parts = parts;
@@ -107,6 +110,14 @@ export class StripeLayers {
     await this.#reviews.run(() => this.#prune());
   }
 
+  /**
+   * Gives a `Syncing` replica the layers of new snapshots from now on, so that its rebuild need not
+   * copy them. Its live object must be equal to those of the current replicas.
+   */
+  includeInSnapshots(link: CopyLink): void {
+    this.#filled.add(link);
+  }
+
   /** Checks that every current replica can take a layer, and flushes it to keep the lock short. */
   async prepare(): Promise<void> {
     // The lock would queue behind a write that waits for free space, and block reads.
@@ -124,7 +135,7 @@ export class StripeLayers {
     return this.#parts.io.lock(0, Number.MAX_SAFE_INTEGER, LOCK_TIMEOUT_MS);
   }
 
-  /** Flushes the current replicas and creates a layer on them. The caller must hold the lock. */
+  /** Flushes the replicas and creates a layer on them. The caller must hold the lock. */
   async cut(layer: Omit<LayerIdentity, "sizeBytes">): Promise<Cut> {
     const { epoch: seenEpoch, sizeBytes } = this.spec;
     const copies = currentLayerLinks(this.#parts.membership);
@@ -168,18 +179,19 @@ export class StripeLayers {
 
   async #prune(): Promise<readonly Listing[]> {
     const required = readyLayers(this.spec);
-    const listings = await this.#onAll(currentLayerLinks(this.#parts.membership), async (copy) => {
-      return { copy, layers: await copy.list() };
-    });
+    const current = currentLayerLinks(this.#parts.membership);
+    const found = await this.#onAll(current, async (copy) => ({ copy, layers: await copy.list() }));
+    const listings = found.filter(({ copy }) => current.includes(copy));
     await this.#handleMissing(required, listings);
     const isDropped = ({ name }: LayerInfo): boolean => !readyLayers(this.spec).includes(name);
-    if (!listings.some(({ layers }) => layers.some(isDropped))) return listings;
+    if (!found.some(({ layers }) => layers.some(isDropped))) return listings;
     // The new epoch proves that the map is the present one, keeps a late request from committing
     // one of these layers, and stores the deletion on the targets before it begins.
     await this.change({ kind: "renew" });
-    for (const { copy, layers } of listings) {
+    for (const { copy, layers } of found) {
       for (const { name } of layers.filter(isDropped)) {
-        await this.#on(copy, () => copy.run((all, id) => all.delete(id, name)));
+        const remove = () => this.#on(copy, () => copy.run((all, id) => all.delete(id, name)));
+        await (current.includes(copy) ? remove() : unlessFailed(remove()));
       }
     }
     return listings.map(({ copy, layers }) => ({
@@ -260,11 +272,25 @@ export class StripeLayers {
     }
   }
 
-  #onAll<T>(
-    copies: readonly LayerLink[],
+  /**
+   * Runs `use` on the `current` replicas, and on those that are syncing and filled. A syncing one
+   * may fail without failing the call: its rebuild then copies the layer that it lacks.
+   */
+  async #onAll<T>(
+    current: readonly LayerLink[],
     use: (copy: LayerLink) => Promise<T>,
   ): Promise<readonly T[]> {
-    return allEnded(copies.map((copy) => this.#on(copy, () => use(copy))));
+    const { links, options } = this.#parts.membership;
+    const syncing = copiesIn(this.spec, "Syncing")
+      .flatMap(({ target }) => links.get(target) ?? [])
+      .filter((link) => this.#filled.has(link))
+      .map((link) => new LayerLink(link, options.volume));
+    const run = (copy: LayerLink): Promise<T> => this.#on(copy, () => use(copy));
+    const results = await allEnded<readonly T[]>([
+      ...current.map(async (copy) => [await run(copy)]),
+      ...syncing.map((copy) => unlessFailed(run(copy))),
+    ]);
+    return results.flat();
   }
 
   async #on<T>({ link }: LayerLink, use: () => Promise<T>): Promise<T> {
@@ -277,5 +303,15 @@ export class StripeLayers {
       if (membership.links.get(cause.target) === link) onFailed(cause.target, cause);
       throw new RawstorError("RAWSTOR_UNREACHABLE", cause.message, { cause });
     }
+  }
+}
+
+/** The result of a request to a syncing replica, or no result if the replica failed or refused. */
+async function unlessFailed<T>(request: Promise<T>): Promise<readonly T[]> {
+  try {
+    return [await request];
+  } catch (cause: unknown) {
+    if (cause instanceof RawstorError) return [];
+    throw cause;
   }
 }

@@ -11,13 +11,12 @@ import type { CopyLink } from "./copy-link.ts";
 import { CopyError } from "./copy-link.ts";
 import { equalize } from "./equalize.ts";
 import type { Membership, StoredMap } from "./membership.ts";
+import type { VolumeTime } from "./ports.ts";
 import { pause } from "./ports.ts";
 import { mayResume } from "./stored-attachment.ts";
 import { storedEncryption } from "./stored-key.ts";
 import { storedSnapshots } from "./stored-snapshots.ts";
 
-/** The number of dirty regions that are resynced concurrently. */
-const RESYNC_CONCURRENCY = 4;
 const RETRY_MS = 250;
 /**
  * How long the takeover waits for its first probe of all targets. The limit is short because the
@@ -41,7 +40,11 @@ export async function takeOver(
   const reached = await fenceCurrentCopies(membership, deadlineAtMs);
   for (let links = reached; ;) {
     if (!links.some((link) => link.isComplete)) handleLossOnAllCopies(membership);
-    const result = await resyncDirtyRegions(links, membership.spec.sizeBytes);
+    const result = await resyncDirtyRegions(
+      links,
+      membership.spec.sizeBytes,
+      membership.options.time,
+    );
     if (!(result instanceof CopyError)) return result;
     links = await leaveOutAndFenceAgain(membership, result, deadlineAtMs);
   }
@@ -238,6 +241,7 @@ async function markCleanAndFindMissing(links: readonly CopyLink[]): Promise<read
 async function resyncDirtyRegions(
   links: readonly CopyLink[],
   sizeBytes: number,
+  time: VolumeTime,
 ): Promise<readonly number[] | CopyError> {
   for (const link of links) link.assumeUnflushed();
   const ordered = [...links].sort((a, b) => Number(b.isComplete) - Number(a.isComplete));
@@ -246,20 +250,11 @@ async function resyncDirtyRegions(
       ordered.map((link) => link.run((object) => object.dirtyRegions())),
     );
     const dirty = [...new Set(lists.flat())];
-    const regions = links.length < 2 ? [] : [...dirty];
-    const resyncRemaining = async (): Promise<void> => {
-      for (let region = regions.pop(); region !== undefined; region = regions.pop()) {
-        const offset = region * REGION_BYTES;
-        const lengthBytes = Math.min(REGION_BYTES, sizeBytes - offset);
-        if (lengthBytes > 0) await equalize(ordered, { offset, lengthBytes });
-      }
-    };
-    // Wait for all workers even if one fails: a late resync write could overwrite newer user data.
-    const results = await Promise.allSettled(
-      Array.from({ length: RESYNC_CONCURRENCY }, resyncRemaining),
-    );
-    const failed = results.find((one) => one.status === "rejected");
-    if (failed !== undefined) throw failed.reason;
+    const ranges = dirty
+      .map((region) => region * REGION_BYTES)
+      .filter((offset) => offset < sizeBytes)
+      .map((offset) => ({ offset, lengthBytes: Math.min(REGION_BYTES, sizeBytes - offset) }));
+    await equalize(ordered, ranges, time);
     await Promise.all(ordered.map((link) => link.flush()));
     for (const link of ordered) link.markComplete();
     return dirty;

@@ -93,12 +93,14 @@ export type {
 export {
   CHECKSUM_BLOCK_BYTES,
   CHECKSUMS_RANGE_BYTES_MAX,
+  FEATURE_DATA_REGIONS,
   FEATURE_LAYERS,
   REGION_BYTES,
   RELEASED,
   WITH_LAYERS,
 } from "./volumes/port.ts";
 export type {
+  DataRegions,
   FillToken,
   Incarnation,
   TargetHello,

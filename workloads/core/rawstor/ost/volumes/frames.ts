@@ -63,6 +63,8 @@ export const volumeCommands = {
   "fill-end": 25,
   /** Sent by the target without a request, and only if HELLO asked for it. */
   stopping: 26,
+  /** Only for a target that names the feature "data-regions", as is LAYER_REGIONS. */
+  "data-regions": 28,
   // Only for a target that names the feature "layers"; an older one would end the connection.
   "layer-list": 32,
   "layer-create": 33,
@@ -76,6 +78,7 @@ export const volumeCommands = {
   "layer-fill": 40,
   "layer-complete": 41,
   "layer-repair": 42,
+  "layer-regions": 43,
 } as const;
 
 /** A command of the volume protocol. */

@@ -11,14 +11,15 @@
 // Rebuilding a copy: `delete` the layers that the map has dropped, grow and fill the live object,
 // and then take the layers that are missing or still filling, one at a time, newest first:
 //   1. While no write is in flight, `create` the layer as filling.
-//   2. Ask both copies for `heldRanges`. The base is the layer that was handled before.
-//   3. Compare `checksums` in the union of those ranges, and `fill` the blocks that differ.
+//   2. Ask both copies for `heldRegions`. The base is the layer that was handled before.
+//   3. Compare `checksums` in the union of those regions, and `fill` the blocks that differ.
 //   4. `complete` the layer.
 // Creating all layers first is correct too, but each would receive the grains of all newer ones.
 //
 // Repairing: `list` shows which layers have damage. For each of their `damagedBlocks`, `read` the
 // same layer on another copy and `repair`.
 import type { ByteRange, ObjectId } from "../protocol.ts";
+import type { DataRegions } from "./port.ts";
 
 /** The unit in which a layer stores data: one checksum block. */
 export const GRAIN_BYTES = 4096;
@@ -118,6 +119,11 @@ export interface TargetLayer extends LayerIdentity {
    * layer; without it, or if that layer is gone or being deleted, the base is the live object.
    */
   heldRanges(offset: number, lengthBytes: number, base?: string): Promise<readonly ByteRange[]>;
+  /**
+   * As `heldRanges`, but in whole regions from region `first` on, which the target answers from
+   * memory. It needs no epoch either. Undefined if the target lacks the feature `data-regions`.
+   */
+  heldRegions(first: number, base?: string): Promise<DataRegions | undefined>;
   /**
    * Sets the content of a range of a filling layer, at most 64 MiB; RAWSTOR_REFUSED for a complete
    * one. No token is needed, because writes to the live object never change a layer's content.

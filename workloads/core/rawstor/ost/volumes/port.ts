@@ -34,6 +34,17 @@ export interface TargetHello {
 /** The entry of {@link TargetHello.features} of a target that serves layers. */
 export const FEATURE_LAYERS = "layers";
 
+/** The entry of {@link TargetHello.features} of a target that can list {@link DataRegions}. */
+export const FEATURE_DATA_REGIONS = "data-regions";
+
+/** Of the regions from the requested one up to `end`, only `regions` may hold data. */
+export interface DataRegions {
+  /** Ascending, and few enough that finding them is quick. */
+  readonly regions: readonly number[];
+  /** The first region that the answer does not cover. It is above the requested one. */
+  readonly end: number;
+}
+
 /** The volume's map as JSON, which the target stores with the epoch. It reads only two flags. */
 export type VolumeMapDocument = Readonly<Record<string, unknown>>;
 
@@ -122,6 +133,11 @@ export interface TargetObject {
   flush(): Promise<void>;
   /** XXH3 of each block of the range, whose borders are multiples of 4 KiB. */
   checksums(offset: number, lengthBytes: number): Promise<BigUint64Array>;
+  /**
+   * The next regions from `first` on that may differ from zeros. `first` must lie within the object.
+   * Undefined if the target does not name {@link FEATURE_DATA_REGIONS}.
+   */
+  dataRegions(first: number): Promise<DataRegions | undefined>;
   /** Numbers of the next few blocks from `first` on that are known to be damaged, ascending. */
   damagedBlocks(first: number): Promise<readonly number[]>;
   /** Numbers of the regions that are marked, ascending. */
