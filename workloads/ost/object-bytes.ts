@@ -23,6 +23,7 @@ import { findDataRegions } from "./data-regions.ts";
 import { OstError } from "./errors.ts";
 import type { GroupKey } from "./intents.ts";
 import { groupKey } from "./intents.ts";
+import { checksumOfDamaged, fillerOf } from "./known-bad.ts";
 import type { Segment } from "./layout.ts";
 import {
   BLOCK_BYTES,
@@ -220,6 +221,15 @@ export class ObjectBytes {
       return { segment, data, fresh: this.#freshSums(segment, data, known) };
     });
     for (const { segment, data, fresh } of parts) this.#writeSegment(segment, data, fresh);
+  }
+
+  /** Makes the block at `offset` known-bad, unless its checksum is `hash` already. */
+  markDamaged(offset: number, hash: bigint): void {
+    const segment = { group: Math.floor(offset / GROUP_BYTES), offset, lengthBytes: BLOCK_BYTES };
+    const expected = checksumOfDamaged(hash);
+    if (this.#sums(segment.group)[cover(segment).first] === (expected ^ zeroSum)) return;
+    this.write([segment], fillerOf(1), expected);
+    this.#disk.damage.add(this.#object.id, [offset / BLOCK_BYTES]);
   }
 
   /** An upper bound of what a write allocates: a block of zeros has the checksum of a hole. */

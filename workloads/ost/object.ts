@@ -176,6 +176,12 @@ export class StoredObject {
     return this.#hold(this.#fill(token, offset, payload));
   }
 
+  /** Makes whole blocks known-bad; with a token, only those that were not written since. */
+  markDamaged(offset: number, hashes: BigUint64Array, token?: FillToken): Promise<void> {
+    this.#assertThere();
+    return this.#hold(this.#markDamaged(offset, hashes, token));
+  }
+
   /** Writes are counted no more. Harmless if the fill has ended. */
   endFill(token: FillToken): void {
     if (this.#fillTracker?.token === token) this.#fillTracker = undefined;
@@ -218,16 +224,25 @@ export class StoredObject {
   async #fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void> {
     const segments = segmentsOf(offset, payload.byteLength);
     await this.#ready(segments, "fill");
-    if (this.#fillTracker?.token !== token) {
-      throw new OstError(
-        "OST_FILL_ENDED",
-        `object ${this.id}: no such fill; start one and compare`,
-      );
-    }
-    for (const { start, end } of this.#fillTracker.gaps(offset, payload.byteLength)) {
+    for (const { start, end } of this.#trackerOf(token).gaps(offset, payload.byteLength)) {
       const part = payload.subarray(start - offset, end - offset);
       this.#bytes.write(segmentsOf(start, end - start), part);
     }
+  }
+
+  async #markDamaged(offset: number, hashes: BigUint64Array, token?: FillToken): Promise<void> {
+    const segments = segmentsOf(offset, hashes.length * BLOCK_BYTES);
+    await this.#ready(segments, token === undefined ? "write" : "fill");
+    const tracker = token === undefined ? undefined : this.#trackerOf(token);
+    for (const [index, hash] of hashes.entries()) {
+      const at = offset + index * BLOCK_BYTES;
+      if (tracker?.gaps(at, BLOCK_BYTES).length !== 0) this.#bytes.markDamaged(at, hash);
+    }
+  }
+
+  #trackerOf(token: FillToken): FillTracker {
+    if (this.#fillTracker?.token === token) return this.#fillTracker;
+    throw new OstError("OST_FILL_ENDED", `object ${this.id}: no such fill; start one and compare`);
   }
 
   async #checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {

@@ -114,6 +114,11 @@ class RemoteLayer implements TargetLayer {
     await this.#ask({ command: "layer-fill", offset, payload });
   }
 
+  async markDamaged(offset: number, checksums: BigUint64Array): Promise<void> {
+    const payload = new Uint8Array(checksums.slice().buffer);
+    await this.#ask({ command: "layer-mark-damaged", offset, payload });
+  }
+
   async complete(): Promise<void> {
     await this.#ask({ command: "layer-complete" });
   }

@@ -243,6 +243,11 @@ class RemoteTargetObject implements TargetObject {
     return answerOf<{ readonly damaged?: readonly number[] }>(response).damaged ?? [];
   }
 
+  async markDamaged(offset: number, checksums: BigUint64Array, token?: FillToken): Promise<void> {
+    const payload = new Uint8Array(checksums.slice().buffer);
+    await this.#ask({ command: "mark-damaged", token: token ?? 0, offset, payload });
+  }
+
   async dirtyRegions(): Promise<readonly number[]> {
     return decodeRegions((await this.#ask({ command: "dirty" })).payload);
   }

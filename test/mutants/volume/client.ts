@@ -20,8 +20,8 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     id: "damage-stays",
     breaks: "a block that no copy has keeps all later blocks from being mended",
     file: `${CLIENT}/block-repair.ts`,
-    find: 'cause.failure === "damaged") return true;',
-    replace: 'cause.failure === "damaged") return false;',
+    find: "if (run.data === undefined) continue;",
+    replace: "if (run.data === undefined) return false;",
     killers: [inSimulation("mends damage that no read meets, also behind blocks that no copy has")],
   },
   {

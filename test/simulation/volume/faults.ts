@@ -5,6 +5,7 @@ import { copiesIn } from "#api/workload/volume-map.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type { StoredMap } from "#workloads/rawstor/volume/membership.ts";
 
+import { BAD_SECTOR } from "./bad-sectors.ts";
 import type { SimMaps } from "./sim-maps.ts";
 import type { SimClient, SimTarget } from "./sim-target.ts";
 import type { SimTime } from "./sim-time.ts";
@@ -88,6 +89,7 @@ function spare(world: FaultWorld, dice: Dice): SimTarget | undefined {
 
 /** All of them. */
 export const FAULTS: readonly Fault[] = [
+  BAD_SECTOR,
   {
     name: "crash",
     weight: 3,

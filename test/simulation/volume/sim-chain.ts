@@ -17,6 +17,8 @@ export interface Grain {
   /** Undefined for zeros. Never changed in place. */
   readonly data: Uint8Array | undefined;
   readonly isDamaged: boolean;
+  /** The checksum of a damaged block if it is not that of `data`, which then means nothing. */
+  readonly checksum?: bigint | undefined;
 }
 
 /** One layer with the blocks that it holds, by number. */
@@ -97,10 +99,10 @@ export class SimChain {
     this.onStep("changed");
   }
 
-  fill(layer: StoredLayer, block: number, data: Uint8Array): void {
+  fill(layer: StoredLayer, block: number, grain: Grain): void {
     const index = this.layers.indexOf(layer);
     if (this.#keep(index, block, this.#grainAt(index, block))) this.onStep("kept");
-    layer.grains.set(block, { data, isDamaged: false });
+    layer.grains.set(block, grain);
     this.onStep("filled");
   }
 

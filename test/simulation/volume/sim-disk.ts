@@ -1,7 +1,11 @@
 // What a target has on its disk and in its memory: blocks of 4 KiB, marks, epoch and map. A loss of
 // power takes what was not flushed, in part and torn.
 import type { DataRegions, VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
-import { CHECKSUM_BLOCK_BYTES, REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
+import {
+  CHECKSUM_BLOCK_BYTES,
+  REGION_BYTES,
+  UNKNOWN_CHECKSUM,
+} from "#workloads/core/rawstor/ost/index.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
@@ -13,17 +17,28 @@ const SECTOR = 512;
 const ZEROS = new Uint8Array(BLOCK);
 const ZERO_SUM = xxh3(ZEROS);
 
+/** The checksum that a target reports for a block. */
+export function checksumOf({ data, isDamaged, checksum }: Grain): bigint {
+  const sum = checksum ?? (data === undefined ? ZERO_SUM : xxh3(data));
+  return isDamaged && sum === ZERO_SUM ? UNKNOWN_CHECKSUM : sum;
+}
+
+/** A known-bad block. */
+export function knownBad(checksum: bigint): Grain {
+  return { data: ZEROS, isDamaged: true, checksum };
+}
+
 /** The checksums of a range in which all but these blocks are zeros. */
 export function checksumsOf(
-  blocks: Iterable<readonly [number, Uint8Array | undefined]>,
+  blocks: Iterable<readonly [number, Grain]>,
   offset: number,
   lengthBytes: number,
 ): BigUint64Array {
   const first = offset / BLOCK;
   const sums = new BigUint64Array(Math.ceil(lengthBytes / BLOCK)).fill(ZERO_SUM);
-  for (const [block, data] of blocks) {
+  for (const [block, grain] of blocks) {
     const index = block - first;
-    if (data !== undefined && index >= 0 && index < sums.length) sums[index] = xxh3(data);
+    if (index >= 0 && index < sums.length) sums[index] = checksumOf(grain);
   }
   return sums;
 }
@@ -48,11 +63,17 @@ export class SimDisk {
   failedSyncs = 0;
   readonly marks = new Set<number>();
   readonly damaged = new Set<number>();
+  /** Counts the events that can make a readable block unreadable. */
+  faultCount = 0;
   readonly chain: SimChain = new SimChain(this);
   /** As the program sees them; a block that is not there is zeros. */
   readonly #blocks = new Map<number, Uint8Array>();
   /** Blocks before changes that are not durable. */
   readonly #durable = new Map<number, Uint8Array | undefined>();
+  /** The checksums of damaged blocks whose bytes mean nothing; see {@link Grain}. */
+  readonly #checksums = new Map<number, bigint>();
+  /** The entries of `#checksums` before the changes in `#durable`. */
+  readonly #durableChecksums = new Map<number, bigint | undefined>();
 
   /** Whether it has no object of the volume. */
   get isEmpty(): boolean {
@@ -64,7 +85,20 @@ export class SimDisk {
   }
 
   grain(block: number): Grain {
-    return { data: this.#blocks.get(block), isDamaged: this.damaged.has(block) };
+    const checksum = this.#checksums.get(block);
+    return { data: this.#blocks.get(block), isDamaged: this.damaged.has(block), checksum };
+  }
+
+  /** A block that is not a hole becomes unreadable, and may get another checksum. */
+  breakBlock(block: number, checksum?: bigint): void {
+    if (!this.#blocks.has(block)) return;
+    this.faultCount += 1;
+    this.damaged.add(block);
+    if (checksum !== undefined) this.#checksums.set(block, checksum);
+  }
+
+  markDamaged(block: number, checksum: bigint): void {
+    if (checksumOf(this.grain(block)) !== checksum) this.#set(block, ZEROS, checksum);
   }
 
   write(offset: number, data: Uint8Array): void {
@@ -89,7 +123,8 @@ export class SimDisk {
   }
 
   checksums(offset: number, lengthBytes: number): BigUint64Array {
-    return checksumsOf(this.#blocks, offset, lengthBytes);
+    const grains = this.blocks.map((block) => [block, this.grain(block)] as const);
+    return checksumsOf(grains, offset, lengthBytes);
   }
 
   flush(): void {
@@ -104,13 +139,17 @@ export class SimDisk {
       const sectors = dice.pick([0, 0, dice.int(1, BLOCK / SECTOR - 1), BLOCK / SECTOR]);
       torn.set(after.subarray(0, sectors * SECTOR));
       this.#blocks.set(block, torn);
+      if (sectors < BLOCK / SECTOR) this.#restoreKnownBad(block, sectors === 0);
     }
     this.#durable.clear();
   }
 
   /** Nothing of what was not flushed reaches the disk. */
   wipeUnflushed(): void {
-    for (const [block, before] of this.#durable) this.#blocks.set(block, before ?? ZEROS);
+    for (const [block, before] of this.#durable) {
+      this.#blocks.set(block, before ?? ZEROS);
+      this.#restoreKnownBad(block, true);
+    }
     this.#durable.clear();
   }
 
@@ -121,7 +160,7 @@ export class SimDisk {
     const block = dice.pick(blocks);
     const sumOf = (disk: SimDisk): bigint | undefined => disk.checksums(block * BLOCK, BLOCK)[0];
     const isSpare = others.some((one) => !one.damaged.has(block) && sumOf(one) === sumOf(this));
-    if (isSpare) this.damaged.add(block);
+    if (isSpare) this.breakBlock(block);
     return isSpare;
   }
 
@@ -132,6 +171,8 @@ export class SimDisk {
     this.marks.clear();
     this.chain.layers.length = 0;
     this.damaged.clear();
+    this.faultCount += 1;
+    this.#checksums.clear();
     this.#blocks.clear();
     this.#durable.clear();
   }
@@ -143,12 +184,24 @@ export class SimDisk {
     }
   }
 
-  #set(block: number, data: Uint8Array | undefined): void {
+  /** A torn block is known-bad if its old or its new content is. */
+  #restoreKnownBad(block: number, isUndone: boolean): void {
+    const before = this.#durableChecksums.get(block);
+    if (before !== undefined) this.breakBlock(block, before);
+    else if (isUndone && this.#checksums.delete(block)) this.damaged.delete(block);
+  }
+
+  #set(block: number, data: Uint8Array | undefined, checksum?: bigint): void {
     this.chain.changeLive(block, () => {
-      if (!this.#durable.has(block)) this.#durable.set(block, this.#blocks.get(block));
+      if (!this.#durable.has(block)) {
+        this.#durable.set(block, this.#blocks.get(block));
+        this.#durableChecksums.set(block, this.#checksums.get(block));
+      }
       this.damaged.delete(block);
+      this.#checksums.delete(block);
       if (data === undefined) this.#blocks.delete(block);
       else this.#blocks.set(block, data);
+      if (checksum !== undefined) this.breakBlock(block, checksum);
     });
   }
 }

@@ -17,7 +17,7 @@ import { RawstorError } from "#workloads/rawstor/index.ts";
 
 import type { SimChain, StoredLayer } from "./sim-chain.ts";
 import type { SimDisk } from "./sim-disk.ts";
-import { checksumsOf, regionsOf } from "./sim-disk.ts";
+import { checksumOf, checksumsOf, knownBad, regionsOf } from "./sim-disk.ts";
 
 const BLOCK = CHECKSUM_BLOCK_BYTES;
 
@@ -112,9 +112,12 @@ class SimLayer implements TargetLayer {
 
   checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
     return this.#look(offset, lengthBytes, (chain) => {
-      const content = [...chain.resolve(this.#layer)];
-      const blocks = content.map(([block, { data }]) => [block, data] as const);
-      return checksumsOf(blocks, offset, lengthBytes);
+      const content = chain.resolve(this.#layer);
+      const isSpoiled = (index: number): boolean =>
+        this.#layer.state === "filling" && content.get(offset / BLOCK + index)?.isDamaged === true;
+      return checksumsOf(content, offset, lengthBytes).map((sum, at) =>
+        isSpoiled(at) ? sum ^ 1n : sum,
+      );
     });
   }
 
@@ -145,7 +148,22 @@ class SimLayer implements TargetLayer {
     return this.#store(offset, payload, (target, block, data) => {
       if (this.#layer.state !== "filling") throw refusal("the layer is complete");
       if (target.isFull) throw new RawstorError("RAWSTOR_NO_SPACE", "simulated");
-      target.disk.chain.fill(this.#layer, block, data);
+      target.disk.chain.fill(this.#layer, block, { data, isDamaged: false });
+    });
+  }
+
+  markDamaged(offset: number, checksums: BigUint64Array): Promise<void> {
+    return this.#ask((target) => {
+      const chain = writableChainOf(target);
+      this.#assertUsable(chain, offset, checksums.length * BLOCK);
+      if (this.#layer.state !== "filling") throw refusal("the layer is complete");
+      for (const [index, checksum] of checksums.entries()) {
+        const block = offset / BLOCK + index;
+        const stored = chain.resolve(this.#layer).get(block);
+        if (stored === undefined || checksumOf(stored) !== checksum) {
+          chain.fill(this.#layer, block, knownBad(checksum));
+        }
+      }
     });
   }
 

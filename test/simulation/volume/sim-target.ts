@@ -9,7 +9,11 @@ import type {
   VolumeMapDocument,
   VolumeTarget,
 } from "#workloads/core/rawstor/ost/index.ts";
-import { CHECKSUM_BLOCK_BYTES, FEATURE_LAYERS } from "#workloads/core/rawstor/ost/index.ts";
+import {
+  CHECKSUM_BLOCK_BYTES,
+  FEATURE_KNOWN_BAD,
+  FEATURE_LAYERS,
+} from "#workloads/core/rawstor/ost/index.ts";
 import type { RawstorErrorCode } from "#workloads/rawstor/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
@@ -175,7 +179,7 @@ class SimConnection implements VolumeTarget {
     this.#run = target.run;
     this.epoch = epoch;
     const incarnation = { boot: String(target.boot), failedSyncs: target.disk.failedSyncs };
-    const features = target.hasLayers ? [FEATURE_LAYERS] : [];
+    const features = target.hasLayers ? [FEATURE_LAYERS, FEATURE_KNOWN_BAD] : [];
     this.hello = { cluster: "c", target: target.name, incarnation, features };
     if (target.hasLayers) this.layers = new SimLayers((act, options) => this.ask(act, options));
     target.onStop.add(this.#onStop);
@@ -413,6 +417,20 @@ class SimObject implements TargetObject {
         const block = (offset + at) / CHECKSUM_BLOCK_BYTES;
         if (fill.written.has(block)) continue;
         disk.write(offset + at, data.subarray(at, at + CHECKSUM_BLOCK_BYTES));
+      }
+    });
+  }
+
+  markDamaged(offset: number, checksums: BigUint64Array, token?: FillToken): Promise<void> {
+    return this.#connection.ask(({ disk, fill, failsSync }) => {
+      if (token !== undefined && fill?.token !== token) throw failure("RAWSTOR_FILL_ENDED");
+      if (failsSync) throw failure("RAWSTOR_IO");
+      if (token === undefined) disk.mark(offset, checksums.length * CHECKSUM_BLOCK_BYTES);
+      for (const [index, checksum] of checksums.entries()) {
+        const block = offset / CHECKSUM_BLOCK_BYTES + index;
+        if (token === undefined || fill?.written.has(block) !== true) {
+          disk.markDamaged(block, checksum);
+        }
       }
     });
   }

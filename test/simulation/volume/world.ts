@@ -10,7 +10,9 @@ import { RawstorError } from "#workloads/rawstor/index.ts";
 import type { VolumeTime } from "#workloads/rawstor/volume/ports.ts";
 import type { RedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
 import { openRedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
+import { isDamage } from "#workloads/rawstor/volume/salvage.ts";
 
+import { watchReadable } from "./bad-sectors.ts";
 import type { FaultWorld } from "./faults.ts";
 import { History } from "./history.ts";
 import { SimMaps } from "./sim-maps.ts";
@@ -158,7 +160,14 @@ export class VolumeWorld {
     const block = this.#dice.pick(BLOCKS);
     const count = this.#dice.int(1, Math.min(3, SIZE_BYTES / BLOCK - block));
     const beganAtMs = this.time.nowMs;
-    const data = await volume.read(block * BLOCK, count * BLOCK);
+    const blocks = Array.from({ length: count }, (_, at) => block + at);
+    const wasReadable = watchReadable(this, blocks, volume.spec.epoch);
+    const data = await volume.read(block * BLOCK, count * BLOCK).catch((cause: unknown) => {
+      if (isDamage(cause) && wasReadable()) {
+        this.#violate(`unreadable: current copies have the blocks ${blocks.join()}`);
+      }
+      throw cause;
+    });
     for (let at = 0; at < count; at += 1) {
       const value = valueOf(data.subarray(at * BLOCK, (at + 1) * BLOCK));
       const wrong =
@@ -228,7 +237,10 @@ export function wholenessOf({
   if (mendable.length > 0) return [`damage: block ${mendable.join()} is not mended`];
   const [first, ...others] = disks.map((disk) => disk.checksums(0, sizeBytes));
   const differing = others.flatMap((sums) =>
-    [...sums.keys()].filter((block) => sums[block] !== first?.[block]),
+    // A block that is still damaged is so on all copies, and some may have lost its checksum.
+    [...sums.keys()].filter(
+      (block) => sums[block] !== first?.[block] && disks[0]?.damaged.has(block) !== true,
+    ),
   );
   return differing.length === 0 ? [] : [`equality: copies differ in block ${differing.join()}`];
 }

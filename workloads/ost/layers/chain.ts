@@ -12,6 +12,7 @@ import { xxh3Blocks } from "#workloads/platform/hash/blocks.ts";
 import type { DiskContext } from "../context.ts";
 import { listRegions } from "../data-regions.ts";
 import { OstError } from "../errors.ts";
+import { checksumOfDamaged, fillerOf } from "../known-bad.ts";
 import type { Segment } from "../layout.ts";
 import { BLOCK_BYTES, GROUP_BLOCKS, groupCount, ZERO_BLOCK_HASH } from "../layout.ts";
 import type { ChangeGuard, StoredObject } from "../object.ts";
@@ -25,8 +26,6 @@ import { bytesOf, groupOf, hashesOf, runsOf, spansOf } from "./spans.ts";
 const COPY_AHEAD_BLOCKS = 64;
 /** The spans whose index pages one request reads at a time. Older clients ask for 512 at once. */
 const INDEX_READS_MAX = 16;
-/** The checksum for a damaged block whose own would make it read as zeros. */
-const UNKNOWN_HASH = 0n;
 
 /** What a chain needs of its disk. */
 export interface ChainContext {
@@ -135,6 +134,31 @@ export class Chain implements ChangeGuard {
     });
   }
 
+  /** Durably makes blocks of a filling layer known-bad, except those that have these checksums. */
+  async markDamaged(layer: Layer, first: number, checksums: BigUint64Array): Promise<void> {
+    const wanted = checksums.map(checksumOfDamaged);
+    await this.#eachSpan(layer, first, wanted.length * BLOCK_BYTES, async (span, index) => {
+      this.#assertState(layer, "filling");
+      for (const source of await this.#resolve(index, span)) {
+        const stored = await this.#hashesOf(source);
+        const differs = (block: number): boolean =>
+          stored[block - source.span.first] !== wanted[block - first];
+        for (const run of runsOf(source.span, differs)) {
+          await this.#putKnownBad(layer, run, hashesOf(wanted, first, run));
+        }
+      }
+    });
+  }
+
+  async #putKnownBad(layer: Layer, span: Span, hashes: BigUint64Array): Promise<void> {
+    const blocks = { span, hashes, data: fillerOf(span.count) };
+    await this.#preserve(this.#indexOf(layer), span);
+    this.#admit(blocks);
+    await layer.put(blocks, this.#context.journal());
+    const numbers = Array.from(hashes, (_, at) => span.first + at);
+    this.#context.disk.damage.add(layer.id, numbers);
+  }
+
   /** Durably stores those blocks of `payload` that a complete layer reads as damaged. */
   async repair(layer: Layer, first: number, payload: Uint8Array): Promise<void> {
     await this.#eachSpan(layer, first, payload.byteLength, async (span, index) => {
@@ -202,7 +226,7 @@ export class Chain implements ChangeGuard {
     const blocks = await this.#gather(index, span, buffer);
     for (const block of blocks.damaged) {
       const at = block - span.first;
-      if (blocks.hashes[at] === ZERO_BLOCK_HASH) blocks.hashes[at] = UNKNOWN_HASH;
+      blocks.hashes[at] = checksumOfDamaged(blocks.hashes[at] ?? ZERO_BLOCK_HASH);
     }
     // A deletion frees as much as it copies, and must go on when the disk is full.
     if (this.layers[index]?.state !== "deleting") this.#admit(blocks);

@@ -17,6 +17,7 @@ import {
   assertOffset,
   assertRegion,
   bytes,
+  checksumsIn,
   DAMAGED_LISTED_MAX,
   done,
   invalid,
@@ -80,6 +81,10 @@ function serveChange(volumes: Volumes, volume: VolumeId, request: VolumeRequest)
   }
   const found = layerOf(volumes, volume, request);
   if (command === "layer-complete") return layers.complete(found);
+  if (command === "layer-mark-damaged") {
+    const checksums = checksumsIn(found.layer, offset, payload);
+    return found.chain.markDamaged(found.layer, offset / BLOCK_BYTES, checksums);
+  }
   assertBlocks(found.layer, offset, payload.byteLength);
   if (command === "layer-fill") return layers.fill(found, offset / BLOCK_BYTES, payload);
   return found.chain.repair(found.layer, offset / BLOCK_BYTES, payload);

@@ -2,6 +2,7 @@
 import {
   CHECKSUM_BLOCK_BYTES,
   encodeBody,
+  PAYLOAD_BYTES_MAX,
   REGION_BYTES,
 } from "#workloads/core/rawstor/ost/index.ts";
 
@@ -58,6 +59,15 @@ export function assertBlocks(object: Sized, offset: number, lengthBytes: number)
 export function assertRegion(object: Sized, region: number): void {
   if (region >= 0 && region * REGION_BYTES < object.sizeBytes) return;
   throw invalid("offset: not the number of a region of the object");
+}
+
+/** The checksums in a payload, one for each block of the object from `offset` on. */
+export function checksumsIn(object: Sized, offset: number, payload: Uint8Array): BigUint64Array {
+  if (payload.byteLength % 8 !== 0) throw invalid("payload: 8 bytes for each block");
+  const lengthBytes = (payload.byteLength / 8) * CHECKSUM_BLOCK_BYTES;
+  if (lengthBytes > PAYLOAD_BYTES_MAX) throw invalid("payload: checksums of more than 64 MiB");
+  assertBlocks(object, offset, lengthBytes);
+  return new BigUint64Array(new Uint8Array(payload).buffer);
 }
 
 /** An answer with a JSON payload. */

@@ -23,6 +23,7 @@ import {
   assertRegion,
   assertWithin,
   bytes,
+  checksumsIn,
   DAMAGED_LISTED_MAX,
   done,
   invalid,
@@ -139,6 +140,10 @@ function serveBytes(object: StoredObject, request: VolumeRequest): Answered {
     case "fill":
       assertBlocks(object, offset, payload.byteLength);
       return after(object.fill(token, offset, payload));
+    case "mark-damaged": {
+      const checksums = checksumsIn(object, offset, payload);
+      return after(object.markDamaged(offset, checksums, token === 0 ? undefined : token));
+    }
     default:
       return serveMarks(object, request);
   }

@@ -64,12 +64,14 @@ const CHANGES: ReadonlySet<VolumeCommand> = new Set([
   "write",
   "discard",
   "fill",
+  "mark-damaged",
   "clean",
   "layer-create",
   "layer-delete",
   "layer-fill",
   "layer-complete",
   "layer-repair",
+  "layer-mark-damaged",
 ]);
 const READS: ReadonlySet<VolumeCommand> = new Set(["read", "layer-read"]);
 const WRITES: ReadonlySet<VolumeCommand> = new Set(["write", "fill", "layer-fill"]);

@@ -14,6 +14,7 @@ import type {
 import {
   CHECKSUM_BLOCK_BYTES,
   FEATURE_DATA_REGIONS,
+  FEATURE_KNOWN_BAD,
   FEATURE_LAYERS,
   RELEASED,
   WITH_LAYERS,
@@ -92,7 +93,7 @@ export class Volumes {
       cluster,
       target,
       incarnation: { boot: await bootId(), failedSyncs: state.failedSyncs },
-      features: [FEATURE_LAYERS, FEATURE_DATA_REGIONS],
+      features: [FEATURE_LAYERS, FEATURE_DATA_REGIONS, FEATURE_KNOWN_BAD],
     };
   }
 

@@ -3,8 +3,8 @@ import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "../errors.ts";
 import { CopyError } from "./copy-link.ts";
 import type { Piece } from "./equalize.ts";
-import { readUndamaged } from "./equalize.ts";
 import type { Membership } from "./membership.ts";
+import { salvage, writeSink } from "./salvage.ts";
 import type { VolumeIo } from "./volume-io.ts";
 
 /** The interval at which each target is asked for its list of damaged blocks. */
@@ -20,8 +20,8 @@ export interface BlockRepairParts {
 }
 
 /**
- * Repairs blocks with checksum errors by rewriting them from another replica. The damage is found
- * either by a read or by a target's scrub, whose results this class polls.
+ * Repairs blocks that are unreadable or have checksum errors by rewriting them from another replica.
+ * The damage is found either by a request or by a target's scrub, whose results this class polls.
  */
 export class BlockRepair {
   readonly #parts: BlockRepairParts;
@@ -50,7 +50,6 @@ export class BlockRepair {
     const blocks =
       (await this.#catchFailure(() => link?.run((one) => one.damagedBlocks(first)))) ?? [];
     let last: number | undefined;
-    // Repair each block separately: the source replica may be damaged in a neighbouring block.
     for (const block of blocks) {
       const shouldContinue =
         !membership.isClosing &&
@@ -65,8 +64,8 @@ export class BlockRepair {
 
   /**
    * Rewrites the blocks of a range on `targets` from another current replica. Returns false if a
-   * replica is unavailable or the range cannot be locked. A range that is damaged on every source
-   * is skipped and returns true, so that it does not hold up the repair of later blocks.
+   * replica is unavailable or the range cannot be locked. A block that is damaged on every source
+   * is skipped, so that it does not hold up the repair of later blocks.
    */
   async repair(targets: readonly string[], offset: number, lengthBytes: number): Promise<boolean> {
     const { membership, io, onWritten } = this.#parts;
@@ -76,18 +75,15 @@ export class BlockRepair {
     const isDone = await this.#catchFailure(async () => {
       const release = await io.lock(range.offset, range.lengthBytes);
       try {
-        const others = this.#currentTargets().filter((target) => !targets.includes(target));
-        const sources = others.flatMap((target) => membership.links.get(target) ?? []);
-        if (sources.length === 0) return false;
-        const { data } = await readUndamaged(sources, range);
-        for (const target of targets) {
-          await membership.links.get(target)?.runChange((object) => object.write(from, data));
+        const current = this.#currentTargets().flatMap((one) => membership.links.get(one) ?? []);
+        const damaged = current.filter(({ target }) => targets.includes(target));
+        const sources = current.filter((link) => !damaged.includes(link));
+        for (const run of await salvage(sources, range)) {
+          if (run.data === undefined) continue;
+          onWritten(run);
+          for (const link of damaged) await writeSink(link).write(run.offset, run.data);
         }
-        onWritten(range);
         return true;
-      } catch (cause: unknown) {
-        if (cause instanceof CopyError && cause.failure === "damaged") return true;
-        throw cause;
       } finally {
         release();
       }
@@ -119,8 +115,11 @@ export class BlockRepair {
     try {
       return await run();
     } catch (cause: unknown) {
-      if (cause instanceof CopyError) this.#parts.onFailed(cause.target, cause);
-      else if (!(cause instanceof RawstorError)) throw cause;
+      if (!(cause instanceof CopyError || cause instanceof RawstorError)) throw cause;
+      // A replica without room for the repair has missed no write, so it stays.
+      if (cause instanceof CopyError && cause.failure !== "full") {
+        this.#parts.onFailed(cause.target, cause);
+      }
       return undefined;
     }
   }

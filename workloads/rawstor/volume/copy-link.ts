@@ -342,13 +342,23 @@ export class CopyLink {
 
   async #open(): Promise<TargetObject> {
     const connection = await this.#ensureInstalled();
-    const object = this.#object ?? (await connection.open(this.#options.volume));
+    const object = this.#object ?? (await this.#openObject(connection));
     if (object === undefined) {
       const message = "the target has no object of the volume";
       throw new CopyError("gone", this.target, message, { isMissing: true });
     }
     this.#object = object;
     return object;
+  }
+
+  /** Damage that keeps the object from being opened is a failure of the whole replica. */
+  async #openObject(connection: VolumeTarget): Promise<TargetObject | undefined> {
+    try {
+      return await connection.open(this.#options.volume);
+    } catch (cause: unknown) {
+      if (!(cause instanceof RawstorError) || cause.code !== "RAWSTOR_DAMAGED") throw cause;
+      throw new CopyError("broken", this.target, cause.message);
+    }
   }
 
   async #ensureInstalled(): Promise<VolumeTarget> {

@@ -2,16 +2,17 @@
 import type { Piece } from "./compare-copy.ts";
 import { compareAndCopy, objectOf } from "./compare-copy.ts";
 import type { CopyLink } from "./copy-link.ts";
-import { CopyError } from "./copy-link.ts";
 import type { VolumeTime } from "./ports.ts";
+import { isDamage, salvage, storeRun, writeSink } from "./salvage.ts";
 import { Throttle } from "./throttle.ts";
 
 export type { Piece };
 
 /**
  * Makes ranges identical on all replicas by copying them from the first replica in `links`. Where
- * that replica is damaged, the next undamaged one is the source. The caller must prevent concurrent
- * writes to the ranges. Even after a failure, no write of the resync is still running.
+ * that replica is damaged, another one is the source, and a block that no source has becomes
+ * known-bad. The caller must prevent concurrent writes to the ranges. Even after a failure, no write
+ * of the resync is still running.
  */
 export async function equalize(
   links: readonly CopyLink[],
@@ -21,33 +22,31 @@ export async function equalize(
   const [first, ...others] = links;
   if (first === undefined) return;
   const throttle = new Throttle({ time });
+  // A replica that may have lost writes could bring back older data, so it is no source for a
+  // complete one.
+  const sources = links.filter((link) => link.isComplete || !first.isComplete);
   for (const other of others) {
     const copy = async (piece: Piece): Promise<void> => {
-      const { from, data } = await readUndamaged(links, piece);
-      const to = from === first ? [other] : links.filter((link) => link !== from);
-      for (const link of to) await link.runChange((object) => object.write(piece.offset, data));
+      if (await copyIfIntact(first, other, piece)) return;
+      // The blocks may come from any source, so every replica gets them.
+      for (const run of await salvage(sources, piece)) {
+        for (const link of links) await storeRun(sources, writeSink(link), run);
+      }
     };
     const [source, target] = [objectOf(() => first), objectOf(() => other)];
     await compareAndCopy({ ranges, source, target, copy, throttle });
   }
 }
 
-/**
- * Reads a range from the first replica that has no checksum error in it. Throws {@link CopyError}
- * if all replicas are damaged there, or if one fails for another reason.
- */
-export async function readUndamaged(
-  links: readonly CopyLink[],
-  { offset, lengthBytes }: Piece,
-): Promise<{ readonly from: CopyLink; readonly data: Uint8Array }> {
-  let lastError: unknown;
-  for (const from of links) {
-    try {
-      return { from, data: await from.read(offset, lengthBytes) };
-    } catch (cause: unknown) {
-      if (!(cause instanceof CopyError) || cause.failure !== "damaged") throw cause;
-      lastError = cause;
-    }
+/** Returns false, and writes nothing, if the source is damaged in the piece. */
+async function copyIfIntact(from: CopyLink, to: CopyLink, piece: Piece): Promise<boolean> {
+  let data: Uint8Array;
+  try {
+    data = await from.read(piece.offset, piece.lengthBytes);
+  } catch (cause: unknown) {
+    if (!isDamage(cause)) throw cause;
+    return false;
   }
-  throw lastError;
+  await writeSink(to).write(piece.offset, data);
+  return true;
 }

@@ -13,8 +13,9 @@ import { RawstorError } from "../errors.ts";
 import type { Comparable, Piece } from "./compare-copy.ts";
 import { compareAndCopy } from "./compare-copy.ts";
 import type { CopyLink } from "./copy-link.ts";
-import { allEnded, currentLayerLinks, LayerLink, mayHaveLayers, readLayer } from "./layer-link.ts";
+import { allEnded, currentLayerLinks, LayerLink, mayHaveLayers } from "./layer-link.ts";
 import type { Membership } from "./membership.ts";
+import { copyPiece, layerSink, layerSources } from "./salvage.ts";
 import type { Throttle } from "./throttle.ts";
 import { rotated } from "./throttle.ts";
 import type { VolumeIo } from "./volume-io.ts";
@@ -172,9 +173,8 @@ export class LayerRebuild {
     };
   }
 
-  async #copyPiece(sources: readonly LayerLink[], name: string, piece: Piece): Promise<void> {
-    const data = await readLayer(sources, name, piece);
-    await this.#copy.runOn(name, (layer) => layer.fill(piece.offset, data));
+  #copyPiece(sources: readonly LayerLink[], name: string, piece: Piece): Promise<void> {
+    return copyPiece(layerSources(sources, name), layerSink(this.#copy, name), piece);
   }
 }
 

@@ -6,7 +6,7 @@ import type { Piece } from "./compare-copy.ts";
 import { compareAndCopy, objectOf } from "./compare-copy.ts";
 import type { CopyLink } from "./copy-link.ts";
 import { CopyError } from "./copy-link.ts";
-import { readUndamaged } from "./equalize.ts";
+import { copyPiece, fillSink } from "./salvage.ts";
 import { LayerRebuild } from "./layer-rebuild.ts";
 import type { Membership } from "./membership.ts";
 import type { StripeLayers } from "./stripe-layers.ts";
@@ -137,9 +137,8 @@ export class ReplicaRebuild {
    * The read needs no lock. A write that it misses reaches the rebuilt replica too, and the target
    * keeps that write whether it arrives before or after the fill.
    */
-  async #copyPiece(link: CopyLink, token: FillToken, piece: Piece): Promise<void> {
-    const { data } = await readUndamaged(this.#sources(link), piece);
-    await link.runChange((object) => object.fill(token, piece.offset, data));
+  #copyPiece(link: CopyLink, token: FillToken, piece: Piece): Promise<void> {
+    return copyPiece(this.#sources(link), fillSink(link, token), piece);
   }
 
   /** The current replicas. A local one is the first, until a request gets no answer. */

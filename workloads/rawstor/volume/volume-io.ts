@@ -18,6 +18,7 @@ import { CopyError } from "./copy-link.ts";
 import type { CopyLink } from "./copy-link.ts";
 import type { VolumeTime } from "./ports.ts";
 import { pause } from "./ports.ts";
+import { readInHalves } from "./split-read.ts";
 
 /** The buffers and promise callbacks of a request, which the state machine knows only by its id. */
 interface PendingRequest {
@@ -30,6 +31,7 @@ interface PendingRequest {
   /** The number of replicas to which this request is in flight. Each may resend `data` on retry. */
   sendCount: number;
   readonly isSync: boolean;
+  readonly deadlineAtMs: number;
   /** The data that a read returned, by the name of the target that served it. */
   readonly readResults: Map<string, Uint8Array>;
   resolve: (data: Uint8Array) => void;
@@ -91,17 +93,18 @@ export class VolumeIo {
     const id = this.#nextId;
     this.#nextId += 1;
     const { data = EMPTY, isSync = false, timeoutMs = this.#parts.timeoutMs } = options;
+    const deadlineAtMs = this.#parts.time.nowMs() + timeoutMs;
     return new Promise((resolve, reject) => {
       this.#pending.set(id, {
         request,
         data,
         isSync,
+        deadlineAtMs,
         sendCount: 0,
         readResults: new Map(),
         resolve,
         reject,
       });
-      const deadlineAtMs = this.#parts.time.nowMs() + timeoutMs;
       this.handle({ kind: "request", id, request, deadlineAtMs });
     });
   }
@@ -142,9 +145,21 @@ export class VolumeIo {
       case "reject": {
         const pending = this.#pending.get(effect.id);
         this.#releaseBuffer(effect.id);
+        if (effect.failure === "damaged" && this.#retryInHalves(pending)) return;
         pending?.reject(errorOf(effect.failure));
       }
     }
+  }
+
+  /** Repeats a read that met damage on every replica. False if it cannot be split any further. */
+  #retryInHalves(pending: PendingRequest | undefined): boolean {
+    if (pending?.request.kind !== "read") return false;
+    const timeoutMs = pending.deadlineAtMs - this.#parts.time.nowMs();
+    const halves = readInHalves(pending.request, (half) =>
+      this.request({ kind: "read", ...half }, { timeoutMs }),
+    );
+    halves?.then(pending.resolve, pending.reject);
+    return halves !== undefined;
   }
 
   #answer({ id, target, damaged }: Extract<VolumeEffect, { kind: "answer" }>): void {

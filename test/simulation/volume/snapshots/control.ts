@@ -116,7 +116,9 @@ export class ControlPlane {
       connection.close();
       if (data === undefined) return;
       world.count("snapshot-read");
-      if (sectorsOf(data).join() === (content?.get(block) ?? [0]).join()) return;
+      const values = content?.get(block) ?? [0];
+      // No values: the copy that the judge saw had a known-bad block there.
+      if (values.length === 0 || sectorsOf(data).join() === values.join()) return;
       world.violate(`changed: ${target.name} serves other data for ${id} in block ${block}`);
     } catch (cause: unknown) {
       if (!(cause instanceof RawstorError)) throw cause;

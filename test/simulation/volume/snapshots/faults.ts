@@ -4,6 +4,7 @@ import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 
+import { breakLayerSector } from "../bad-sectors.ts";
 import { FAULTS, hasSpare, isQuiet, leadsToCurrent } from "../faults.ts";
 import type { Step } from "../sim-chain.ts";
 import type { SimTarget } from "../sim-target.ts";
@@ -67,7 +68,7 @@ function rotLayer(stripe: SimStripe, dice: Dice): boolean {
   const { layer, block, grain } = dice.pick(held);
   if (grain.data === undefined) return false;
   stripe.fragileUntilMs = stripe.time.nowMs + 60_000;
-  layer.grains.set(block, { data: grain.data, isDamaged: true });
+  layer.grains.set(block, { ...grain, isDamaged: true });
   return true;
 }
 
@@ -131,6 +132,11 @@ export const SNAPSHOT_FAULTS: readonly SnapshotFault[] = [
     name: "layer-rot",
     weight: 2,
     strike: ({ stripes }, dice) => rotLayer(dice.pick(stripes), dice),
+  },
+  {
+    name: "bad-layer-sector",
+    weight: 2,
+    strike: ({ stripes }, dice) => breakLayerSector(dice.pick(stripes), dice),
   },
   {
     name: "growth",

@@ -16,7 +16,10 @@ import type { Shape, SimStripe } from "./stripe.ts";
 const BLOCK = CHECKSUM_BLOCK_BYTES;
 const SECTOR = 512;
 
-/** The distinct values in the sectors of each block, by block; a block of zeros has no entry. */
+/**
+ * The distinct values in the sectors of each block, by block. A block of zeros has no entry, and a
+ * known-bad one has no values.
+ */
 export type Content = ReadonlyMap<number, readonly number[]>;
 
 /** What was seen of a snapshot when it became Ready. */
@@ -166,9 +169,10 @@ function contentOf(disk: SimDisk | undefined, name: string): Content | undefined
   const layer = disk?.chain.find(name);
   if (disk === undefined || layer?.state !== "complete") return undefined;
   const content = new Map<number, readonly number[]>();
-  for (const [block, { data }] of disk.chain.resolve(layer)) {
+  for (const [block, { data, checksum }] of disk.chain.resolve(layer)) {
     const values = data === undefined ? [0] : sectorsOf(data);
-    if (values.some((value) => value !== 0)) content.set(block, values);
+    if (checksum !== undefined) content.set(block, []);
+    else if (values.some((value) => value !== 0)) content.set(block, values);
   }
   return content;
 }
@@ -176,7 +180,9 @@ function contentOf(disk: SimDisk | undefined, name: string): Content | undefined
 /** A block in which two contents differ. */
 function differenceOf(one: Content, other: Content = new Map()): number | undefined {
   return [...one.keys(), ...other.keys()].find(
-    (block) => one.get(block)?.join() !== other.get(block)?.join(),
+    (block) =>
+      one.get(block)?.join() !== other.get(block)?.join() &&
+      [one, other].every((content) => content.get(block)?.length !== 0),
   );
 }
 

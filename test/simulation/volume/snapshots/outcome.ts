@@ -19,20 +19,20 @@ export function unfinished(world: SnapshotWorld): readonly string[] {
     .map((id) => `progress: ${id} is not Ready`);
   const ready = readyLayers(spec);
   const stripes = world.stripes.flatMap((stripe) => [
-    ...wholenessOf(stripe).filter((what) => !what.startsWith("redundancy") || canHeal(stripe)),
+    ...wholenessOf(stripe),
     ...leaksOf(stripe, ready),
     ...damageOf(stripe, ready),
   ]);
   return [...open, ...forgotten, ...stripes];
 }
 
-/** Whether no block is damaged on all current copies, which would stop a rebuild. */
-export function canHeal({ holders }: SimStripe): boolean {
+/** Whether a block is damaged on all current copies. */
+export function hasLostBlock({ holders }: SimStripe): boolean {
   const [first, ...others] = holders.map(({ disk }) => [
     ...[...disk.damaged].map(String),
     ...disk.chain.layers.flatMap(({ name }) => damagedIn(disk, name).map((at) => `${name} ${at}`)),
   ]);
-  return !(first ?? []).some((block) => others.every((list) => list.includes(block)));
+  return (first ?? []).some((block) => others.every((list) => list.includes(block)));
 }
 
 /** The map and the current copies of a stripe have the layers of stripe 0, and no others. */
@@ -54,9 +54,17 @@ function leaksOf({ holders, maps, index }: SimStripe, ready: readonly string[]):
 function damageOf({ holders }: SimStripe, ready: readonly string[]): readonly string[] {
   return ready.flatMap((name) => {
     const lists = holders.map(({ disk }) => damagedIn(disk, name));
-    const mendable = lists.flat().filter((block) => lists.some((one) => !one.includes(block)));
+    // Damage that a layer reads from the live object is mended there, if a live object has it.
+    const mendable = holders
+      .flatMap(({ disk }) => damagedIn(disk, name).filter((block) => isInLayer(disk, name, block)))
+      .filter((block) => lists.some((one) => !one.includes(block)));
     return mendable.map((block) => `damage: block ${block} of layer ${name} is not mended`);
   });
+}
+
+function isInLayer({ chain: { layers } }: SimDisk, name: string, block: number): boolean {
+  const index = layers.findIndex((one) => one.name === name);
+  return layers.slice(index).some(({ grains }) => grains.has(block));
 }
 
 function damagedIn({ chain }: SimDisk, name: string): readonly number[] {

@@ -10,7 +10,7 @@ import { STEPS } from "../sim-chain.ts";
 import type { TargetEvent } from "../sim-target.ts";
 import { ControlPlane } from "./control.ts";
 import { SNAPSHOT_FAULTS, strikeAfter } from "./faults.ts";
-import { canHeal, unfinished } from "./outcome.ts";
+import { hasLostBlock, unfinished } from "./outcome.ts";
 import type { Shape } from "./stripe.ts";
 import { Workload } from "./workload.ts";
 import { SnapshotWorld } from "./world.ts";
@@ -99,7 +99,7 @@ class Run {
       await time.run(time.nowMs + 4_000);
     } while (time.nowMs < untilMs && left().length > 0);
     for (const stripe of stripes) world.judge.verify(stripe);
-    if (!stripes.every(canHeal)) world.count("damaged-everywhere");
+    if (stripes.some(hasLostBlock)) world.count("damaged-everywhere");
     return left();
   }
 
@@ -159,7 +159,9 @@ export const suite: Suite = {
     slow: 200,
     partition: 190,
     "bit-rot": 30,
-    "layer-rot": 20,
+    "layer-rot": 15,
+    "bad-sector": 180,
+    "bad-layer-sector": 80,
     "full-disk": 110,
     "mds-away": 100,
     "client-crash": 190,
@@ -189,6 +191,7 @@ export const suite: Suite = {
     "deleted-pending": 1_800,
     "rebuilt-layers": 850,
     "layer-repaired": 25,
+    "damaged-everywhere": 50,
     "snapshot-read": 6_000,
   },
   runSeed: simulateSnapshots,

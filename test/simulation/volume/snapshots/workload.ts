@@ -1,10 +1,13 @@
 // What users do with the volume. They work slowly most of the time, and in bursts while a target
 // works on layers, because only then can a write race with that work.
+import { piecesOf } from "#api/workload/volume-stripes.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import type { RemoteDevice } from "#workloads/rawstor/block-device.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
+import { isDamage } from "#workloads/rawstor/volume/salvage.ts";
 
+import { watchReadable } from "../bad-sectors.ts";
 import { sectorsOf } from "./judge.ts";
 import type { SnapshotWorld, User } from "./world.ts";
 
@@ -96,7 +99,7 @@ export class Workload {
     const count = Math.min(wanted, blocks - block);
     try {
       if (kind === "flush") await flush(user, device);
-      else if (kind === "read") await this.#read(device, block, count);
+      else if (kind === "read") await this.#read(user, device, block, count);
       else await this.#change(user, device, { kind, block, count });
     } catch (cause: unknown) {
       if (!(cause instanceof RawstorError)) throw cause;
@@ -104,10 +107,24 @@ export class Workload {
     }
   }
 
-  async #read(device: RemoteDevice, block: number, count: number): Promise<void> {
+  async #read(user: User, device: RemoteDevice, block: number, count: number): Promise<void> {
     const world = this.#world;
     const beganAtMs = world.time.nowMs;
-    const data = await device.read(block * BLOCK, count * BLOCK);
+    const { layout } = world.shape;
+    const range = { stripe: 0, offset: block * BLOCK, lengthBytes: count * BLOCK };
+    const pieces = layout ? piecesOf(layout, range.offset, range.lengthBytes) : [range];
+    const watches = pieces.flatMap(({ stripe: index, offset, lengthBytes }) => {
+      const stripe = world.stripes[index];
+      const blocks = Array.from({ length: lengthBytes / BLOCK }, (_, at) => offset / BLOCK + at);
+      const epoch = user.opened?.stripes[index]?.spec.epoch ?? -1;
+      return stripe === undefined ? [] : [watchReadable(stripe, blocks, epoch)];
+    });
+    const data = await device.read(range.offset, range.lengthBytes).catch((cause: unknown) => {
+      if (isDamage(cause) && watches.every((wasReadable) => wasReadable())) {
+        world.violate(`unreadable: current copies have ${count} blocks from ${block} on`);
+      }
+      throw cause;
+    });
     for (let at = 0; at < count; at += 1) {
       const values = sectorsOf(data.subarray(at * BLOCK, (at + 1) * BLOCK));
       const wrong = world.judge.faultOf(block + at, values, beganAtMs);

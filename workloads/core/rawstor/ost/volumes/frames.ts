@@ -15,7 +15,8 @@
 // READ, WRITE and FILL carry data, CHECKSUMS u64 values, DIRTY and CLEAN a bitmap (region r is bit
 // r % 8 of byte r / 8); every other payload, and that of a refusal, is JSON (bodies.ts).
 // LAYER_READ, LAYER_FILL and LAYER_REPAIR carry data, LAYER_CHECKSUMS u64 values, and the answer to
-// LAYER_HELD a bitmap of the blocks from `offset` on.
+// LAYER_HELD a bitmap of the blocks from `offset` on. MARK_DAMAGED and LAYER_MARK_DAMAGED carry one
+// u64 checksum for each block.
 import { assert } from "#api/base/index.ts";
 
 import {
@@ -65,6 +66,8 @@ export const volumeCommands = {
   stopping: 26,
   /** Only for a target that names the feature "data-regions", as is LAYER_REGIONS. */
   "data-regions": 28,
+  /** Only for a target that names the feature "known-bad", as is LAYER_MARK_DAMAGED. */
+  "mark-damaged": 31,
   // Only for a target that names the feature "layers"; an older one would end the connection.
   "layer-list": 32,
   "layer-create": 33,
@@ -79,6 +82,7 @@ export const volumeCommands = {
   "layer-complete": 41,
   "layer-repair": 42,
   "layer-regions": 43,
+  "layer-mark-damaged": 47,
 } as const;
 
 /** A command of the volume protocol. */

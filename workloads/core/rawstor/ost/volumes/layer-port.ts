@@ -131,6 +131,8 @@ export interface TargetLayer extends LayerIdentity {
    * checksum of its new content; compare again. May reject with RAWSTOR_NO_SPACE.
    */
   fill(offset: number, payload: Uint8Array): Promise<void>;
+  /** As `TargetObject.markDamaged`, for a filling layer. It is durable when it resolves. */
+  markDamaged(offset: number, checksums: BigUint64Array): Promise<void>;
   /** Makes the content durable and then marks the layer as complete. Harmless to repeat. */
   complete(): Promise<void>;
   /** The next few blocks from `first` on that this layer stores and knows to be damaged. */

@@ -1,0 +1,81 @@
+// Deliberate bugs in the handling of blocks that cannot be read.
+import type { Mutant } from "#hack/mutants/model.ts";
+
+import { testsOf } from "../killer.ts";
+
+const CLIENT = "workloads/rawstor/volume";
+const SALVAGE = `${CLIENT}/salvage.ts`;
+const inScripts = testsOf("test/simulation/volume/bad-sectors.test.ts");
+
+/** All of them. */
+export const BAD_SECTOR_MUTANTS: readonly Mutant[] = [
+  {
+    id: "read-needs-one-whole-copy",
+    breaks: "a read fails although each of its blocks is intact on some copy",
+    file: `${CLIENT}/split-read.ts`,
+    find: "if (halves === undefined) return undefined;",
+    replace: "if (halves === undefined || range.lengthBytes > 0) return undefined;",
+    killers: [
+      inScripts("a read joins blocks that are damaged on different copies, and repairs them"),
+    ],
+  },
+  {
+    id: "damage-takes-its-neighbours",
+    breaks: "a rebuild gives up intact blocks next to a damaged one",
+    file: SALVAGE,
+    find: "if (halves === undefined) return [",
+    replace: "if (halves === undefined || lengthBytes > 0) return [",
+    killers: [inScripts("a rebuild takes each block from the copy that has it")],
+  },
+  {
+    id: "lost-block-is-skipped",
+    breaks: "a rebuilt copy answers zeros or older bytes for a lost block",
+    file: SALVAGE,
+    find: "else await sink.markDamaged(",
+    replace: "else if (run.offset < 0) await sink.markDamaged(",
+    killers: [
+      inScripts("a rebuild does not leave an older block in place of a lost one"),
+      inScripts("a rebuild copies a lost block of a snapshot as known-bad"),
+    ],
+  },
+  {
+    id: "lost-block-loses-its-checksum",
+    breaks: "a rebuild destroys the only intact copy of a block",
+    file: SALVAGE,
+    find: "if (!expected.includes(UNKNOWN_CHECKSUM)) break;",
+    replace: "if (expected.includes(UNKNOWN_CHECKSUM)) break;",
+    killers: [
+      inScripts(
+        "a rebuild keeps the checksum of a lost block, so that a returning copy brings the block back",
+      ),
+    ],
+  },
+  {
+    id: "known-bad-over-a-newer-write",
+    breaks: "a rebuild destroys a block that was just overwritten",
+    file: SALVAGE,
+    find: "markLive(link, offset, checksums, token)",
+    replace: "markLive(link, offset, checksums, token > 0 ? undefined : token)",
+    killers: [inScripts("a rebuild keeps a write that overtakes the copy of a lost block")],
+  },
+  {
+    id: "lossy-copy-mends",
+    breaks: "a takeover replaces a damaged block by an older one",
+    file: `${CLIENT}/equalize.ts`,
+    find: "link.isComplete || !first.isComplete",
+    replace: "link.isComplete || link !== first",
+    killers: [
+      inScripts(
+        "a takeover does not replace a damaged block by the older one of a copy that lost writes",
+      ),
+    ],
+  },
+  {
+    id: "full-repair-evicts",
+    breaks: "a copy is left out because it has no room for a repair",
+    file: `${CLIENT}/block-repair.ts`,
+    find: 'cause.failure !== "full"',
+    replace: 'cause.failure !== "damaged"',
+    killers: [inScripts("a repair that finds no room leaves the copy current")],
+  },
+];
