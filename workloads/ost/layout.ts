@@ -8,6 +8,7 @@
 //   scrub                 progress of the scrub and known damage, see scrub/record.ts; optional
 //   intents               slots of groups that may be torn after a crash, see intents.ts
 //   volumes/<uuid>        epoch and map of a volume, see volumes/records.ts; from version 2 on
+//   volumes/spare         room for storing an epoch on a full disk, see layers/spare.ts; optional
 //   marks/<uuid>          whose object it is and its dirty regions, see volumes/owner.ts
 //   objects/<uuid>        one sparse file per Rawstor object
 //   layers/<uuid>.<uuid>  one sparse file per layer, see layers/layer-format.ts; from version 3 on

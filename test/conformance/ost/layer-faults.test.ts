@@ -18,8 +18,10 @@ import { afterEach, describe, expect, it, jest } from "@jest/globals";
 import { describeOrSkip } from "#test/support/skip.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { targetObjects } from "#workloads/mds/target-objects.ts";
 import { trailerOf } from "#workloads/ost/layers/layer-format.ts";
 import { dataPosition, sumsPosition } from "#workloads/ost/layout.ts";
+import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 
 import {
   connect,
@@ -31,7 +33,7 @@ import {
   statusOf,
   textOf,
 } from "./layer-copy.ts";
-import { keyFile, Scratch, startOst, stopOst } from "./ost-process.ts";
+import { KEY, keyFile, Scratch, startOst, stopOst } from "./ost-process.ts";
 
 jest.setTimeout(120_000);
 
@@ -262,16 +264,35 @@ describe("the journal after a crash", () => {
 const OWN_MOUNTS = ["--user", "--map-root-user", "--mount"];
 const canMount = spawnSync("unshare", [...OWN_MOUNTS, "true"]).status === 0;
 
+/** A target on a file system of 64 MiB. `fill` takes its last byte, and throws ENOSPC. */
+async function smallTarget() {
+  const dataDir = scratch.folder();
+  const mount = 'mount -t tmpfs -o size=64m tmpfs "$0" && exec "$@"';
+  const wrapper = ["unshare", ...OWN_MOUNTS, "sh", "-c", mount, dataDir];
+  const ost = await startOst({ dataDir, args: ["--key-file", keyFile(scratch.folder())], wrapper });
+  const other = join("/proc", String(ost.pid), "root", dataDir, "other");
+  return { ost, fill: () => appendFileSync(other, Buffer.alloc(64 * MIB)) };
+}
+
 describeOrSkip("a file system of 64 MiB", canMount ? undefined : "no user namespaces", () => {
+  it.each([0, 1])("stores epochs and releases a copy with %d layers when full", async (count) => {
+    const { ost, fill } = await smallTarget();
+    const { target, object, layers } = await openCopy(ost.port, SIZE);
+    await object.write(0, Buffer.alloc(SIZE, "a"));
+    const layer = { name: "old", sequence: 1, sizeBytes: SIZE, state: "complete" } as const;
+    if (count > 0) await layers.create(ID, layer);
+    for (const epoch of [2, 3]) {
+      expect(fill).toThrow("ENOSPC");
+      await target.install(epoch, {});
+    }
+    expect(fill).toThrow("ENOSPC");
+    const copy = { target: "t", address: `127.0.0.1:${ost.port}`, state: "Current" } as const;
+    await targetObjects(() => volumeKeyOf(KEY, ID)).release(copy, ID, () => Promise.resolve());
+    expect(await target.record()).toBeUndefined();
+  });
+
   it("refuses a snapshot before it refuses a write, and deletes one when it is full", async () => {
-    const dataDir = scratch.folder();
-    const mount = 'mount -t tmpfs -o size=64m tmpfs "$0" && exec "$@"';
-    const wrapper = ["unshare", ...OWN_MOUNTS, "sh", "-c", mount, dataDir];
-    const ost = await startOst({
-      dataDir,
-      args: ["--key-file", keyFile(scratch.folder())],
-      wrapper,
-    });
+    const { ost, fill } = await smallTarget();
     const sizeBytes = 16 * MIB;
     const { target, object, layers } = await openCopy(ost.port, sizeBytes);
     const take = (name: string, sequence: number) =>
@@ -285,8 +306,6 @@ describeOrSkip("a file system of 64 MiB", canMount ? undefined : "no user namesp
     await expect(take("refused", 4)).rejects.toMatchObject({ code: "RAWSTOR_NO_SPACE" });
 
     // Something else takes the last byte. The layer "middle" has 16 MiB to hand over.
-    const other = join("/proc", String(ost.pid), "root", dataDir, "other");
-    const fill = () => appendFileSync(other, Buffer.alloc(64 * MIB));
     for (const epoch of [2, 3]) {
       expect(fill).toThrow("ENOSPC");
       await target.install(epoch, {});

@@ -1,6 +1,7 @@
-// The file `layers/spare` holds room for the work that frees space on a disk that is completely
-// full: storing the epoch that precedes a deletion, the deletion itself, and a replay.
-import { closeSync, existsSync, ftruncateSync } from "node:fs";
+// Spare files hold room for the work that frees space on a disk that is completely full.
+// `volumes/spare` is for storing an epoch, which precedes every deletion. `layers/spare` is for the
+// deletion of a layer and for a replay, and also serves an epoch if the other one is missing.
+import { closeSync, existsSync, ftruncateSync, statSync } from "node:fs";
 
 import {
   FilesError,
@@ -12,33 +13,42 @@ import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { removeFile } from "./layer-files.ts";
 
-/** The size of the spare file. */
+/** The size of `layers/spare`. */
 export const SPARE_BYTES = 4 << 20;
 /** The part that only a deletion or a replay may use. A deletion's batch is below 3.1 MiB. */
 const BATCH_BYTES = 3.25 * (1 << 20);
 
-/** The spare file of one disk. */
+/** One spare file. */
 export class Spare {
   readonly #path: string;
+  readonly #sizeBytes: number;
+  /** The part that `lendTo` leaves allocated. */
+  readonly #keptBytes: number;
   readonly #loans = new SerialQueue();
 
-  constructor(path: string) {
+  constructor(
+    path: string,
+    { sizeBytes, keptBytes } = { sizeBytes: SPARE_BYTES, keptBytes: BATCH_BYTES },
+  ) {
     this.#path = path;
+    this.#sizeBytes = sizeBytes;
+    this.#keptBytes = keptBytes;
   }
 
   /** Allocates the file, unless the file system cannot do so. Throws FILES_NO_SPACE. */
   keep(): void {
     this.#change((fd) => {
       try {
-        reserveSpace(fd, 0, SPARE_BYTES);
+        reserveSpace(fd, 0, this.#sizeBytes);
       } catch (cause: unknown) {
         if (!(cause instanceof FilesError) || cause.code !== "FILES_UNSUPPORTED") throw cause;
       }
     });
   }
 
-  /** As `keep`, but a full disk is no error: the next snapshot or deletion tries again. */
+  /** As `keep`, but a full disk is no error: the next use of the file tries again. */
   refill(): void {
+    if (statSync(this.#path, { throwIfNoEntry: false })?.size === this.#sizeBytes) return;
     try {
       this.keep();
     } catch (cause: unknown) {
@@ -63,10 +73,10 @@ export class Spare {
       await work();
     } catch (cause: unknown) {
       if (!isNoSpace(cause)) throw cause;
-      // The file is missing on a disk without layers, and while a deletion uses its room.
+      // `layers/spare` is missing on a disk without layers, and while a deletion uses its room.
       await this.#loans.run(async () => {
         if (!existsSync(this.#path)) throw cause;
-        this.#change((fd) => ftruncateSync(fd, BATCH_BYTES));
+        this.#change((fd) => ftruncateSync(fd, this.#keptBytes));
         await work().finally(() => {
           if (existsSync(this.#path)) this.refill();
         });

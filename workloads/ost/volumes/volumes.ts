@@ -1,5 +1,6 @@
 // The volumes of one target: their fences and their objects. What a client may ask for stands in
 // workloads/core/rawstor/ost/README.md.
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 
 import type {
@@ -19,12 +20,13 @@ import {
   RELEASED,
   WITH_LAYERS,
 } from "#workloads/core/rawstor/ost/index.ts";
-import { FilesError } from "#workloads/platform/files/index.ts";
+import { FilesError, toFilesError } from "#workloads/platform/files/index.ts";
 
 import type { DiskState } from "../disk-state.ts";
 import { OstError } from "../errors.ts";
 import type { AllocationGate } from "../allocation-gate.ts";
 import type { Layers } from "../layers/layers.ts";
+import { Spare } from "../layers/spare.ts";
 import type { StoredObject } from "../object.ts";
 import type { ObjectTable } from "../object-table.ts";
 import type { SpaceBudget } from "../space-budget.ts";
@@ -47,6 +49,8 @@ export interface VolumesOptions {
 
 /** Records in one answer to VOLUMES: far below what a payload may have. */
 const VOLUMES_PER_PAGE = 100;
+/** Room for one record of up to 64 KiB, and for what a file system reserves to create a file. */
+const RECORD_SPARE = { sizeBytes: 768 << 10, keptBytes: 0 };
 
 /** A client of one volume; the zero id is the administrator's. */
 export interface VolumeClient {
@@ -58,6 +62,7 @@ export interface VolumeClient {
 export class Volumes {
   readonly #options: VolumesOptions;
   readonly #folder: string;
+  readonly #spare: Spare;
   readonly #gates = new Map<VolumeId, VolumeGate>();
   /** Their epoch cannot be read: nothing is served until their objects are released. */
   readonly #damaged = new Set<VolumeId>();
@@ -65,6 +70,7 @@ export class Volumes {
   private constructor(options: VolumesOptions) {
     this.#options = options;
     this.#folder = join(options.disk.dataDir, VOLUMES);
+    this.#spare = new Spare(join(this.#folder, "spare"), RECORD_SPARE);
   }
 
   /** As the last run left them. */
@@ -78,6 +84,7 @@ export class Volumes {
       volumes.#damaged.add(id);
       options.state.remember("Checksum", `record of volume ${id} is damaged`);
     }
+    if (existsSync(volumes.#folder)) volumes.#refillSpare();
     return volumes;
   }
 
@@ -117,6 +124,7 @@ export class Volumes {
       this.#gates.set(volume, gate);
     }
     await gate.install(epoch, map);
+    this.#refillSpare();
   }
 
   /** Throws OST_RELEASED if nothing is known of the volume. */
@@ -223,8 +231,9 @@ export class Volumes {
   #makeGate(volume: VolumeId, installed?: Installed): VolumeGate {
     return new VolumeGate(async (next) => {
       try {
-        // A client stores a new epoch before it deletes a snapshot, also on a full disk.
-        await this.layers.spare.lendTo(() => writeVolumeRecord(this.#folder, volume, next));
+        // A new epoch precedes the deletion of a snapshot or a copy, also on a full disk.
+        const write = () => writeVolumeRecord(this.#folder, volume, next);
+        await this.#spare.lendTo(() => this.layers.spare.lendTo(write));
       } catch (cause: unknown) {
         // Without room nothing has changed; after any other failure the record is unknown.
         const isFull = cause instanceof FilesError && cause.code === "FILES_NO_SPACE";
@@ -232,6 +241,16 @@ export class Volumes {
         throw cause;
       }
     }, installed);
+  }
+
+  /** The disk serves without its spare file, so a failure is only reported in its status. */
+  #refillSpare(): void {
+    const { state } = this.#options;
+    try {
+      if (state.state !== "Failed") this.#spare.refill();
+    } catch (cause: unknown) {
+      state.noteFailure(toFilesError("allocate volumes/spare", cause));
+    }
   }
 
   #hasLayers(volume: VolumeId): boolean {
