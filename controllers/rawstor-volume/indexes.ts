@@ -43,7 +43,7 @@ export const VOLUMES_BY_ID: Index<RawstorVolume> = {
 };
 
 /**
- * Volumes by what their status says they lack: `copies` if they are not redundant, and `place` if
+ * Volumes by what their status says they lack: `copies` if they have too few, and `place` if
  * they are not allocated or a copy cannot leave its target.
  */
 export const VOLUMES_BY_LACK: Index<RawstorVolume> = {
@@ -51,11 +51,15 @@ export const VOLUMES_BY_LACK: Index<RawstorVolume> = {
   name: "lack",
   values: ({ status }) => {
     const all = status?.conditions ?? [];
-    const isTrue = (type: string): boolean =>
-      all.some((one) => one.type === type && one.status === "True");
+    const is = (type: string, value: string): boolean =>
+      all.some((one) => one.type === type && one.status === value);
     const lacksPlace =
-      !isTrue(conditions.ALLOCATED) || all.some(({ reason }) => reason === REASONS.Unschedulable);
-    return [...(isTrue(conditions.REDUNDANT) ? [] : ["copies"]), ...(lacksPlace ? ["place"] : [])];
+      !is(conditions.ALLOCATED, "True") ||
+      all.some(({ reason }) => reason === REASONS.Unschedulable);
+    return [
+      ...(is(conditions.REDUNDANT, "False") ? ["copies"] : []),
+      ...(lacksPlace ? ["place"] : []),
+    ];
   },
 };
 

@@ -35,13 +35,15 @@ export function computeStatus(
   const allocated = allocatedWord(map, plan);
   const redundant = redundantWord(observed, plan.shortage);
   const ready = readyWord(observed, allocated);
+  // A sound volume of one copy is not redundant, and False would report a fault.
+  const isSingle = map?.spec.policy.copies === 1 && redundant.status === "True";
   const troubles = [...diskFull(observed), ...mountFailed(map)];
   return {
     fields: { ...fieldsOf(observed), ...present({ locality: plan.locality }) },
     conditions: [
       { type: conditions.READY, ...ready },
       { type: conditions.ALLOCATED, ...allocated },
-      { type: conditions.REDUNDANT, ...redundant },
+      ...(isSingle ? [] : [{ type: conditions.REDUNDANT, ...redundant }]),
       ...troubles,
       ...progress(map, ready, redundant, plan.shortage),
     ],

@@ -55,9 +55,9 @@ export async function wholeVolume(
     deadlineMs,
     async () => {
       const volume = await kube.get("rawstorvolume", name);
-      const isWell = [conditions.READY, conditions.REDUNDANT].every(
-        (type) => condition(volume, type)?.status === "True",
-      );
+      const isWell =
+        condition(volume, conditions.READY)?.status === "True" &&
+        condition(volume, conditions.REDUNDANT)?.status !== "False";
       const isBusy = condition(volume, conditions.RECONCILING)?.status === "True";
       return isWell && !isBusy ? volume : undefined;
     },
