@@ -25,6 +25,7 @@ interface TargetState {
   readonly zone?: string;
   readonly isDown?: boolean;
   readonly isFull?: boolean;
+  readonly labels?: Readonly<Record<string, string>>;
 }
 
 /** Each target is on a node of its own name. Volumes have 1 GiB. */
@@ -52,7 +53,7 @@ class World {
 
   target(name: string, state: TargetState = {}): void {
     const { freeGiB = 5_000, usedGiB = 0, diskFreeGiB = 5_000, zone = name } = state;
-    const metadata = { name };
+    const metadata = { name, ...(state.labels && { labels: state.labels }) };
     const spec = { nodeName: name, path: "/disk" };
     this.server.userApply(KINDS.Node, { apiVersion: "v1", kind: "Node", metadata });
     this.server.userApply(OST_TARGET, {
@@ -325,4 +326,51 @@ describe("locality Preferred", () => {
     await world.attach("v", "c", 6 * MINUTE_MS);
     expect([world.copies("v"), world.status("v")?.locality]).toEqual(["a b", undefined]);
   });
+});
+
+describe("a volume with a selector", () => {
+  const labels = { disk: "ssd" };
+  const selector = { matchLabels: labels };
+  const said = (type: string) => world.status("v")?.conditions?.find((one) => one.type === type);
+
+  it("keeps its copies when labels change, and replaces one only on a selected target", async () => {
+    for (const name of ["a", "b"]) world.target(name, { labels });
+    world.target("c");
+    world.volume("v", ["a", "b"], { selector });
+    await world.run();
+    for (const name of ["a", "b"]) world.target(name);
+    await world.run(10 * MINUTE_MS);
+    expect([world.copies("v"), said("Redundant")?.status]).toEqual(["a b", "True"]);
+    world.target("b", { isDown: true });
+    await world.run(10 * MINUTE_MS);
+    expect(world.copies("v")).toBe("a b");
+    expect(said("Redundant")?.message).toContain('the selector "disk=ssd" matches 0 of 3');
+    world.target("c", { labels });
+    await world.run();
+    expect(world.copies("v")).toBe("a b c:Out");
+  });
+
+  it("gets no local copy on a target that is not selected", async () => {
+    world.target("a", { labels });
+    world.target("b");
+    world.volume("v", ["a"], { selector, locality: "Preferred" });
+    await world.attach("v", "b", 10 * MINUTE_MS);
+    expect(world.copies("v")).toBe("a");
+    expect(world.status("v")?.locality?.message).toContain(
+      'the selector "disk=ssd" matches 0 of 1',
+    );
+  });
+});
+
+it("a volume of one copy has the condition Redundant only while that copy fails", async () => {
+  const said = () => world.status("v")?.conditions?.map(({ type, status }) => `${type}=${status}`);
+  world.target("a");
+  world.volume("v", ["a"]);
+  await world.run();
+  world.target("a", { isDown: true });
+  await world.run();
+  expect(said()).toContain("Redundant=False");
+  world.target("a");
+  await world.run();
+  expect(said()?.sort()).toEqual(["Allocated=True", "Ready=True"]);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { Place, Placing } from "./placement.ts";
-import { place, selects, sizeText } from "./placement.ts";
+import { place, sizeText } from "./placement.ts";
 
 const GIB = 2 ** 30;
 
@@ -92,7 +92,9 @@ describe("place", () => {
       "a full and a foreign target",
       { selector: { matchLabels: { media: "nvme" } } },
       [target("a"), target("b", { freeBytes: 5, labels: { media: "nvme" } })],
-      "2 hosts with 1Gi free wanted, there is none; a is not selected; b has 5 left",
+      "2 hosts with 1Gi free wanted, there is none; " +
+        'the selector "media=nvme" matches 1 of 2 OstTargets: label more of them (kubectl label ost), ' +
+        "or change parameters.selector of the StorageClass or policy.selector; b has 5 left",
     ],
     [
       "a copy is there",
@@ -103,17 +105,6 @@ describe("place", () => {
   ])("says what is short: %s", (_name, parts, all, message) => {
     expect(place(wanted(parts), all)).toEqual({ kind: "short", message });
   });
-});
-
-it.each([
-  [{ matchLabels: { a: "1" } }, true],
-  [{ matchLabels: { a: "2" } }, false],
-  [{ matchExpressions: [{ key: "a", operator: "In", values: ["1"] }] }, true],
-  [{ matchExpressions: [{ key: "b", operator: "NotIn", values: ["1"] }] }, true],
-  [{ matchExpressions: [{ key: "b", operator: "Exists" }] }, false],
-  [{ matchExpressions: [{ key: "b", operator: "DoesNotExist" }] }, true],
-] as const)("selector %j", (selector, want) => {
-  expect(selects(selector, { a: "1" })).toBe(want);
 });
 
 it.each([

@@ -6,6 +6,7 @@
 import { sha256, type LabelSelector } from "#api/meta/index.ts";
 import type { FailureDomain, ObjectDamage } from "#api/rawstor/v1alpha1/index.ts";
 import { utf8Encode } from "#api/base/index.ts";
+import { selectorAdviceOf, selects } from "#api/workload/target-selector.ts";
 
 /** A target as a place for data. */
 export interface Place {
@@ -93,25 +94,6 @@ export function withPromised(
   );
 }
 
-/** Whether the labels are those that the selector wants. */
-export function selects(
-  selector: LabelSelector | undefined,
-  labels: Readonly<Record<string, string>>,
-): boolean {
-  const { matchLabels = {}, matchExpressions = [] } = selector ?? {};
-  const plain = Object.entries(matchLabels).every(([key, value]) => labels[key] === value);
-  return (
-    plain &&
-    matchExpressions.every(({ key, operator, values = [] }) => {
-      const value = labels[key];
-      if (operator === "Exists") return value !== undefined;
-      if (operator === "DoesNotExist") return value === undefined;
-      const isIn = value !== undefined && values.includes(value);
-      return operator === "In" ? isIn : !isIn;
-    })
-  );
-}
-
 /** The failure domain that a place is in; undefined if its node does not tell. */
 export function domainOf(one: Place, domain: FailureDomain): string | undefined {
   switch (domain) {
@@ -176,13 +158,15 @@ function shortage(wanted: Placing, all: readonly Place[]): string {
   const more = used.size === 0 ? "" : "more ";
   const need = `${wanted.count} ${more}${domain}${wanted.count === 1 ? "" : "s"} with ${size} free`;
   const has = names.length === 0 ? "there is none" : `there is ${names.join(", ")}`;
-  const others = all.flatMap((one) => {
+  const selected = all.filter(({ labels }) => selects(wanted.selector, labels));
+  const others = selected.flatMap((one) => {
     const why = obstacle(wanted, one);
     return why === undefined || why === "has a copy" ? [] : [`${one.target} ${why}`];
   });
   if (all.length === 0) return `${need} wanted; there is no OstTarget`;
   const rest = others.length > REASONS_MAX ? [`${others.length - REASONS_MAX} more`] : [];
-  return [`${need} wanted, ${has}`, ...others.slice(0, REASONS_MAX), ...rest].join("; ");
+  const advice = selectorAdviceOf(wanted.selector, all);
+  return [`${need} wanted, ${has}`, ...advice, ...others.slice(0, REASONS_MAX), ...rest].join("; ");
 }
 
 const UNITS = ["", "Ki", "Mi", "Gi", "Ti", "Pi"];

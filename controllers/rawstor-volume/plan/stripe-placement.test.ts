@@ -87,3 +87,23 @@ it("a stripe is no larger than a target can store", () => {
   const found = placed("v", 9 * 2 ** 40, 2, placesOf([[2 ** 30], [2 ** 30]]));
   expect(found).toMatchObject({ message: expect.stringContaining("holds at most 4Ti") });
 });
+
+it("stripes take only selected targets, and a shortage names the selector", () => {
+  const selector = { matchLabels: { disk: "ssd" } };
+  const places = placesOf([[32], [32], [1000], [1000]]).map((one, at) =>
+    at < 2 ? { ...one, labels: selector.matchLabels } : one,
+  );
+  const place = (mib: number) =>
+    placeVolume(
+      { volumeId: "v", sizeBytes: mib * MIB, policy, selector },
+      { chunkSize: "1Mi", targets: 2 },
+      places,
+    );
+  const found = place(32);
+  const used = found.kind === "placed" ? found.stripes.flatMap((one) => one.places) : [];
+  expect(used.map(({ target }) => target).sort()).toEqual(["h0-0", "h0-0", "h1-0", "h1-0"]);
+  expect(place(64)).toEqual({
+    kind: "short",
+    message: expect.stringContaining('the selector "disk=ssd" matches 2 of 4 OstTargets'),
+  });
+});

@@ -3,6 +3,7 @@ import type { LabelSelector } from "#api/meta/index.ts";
 import type { EffectivePolicy, MapPolicy } from "#api/rawstor/v1alpha1/index.ts";
 import { chunkSizeBytes } from "#api/rawstor/v1alpha1/index.ts";
 import { slotsOf, stripeShortageOf } from "#api/workload/stripe-capacity.ts";
+import { selectorAdviceOf, selects } from "#api/workload/target-selector.ts";
 import type { StripeLayout } from "#api/workload/volume-stripes.ts";
 import {
   STRIPE_BYTES_MAX,
@@ -165,11 +166,13 @@ function shortageOf(
   const stripeBytes = stripeBytesOf(layout, volume.sizeBytes, indexes[0] ?? 0);
   const demand = { ...volume.policy, count: indexes.length, stripeBytes, isAutomatic };
   const domains = [...domainsOf(volume, places).values()].map(freeOf);
-  const reasons = places.map((one) => {
+  const selected = places.filter(({ labels }) => selects(volume.selector, labels));
+  const reasons = selected.map((one) => {
     const why = obstacle(placingOf(volume, 0), one) ?? `has ${sizeText(one.freeBytes)} left`;
     return `${one.target} ${why}`;
   });
   const rest = reasons.length > REASONS_MAX ? [`${reasons.length - REASONS_MAX} more`] : [];
-  const details = reasons.length === 0 ? ["there is no OstTarget"] : reasons.slice(0, REASONS_MAX);
-  return [stripeShortageOf(domains, demand, sizeText), ...details, ...rest].join("; ");
+  const details = places.length === 0 ? ["there is no OstTarget"] : reasons.slice(0, REASONS_MAX);
+  const advice = selectorAdviceOf(volume.selector, places);
+  return [stripeShortageOf(domains, demand, sizeText), ...advice, ...details, ...rest].join("; ");
 }
