@@ -86,6 +86,8 @@ export const ANNOTATIONS = {
   claim: "rawstor.io/claim",
   /** On such a RawstorVolume, with its uid as the value: the driver has deleted the volume. */
   deleteData: "rawstor.io/delete-data",
+  /** On a RawstorMap with snapshots: the file system of its claim; empty for a raw block volume. */
+  fileSystem: "rawstor.io/file-system",
   /** On a retained RawstorMap: the namespace whose RawstorVolumes may adopt it. */
   adoptableBy: "rawstor.io/adoptable-by",
   /** On a retained RawstorMap: the name of the S3 segment that it holds. */

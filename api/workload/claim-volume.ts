@@ -2,6 +2,7 @@
 // the PersistentVolume: deleting the RawstorVolume keeps it, whatever `deletionPolicy` says, unless
 // the driver has marked it.
 import { ANNOTATIONS, LABELS } from "../meta/index.ts";
+import type { RawstorMapSpec } from "../rawstor/v1alpha1/index.ts";
 
 import { CSI_DRIVER_NAME } from "./csi.ts";
 
@@ -37,6 +38,11 @@ export function isClaimVolume({ labels, annotations }: Metadata): boolean {
 /** Whether the driver has marked this very object; a copy from a backup has another uid. */
 export function isDataDeleted({ uid, annotations }: Metadata): boolean {
   return uid !== undefined && annotations?.[ANNOTATIONS.deleteData] === uid;
+}
+
+/** Whether the volume is still being made or filled, so that no claim can have got it. */
+export function isIncomplete({ epoch, source }: RawstorMapSpec): boolean {
+  return epoch === 0 || source !== undefined;
 }
 
 /** Namespace and name of the RawstorVolume in a CSI volume id; undefined for other ids. */

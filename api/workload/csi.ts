@@ -20,6 +20,8 @@ export const csiParameters = {
   copies: "copies",
   /** What no two copies share: Target, Host, Rack or Zone. */
   failureDomain: "failureDomain",
+  /** The OstTargets that may be used, as a label selector such as `disk=ssd`. All by default. */
+  selector: "selector",
   /** Preferred: a copy moves to the node that uses the volume. None by default. */
   locality: "locality",
   /** Whole, or the size of the chunks that are spread over several targets, such as 4Mi. */

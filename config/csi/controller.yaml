@@ -78,7 +78,9 @@ spec:
             - --leader-election
             - --http-endpoint=:8081
             - --timeout=120s
+            - --retry-interval-max=30s
             - --enable-capacity
+            - --capacity-for-immediate-binding
             - --capacity-ownerref-level=-1
           env:
             - name: NAMESPACE
@@ -125,6 +127,7 @@ spec:
           imagePullPolicy: IfNotPresent
           args:
             - --csi-address=/csi/csi.sock
+            - --extra-create-metadata
             - --leader-election
             - --http-endpoint=:8083
             - --timeout=120s

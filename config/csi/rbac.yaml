@@ -26,7 +26,8 @@ rules:
   - apiGroups: [rawstor.io]
     resources: [rawstormaps]
     verbs: [get, list, update, delete]
-  # The provisioner puts a finalizer on a VolumeSnapshot while it is being restored.
+  # The provisioner puts a finalizer on a VolumeSnapshot while it is being restored. The driver
+  # removes it if the restore is given up.
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshots]
     verbs: [get, list, watch, update]

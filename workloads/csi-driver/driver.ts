@@ -11,6 +11,7 @@ import { NodeAttachments } from "#workloads/rawstor/index.ts";
 
 import { CallTracker } from "./call-tracker.ts";
 import { bothVolumes } from "./controller/both.ts";
+import { LeftoverSweeper } from "./controller/leftover-sweeper.ts";
 import { publishedVolumes } from "./controller/published.ts";
 import { rawstorVolumes } from "./controller/rawstor-volumes.ts";
 import { controllerService } from "./controller/service.ts";
@@ -97,7 +98,10 @@ async function serve(
   const { registry: folder, socket: endpoint } = options;
   const registration =
     folder === undefined ? undefined : await startRegistration({ folder, endpoint, log });
-  const unwatch = mode === "node" || kube === undefined ? undefined : watchShortages(kube, log);
+  const isController = mode !== "node" && kube !== undefined;
+  const stops = isController
+    ? [watchShortages(kube, log), new LeftoverSweeper(kube).start(log)]
+    : [];
   const unusedMs = options.unusedSeconds * 1000;
   const stopUnstaging = volumes && watchUnused({ volumes, serial, log, unusedMs });
   return {
@@ -107,7 +111,7 @@ async function serve(
     },
     close: async () => {
       const untilMs = performance.now() + MOUNTS_END_MS;
-      unwatch?.();
+      for (const stop of stops) stop();
       volumes?.endLimits();
       await Promise.all([
         registration?.close(CALLS_END_MS),

@@ -31,6 +31,9 @@ export function required<T>(value: T | undefined, field: string): T & {} {
   return value;
 }
 
+/** The file system of a StorageClass that names none. */
+export const DEFAULT_FILE_SYSTEM: FileSystem = "ext4";
+
 /** How a volume is to be used. */
 export type Usage = {
   /** By one pod only (ReadWriteOncePod). */
@@ -56,7 +59,7 @@ export function usageOf(capability: VolumeCapability | undefined): Usage | strin
   const isExclusive = mode === Mode.SINGLE_NODE_SINGLE_WRITER;
   if (accessType?.case === "block") return { kind: "block", isExclusive };
   if (accessType?.case !== "mount") return "access_type is missing";
-  const wanted = accessType.value.fsType || "ext4";
+  const wanted = accessType.value.fsType || DEFAULT_FILE_SYSTEM;
   const type = FILE_SYSTEMS.find((one) => one === wanted);
   if (type === undefined) return `fs_type ${wanted} is none of ${FILE_SYSTEMS.join(", ")}`;
   const { mountFlags } = accessType.value;

@@ -1,7 +1,7 @@
 // When a RawstorVolume that is being deleted may go. Pure.
 import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { isClaimVolume, isDataDeleted } from "#api/workload/claim-volume.ts";
+import { isClaimVolume, isDataDeleted, isIncomplete } from "#api/workload/claim-volume.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 
 import type { Place } from "./placement.ts";
@@ -28,8 +28,8 @@ export function finalize(observed: Observed): VolumeFinalization {
   if (map?.spec.volume?.uid !== uid) return { kind: "done" };
   const id = volumeIdOf(volume);
   const isKeptForSnapshots = map.isGoing && (map.spec.snapshots?.length ?? 0) > 0;
-  // A claim's clone has no PersistentVolume until it is filled, so no DeleteVolume will come.
-  const isUnfinished = isClaimVolume(volume.metadata) && map.spec.source !== undefined;
+  // A claim has no PersistentVolume until its volume is complete, so no DeleteVolume will come.
+  const isUnfinished = isClaimVolume(volume.metadata) && isIncomplete(map.spec);
   const isDeleted = isUnfinished || deletesData(volume);
   // Labels, annotations and policy can be edited. DeleteVolume deletes the map itself.
   if (isKeptForSnapshots || !isDeleted || (provisioned !== undefined && !map.isGoing)) {

@@ -8,6 +8,7 @@ import {
   stripeShortageOf,
   totalSlotsOf,
 } from "#api/workload/stripe-capacity.ts";
+import { selectorAdviceOf, selects } from "#api/workload/target-selector.ts";
 import { STRIPE_BYTES_MAX, stripeBytesOf } from "#api/workload/volume-stripes.ts";
 
 import type { ClassPolicy } from "./parameters.ts";
@@ -27,8 +28,8 @@ export interface VolumeRoom {
 
 /** The room for volumes of this policy: no two copies share a failure domain. */
 export function roomFor(policy: ClassPolicy, targets: readonly OstTarget[]): VolumeRoom {
-  const { copies = COPIES, failureDomain = DOMAIN } = policy;
-  const domains = freeIn(failureDomain, targets);
+  const { copies = COPIES } = policy;
+  const domains = freeIn(policy, targets);
   const largest = [...domains.values()].map((all) => Math.max(...all)).sort((a, b) => b - a);
   const striped = stripePolicyOf(policy);
   const largestBytes =
@@ -71,12 +72,23 @@ export function missingRoom(
   sizeBytes: number,
   targets: readonly OstTarget[],
 ): string | undefined {
+  const shortage = shortageOf(policy, sizeBytes, targets);
+  if (shortage === undefined) return undefined;
+  const labelled = targets.map(({ metadata }) => metadata);
+  return [shortage, ...selectorAdviceOf(policy.selector, labelled)].join("; ");
+}
+
+function shortageOf(
+  policy: ClassPolicy,
+  sizeBytes: number,
+  targets: readonly OstTarget[],
+): string | undefined {
   const { copies = COPIES, failureDomain = DOMAIN } = policy;
   const striped = stripePolicyOf(policy);
   if (striped !== undefined) {
-    return missingStripeRoom(striped, sizeBytes, [...freeIn(failureDomain, targets).values()]);
+    return missingStripeRoom(striped, sizeBytes, [...freeIn(policy, targets).values()]);
   }
-  const rooms = [...freeIn(failureDomain, targets)]
+  const rooms = [...freeIn(policy, targets)]
     .map(([name, all]) => ({ name, free: Math.max(...all) }))
     .sort((a, b) => b.free - a.free || (a.name < b.name ? -1 : 1));
   const count = rooms.filter(({ free }) => free >= sizeBytes).length;
@@ -125,13 +137,13 @@ export function missingGrowth(
   return `each copy ${short[0].needs}, but ${rooms}`;
 }
 
-/** Free bytes of the targets that take volumes, by failure domain. */
+/** Free bytes of the targets that take volumes of this class, by failure domain. */
 function freeIn(
-  failureDomain: FailureDomain,
+  { failureDomain = DOMAIN, selector }: ClassPolicy,
   targets: readonly OstTarget[],
 ): ReadonlyMap<string, readonly number[]> {
   const domains = new Map<string, number[]>();
-  for (const target of targets) {
+  for (const target of targets.filter(({ metadata }) => selects(selector, metadata.labels))) {
     const domain = domainOf(target, failureDomain);
     if (domain === undefined || !takesVolumes(target)) continue;
     const free = target.status?.capacity?.availableBytes ?? 0;

@@ -1,13 +1,19 @@
 // The content source of CreateVolume as `source` of a RawstorVolume. mds copies the data, and the
 // volume is not allocated until the copy is complete.
-import { conditions, REASONS } from "#api/meta/index.ts";
-import type { RawstorVolume, VolumeSource } from "#api/rawstor/v1alpha1/index.ts";
+import { ANNOTATIONS, conditions, REASONS } from "#api/meta/index.ts";
+import type {
+  MapSnapshot,
+  RawstorMap,
+  RawstorVolume,
+  VolumeSource,
+} from "#api/rawstor/v1alpha1/index.ts";
 import { parseVolumeHandle } from "#api/workload/claim-volume.ts";
 import { snapshotOf } from "#api/workload/volume-snapshots.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { invalid, notFound, unavailable } from "../refusals.ts";
+import type { Stored } from "./kube-objects.ts";
 import { locate } from "./locate.ts";
 import { bytesOf, sizeText } from "./quantity.ts";
 import { changeEntry, isDeleted, parseSnapshotId, readMap } from "./snapshot-entries.ts";
@@ -77,11 +83,12 @@ async function fromSnapshot(
   const key = parseSnapshotId(snapshotId);
   const map = key && (await readMap(kube, key.mapId));
   const entry = key && map && snapshotOf(map.spec, key.id);
-  if (key === undefined || entry === undefined || isDeleted(entry)) throw gone;
+  if (key === undefined || map === undefined || entry === undefined || isDeleted(entry)) throw gone;
   if (entry.state === "Pending") throw unavailable(`${FIELD}: the snapshot is not taken yet`);
   if (entry.state !== "Ready") {
     throw notFound(`${FIELD}: the snapshot is lost: ${entry.failure ?? "no copy has it"}`);
   }
+  assertFileSystem(wanted, await observeFileSystem(kube, map, entry));
   const sizeBytes = sizeFor(wanted, entry.sizeBytes ?? 0);
   const { id, name } = entry;
   await changeEntry(kube, key, ({ spec }) => {
@@ -99,7 +106,7 @@ async function fromVolume(
   wanted: WantedVolume,
   namespace: string,
 ): Promise<Content> {
-  const { volume, map } = await locate(kube, volumeId);
+  const { volume, map, fileSystem } = await locate(kube, volumeId);
   if (map === undefined || map.metadata.deletionTimestamp !== undefined) {
     throw notFound(`${FIELD}: there is no volume ${volumeId}`);
   }
@@ -112,8 +119,30 @@ async function fromVolume(
       "take a snapshot of the source and restore that";
     throw invalid(`${FIELD}: ${text}`);
   }
+  assertFileSystem(wanted, fileSystem);
   const sizeBytes = sizeFor(wanted, bytesOf(String(volume.spec.size)));
   return { sizeBytes, source: { volume: volume.metadata.name } };
+}
+
+/** A map whose snapshots are all from an older release has no annotation. */
+async function observeFileSystem(
+  kube: KubeClient,
+  { metadata }: Stored<RawstorMap>,
+  { owner = "" }: MapSnapshot,
+): Promise<string | undefined> {
+  const recorded = metadata.annotations?.[ANNOTATIONS.fileSystem];
+  if (recorded !== undefined) return recorded || undefined;
+  const { map, fileSystem } = await locate(kube, owner);
+  return map?.metadata.name === metadata.name ? fileSystem : undefined;
+}
+
+/** A raw block volume may hold any file system, so only the mount can check such a source. */
+function assertFileSystem({ fileSystem }: WantedVolume, ofSource: string | undefined): void {
+  if (fileSystem === undefined || ofSource === undefined || fileSystem === ofSource) return;
+  throw invalid(
+    `${FIELD}: the source has the file system ${ofSource}, not ${fileSystem}: ` +
+      `use a StorageClass with the parameter csi.storage.k8s.io/fstype: ${ofSource}`,
+  );
 }
 
 function sizeFor({ sizeBytes, limitBytes = Infinity }: WantedVolume, sourceBytes: number): number {

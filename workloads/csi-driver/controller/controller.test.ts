@@ -117,6 +117,7 @@ describe("parameters of a StorageClass", () => {
     [{ failureDomain: "Planet" }, "parameters.failureDomain"],
     [{ locality: "Strict" }, "parameters.locality"],
     [{ locality: "Preferred", chunkSize: "4Mi" }, "Preferred needs chunkSize Whole"],
+    [{ selector: "disk: ssd" }, 'parameters.selector: "disk: ssd" is not a term'],
     [{ replicas: "2" }, "parameters.replicas is unknown"],
   ])("%p are refused", (parameters, want) => {
     expect(() => parsePolicy(parameters)).toThrow(want);
@@ -139,7 +140,7 @@ describe("parameters of a StorageClass", () => {
 describe("room for volumes", () => {
   const target = (name: string, free: number, spec: object = {}, zone = "a"): OstTarget =>
     ({
-      metadata: { name },
+      metadata: { name, labels: { disk: name.slice(3) } },
       spec: { nodeName: name.slice(0, 2), ...spec },
       status: {
         capacity: { availableBytes: free },
@@ -178,6 +179,14 @@ describe("room for volumes", () => {
   ] as const)("of %p, %d bytes: %s", (policy, sizeBytes, want) => {
     expect(missingRoom(policy, sizeBytes, targets)).toBe(want);
   });
+
+  it("is only that of the selected targets", () => {
+    const onA = parsePolicy({ selector: "disk=a", copies: "1" });
+    expect(roomFor(onA, targets)).toEqual({ totalBytes: 80, largestBytes: 50 });
+    expect(missingRoom(parsePolicy({ selector: "disk=b" }), 1, targets)).toMatch(
+      /there is 1: n1 has 80; the selector "disk=b" matches 2 of 5 .*parameters.selector/,
+    );
+  });
 });
 
 it("a claim becomes a RawstorVolume in its namespace, known when it is allocated", async () => {
@@ -197,6 +206,7 @@ it("a claim becomes a RawstorVolume in its namespace, known when it is allocated
   };
   const parameters = {
     copies: "2",
+    selector: "!reserved",
     "csi.storage.k8s.io/pvc/namespace": "shop",
     "csi.storage.k8s.io/pvc/name": "data",
   };
@@ -211,7 +221,15 @@ it("a claim becomes a RawstorVolume in its namespace, known when it is allocated
   expect(await volumes.create(wanted)).toEqual(want);
   expect(asked.find(({ method }) => method === "POST")).toMatchObject({
     path: "/apis/rawstor.io/v1alpha1/namespaces/shop/rawstorvolumes",
-    body: { spec: { size: "64Mi", policy: { redundancy: { copies: 2 } } } },
+    body: {
+      spec: {
+        size: "64Mi",
+        policy: {
+          redundancy: { copies: 2 },
+          selector: { matchExpressions: [{ key: "reserved", operator: "DoesNotExist" }] },
+        },
+      },
+    },
   });
   await expect(volumes.create({ ...wanted, sizeBytes: MIB })).rejects.toMatchObject({
     code: "OTHER_SIZE",

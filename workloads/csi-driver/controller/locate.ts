@@ -5,26 +5,32 @@ import { MAP_ATTRIBUTE, parseVolumeHandle } from "#api/workload/claim-volume.ts"
 import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
+import { DEFAULT_FILE_SYSTEM } from "../refusals.ts";
 import type { Stored } from "./kube-objects.ts";
 import { answered, mapPath, orMissing, volumePath } from "./kube-objects.ts";
 
 const PERSISTENT_VOLUMES = "/api/v1/persistentvolumes";
 
-interface PersistentVolume {
+/** The fields of a PersistentVolume that the controller reads. */
+export interface PersistentVolume {
   readonly spec: {
+    readonly volumeMode?: string;
     readonly csi?: {
       readonly driver: string;
+      readonly fsType?: string;
       readonly volumeHandle: string;
       readonly volumeAttributes?: Readonly<Record<string, string>>;
     };
   };
 }
 
-/** Both are undefined if there is no such volume. */
+/** Volume and map are undefined if there is no such volume. */
 export interface Located {
   /** The RawstorVolume that the id names if it is of this map, else the map's owner. */
   readonly volume: Stored<RawstorVolume> | undefined;
   readonly map: Stored<RawstorMap> | undefined;
+  /** What its PersistentVolume is mounted as; undefined for a raw block volume, or without one. */
+  readonly fileSystem: string | undefined;
 }
 
 /** The RawstorVolume that the id names. Rejects with GrpcFailure. */
@@ -42,17 +48,24 @@ export async function findVolume(
 export async function locate(kube: KubeClient, volumeId: string): Promise<Located> {
   const namesake = await findVolume(kube, volumeId);
   const namesakeId = namesake?.spec.volumeId ?? namesake?.metadata.uid;
-  const id = (await mapIdOf(kube, volumeId)) ?? namesakeId;
-  if (id === undefined) return { volume: undefined, map: undefined };
+  const { spec } = (await findPersistentVolume(kube, volumeId)) ?? {};
+  const id = spec?.csi?.volumeAttributes?.[MAP_ATTRIBUTE] ?? namesakeId;
+  const isMounted = spec !== undefined && spec.volumeMode !== "Block";
+  const fileSystem = isMounted ? spec.csi?.fsType || DEFAULT_FILE_SYSTEM : undefined;
+  if (id === undefined) return { volume: undefined, map: undefined, fileSystem };
   const named = id === namesakeId ? namesake : undefined;
   const found = await orMissing(kube({ method: "GET", path: mapPath(id) }));
   const map = found as Stored<RawstorMap> | undefined;
   const owner = map?.spec.volume;
-  if (named !== undefined || owner === undefined) return { volume: named, map };
-  return { volume: await findVolume(kube, `${owner.namespace}/${owner.name}`), map };
+  if (named !== undefined || owner === undefined) return { volume: named, map, fileSystem };
+  return { volume: await findVolume(kube, `${owner.namespace}/${owner.name}`), map, fileSystem };
 }
 
-async function mapIdOf(kube: KubeClient, volumeId: string): Promise<string | undefined> {
+/** The PersistentVolume with this id as its handle. Rejects with GrpcFailure. */
+export async function findPersistentVolume(
+  kube: KubeClient,
+  volumeId: string,
+): Promise<PersistentVolume | undefined> {
   const key = parseVolumeHandle(volumeId);
   if (key === undefined) return undefined;
   const matches = (one: PersistentVolume | undefined): boolean =>
@@ -64,5 +77,5 @@ async function mapIdOf(kube: KubeClient, volumeId: string): Promise<string | und
     const all = await answered(kube({ method: "GET", path: PERSISTENT_VOLUMES }));
     found = (all as { readonly items: readonly PersistentVolume[] }).items.find(matches);
   }
-  return found?.spec.csi?.volumeAttributes?.[MAP_ATTRIBUTE];
+  return found;
 }

@@ -1,17 +1,27 @@
 // Snapshots as entries of RawstorMaps. The controller requests and deletes them there; the client
 // that holds the volume's lease, or mds for an unused volume, does the work on the targets.
+//
+// csi-snapshotter keeps a deleted VolumeSnapshot until CreateSnapshot succeeds or fails with a
+// final code, and never deletes a snapshot whose id it has not received. So a call deletes its
+// entry before it fails for good. UNAVAILABLE, ABORTED and RESOURCE_EXHAUSTED are not final there.
+// @NOTE CSI prescribes RESOURCE_EXHAUSTED for a lack of room. This driver answers
+// FAILED_PRECONDITION, because the deletions that make room would otherwise wait for room.
 import { setTimeout as delay } from "node:timers/promises";
 
+import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { parseVolumeHandle } from "#api/workload/claim-volume.ts";
+import type { SnapshotChange } from "#api/workload/volume-snapshots.ts";
 import { isNoRoomFailure, snapshotOf } from "#api/workload/volume-snapshots.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { notFound, notNow, unavailable } from "../refusals.ts";
 import type { Stored } from "./kube-objects.ts";
+import { orMissing, SNAPSHOT_GROUP } from "./kube-objects.ts";
 import { locate } from "./locate.ts";
 import { nameUuidOf } from "./names.ts";
+import { RoomRefusals } from "./room-refusals.ts";
 import type { SnapshotKey } from "./snapshot-entries.ts";
 import {
   changeEntry,
@@ -30,10 +40,18 @@ const TAKEN_MS = 60_000;
 /** What an entry can hold; CSI also allows other characters. */
 const ENTRY_NAME = /^[ -~]{1,128}$/;
 
+/** What the calls of one process share. */
+interface Calls {
+  readonly kube: KubeClient;
+  readonly refusals: RoomRefusals;
+  readonly takenMs: number;
+}
+
 /** Snapshots of the cluster behind `kube`. A call waits `takenMs` for a snapshot to be taken. */
 export function mapSnapshots(kube: KubeClient, takenMs = TAKEN_MS): Snapshots {
+  const calls = { kube, refusals: new RoomRefusals(kube), takenMs };
   return {
-    create: async (wanted) => await taken(kube, await request(kube, wanted), takenMs),
+    create: async (wanted) => await taken(calls, await request(calls, wanted), wanted),
     remove: async (snapshotId) => {
       const key = parseSnapshotId(snapshotId);
       if (key === undefined) return;
@@ -44,52 +62,56 @@ export function mapSnapshots(kube: KubeClient, takenMs = TAKEN_MS): Snapshots {
 }
 
 /** Lists the snapshot in the map of its volume, unless it is there. */
-async function request(kube: KubeClient, { name, volumeId }: WantedSnapshot): Promise<SnapshotKey> {
+async function request(
+  { kube, refusals }: Calls,
+  { name, volumeId }: WantedSnapshot,
+): Promise<SnapshotKey> {
   const id = nameUuidOf(name);
-  const { map } = await locate(kube, volumeId);
+  const { map, fileSystem = "" } = await locate(kube, volumeId);
   const labelled = await listMaps(kube, snapshotLabelOf(id));
-  const gone = notFound(`source_volume_id: there is no volume ${volumeId}`);
   for (const { metadata, spec } of map === undefined ? labelled : [map, ...labelled]) {
     const entry = snapshotOf(spec, id);
-    if (entry === undefined) continue;
-    // Until it gets a final error, the snapshotter refuses to delete the VolumeSnapshot.
-    const isOfDeleted = entry.owner === volumeId && metadata.deletionTimestamp !== undefined;
-    if (isDeleted(entry)) throw isOfDeleted ? gone : beingDeleted(name);
+    if (entry === undefined || isDeleted(entry)) continue;
     // The volume may have been deleted since the first call.
     if (entry.owner === volumeId) return { mapId: metadata.name, id };
     const text = `snapshot ${name} exists, and is of volume ${entry.owner ?? metadata.name}`;
     throw new GrpcFailure(status.ALREADY_EXISTS, "OTHER_SOURCE", text);
   }
+  const gone = notFound(`source_volume_id: there is no volume ${volumeId}`);
   if (map === undefined) throw gone;
+  await refusals.repeat(name);
   const key = { mapId: map.metadata.name, id };
   const snapshot = { id, name: ENTRY_NAME.test(name) ? name : id, owner: volumeId };
-  await changeEntry(kube, key, ({ metadata }) => {
+  const decide = ({ metadata }: Stored<RawstorMap>): SnapshotChange => {
     if (metadata.deletionTimestamp !== undefined) throw gone;
     return { kind: "request-snapshot", snapshot };
-  });
+  };
+  await changeEntry(kube, key, decide, { [ANNOTATIONS.fileSystem]: fileSystem });
   return key;
 }
 
 /** CSI wants the call to last until the snapshot is cut, because applications resume after it. */
-async function taken(kube: KubeClient, key: SnapshotKey, forMs: number): Promise<KnownSnapshot> {
-  const until = performance.now() + forMs;
+async function taken(
+  { kube, refusals, takenMs }: Calls,
+  key: SnapshotKey,
+  wanted: WantedSnapshot,
+): Promise<KnownSnapshot> {
+  const until = performance.now() + takenMs;
   for (;;) {
     const map = await readMap(kube, key.mapId);
     const entry = map && snapshotOf(map.spec, key.id);
     if (map === undefined || entry === undefined || isDeleted(entry)) {
-      throw beingDeleted(snapshotIdOf(key));
+      throw notNow(`snapshot ${snapshotIdOf(key)} is being deleted`);
     }
     if (entry.state === "Ready") return knownOf(map, entry);
-    if (entry.state !== "Pending") {
-      throw notNow(`snapshot ${entry.name} is lost: ${entry.failure ?? "no copy has it"}`);
-    }
     const isLate = performance.now() > until;
-    if (entry.failure !== undefined && (isLate || isNoRoomFailure(entry.failure))) {
-      await withdraw(kube, key, entry.failure);
-    } else if (isLate && map.metadata.deletionTimestamp !== undefined) {
-      // Its targets may be lost for good, and the request would keep the map forever.
-      await withdraw(kube, key, "its volume has been deleted");
-    } else if (isLate) {
+    const cause = obstacleOf(map, entry, isLate) ?? (await observeAbandonment(kube, wanted));
+    if (cause !== undefined && (await withdraw(kube, key))) {
+      const failure = notNow(`the snapshot was not taken: ${cause}`);
+      if (isNoRoomFailure(cause)) await refusals.remember(wanted.name, failure);
+      throw failure;
+    }
+    if (cause === undefined && isLate) {
       const { lease } = map.spec;
       const who = lease === undefined ? "mds" : `the client on node ${lease.node}`;
       throw unavailable(`${who} has not taken the snapshot yet: see kubectl get rvol -o wide`);
@@ -98,20 +120,38 @@ async function taken(kube: KubeClient, key: SnapshotKey, forMs: number): Promise
   }
 }
 
-/**
- * Deletes a request whose attempts fail, and rejects with the cause: the caller would never delete
- * a snapshot whose id it has not received. Returns if the snapshot has been taken meanwhile.
- */
-async function withdraw(kube: KubeClient, key: SnapshotKey, failure: string): Promise<void> {
-  const isWithdrawn = await changeEntry(kube, key, ({ spec }) =>
-    snapshotOf(spec, key.id)?.state === "Pending"
-      ? { kind: "delete-snapshot", id: key.id }
-      : undefined,
+/** Why waiting for a Pending or Lost snapshot is pointless; undefined if it may still be taken. */
+function obstacleOf(
+  { metadata }: Stored<RawstorMap>,
+  { state, failure }: MapSnapshot,
+  isLate: boolean,
+): string | undefined {
+  if (state === "Lost") return `it is lost: ${failure ?? "no copy has it"}`;
+  if (failure !== undefined && (isLate || isNoRoomFailure(failure))) return failure;
+  // Its targets may be lost for good, and the request would keep the map forever.
+  const isOrphan = isLate && metadata.deletionTimestamp !== undefined;
+  return isOrphan ? "its volume has been deleted" : undefined;
+}
+
+/** The snapshotter keeps calling for a deleted VolumeSnapshot until it gets a final answer. */
+async function observeAbandonment(
+  kube: KubeClient,
+  { content }: WantedSnapshot,
+): Promise<string | undefined> {
+  if (content === undefined) return undefined;
+  const path = `${SNAPSHOT_GROUP}/volumesnapshotcontents/${encodeURIComponent(content)}`;
+  const found = (await orMissing(kube({ method: "GET", path }))) as Stored<object> | undefined;
+  const isWanted = found !== undefined && found.metadata.deletionTimestamp === undefined;
+  return isWanted ? undefined : "its VolumeSnapshot has been deleted";
+}
+
+/** Deletes a snapshot that is not Ready. False if it has been taken or deleted meanwhile. */
+function withdraw(kube: KubeClient, key: SnapshotKey): Promise<boolean> {
+  return changeEntry(kube, key, ({ spec }) =>
+    snapshotOf(spec, key.id)?.state === "Ready"
+      ? undefined
+      : { kind: "delete-snapshot", id: key.id },
   );
-  if (!isWithdrawn) return;
-  const text = `the snapshot was not taken: ${failure}`;
-  if (isNoRoomFailure(failure)) throw new GrpcFailure(status.RESOURCE_EXHAUSTED, "NO_ROOM", text);
-  throw notNow(text);
 }
 
 async function list(kube: KubeClient, filter: SnapshotFilter): Promise<readonly KnownSnapshot[]> {
@@ -148,8 +188,4 @@ function knownOf({ metadata }: Stored<RawstorMap>, entry: MapSnapshot): KnownSna
     createdAt: new Date(entry.time ?? 0),
     isReady: entry.state === "Ready",
   };
-}
-
-function beingDeleted(name: string): GrpcFailure {
-  return new GrpcFailure(status.ABORTED, "PENDING", `snapshot ${name} is being deleted`);
 }

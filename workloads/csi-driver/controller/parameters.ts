@@ -1,6 +1,8 @@
 // Parameters of a StorageClass as the policy of a RawstorVolume.
+import type { LabelSelector } from "#api/meta/index.ts";
 import type { FailureDomain } from "#api/rawstor/v1alpha1/index.ts";
 import { csiParameters } from "#api/workload/csi.ts";
+import { parseSelector } from "#api/workload/target-selector.ts";
 
 import { invalid } from "../refusals.ts";
 import type { ClassLayout } from "./layout-parameters.ts";
@@ -19,6 +21,7 @@ export interface ClassPolicy extends ClassLayout {
   readonly copies?: number;
   readonly failureDomain?: FailureDomain;
   readonly locality?: "Preferred";
+  readonly selector?: LabelSelector;
 }
 
 /** The policy; throws INVALID_ARGUMENT that names the first bad parameter. */
@@ -41,9 +44,20 @@ export function parsePolicy(parameters: Readonly<Record<string, string>>): Class
   return {
     ...parseLayout(parameters),
     ...parseLocality(parameters),
+    ...parseClassSelector(parameters),
     ...(copies === undefined ? {} : { copies: Number(copies) }),
     ...(domain === undefined ? {} : { failureDomain: domain }),
   };
+}
+
+function parseClassSelector(
+  parameters: Readonly<Record<string, string>>,
+): Pick<ClassPolicy, "selector"> {
+  const { selector: text = "" } = parameters;
+  if (text.trim() === "") return {};
+  const parsed = parseSelector(text);
+  if (parsed.kind === "invalid") throw invalid(`parameters.selector: ${parsed.message}`);
+  return { selector: parsed.selector };
 }
 
 function parseLocality(

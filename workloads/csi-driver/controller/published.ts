@@ -31,6 +31,11 @@ export function publishedVolumes(): Volumes {
         const names = "parameters.encrypted, iops and bytesPerSecond";
         throw invalid(`${names} need a RawstorVolume: remove parameters.location`);
       }
+      if (csiParameters.selector in parameters) {
+        throw invalid(
+          "parameters.selector: parameters.location names the target; remove one of them",
+        );
+      }
       const id = idOf(name);
       seen.add(location);
       return await withTarget(location, async (client) => {

@@ -3,7 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 import { conditions, LABELS, REASONS } from "#api/meta/index.ts";
-import type { OstTarget, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import type { RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { claimVolumeMetadata, isDataDeleted } from "#api/workload/claim-volume.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
@@ -15,14 +15,16 @@ import { VOLUME_ID_KEY } from "../source.ts";
 import { parseAccess, stageSecretOf } from "./access-parameters.ts";
 import { missingGrowth, roomFor } from "./capacity.ts";
 import { assertAsWanted, prepareContent, sourceFailureOf } from "./content-source.ts";
-import { answered, failureOf, GROUP, volumePath } from "./kube-objects.ts";
+import type { Stored } from "./kube-objects.ts";
+import { answered, failureOf, GROUP, listTargets, volumePath } from "./kube-objects.ts";
 import { layoutPolicyOf } from "./layout-parameters.ts";
 import { findVolume, locate } from "./locate.ts";
 import { mapSnapshots } from "./map-snapshots.ts";
 import { volumeNameOf } from "./names.ts";
 import { CLAIM_NAME, CLAIM_NAMESPACE, parsePolicy } from "./parameters.ts";
 import { bytesOf, quantityOf } from "./quantity.ts";
-import { discard, removeVolume } from "./removal.ts";
+import { discard, discardUnbound, removeVolume } from "./removal.ts";
+import { RoomRefusals } from "./room-refusals.ts";
 import { readStripes, readVolumeBytes } from "./stripe-maps.ts";
 import type { KnownVolume, Volumes, WantedVolume } from "./volumes.ts";
 
@@ -34,12 +36,20 @@ const GROWN_MS = 100_000;
 /** For a discarded RawstorVolume to disappear. */
 const GONE_MS = 30_000;
 
+/** What the calls of one process share. */
+interface Calls {
+  readonly kube: KubeClient;
+  /** Of clones whose temporary snapshot had no room. */
+  readonly refusals: RoomRefusals;
+}
+
 /** Volumes of the cluster behind `kube`. */
 export function rawstorVolumes(kube: KubeClient): Volumes {
+  const calls = { kube, refusals: new RoomRefusals(kube) };
   return {
     canGrow: true,
     snapshots: mapSnapshots(kube),
-    create: async (wanted) => await allocated(kube, await make(kube, wanted)),
+    create: async (wanted) => await allocated(calls, await make(calls, wanted)),
     remove: (volumeId) => removeVolume(kube, volumeId),
     get: async (volumeId) => {
       const { volume, map } = await locate(kube, volumeId);
@@ -61,20 +71,18 @@ export function rawstorVolumes(kube: KubeClient): Volumes {
   };
 }
 
-async function listTargets(kube: KubeClient): Promise<readonly OstTarget[]> {
-  const list = await answered(kube({ method: "GET", path: `${GROUP}/osttargets` }));
-  return (list as { readonly items: readonly OstTarget[] }).items;
-}
-
-/** Makes it unless it is there; its id. */
-async function make(kube: KubeClient, wanted: WantedVolume): Promise<string> {
+/** Makes the RawstorVolume unless it is there. */
+async function make(
+  { kube, refusals }: Calls,
+  wanted: WantedVolume,
+): Promise<Stored<RawstorVolume>> {
   const { parameters } = wanted;
   const name = volumeNameOf(wanted.name);
   const { [CLAIM_NAMESPACE]: namespace, [CLAIM_NAME]: claim = "" } = parameters;
   if (namespace === undefined) {
     throw invalid(`parameters.${CLAIM_NAMESPACE} is missing: set --extra-create-metadata`);
   }
-  const { copies, failureDomain, locality, ...layout } = parsePolicy(parameters);
+  const { copies, failureDomain, locality, selector, ...layout } = parsePolicy(parameters);
   const { isEncrypted, qos } = parseAccess(parameters);
   const names = { namespace, claim, volume: name };
   const policy = {
@@ -83,10 +91,12 @@ async function make(kube: KubeClient, wanted: WantedVolume): Promise<string> {
     ...(copies === undefined ? {} : { redundancy: { copies } }),
     ...(failureDomain === undefined ? {} : { failureDomain }),
     ...(locality === undefined ? {} : { locality }),
+    ...(selector === undefined ? {} : { selector }),
   };
   const volumeId = `${namespace}/${name}`;
   // The source is not looked at again: it may have been deleted since the first call.
   if (!(await isKept(kube, volumeId))) {
+    await refusals.repeat(volumeId);
     const { sizeBytes, source } = await prepareContent(kube, wanted, namespace);
     const body = {
       apiVersion: "rawstor.io/v1alpha1",
@@ -102,9 +112,10 @@ async function make(kube: KubeClient, wanted: WantedVolume): Promise<string> {
       if (!isThere) throw failureOf(cause);
     }
   }
-  const found = await answered(kube({ method: "GET", path: volumePath({ namespace, name }) }));
-  await assertAsWanted(kube, found as RawstorVolume, wanted);
-  return volumeId;
+  const path = volumePath({ namespace, name });
+  const found = (await answered(kube({ method: "GET", path }))) as Stored<RawstorVolume>;
+  await assertAsWanted(kube, found, wanted);
+  return found;
 }
 
 /**
@@ -130,19 +141,29 @@ async function isKept(kube: KubeClient, volumeId: string): Promise<boolean> {
  * Waits until its copies exist and hold the source's data. Without room or source it is discarded:
  * these failures are final for the provisioner, which never calls DeleteVolume for it.
  */
-async function allocated(kube: KubeClient, volumeId: string): Promise<KnownVolume> {
+async function allocated(
+  { kube, refusals }: Calls,
+  made: Stored<RawstorVolume>,
+): Promise<KnownVolume> {
+  const { volumeId } = knownOf(made);
   const allocation = ({ status: seen }: RawstorVolume) =>
     seen?.conditions?.find(({ type }) => type === conditions.ALLOCATED);
   const read: Read = async () => {
     const volume = await findVolume(kube, volumeId);
-    if (volume === undefined) return undefined;
-    const found = allocation(volume);
+    if (volume === undefined) {
+      // The operator retains the map if it was complete when the RawstorVolume was deleted.
+      if (allocation(made)?.status !== "True") await discardUnbound(kube, made);
+      return undefined;
+    }
+    const { reason, message = "" } = allocation(volume) ?? {};
+    const isSourceFull = reason === REASONS.StorageFull;
     const failure =
-      found?.reason === REASONS.Unschedulable
-        ? new GrpcFailure(status.RESOURCE_EXHAUSTED, "NO_ROOM", `no room: ${found.message}`)
+      reason === REASONS.Unschedulable || isSourceFull
+        ? new GrpcFailure(status.RESOURCE_EXHAUSTED, "NO_ROOM", `no room: ${message}`)
         : sourceFailureOf(volume);
     if (failure === undefined) return volume;
     await discard(kube, volume);
+    if (isSourceFull) await refusals.remember(volumeId, failure);
     throw failure;
   };
   return await waitFor(volumeId, read, ALLOCATED_MS, (volume) => {

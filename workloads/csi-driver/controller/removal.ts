@@ -3,7 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 import { ANNOTATIONS, conditions } from "#api/meta/index.ts";
-import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
+import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { isClaimVolume, parseVolumeHandle } from "#api/workload/claim-volume.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
@@ -12,8 +12,9 @@ import { KubeError } from "#workloads/platform/kube/index.ts";
 
 import { notNow } from "../refusals.ts";
 import type { Stored } from "./kube-objects.ts";
-import { answered, GROUP, mapPath, orMissing, volumePath } from "./kube-objects.ts";
-import { locate } from "./locate.ts";
+import { listTargets, mapPath, orMissing, volumePath } from "./kube-objects.ts";
+import { findPersistentVolume, findVolume, locate } from "./locate.ts";
+import { readMap } from "./snapshot-entries.ts";
 
 /** A map changes several times in a row while mds deletes its snapshots. */
 const ATTEMPTS_MAX = 40;
@@ -65,6 +66,24 @@ export async function discard(kube: KubeClient, volume: Stored<RawstorVolume>): 
   await remove(kube, volume);
 }
 
+/**
+ * Deletes a volume that no pod has had, unless it has got a PersistentVolume since it was read. If
+ * its RawstorVolume has gone, as with its namespace, the map that it has left is deleted.
+ */
+export async function discardUnbound(
+  kube: KubeClient,
+  { metadata }: Stored<RawstorVolume>,
+): Promise<void> {
+  const volumeId = handleOf(metadata);
+  if ((await findPersistentVolume(kube, volumeId)) !== undefined) return;
+  const volume = await findVolume(kube, volumeId);
+  if (volume?.metadata.uid === metadata.uid) await discard(kube, volume);
+  const map = await readMap(kube, metadata.uid);
+  if (map === undefined || map.metadata.deletionTimestamp !== undefined) return;
+  if (map.spec.volume !== undefined && map.spec.volume.uid !== metadata.uid) return;
+  await orMissing(kube({ method: "DELETE", path: mapPath(metadata.uid) }));
+}
+
 function handleOf(key: { readonly namespace?: string; readonly name: string }): string {
   return `${key.namespace ?? ""}/${key.name}`;
 }
@@ -78,10 +97,7 @@ async function assertDetached(
   const node = attachmentOf(spec)?.node;
   if (node === undefined) return;
   const current = copiesIn(spec, "Current").map(({ target }) => target);
-  const { items } = (await answered(kube({ method: "GET", path: `${GROUP}/osttargets` }))) as {
-    readonly items: readonly Stored<OstTarget>[];
-  };
-  const isServed = items
+  const isServed = (await listTargets(kube))
     .filter(({ metadata }) => current.includes(metadata.name))
     .flatMap(({ status }) => status?.conditions ?? [])
     .some(({ type, status }) => type === conditions.READY && status === "True");

@@ -114,7 +114,8 @@ async function createVolume(volumes: Volumes, request: CreateVolumeRequest): Pro
   if (source !== undefined) {
     const limitBytes = Number(capacityRange?.limitBytes ?? 0n) || undefined;
     const sizeBytes = sizeOf(capacityRange, MIB);
-    return await volumes.create({ name, sizeBytes, limitBytes, parameters, source });
+    const fileSystem = usages.find((usage) => usage.kind === "mount")?.type;
+    return await volumes.create({ name, sizeBytes, limitBytes, parameters, source, fileSystem });
   }
   const sizeBytes = sizeOf(capacityRange);
   const isXfs = usages.some((usage) => usage.kind === "mount" && usage.type === "xfs");

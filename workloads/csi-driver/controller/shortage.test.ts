@@ -28,6 +28,12 @@ const pod = (name: string, claimName: string, rest: object = {}): unknown => ({
 const CORE = "/api/v1/namespaces/shop";
 const STORED: Readonly<Record<string, unknown>> = {
   [`${CORE}/pods/large`]: pod("large", "large"),
+  [`${CORE}/pods/typo`]: pod("typo", "typo"),
+  [`${CORE}/persistentvolumeclaims/typo`]: claim("typo", "1Mi", { storageClassName: "typo" }),
+  "/apis/storage.k8s.io/v1/storageclasses/typo": {
+    provisioner: "csi.rawstor.io",
+    parameters: { selector: "disk:ssd" },
+  },
   [`${CORE}/pods/small`]: pod("small", "small"),
   [`${CORE}/pods/runs`]: pod("runs", "large", { nodeName: "node-1" }),
   [`${CORE}/pods/foreign`]: pod("foreign", "foreign"),
@@ -41,7 +47,7 @@ const STORED: Readonly<Record<string, unknown>> = {
   },
 };
 
-it("a claim without room is told which failure domain is short of what, once", async () => {
+it("a claim is told once which failure domain is short of what, or which parameter is bad", async () => {
   const events = new Map<string, Record<string, unknown>>();
   const kube: KubeClient = ({ method, path, body }) => {
     if (method === "POST") {
@@ -53,7 +59,7 @@ it("a claim without room is told which failure domain is short of what, once", a
         : Promise.resolve(event);
     }
     if (path.startsWith("/api/v1/events?")) {
-      const names = ["large", "small", "runs", "foreign", "gone", "large"];
+      const names = ["typo", "large", "small", "runs", "foreign", "gone", "large"];
       const items = names.map((name) => ({ involvedObject: { namespace: "shop", name } }));
       return Promise.resolve({ items });
     }
@@ -65,6 +71,11 @@ it("a claim without room is told which failure domain is short of what, once", a
   await tellShortages(kube, NOW);
   await tellShortages(kube, NOW);
   expect([...events.values()]).toMatchObject([
+    {
+      involvedObject: { name: "typo" },
+      reason: "Invalid",
+      message: expect.stringContaining("StorageClass typo: parameters.selector:"),
+    },
     {
       path: `${CORE}/events`,
       involvedObject: { kind: "PersistentVolumeClaim", name: "large", uid: "uid-large" },

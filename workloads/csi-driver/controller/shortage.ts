@@ -1,17 +1,20 @@
 // Tells the owner of a claim why there is no room for it. A pod whose claim waits for its first
 // consumer gets no node then, the driver is never asked for the volume, and the scheduler says only
 // that free storage is short. So the claims of pods that failed to be scheduled are looked at, and
-// each that is too large for its class gets an Event.
+// each that is too large for its class, or whose class is invalid, gets an Event.
 import { createHash } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
+import { REASONS } from "#api/meta/index.ts";
 import { CSI_DRIVER_NAME, csiParameters } from "#api/workload/csi.ts";
+import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";
 
 import { missingRoom } from "./capacity.ts";
+import type { Claim } from "./kube-objects.ts";
+import { listTargets } from "./kube-objects.ts";
 import { parsePolicy } from "./parameters.ts";
 import { bytesOf } from "./quantity.ts";
 
@@ -37,14 +40,6 @@ interface Pod extends Named {
       readonly persistentVolumeClaim?: { readonly claimName: string };
       readonly ephemeral?: unknown;
     }[];
-  };
-}
-
-interface Claim extends Named {
-  readonly spec: {
-    readonly storageClassName?: string;
-    readonly volumeName?: string;
-    readonly resources?: { readonly requests?: { readonly storage?: string } };
   };
 }
 
@@ -106,16 +101,25 @@ async function tell(kube: KubeClient, claim: Claim, now: Date): Promise<void> {
   const one = (await found(kube, path)) as StorageClass | undefined;
   const { provisioner, parameters = {} } = one ?? {};
   if (provisioner !== CSI_DRIVER_NAME || csiParameters.location in parameters) return;
-  const { items } = (await kube({
-    method: "GET",
-    path: "/apis/rawstor.io/v1alpha1/osttargets",
-  })) as { readonly items: readonly OstTarget[] };
+  const targets = await listTargets(kube);
   const sizeBytes = bytesOf(resources?.requests?.storage ?? "");
-  const message = missingRoom(parsePolicy(parameters), sizeBytes, items);
-  if (message !== undefined) await record(kube, claim, message, now);
+  try {
+    const message = missingRoom(parsePolicy(parameters), sizeBytes, targets);
+    if (message !== undefined) await record(kube, claim, { reason: "NoRoom", message }, now);
+  } catch (cause: unknown) {
+    // A class with a bad parameter reports no capacity, so its pods wait in the same way.
+    if (!(cause instanceof GrpcFailure)) throw cause;
+    const message = `StorageClass ${storageClassName}: ${cause.message}`;
+    await record(kube, claim, { reason: REASONS.Invalid, message }, now);
+  }
 }
 
-async function record(kube: KubeClient, claim: Claim, message: string, now: Date): Promise<void> {
+async function record(
+  kube: KubeClient,
+  claim: Claim,
+  { reason, message }: { readonly reason: string; readonly message: string },
+  now: Date,
+): Promise<void> {
   const { name, namespace, uid } = claim.metadata;
   const digest = createHash("sha256").update(`${uid} ${message}`).digest("hex").slice(0, 16);
   const body = {
@@ -124,7 +128,7 @@ async function record(kube: KubeClient, claim: Claim, message: string, now: Date
     metadata: { name: `${name.slice(0, 200)}.${digest}`, namespace },
     involvedObject: { apiVersion: "v1", kind: "PersistentVolumeClaim", name, namespace, uid },
     type: "Warning",
-    reason: "NoRoom",
+    reason,
     message: message.slice(0, 1024),
     count: 1,
     firstTimestamp: now.toISOString(),

@@ -13,9 +13,8 @@ import { KubeError } from "#workloads/platform/kube/index.ts";
 
 import { invalid, notNow, unavailable } from "../refusals.ts";
 import type { Stored } from "./kube-objects.ts";
-import { answered, failureOf, GROUP, mapPath, orMissing } from "./kube-objects.ts";
+import { failureOf, GROUP, listAll, mapPath, orMissing } from "./kube-objects.ts";
 
-const PAGE_MAPS = 500;
 /** Of a change that other writers of the map keep overtaking. */
 const ATTEMPTS_MAX = 20;
 const AGAIN_MS = 50;
@@ -65,29 +64,20 @@ export async function listMaps(
   kube: KubeClient,
   labelSelector = "",
 ): Promise<readonly Stored<RawstorMap>[]> {
-  const maps: Stored<RawstorMap>[] = [];
-  let next = "";
-  do {
-    const query = new URLSearchParams({ labelSelector, limit: String(PAGE_MAPS), continue: next });
-    const path = `${GROUP}/rawstormaps?${query.toString()}`;
-    const { items, metadata } = (await answered(kube({ method: "GET", path }))) as {
-      readonly items: readonly Stored<RawstorMap>[];
-      readonly metadata?: { readonly continue?: string };
-    };
-    maps.push(...items.filter(({ spec }) => spec.snapshots !== undefined));
-    next = metadata?.continue ?? "";
-  } while (next !== "");
-  return maps;
+  const maps = await listAll<Stored<RawstorMap>>(kube, `${GROUP}/rawstormaps`, labelSelector);
+  return maps.filter(({ spec }) => spec.snapshots !== undefined);
 }
 
 /**
  * Stores by compare-and-swap the change that `decide` wants for the map as it is. Answers whether
- * the map has changed; a map that is gone has not. Rejects with GrpcFailure.
+ * the map has changed; a map that is gone has not. `annotate` is stored with the change. Rejects
+ * with GrpcFailure.
  */
 export async function changeEntry(
   kube: KubeClient,
   { mapId, id }: SnapshotKey,
   decide: (map: Stored<RawstorMap>) => SnapshotChange | undefined,
+  annotate: Readonly<Record<string, string>> = {},
 ): Promise<boolean> {
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
     const map = await readMap(kube, mapId);
@@ -99,7 +89,8 @@ export async function changeEntry(
     const { [snapshotLabelOf(id)]: _, ...labels } = map.metadata.labels ?? {};
     const isKept = change.kind !== "delete-snapshot";
     if (isKept) labels[snapshotLabelOf(id)] = "";
-    const body = { ...map, metadata: { ...map.metadata, labels }, spec: outcome.spec };
+    const annotations = { ...map.metadata.annotations, ...annotate };
+    const body = { ...map, metadata: { ...map.metadata, labels, annotations }, spec: outcome.spec };
     try {
       const stored = (await kube({ method: "PUT", path: mapPath(mapId), body })) as RawstorMap;
       if (!isKept || snapshotOf(stored.spec, id) !== undefined) return true;
@@ -116,6 +107,5 @@ export async function changeEntry(
 function refusalOf(reason: MapRefusal, message: string): GrpcFailure {
   if (reason === "Invalid") return invalid(message);
   if (reason === "Exists") return new GrpcFailure(status.ALREADY_EXISTS, "OTHER_SOURCE", message);
-  if (reason === "NoSnapshot") return new GrpcFailure(status.ABORTED, "PENDING", message);
   return notNow(message);
 }

@@ -19,6 +19,7 @@ import type { KnownSnapshot, Snapshots } from "./volumes.ts";
 
 /** Added by the snapshotter with --extra-create-metadata. */
 const METADATA = "csi.storage.k8s.io/";
+const CONTENT_NAME = `${METADATA}volumesnapshotcontent/name`;
 
 /** The handlers. */
 export function snapshotService(
@@ -37,7 +38,8 @@ export function snapshotService(
         const fix = "use a StorageClass without location";
         throw invalid(`source_volume_id: objects of a published target have no snapshots: ${fix}`);
       }
-      const made = await serial.run(`snapshot ${name}`, () => snapshots.create({ name, volumeId }));
+      const wanted = { name, volumeId, content: request.parameters[CONTENT_NAME] };
+      const made = await serial.run(`snapshot ${name}`, () => snapshots.create(wanted));
       return create(CreateSnapshotResponseSchema, { snapshot: shown(made) });
     },
     deleteSnapshot: async ({ snapshotId }) => {

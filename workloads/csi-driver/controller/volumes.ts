@@ -20,6 +20,8 @@ export interface WantedVolume {
   readonly parameters: Readonly<Record<string, string>>;
   /** Absent: it starts blank. */
   readonly source?: ContentSource | undefined;
+  /** What a copy of `source` will be mounted as. Absent: it is a raw block volume. */
+  readonly fileSystem?: string | undefined;
 }
 
 /** What a new volume is a copy of, by its id in CSI. */
@@ -44,6 +46,8 @@ export interface WantedSnapshot {
   /** Unique among the snapshots of all volumes. */
   readonly name: string;
   readonly volumeId: string;
+  /** The name of its VolumeSnapshotContent, if the caller has passed it. */
+  readonly content?: string | undefined;
 }
 
 /** Selects the snapshots that match every given field. */

@@ -11,17 +11,21 @@ import { VOLUME_FEATURES } from "#api/workload/volume-features.ts";
 import { NO_ROOM, SNAPSHOTS_MAX } from "#api/workload/volume-snapshots.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
+import { KINDS } from "#controllers/runtime/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { mapSnapshots } from "#workloads/csi-driver/controller/map-snapshots.ts";
 import { controllerService } from "#workloads/csi-driver/controller/service.ts";
 import type { KnownSnapshot, Snapshots } from "#workloads/csi-driver/controller/volumes.ts";
 import { status } from "#workloads/platform/grpc/index.ts";
+import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { ClaimWorld, GIB, SHOP } from "./world.ts";
 
 const HANDLE = `${SHOP}/pvc-data`;
 const TIME = "2026-01-02T03:04:05.000Z";
+/** A code after which csi-snapshotter lets a deleted VolumeSnapshot go. */
+const FINAL = { status: status.FAILED_PRECONDITION };
 const holder = "h";
 const context = {} as never;
 let world: ClaimWorld;
@@ -84,18 +88,79 @@ describe("CreateSnapshot", () => {
   });
 
   it.each([
-    [`${NO_ROOM}on a`, 60_000, status.RESOURCE_EXHAUSTED],
-    ["the target a is too old", 0, status.FAILED_PRECONDITION],
-  ])("withdraws a request that fails with %p", async (message, waitMs, code) => {
+    [`${NO_ROOM}on a`, 60_000],
+    ["the target a is too old", 0],
+  ])("withdraws a request that fails with %p", async (message, waitMs) => {
     const wanted = { name: "first", volumeId: HANDLE };
     await expect(mapSnapshots(world.kube, 0).create(wanted)).rejects.toThrow("not taken");
     await world.change(id, { kind: "fail-snapshot", holder, id: await pendingId(), message });
     await expect(mapSnapshots(world.kube, waitMs).create(wanted)).rejects.toMatchObject({
-      status: code,
+      status: status.FAILED_PRECONDITION,
       message: expect.stringContaining(message),
     });
     expect(entries()).toMatchObject([{ state: "Deleting" }]);
-    await expect(snapshots.create(wanted)).rejects.toMatchObject({ status: status.ABORTED });
+    await expect(snapshots.create(wanted)).rejects.toMatchObject(FINAL);
+  });
+
+  it("repeats a refusal without a new request until the full target has more room", async () => {
+    const wanted = { name: "first", volumeId: HANDLE };
+    const noRoom = { ...FINAL, message: expect.stringContaining(`${NO_ROOM}b is full`) };
+    world.target("b", { diskFreeBytes: 5 });
+    const refused = expect(snapshots.create(wanted)).rejects.toMatchObject(noRoom);
+    const entry = { holder, id: await pendingId() };
+    await world.change(id, { kind: "fail-snapshot", ...entry, message: `${NO_ROOM}b is full` });
+    await refused;
+    await expect(snapshots.create(wanted)).rejects.toMatchObject(noRoom);
+    await world.change(id, { kind: "drop-snapshot", ...entry });
+    const before = world.map(id);
+    world.target("a", { diskFreeBytes: 20 * GIB });
+    world.target("b", { diskFreeBytes: 1 });
+    await expect(snapshots.create(wanted)).rejects.toMatchObject(noRoom);
+    expect(world.map(id)).toEqual(before);
+    world.target("b", { diskFreeBytes: 5 });
+    expect(await take("first")).toMatchObject({ isReady: true });
+  });
+
+  it("withdraws a request that no client serves once its VolumeSnapshot is deleted", async () => {
+    const metadata: { deletionTimestamp?: string } = {};
+    const kube: KubeClient = (request) =>
+      request.path.endsWith("/volumesnapshotcontents/c")
+        ? Promise.resolve({ metadata })
+        : world.kube(request);
+    const csi = controllerService(
+      { ...world.csi, snapshots: mapSnapshots(kube, 0) },
+      new KeyedSerialQueue(),
+    );
+    const parameters = { "csi.storage.k8s.io/volumesnapshotcontent/name": "c" };
+    const request = create(CreateSnapshotRequestSchema, {
+      name: "first",
+      sourceVolumeId: HANDLE,
+      parameters,
+    });
+    await expect(csi.createSnapshot?.(request, context)).rejects.toMatchObject({
+      status: status.UNAVAILABLE,
+    });
+    metadata.deletionTimestamp = TIME;
+    await expect(csi.createSnapshot?.(request, context)).rejects.toMatchObject(FINAL);
+    expect(entries()).toMatchObject([{ state: "Deleting" }]);
+  });
+
+  it("deletes a snapshot that was lost before the caller got its id", async () => {
+    await take("first");
+    const lost = { holder, id: entries()[0]?.id ?? "", message: "promoted", isLost: true };
+    await world.change(id, { kind: "fail-snapshot", ...lost });
+    await expect(snapshots.create({ name: "first", volumeId: HANDLE })).rejects.toMatchObject(
+      FINAL,
+    );
+    expect(entries()).toMatchObject([{ state: "Deleting" }]);
+  });
+
+  it("does not fail for good if the API server cannot be asked", async () => {
+    const call = mapSnapshots(() => Promise.reject(new Error("the token is unreadable"))).create({
+      name: "first",
+      volumeId: HANDLE,
+    });
+    await expect(call).rejects.toMatchObject({ status: status.UNAVAILABLE });
   });
 
   it("fails for good once a volume that does not serve is deleted", async () => {
@@ -238,6 +303,68 @@ describe("CreateVolume with a source", () => {
     }
     expect(world.server.read(VOLUME, COPY)).toBeUndefined();
     expect(entries()[0]?.namespaces).toBeUndefined();
+  });
+
+  it("refuses another file system, also for an older snapshot and a deleted source", async () => {
+    const { snapshotId } = await take("first");
+    const expectRefused = async (type: object): Promise<void> => {
+      const request = create(CreateVolumeRequestSchema, {
+        name: COPY.name,
+        parameters: { "csi.storage.k8s.io/pvc/namespace": SHOP },
+        volumeCapabilities: [
+          { accessMode: { mode: 1 }, accessType: { case: "mount", value: { fsType: "xfs" } } },
+        ],
+        volumeContentSource: { type: type as never },
+      });
+      await expect(service().createVolume?.(request, context)).rejects.toMatchObject({
+        status: status.INVALID_ARGUMENT,
+        message: expect.stringMatching(/has the file system ext4, not xfs: .*fstype: ext4$/),
+      });
+    };
+    const key = { namespace: "", name: id };
+    const { annotations } = world.map(id)?.metadata ?? {};
+    await expectRefused({ case: "volume", value: { volumeId: HANDLE } });
+    world.server.userPatch(MAP, key, { metadata: { annotations: null } });
+    await expectRefused({ case: "snapshot", value: { snapshotId } });
+    world.server.userPatch(MAP, key, { metadata: { annotations } });
+    world.server.userDelete(KINDS.PersistentVolume, { namespace: "", name: "pvc-data" });
+    world.server.userDelete(VOLUME, { namespace: SHOP, name: "pvc-data" });
+    await world.wait();
+    await expectRefused({ case: "snapshot", value: { snapshotId } });
+  });
+
+  it("refuses a clone for good while its snapshot has no room, and requests it once", async () => {
+    const wanted = {
+      ...wantedOf("volume", HANDLE),
+      parameters: { "csi.storage.k8s.io/pvc/namespace": SHOP },
+    };
+    const noRoom = {
+      status: status.RESOURCE_EXHAUSTED,
+      message: expect.stringContaining("b is full"),
+    };
+    const copy = () => world.volume("copy");
+    const refused = expect(world.csi.create(wanted)).rejects.toMatchObject(noRoom);
+    await waitUntil(() => copy() !== undefined, MADE);
+    await world.wait();
+    const cloneId = copy()?.metadata.uid ?? "";
+    await world.change(cloneId, { kind: "made" });
+    await world.change(id, {
+      kind: "fail-snapshot",
+      holder,
+      id: cloneId,
+      message: `${NO_ROOM}b is full`,
+    });
+    await refused;
+    await world.wait();
+    expect(world.map(cloneId)?.metadata.deletionTimestamp).toBeDefined();
+    world.server.userPatch(
+      MAP,
+      { namespace: "", name: cloneId },
+      { metadata: { finalizers: null } },
+    );
+    await world.wait(20);
+    await expect(world.csi.create(wanted)).rejects.toMatchObject(noRoom);
+    expect(copy()).toBeUndefined();
   });
 
   it("clones a volume that a RawstorVolume of another name has adopted", async () => {

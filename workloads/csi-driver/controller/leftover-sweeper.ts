@@ -1,0 +1,50 @@
+// Regularly removes what the sidecars leave behind when claims and snapshots are deleted before
+// they are ready. Every replica of the controller sweeps; all steps are harmless to repeat.
+import type { Logger } from "#api/base/index.ts";
+import { errorMessage } from "#api/base/index.ts";
+import type { KubeClient } from "#workloads/platform/kube/index.ts";
+
+import type { ProvisionedVolume } from "./abandoned-volumes.ts";
+import { listProvisioned, removeAbandonedVolumes } from "./abandoned-volumes.ts";
+import { listClaims } from "./kube-objects.ts";
+import { removeOrphanedFinalizers } from "./orphaned-finalizers.ts";
+
+const SWEEP_MS = 20_000;
+
+/** The sweeps of one process. */
+export class LeftoverSweeper {
+  readonly #kube: KubeClient;
+  /** The volumes whose claims the previous sweep saw unbound; empty if that sweep has failed. */
+  #unbound: readonly ProvisionedVolume[] = [];
+
+  constructor(kube: KubeClient) {
+    this.#kube = kube;
+  }
+
+  /** Sweeps until the returned function is called. */
+  start(log: Logger, intervalMs = SWEEP_MS): () => void {
+    let isSweeping = false;
+    const sweep = async (): Promise<void> => {
+      if (isSweeping) return;
+      isSweeping = true;
+      try {
+        await this.sweep();
+      } catch (cause: unknown) {
+        log.warn("cleaning up after deleted claims failed", { error: errorMessage(cause) });
+      }
+      isSweeping = false;
+    };
+    const timer = setInterval(() => void sweep(), intervalMs).unref();
+    return () => clearInterval(timer);
+  }
+
+  /** One sweep. Rejects with GrpcFailure. */
+  async sweep(): Promise<void> {
+    const unbound = this.#unbound;
+    this.#unbound = [];
+    const volumes = await listProvisioned(this.#kube);
+    const claims = await listClaims(this.#kube);
+    this.#unbound = await removeAbandonedVolumes(this.#kube, { volumes, claims, unbound });
+    await removeOrphanedFinalizers(this.#kube, claims);
+  }
+}

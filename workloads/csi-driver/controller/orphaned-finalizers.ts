@@ -1,0 +1,78 @@
+// Removes two finalizers that Kubernetes' own controllers can leave behind for good.
+//
+// csi-provisioner protects a VolumeSnapshot during a restore, and releases it only on success. Its
+// own sweep runs only if the snapshot CRDs existed when it started.
+//
+// The snapshot controller protects a claim while a snapshot of it is not ready. If several such
+// snapshots are deleted at once, each can leave the release to another.
+import type { KubeClient } from "#workloads/platform/kube/index.ts";
+import { KubeError } from "#workloads/platform/kube/index.ts";
+
+import type { Claim, ObjectMetadata } from "./kube-objects.ts";
+import { failureOf, listAll, listClaims, SNAPSHOT_GROUP } from "./kube-objects.ts";
+
+const OF_RESTORE = "provisioner.storage.kubernetes.io/volumesnapshot-as-source-protection";
+const OF_SNAPSHOT = "snapshot.storage.kubernetes.io/pvc-as-source-protection";
+
+interface VolumeSnapshot {
+  readonly metadata: ObjectMetadata;
+  readonly spec: { readonly source: { readonly persistentVolumeClaimName?: string } };
+}
+
+/**
+ * Releases the deleted snapshots that no unbound claim restores, and those deleted `claims` that no
+ * snapshot names. The caller has listed `claims` just before. Rejects with GrpcFailure.
+ */
+export async function removeOrphanedFinalizers(
+  kube: KubeClient,
+  claims: readonly Claim[],
+): Promise<void> {
+  const snapshots = await listAll<VolumeSnapshot>(kube, `${SNAPSHOT_GROUP}/volumesnapshots`);
+  const sources = new Set(
+    snapshots.map(({ metadata, spec }) => keyOf(metadata, spec.source.persistentVolumeClaimName)),
+  );
+  for (const claim of claims.filter(({ metadata }) => isHeldBy(metadata, OF_SNAPSHOT))) {
+    if (sources.has(keyOf(claim.metadata, claim.metadata.name))) continue;
+    await release(kube, ["/api/v1", "persistentvolumeclaims"], claim, OF_SNAPSHOT);
+  }
+  const held = snapshots.filter(({ metadata }) => isHeldBy(metadata, OF_RESTORE));
+  if (held.length === 0) return;
+  // A restore may have begun between the two lists, so the claims are read again.
+  const restored = new Set((await listClaims(kube)).flatMap(restoredSnapshotOf));
+  for (const snapshot of held) {
+    if (restored.has(keyOf(snapshot.metadata, snapshot.metadata.name))) continue;
+    await release(kube, [SNAPSHOT_GROUP, "volumesnapshots"], snapshot, OF_RESTORE);
+  }
+}
+
+function keyOf({ namespace }: Pick<ObjectMetadata, "namespace">, name = ""): string {
+  return `${namespace}/${name}`;
+}
+
+function isHeldBy({ deletionTimestamp, finalizers }: ObjectMetadata, finalizer: string): boolean {
+  return deletionTimestamp !== undefined && finalizers?.includes(finalizer) === true;
+}
+
+function restoredSnapshotOf({ metadata, spec }: Claim): readonly string[] {
+  const source = spec.dataSourceRef ?? spec.dataSource;
+  if (source?.kind !== "VolumeSnapshot" || spec.volumeName !== undefined) return [];
+  return [keyOf({ namespace: source.namespace ?? metadata.namespace }, source.name)];
+}
+
+/** An object that has changed since it was listed is left to the next sweep. */
+async function release(
+  kube: KubeClient,
+  [group, plural]: readonly [string, string],
+  object: { readonly metadata: ObjectMetadata },
+  finalizer: string,
+): Promise<void> {
+  const { metadata } = object;
+  const finalizers = metadata.finalizers?.filter((one) => one !== finalizer);
+  const path = `${group}/namespaces/${metadata.namespace}/${plural}/${metadata.name}`;
+  try {
+    await kube({ method: "PUT", path, body: { ...object, metadata: { ...metadata, finalizers } } });
+  } catch (cause: unknown) {
+    const hasChanged = cause instanceof KubeError && [404, 409].includes(cause.status);
+    if (!hasChanged) throw failureOf(cause);
+  }
+}
