@@ -21,13 +21,9 @@ const SNAPSHOT_CRDS = PLURALS.map((plural) => `${plural}.${GROUP}`);
 
 /** Installs the CRDs, the snapshot controller and the VolumeSnapshotClass, and waits for them. */
 export async function deploySnapshots(cluster: Cluster, say: Say): Promise<void> {
-  const { module, nestedModule, version } = EXTERNAL_SNAPSHOTTER;
+  const { module, version } = EXTERNAL_SNAPSHOTTER;
   await cluster.loadImages([await sidecarImages(hostRunner, say, [SNAPSHOT_CONTROLLER])]);
-  const crds = join(await downloadModule(hostRunner, nestedModule, version), "config", "crd");
-  for (const plural of PLURALS) {
-    await applyManifest(cluster, await readFile(join(crds, `${GROUP}_${plural}.yaml`), "utf8"), []);
-  }
-  await waitForCrds(cluster, SNAPSHOT_CRDS);
+  await deploySnapshotCrds(cluster);
   const published = await downloadModule(hostRunner, module, version);
   const read = (name: string): Promise<string> =>
     readFile(join(published, "deploy", "kubernetes", "snapshot-controller", name), "utf8");
@@ -37,6 +33,16 @@ export async function deploySnapshots(cluster: Cluster, say: Say): Promise<void>
   const deployment = ["deployment/snapshot-controller", "--namespace=kube-system"];
   await cluster.kubectl(["rollout", "status", ...deployment, "--timeout=180s"]);
   say("kube-system/deployment/snapshot-controller is up");
+}
+
+/** Installs only the CRDs, and waits for them. */
+export async function deploySnapshotCrds(cluster: Cluster): Promise<void> {
+  const { nestedModule, version } = EXTERNAL_SNAPSHOTTER;
+  const crds = join(await downloadModule(hostRunner, nestedModule, version), "config", "crd");
+  for (const plural of PLURALS) {
+    await applyManifest(cluster, await readFile(join(crds, `${GROUP}_${plural}.yaml`), "utf8"), []);
+  }
+  await waitForCrds(cluster, SNAPSHOT_CRDS);
 }
 
 /** Removes the CRDs with their objects, and the controller; fine if they are not installed. */

@@ -27,6 +27,9 @@ export const PROVISIONER: PublishedProgram = {
 /** The controller that a cluster runs once, for the snapshots of all its CSI drivers. */
 export const SNAPSHOT_CONTROLLER = programOfSnapshotter("snapshot-controller");
 
+/** The sidecar that turns VolumeSnapshots into calls. */
+export const SNAPSHOTTER = programOfSnapshotter("csi-snapshotter");
+
 /** Those that `config/csi/controller.yaml` names, in these versions. */
 export const SIDECARS: readonly PublishedProgram[] = [
   PROVISIONER,
@@ -35,7 +38,7 @@ export const SIDECARS: readonly PublishedProgram[] = [
     module: "github.com/kubernetes-csi/external-resizer/v2",
     version: "v2.3.1",
   },
-  programOfSnapshotter("csi-snapshotter"),
+  SNAPSHOTTER,
 ];
 
 /** The conformance suite of CSI drivers. */

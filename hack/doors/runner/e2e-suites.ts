@@ -75,6 +75,7 @@ export const GUARDING_DATA: readonly E2eSuite[] = [
   { name: "restore", minutes: 1.5, about: BACKUPS, cluster: "own" },
   { name: "claim-database", minutes: 12, about: [...CLAIMS, "docs/runbooks/wrong-disk.md"] },
   { name: "snapshots", minutes: 6, about: [...CLAIMS, "config/optional/snapshots"] },
+  { name: "full-disks", minutes: 4, about: [...CLAIMS, "config/optional/snapshots"] },
   { name: "claim-sanity", minutes: 3, about: CLAIMS },
   { name: "ost-target", minutes: 6, about: [OST, "controllers/ost-target"] },
   { name: "deletion", minutes: 6, isNamespaced: true, about: [...OPERATOR, ...RUNBOOKS] },

@@ -99,12 +99,19 @@ export interface StorageBed {
   stop(): Promise<void>;
 }
 
+/** The targets, and whether Kubernetes' own controllers run, which bind claims. */
+export interface BedOptions {
+  readonly count: number;
+  readonly capacityBytes: number;
+  readonly hasControllerManager?: boolean;
+}
+
 /** Starts everything, with targets `t0`, `t1` and so on. Lost targets are not replaced. */
 export async function startStorageBed(
   name: string,
-  { count, capacityBytes }: { readonly count: number; readonly capacityBytes: number },
+  { count, capacityBytes, hasControllerManager = false }: BedOptions,
 ): Promise<StorageBed> {
-  const cluster = await openControlPlane(name, false);
+  const cluster = await openControlPlane(name, hasControllerManager);
   await cluster.kubectl(["apply", "--server-side", "-k", "crds"]);
   await waitForCrds(cluster);
   const folder = await mkdtemp(join(tmpdir(), `${name}-`));
