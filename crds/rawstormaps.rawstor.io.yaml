@@ -124,6 +124,18 @@ spec:
                       type: string
                       enum:
                         - Aes256Xts
+                    keyGeneration:
+                      description: How often the data key was wrapped with a new passphrase. Default 0.
+                      type: integer
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                    secretNamespace:
+                      description: "Namespace of the Secret, as the PersistentVolume says. Default: that of the volume."
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
                     secretRef:
                       description: "As in the RawstorVolume. Default: entry key of the Secret that the client is given."
                       type: object
@@ -165,6 +177,45 @@ spec:
                       type: string
                       minLength: 3
                       maxLength: 317
+                    acknowledgedLoss:
+                      description: "The last loss that a user acknowledged; in the first stripe only. Default: none."
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    clients:
+                      description: "Clients that did not disconnect in order, oldest first; in the first stripe only.
+                        Default: none."
+                      type: array
+                      items:
+                        description: A client of an export, which may connect again with cached data.
+                        type: object
+                        properties:
+                          id:
+                            description: The name that it gave itself, or @ and its address.
+                            type: string
+                            minLength: 1
+                            maxLength: 128
+                          superseded:
+                            description: "True: its cached data is out of date, and it is refused. Default false."
+                            type: boolean
+                        required:
+                          - id
+                      maxItems: 256
+                      x-kubernetes-list-type: atomic
+                    clientsRevision:
+                      description: Rises with every change of clients. Default 0.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    lostWritesEpoch:
+                      description: "Epoch in which this map last lost writes that had been answered. Default: it lost
+                        none."
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
                     secret:
                       description: "The Secret with the pre-shared key; in the first stripe only. Default: there is none
                         yet."
@@ -227,6 +278,24 @@ spec:
                     - epoch
                     - holder
                     - node
+                passphraseChange:
+                  description: "The last requested change of the passphrase; in the first stripe only. Default: none."
+                  type: object
+                  properties:
+                    done:
+                      description: "True: the previous passphrase is not needed any more. Default false."
+                      type: boolean
+                    id:
+                      description: spec.passphraseChange of the RawstorVolume.
+                      type: string
+                      minLength: 1
+                      maxLength: 63
+                    message:
+                      description: "The result, or what mds waits for. Default: mds has not begun."
+                      type: string
+                      maxLength: 1024
+                  required:
+                    - id
                 policy:
                   description: Number of copies, and where they may be.
                   type: object

@@ -65,6 +65,11 @@ spec:
                         readOnly:
                           description: Whether writes are refused. Default false.
                           type: boolean
+                        requireClientName:
+                          description: Whether a writable export refuses clients that do not name themselves with the export
+                            name VOLUME/CLIENT. Other clients are told apart only by their
+                            addresses. Default false.
+                          type: boolean
                 mode:
                   description: "Mutable: for block devices. Immutable: one client, such as an S3 gateway, appends to
                     it, and then it is only read; it has no mounts, stripes, snapshots, source, qos
@@ -73,6 +78,14 @@ spec:
                   enum:
                     - Mutable
                     - Immutable
+                passphraseChange:
+                  description: "Any label, such as a date. Each new value changes the passphrase of all volumes that
+                    use the Secret of policy.encryption: from the entry key.previous to the entry
+                    key, or likewise for the entry that secretRef names. The condition
+                    PassphraseChanged reports it. Default: no change."
+                  type: string
+                  minLength: 1
+                  maxLength: 63
                 policy:
                   description: How its data is cut up, copied and prepared.
                   type: object
@@ -385,8 +398,8 @@ spec:
                   message: "size cannot shrink: copy the data into a smaller volume"
                   fieldPath: .size
             status:
-              description: "Observed state. Conditions: Ready, Allocated, Redundant, Exported, DiskFull,
-                MountFailed."
+              description: "Observed state. Conditions: Ready, Allocated, Redundant, Exported, PassphraseChanged,
+                DiskFull, MountFailed."
               type: object
               properties:
                 acceptedGeneration:

@@ -15,7 +15,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file rawstor-mds.proto.
  */
 export const file_rawstor_mds: GenFile = /*@__PURE__*/
-  fileDesc("ChFyYXdzdG9yLW1kcy5wcm90bxIKcmF3c3Rvci52MSIlChBHZXRWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCSKRBAoJVm9sdW1lTWFwEhEKCXZvbHVtZV9pZBgBIAEoCRISCgpzaXplX2J5dGVzGAIgASgEEhUKDWdyb3dfdG9fYnl0ZXMYAyABKAQSDQoFZXBvY2gYBCABKAQSIAoGY29waWVzGAUgAygLMhAucmF3c3Rvci52MS5Db3B5EiAKBWxlYXNlGAYgASgLMhEucmF3c3Rvci52MS5MZWFzZRIVCg13YW50ZWRfY29waWVzGAcgASgNEhIKCm1pbl9jb3BpZXMYCCABKA0SFgoOZmFpbHVyZV9kb21haW4YCSABKAkSCwoDa2V5GAogASgMEiYKBW93bmVyGAsgASgLMhcucmF3c3Rvci52MS5Wb2x1bWVPd25lchIqCgphdHRhY2htZW50GAwgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50EhAKCGZlYXR1cmVzGBQgAygJEicKCXNuYXBzaG90cxgVIAMoCzIULnJhd3N0b3IudjEuU25hcHNob3QSFAoMbWRzX2ZlYXR1cmVzGBYgAygJEiIKBnN0cmlwZRgoIAEoCzISLnJhd3N0b3IudjEuU3RyaXBlEioKCmVuY3J5cHRpb24YHiABKAsyFi5yYXdzdG9yLnYxLkVuY3J5cHRpb24SEAoIaW9wc19tYXgYHyABKA0SHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYICABKAQiSgoKRW5jcnlwdGlvbhITCgt3cmFwcGVkX2tleRgBIAEoCRITCgtzZWNyZXRfbmFtZRgCIAEoCRISCgpzZWNyZXRfa2V5GAMgASgJIk4KBlN0cmlwZRIRCgl2b2x1bWVfaWQYASABKAkSDQoFaW5kZXgYAiABKA0SDQoFY291bnQYAyABKA0SEwoLY2h1bmtfYnl0ZXMYBCABKAQi0gEKCFNuYXBzaG90EgoKAmlkGAEgASgJEgwKBG5hbWUYAiABKAkSDQoFb3duZXIYAyABKAkSEgoKbmFtZXNwYWNlcxgEIAMoCRINCgVzdGF0ZRgFIAEoCRINCgVsYXllchgGIAEoCRISCgpzaXplX2J5dGVzGAcgASgEEgwKBHRpbWUYCCABKAkSDQoFZXBvY2gYCSABKAQSDwoHZmFpbHVyZRgKIAEoCRIPCgdyZWFkZXJzGAsgAygJEhgKEGRlbGV0ZV93aGVuX3JlYWQYDCABKAgiSAoKQXR0YWNobWVudBIMCgRub2RlGAEgASgJEgsKA3BvZBgCIAEoCRIOCgZudW1iZXIYAyABKAQSDwoHZmFpbHVyZRgEIAEoCSImChZMaXN0QXR0YWNobWVudHNSZXF1ZXN0EgwKBG5vZGUYASABKAkisAEKF0xpc3RBdHRhY2htZW50c1Jlc3BvbnNlEkkKC2F0dGFjaG1lbnRzGAEgAygLMjQucmF3c3Rvci52MS5MaXN0QXR0YWNobWVudHNSZXNwb25zZS5BdHRhY2htZW50c0VudHJ5GkoKEEF0dGFjaG1lbnRzRW50cnkSCwoDa2V5GAEgASgJEiUKBXZhbHVlGAIgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50OgI4ASI7CgtWb2x1bWVPd25lchIRCgluYW1lc3BhY2UYASABKAkSDAoEbmFtZRgCIAEoCRILCgN1aWQYAyABKAkibQoEQ29weRIOCgZ0YXJnZXQYASABKAkSDwoHYWRkcmVzcxgCIAEoCRIkCgVzdGF0ZRgDIAEoDjIVLnJhd3N0b3IudjEuQ29weVN0YXRlEhAKCHJldGlyaW5nGAQgASgIEgwKBG5vZGUYBSABKAkiWgoFTGVhc2USDgoGaG9sZGVyGAEgASgJEgwKBG5vZGUYAiABKAkSDQoFZXBvY2gYAyABKAQSEgoKYmFja2dyb3VuZBgEIAEoCBIQCghmZWF0dXJlcxgFIAMoCSJKCg9HZXRSYW5nZVJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEg4KBm9mZnNldBgCIAEoBBIUCgxsZW5ndGhfYnl0ZXMYAyABKAQiPAoIUmFuZ2VNYXASDQoFZXBvY2gYASABKAQSIQoGY2h1bmtzGAIgAygLMhEucmF3c3Rvci52MS5DaHVuayJiCgVDaHVuaxIOCgZvZmZzZXQYASABKAQSFAoMbGVuZ3RoX2J5dGVzGAIgASgEEhEKCW9iamVjdF9pZBgDIAEoCRIgCgZjb3BpZXMYBCADKAsyEC5yYXdzdG9yLnYxLkNvcHki2AEKEU9wZW5Wb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZob2xkZXIYAiABKAkSDAoEbm9kZRgDIAEoCRISCgpiYWNrZ3JvdW5kGAQgASgIEhIKCnNlZW5fZXBvY2gYBSABKAQSKgoFYmVnaW4YBiABKAsyGS5yYXdzdG9yLnYxLk5ld0F0dGFjaG1lbnRIABIQCgZyZXN1bWUYByABKARIABIQCgZmb2xsb3cYKCABKARIABIQCghmZWF0dXJlcxgIIAMoCUIICgZhdHRhY2giHAoNTmV3QXR0YWNobWVudBILCgNwb2QYASABKAkimQUKE0NoYW5nZVZvbHVtZVJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEg4KBmhvbGRlchgCIAEoCRInCgVjbG9zZRgDIAEoCzIWLnJhd3N0b3IudjEuQ2xvc2VMZWFzZUgAEhMKCWxlYXZlX291dBgEIAEoCUgAEg4KBGpvaW4YBSABKAlIABIQCgZzeW5jZWQYBiABKAlIABIYCg5ncm93bl90b19ieXRlcxgHIAEoBEgAEicKBXJlbmV3GAggASgLMhYucmF3c3Rvci52MS5SZW5ld0Vwb2NoSAASJwoHY29ycmVjdBgJIAEoCzIULnJhd3N0b3IudjEuTmV3ZXJNYXBIABIoCgZkZXRhY2gYCyABKAsyFi5yYXdzdG9yLnYxLkF0dGFjaG1lbnRIABImCgRmYWlsGAwgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50SAASMAoQcmVxdWVzdF9zbmFwc2hvdBgUIAEoCzIULnJhd3N0b3IudjEuU25hcHNob3RIABIZCg9kZWxldGVfc25hcHNob3QYFSABKAlIABIxCg10YWtlX3NuYXBzaG90GBYgASgLMhgucmF3c3Rvci52MS5UYWtlU25hcHNob3RIABIxCg1mYWlsX3NuYXBzaG90GBcgASgLMhgucmF3c3Rvci52MS5GYWlsU25hcHNob3RIABIxCg1kcm9wX3NuYXBzaG90GBggASgLMhgucmF3c3Rvci52MS5Ecm9wU25hcHNob3RIABIVCgt3cmFwcGVkX2tleRgeIAEoCUgAEiYKBHNlYWwYMiABKAsyFi5yYXdzdG9yLnYxLlNlYWxWb2x1bWVIABISCgpzZWVuX2Vwb2NoGAogASgEQggKBmNoYW5nZSJuCgxUYWtlU25hcHNob3QSCgoCaWQYASABKAkSDQoFbGF5ZXIYAiABKAkSDwoHdGFyZ2V0cxgDIAMoCRISCgpzaXplX2J5dGVzGAQgASgEEgwKBHRpbWUYBSABKAkSEAoIZm9sbG93ZXIYBiABKAgiOQoMRmFpbFNuYXBzaG90EgoKAmlkGAEgASgJEg8KB21lc3NhZ2UYAiABKAkSDAoEbG9zdBgDIAEoCCIpCgxEcm9wU25hcHNob3QSCgoCaWQYASABKAkSDQoFbGF5ZXIYAiABKAkitAEKFlJlcG9ydFNuYXBzaG90c1JlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEg4KBmhvbGRlchgCIAEoCRJFCgp1c2VkX2J5dGVzGAMgAygLMjEucmF3c3Rvci52MS5SZXBvcnRTbmFwc2hvdHNSZXF1ZXN0LlVzZWRCeXRlc0VudHJ5GjAKDlVzZWRCeXRlc0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoBDoCOAEiGQoXUmVwb3J0U25hcHNob3RzUmVzcG9uc2UiDAoKQ2xvc2VMZWFzZSIMCgpSZW5ld0Vwb2NoIgwKClNlYWxWb2x1bWUiigEKCE5ld2VyTWFwEg0KBWVwb2NoGAEgASgEEhIKCnNpemVfYnl0ZXMYAiABKAQSIAoGY29waWVzGAMgAygLMhAucmF3c3Rvci52MS5Db3B5EhAKCGZlYXR1cmVzGAQgAygJEicKCXNuYXBzaG90cxgFIAMoCzIULnJhd3N0b3IudjEuU25hcHNob3QicAoRUmVwb3J0V29ya1JlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEg4KBmhvbGRlchgCIAEoCRITCgt0b3RhbF9ieXRlcxgDIAEoBBISCgpkb25lX2J5dGVzGAQgASgEEg8KB3Ryb3VibGUYBSABKAkiFAoSUmVwb3J0V29ya1Jlc3BvbnNlIiwKEkxpc3RUYXJnZXRzUmVxdWVzdBIWCg5mcmVlX2J5dGVzX21pbhgBIAEoBCI6ChNMaXN0VGFyZ2V0c1Jlc3BvbnNlEiMKB3RhcmdldHMYASADKAsyEi5yYXdzdG9yLnYxLlRhcmdldCKuAQoGVGFyZ2V0EgwKBG5hbWUYASABKAkSDwoHYWRkcmVzcxgCIAEoCRIMCgRub2RlGAMgASgJEgwKBHJhY2sYBCABKAkSDAoEem9uZRgFIAEoCRITCgt0b3RhbF9ieXRlcxgGIAEoBBISCgpmcmVlX2J5dGVzGAcgASgEEg4KBndlaWdodBgIIAEoDRINCgVyZWFkeRgJIAEoCBITCgttYWludGVuYW5jZRgKIAEoCSprCglDb3B5U3RhdGUSGgoWQ09QWV9TVEFURV9VTlNQRUNJRklFRBAAEhYKEkNPUFlfU1RBVEVfQ1VSUkVOVBABEhYKEkNPUFlfU1RBVEVfU1lOQ0lORxACEhIKDkNPUFlfU1RBVEVfT1VUEAMyrQUKA01kcxJACglHZXRWb2x1bWUSHC5yYXdzdG9yLnYxLkdldFZvbHVtZVJlcXVlc3QaFS5yYXdzdG9yLnYxLlZvbHVtZU1hcBJECgtXYXRjaFZvbHVtZRIcLnJhd3N0b3IudjEuR2V0Vm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwMAESPQoIR2V0UmFuZ2USGy5yYXdzdG9yLnYxLkdldFJhbmdlUmVxdWVzdBoULnJhd3N0b3IudjEuUmFuZ2VNYXASQgoKT3BlblZvbHVtZRIdLnJhd3N0b3IudjEuT3BlblZvbHVtZVJlcXVlc3QaFS5yYXdzdG9yLnYxLlZvbHVtZU1hcBJGCgxDaGFuZ2VWb2x1bWUSHy5yYXdzdG9yLnYxLkNoYW5nZVZvbHVtZVJlcXVlc3QaFS5yYXdzdG9yLnYxLlZvbHVtZU1hcBJaCg9MaXN0QXR0YWNobWVudHMSIi5yYXdzdG9yLnYxLkxpc3RBdHRhY2htZW50c1JlcXVlc3QaIy5yYXdzdG9yLnYxLkxpc3RBdHRhY2htZW50c1Jlc3BvbnNlEksKClJlcG9ydFdvcmsSHS5yYXdzdG9yLnYxLlJlcG9ydFdvcmtSZXF1ZXN0Gh4ucmF3c3Rvci52MS5SZXBvcnRXb3JrUmVzcG9uc2USWgoPUmVwb3J0U25hcHNob3RzEiIucmF3c3Rvci52MS5SZXBvcnRTbmFwc2hvdHNSZXF1ZXN0GiMucmF3c3Rvci52MS5SZXBvcnRTbmFwc2hvdHNSZXNwb25zZRJOCgtMaXN0VGFyZ2V0cxIeLnJhd3N0b3IudjEuTGlzdFRhcmdldHNSZXF1ZXN0Gh8ucmF3c3Rvci52MS5MaXN0VGFyZ2V0c1Jlc3BvbnNlYgZwcm90bzM");
+  fileDesc("ChFyYXdzdG9yLW1kcy5wcm90bxIKcmF3c3Rvci52MSIlChBHZXRWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCSK1BAoJVm9sdW1lTWFwEhEKCXZvbHVtZV9pZBgBIAEoCRISCgpzaXplX2J5dGVzGAIgASgEEhUKDWdyb3dfdG9fYnl0ZXMYAyABKAQSDQoFZXBvY2gYBCABKAQSIAoGY29waWVzGAUgAygLMhAucmF3c3Rvci52MS5Db3B5EiAKBWxlYXNlGAYgASgLMhEucmF3c3Rvci52MS5MZWFzZRIVCg13YW50ZWRfY29waWVzGAcgASgNEhIKCm1pbl9jb3BpZXMYCCABKA0SFgoOZmFpbHVyZV9kb21haW4YCSABKAkSCwoDa2V5GAogASgMEiYKBW93bmVyGAsgASgLMhcucmF3c3Rvci52MS5Wb2x1bWVPd25lchIqCgphdHRhY2htZW50GAwgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50EhAKCGZlYXR1cmVzGBQgAygJEicKCXNuYXBzaG90cxgVIAMoCzIULnJhd3N0b3IudjEuU25hcHNob3QSFAoMbWRzX2ZlYXR1cmVzGBYgAygJEiIKBnN0cmlwZRgoIAEoCzISLnJhd3N0b3IudjEuU3RyaXBlEioKCmVuY3J5cHRpb24YHiABKAsyFi5yYXdzdG9yLnYxLkVuY3J5cHRpb24SEAoIaW9wc19tYXgYHyABKA0SHAoUYnl0ZXNfcGVyX3NlY29uZF9tYXgYICABKAQSIgoGZXhwb3J0GCEgASgLMhIucmF3c3Rvci52MS5FeHBvcnQiewoGRXhwb3J0Eg8KB2FjY291bnQYASABKAkSKgoHY2xpZW50cxgCIAEoCzIZLnJhd3N0b3IudjEuRXhwb3J0Q2xpZW50cxIZChFsb3N0X3dyaXRlc19lcG9jaBgDIAEoBBIZChFhY2tub3dsZWRnZWRfbG9zcxgEIAEoBCJMCg1FeHBvcnRDbGllbnRzEhAKCHJldmlzaW9uGAEgASgEEikKB2NsaWVudHMYAiADKAsyGC5yYXdzdG9yLnYxLkV4cG9ydENsaWVudCIuCgxFeHBvcnRDbGllbnQSCgoCaWQYASABKAkSEgoKc3VwZXJzZWRlZBgCIAEoCCIMCgpMb3N0V3JpdGVzImIKCkVuY3J5cHRpb24SEwoLd3JhcHBlZF9rZXkYASABKAkSEwoLc2VjcmV0X25hbWUYAiABKAkSEgoKc2VjcmV0X2tleRgDIAEoCRIWCg5rZXlfZ2VuZXJhdGlvbhgEIAEoDSJOCgZTdHJpcGUSEQoJdm9sdW1lX2lkGAEgASgJEg0KBWluZGV4GAIgASgNEg0KBWNvdW50GAMgASgNEhMKC2NodW5rX2J5dGVzGAQgASgEItIBCghTbmFwc2hvdBIKCgJpZBgBIAEoCRIMCgRuYW1lGAIgASgJEg0KBW93bmVyGAMgASgJEhIKCm5hbWVzcGFjZXMYBCADKAkSDQoFc3RhdGUYBSABKAkSDQoFbGF5ZXIYBiABKAkSEgoKc2l6ZV9ieXRlcxgHIAEoBBIMCgR0aW1lGAggASgJEg0KBWVwb2NoGAkgASgEEg8KB2ZhaWx1cmUYCiABKAkSDwoHcmVhZGVycxgLIAMoCRIYChBkZWxldGVfd2hlbl9yZWFkGAwgASgIIkgKCkF0dGFjaG1lbnQSDAoEbm9kZRgBIAEoCRILCgNwb2QYAiABKAkSDgoGbnVtYmVyGAMgASgEEg8KB2ZhaWx1cmUYBCABKAkiJgoWTGlzdEF0dGFjaG1lbnRzUmVxdWVzdBIMCgRub2RlGAEgASgJIrABChdMaXN0QXR0YWNobWVudHNSZXNwb25zZRJJCgthdHRhY2htZW50cxgBIAMoCzI0LnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVzcG9uc2UuQXR0YWNobWVudHNFbnRyeRpKChBBdHRhY2htZW50c0VudHJ5EgsKA2tleRgBIAEoCRIlCgV2YWx1ZRgCIAEoCzIWLnJhd3N0b3IudjEuQXR0YWNobWVudDoCOAEiOwoLVm9sdW1lT3duZXISEQoJbmFtZXNwYWNlGAEgASgJEgwKBG5hbWUYAiABKAkSCwoDdWlkGAMgASgJIm0KBENvcHkSDgoGdGFyZ2V0GAEgASgJEg8KB2FkZHJlc3MYAiABKAkSJAoFc3RhdGUYAyABKA4yFS5yYXdzdG9yLnYxLkNvcHlTdGF0ZRIQCghyZXRpcmluZxgEIAEoCBIMCgRub2RlGAUgASgJIloKBUxlYXNlEg4KBmhvbGRlchgBIAEoCRIMCgRub2RlGAIgASgJEg0KBWVwb2NoGAMgASgEEhIKCmJhY2tncm91bmQYBCABKAgSEAoIZmVhdHVyZXMYBSADKAkiSgoPR2V0UmFuZ2VSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZvZmZzZXQYAiABKAQSFAoMbGVuZ3RoX2J5dGVzGAMgASgEIjwKCFJhbmdlTWFwEg0KBWVwb2NoGAEgASgEEiEKBmNodW5rcxgCIAMoCzIRLnJhd3N0b3IudjEuQ2h1bmsiYgoFQ2h1bmsSDgoGb2Zmc2V0GAEgASgEEhQKDGxlbmd0aF9ieXRlcxgCIAEoBBIRCglvYmplY3RfaWQYAyABKAkSIAoGY29waWVzGAQgAygLMhAucmF3c3Rvci52MS5Db3B5ItgBChFPcGVuVm9sdW1lUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGaG9sZGVyGAIgASgJEgwKBG5vZGUYAyABKAkSEgoKYmFja2dyb3VuZBgEIAEoCBISCgpzZWVuX2Vwb2NoGAUgASgEEioKBWJlZ2luGAYgASgLMhkucmF3c3Rvci52MS5OZXdBdHRhY2htZW50SAASEAoGcmVzdW1lGAcgASgESAASEAoGZm9sbG93GCggASgESAASEAoIZmVhdHVyZXMYCCADKAlCCAoGYXR0YWNoIhwKDU5ld0F0dGFjaG1lbnQSCwoDcG9kGAEgASgJIv0FChNDaGFuZ2VWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRIOCgZob2xkZXIYAiABKAkSJwoFY2xvc2UYAyABKAsyFi5yYXdzdG9yLnYxLkNsb3NlTGVhc2VIABITCglsZWF2ZV9vdXQYBCABKAlIABIOCgRqb2luGAUgASgJSAASEAoGc3luY2VkGAYgASgJSAASGAoOZ3Jvd25fdG9fYnl0ZXMYByABKARIABInCgVyZW5ldxgIIAEoCzIWLnJhd3N0b3IudjEuUmVuZXdFcG9jaEgAEicKB2NvcnJlY3QYCSABKAsyFC5yYXdzdG9yLnYxLk5ld2VyTWFwSAASKAoGZGV0YWNoGAsgASgLMhYucmF3c3Rvci52MS5BdHRhY2htZW50SAASJgoEZmFpbBgMIAEoCzIWLnJhd3N0b3IudjEuQXR0YWNobWVudEgAEjAKEHJlcXVlc3Rfc25hcHNob3QYFCABKAsyFC5yYXdzdG9yLnYxLlNuYXBzaG90SAASGQoPZGVsZXRlX3NuYXBzaG90GBUgASgJSAASMQoNdGFrZV9zbmFwc2hvdBgWIAEoCzIYLnJhd3N0b3IudjEuVGFrZVNuYXBzaG90SAASMQoNZmFpbF9zbmFwc2hvdBgXIAEoCzIYLnJhd3N0b3IudjEuRmFpbFNuYXBzaG90SAASMQoNZHJvcF9zbmFwc2hvdBgYIAEoCzIYLnJhd3N0b3IudjEuRHJvcFNuYXBzaG90SAASFQoLd3JhcHBlZF9rZXkYHiABKAlIABIzCg5leHBvcnRfY2xpZW50cxgfIAEoCzIZLnJhd3N0b3IudjEuRXhwb3J0Q2xpZW50c0gAEi0KC2xvc3Rfd3JpdGVzGCAgASgLMhYucmF3c3Rvci52MS5Mb3N0V3JpdGVzSAASJgoEc2VhbBgyIAEoCzIWLnJhd3N0b3IudjEuU2VhbFZvbHVtZUgAEhIKCnNlZW5fZXBvY2gYCiABKARCCAoGY2hhbmdlIm4KDFRha2VTbmFwc2hvdBIKCgJpZBgBIAEoCRINCgVsYXllchgCIAEoCRIPCgd0YXJnZXRzGAMgAygJEhIKCnNpemVfYnl0ZXMYBCABKAQSDAoEdGltZRgFIAEoCRIQCghmb2xsb3dlchgGIAEoCCI5CgxGYWlsU25hcHNob3QSCgoCaWQYASABKAkSDwoHbWVzc2FnZRgCIAEoCRIMCgRsb3N0GAMgASgIIikKDERyb3BTbmFwc2hvdBIKCgJpZBgBIAEoCRINCgVsYXllchgCIAEoCSK0AQoWUmVwb3J0U25hcHNob3RzUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGaG9sZGVyGAIgASgJEkUKCnVzZWRfYnl0ZXMYAyADKAsyMS5yYXdzdG9yLnYxLlJlcG9ydFNuYXBzaG90c1JlcXVlc3QuVXNlZEJ5dGVzRW50cnkaMAoOVXNlZEJ5dGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgEOgI4ASIZChdSZXBvcnRTbmFwc2hvdHNSZXNwb25zZSIMCgpDbG9zZUxlYXNlIgwKClJlbmV3RXBvY2giDAoKU2VhbFZvbHVtZSKKAQoITmV3ZXJNYXASDQoFZXBvY2gYASABKAQSEgoKc2l6ZV9ieXRlcxgCIAEoBBIgCgZjb3BpZXMYAyADKAsyEC5yYXdzdG9yLnYxLkNvcHkSEAoIZmVhdHVyZXMYBCADKAkSJwoJc25hcHNob3RzGAUgAygLMhQucmF3c3Rvci52MS5TbmFwc2hvdCJwChFSZXBvcnRXb3JrUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSDgoGaG9sZGVyGAIgASgJEhMKC3RvdGFsX2J5dGVzGAMgASgEEhIKCmRvbmVfYnl0ZXMYBCABKAQSDwoHdHJvdWJsZRgFIAEoCSIUChJSZXBvcnRXb3JrUmVzcG9uc2UiLAoSTGlzdFRhcmdldHNSZXF1ZXN0EhYKDmZyZWVfYnl0ZXNfbWluGAEgASgEIjoKE0xpc3RUYXJnZXRzUmVzcG9uc2USIwoHdGFyZ2V0cxgBIAMoCzISLnJhd3N0b3IudjEuVGFyZ2V0Iq4BCgZUYXJnZXQSDAoEbmFtZRgBIAEoCRIPCgdhZGRyZXNzGAIgASgJEgwKBG5vZGUYAyABKAkSDAoEcmFjaxgEIAEoCRIMCgR6b25lGAUgASgJEhMKC3RvdGFsX2J5dGVzGAYgASgEEhIKCmZyZWVfYnl0ZXMYByABKAQSDgoGd2VpZ2h0GAggASgNEg0KBXJlYWR5GAkgASgIEhMKC21haW50ZW5hbmNlGAogASgJKmsKCUNvcHlTdGF0ZRIaChZDT1BZX1NUQVRFX1VOU1BFQ0lGSUVEEAASFgoSQ09QWV9TVEFURV9DVVJSRU5UEAESFgoSQ09QWV9TVEFURV9TWU5DSU5HEAISEgoOQ09QWV9TVEFURV9PVVQQAzKtBQoDTWRzEkAKCUdldFZvbHVtZRIcLnJhd3N0b3IudjEuR2V0Vm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEkQKC1dhdGNoVm9sdW1lEhwucmF3c3Rvci52MS5HZXRWb2x1bWVSZXF1ZXN0GhUucmF3c3Rvci52MS5Wb2x1bWVNYXAwARI9CghHZXRSYW5nZRIbLnJhd3N0b3IudjEuR2V0UmFuZ2VSZXF1ZXN0GhQucmF3c3Rvci52MS5SYW5nZU1hcBJCCgpPcGVuVm9sdW1lEh0ucmF3c3Rvci52MS5PcGVuVm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEkYKDENoYW5nZVZvbHVtZRIfLnJhd3N0b3IudjEuQ2hhbmdlVm9sdW1lUmVxdWVzdBoVLnJhd3N0b3IudjEuVm9sdW1lTWFwEloKD0xpc3RBdHRhY2htZW50cxIiLnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVxdWVzdBojLnJhd3N0b3IudjEuTGlzdEF0dGFjaG1lbnRzUmVzcG9uc2USSwoKUmVwb3J0V29yaxIdLnJhd3N0b3IudjEuUmVwb3J0V29ya1JlcXVlc3QaHi5yYXdzdG9yLnYxLlJlcG9ydFdvcmtSZXNwb25zZRJaCg9SZXBvcnRTbmFwc2hvdHMSIi5yYXdzdG9yLnYxLlJlcG9ydFNuYXBzaG90c1JlcXVlc3QaIy5yYXdzdG9yLnYxLlJlcG9ydFNuYXBzaG90c1Jlc3BvbnNlEk4KC0xpc3RUYXJnZXRzEh4ucmF3c3Rvci52MS5MaXN0VGFyZ2V0c1JlcXVlc3QaHy5yYXdzdG9yLnYxLkxpc3RUYXJnZXRzUmVzcG9uc2ViBnByb3RvMw");
 
 /**
  * @generated from message rawstor.v1.GetVolumeRequest
@@ -163,6 +163,13 @@ export type VolumeMap = Message<"rawstor.v1.VolumeMap"> & {
    * @generated from field: uint64 bytes_per_second_max = 32;
    */
   bytesPerSecondMax: bigint;
+
+  /**
+   * Unset: the volume has no NBD export.
+   *
+   * @generated from field: rawstor.v1.Export export = 33;
+   */
+  export?: Export | undefined;
 };
 
 /**
@@ -171,6 +178,99 @@ export type VolumeMap = Message<"rawstor.v1.VolumeMap"> & {
  */
 export const VolumeMapSchema: GenMessage<VolumeMap> = /*@__PURE__*/
   messageDesc(file_rawstor_mds, 1);
+
+/**
+ * The NBD export of a volume; see MapExport of RawstorMap.
+ *
+ * @generated from message rawstor.v1.Export
+ */
+export type Export = Message<"rawstor.v1.Export"> & {
+  /**
+   * @generated from field: string account = 1;
+   */
+  account: string;
+
+  /**
+   * @generated from field: rawstor.v1.ExportClients clients = 2;
+   */
+  clients?: ExportClients | undefined;
+
+  /**
+   * 0: none.
+   *
+   * @generated from field: uint64 lost_writes_epoch = 3;
+   */
+  lostWritesEpoch: bigint;
+
+  /**
+   * @generated from field: uint64 acknowledged_loss = 4;
+   */
+  acknowledgedLoss: bigint;
+};
+
+/**
+ * Describes the message rawstor.v1.Export.
+ * Use `create(ExportSchema)` to create a new message.
+ */
+export const ExportSchema: GenMessage<Export> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 2);
+
+/**
+ * @generated from message rawstor.v1.ExportClients
+ */
+export type ExportClients = Message<"rawstor.v1.ExportClients"> & {
+  /**
+   * @generated from field: uint64 revision = 1;
+   */
+  revision: bigint;
+
+  /**
+   * @generated from field: repeated rawstor.v1.ExportClient clients = 2;
+   */
+  clients: ExportClient[];
+};
+
+/**
+ * Describes the message rawstor.v1.ExportClients.
+ * Use `create(ExportClientsSchema)` to create a new message.
+ */
+export const ExportClientsSchema: GenMessage<ExportClients> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 3);
+
+/**
+ * @generated from message rawstor.v1.ExportClient
+ */
+export type ExportClient = Message<"rawstor.v1.ExportClient"> & {
+  /**
+   * @generated from field: string id = 1;
+   */
+  id: string;
+
+  /**
+   * @generated from field: bool superseded = 2;
+   */
+  superseded: boolean;
+};
+
+/**
+ * Describes the message rawstor.v1.ExportClient.
+ * Use `create(ExportClientSchema)` to create a new message.
+ */
+export const ExportClientSchema: GenMessage<ExportClient> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 4);
+
+/**
+ * @generated from message rawstor.v1.LostWrites
+ */
+export type LostWrites = Message<"rawstor.v1.LostWrites"> & {
+};
+
+/**
+ * Describes the message rawstor.v1.LostWrites.
+ * Use `create(LostWritesSchema)` to create a new message.
+ */
+export const LostWritesSchema: GenMessage<LostWrites> = /*@__PURE__*/
+  messageDesc(file_rawstor_mds, 5);
 
 /**
  * The client encrypts the data with AES-256-XTS in blocks of 4 KiB.
@@ -198,6 +298,13 @@ export type Encryption = Message<"rawstor.v1.Encryption"> & {
    * @generated from field: string secret_key = 3;
    */
   secretKey: string;
+
+  /**
+   * How often the data key was wrapped with a new passphrase.
+   *
+   * @generated from field: uint32 key_generation = 4;
+   */
+  keyGeneration: number;
 };
 
 /**
@@ -205,7 +312,7 @@ export type Encryption = Message<"rawstor.v1.Encryption"> & {
  * Use `create(EncryptionSchema)` to create a new message.
  */
 export const EncryptionSchema: GenMessage<Encryption> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 2);
+  messageDesc(file_rawstor_mds, 6);
 
 /**
  * One stripe of a volume: chunk i lies in stripe i modulo count. api/workload/volume-stripes.ts
@@ -242,7 +349,7 @@ export type Stripe = Message<"rawstor.v1.Stripe"> & {
  * Use `create(StripeSchema)` to create a new message.
  */
 export const StripeSchema: GenMessage<Stripe> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 3);
+  messageDesc(file_rawstor_mds, 7);
 
 /**
  * The volume as it was at one moment; see MapSnapshot of RawstorMap.
@@ -328,7 +435,7 @@ export type Snapshot = Message<"rawstor.v1.Snapshot"> & {
  * Use `create(SnapshotSchema)` to create a new message.
  */
 export const SnapshotSchema: GenMessage<Snapshot> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 4);
+  messageDesc(file_rawstor_mds, 8);
 
 /**
  * The use of a volume by one node. It outlives the lease.
@@ -368,7 +475,7 @@ export type Attachment = Message<"rawstor.v1.Attachment"> & {
  * Use `create(AttachmentSchema)` to create a new message.
  */
 export const AttachmentSchema: GenMessage<Attachment> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 5);
+  messageDesc(file_rawstor_mds, 9);
 
 /**
  * @generated from message rawstor.v1.ListAttachmentsRequest
@@ -385,7 +492,7 @@ export type ListAttachmentsRequest = Message<"rawstor.v1.ListAttachmentsRequest"
  * Use `create(ListAttachmentsRequestSchema)` to create a new message.
  */
 export const ListAttachmentsRequestSchema: GenMessage<ListAttachmentsRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 6);
+  messageDesc(file_rawstor_mds, 10);
 
 /**
  * @generated from message rawstor.v1.ListAttachmentsResponse
@@ -404,7 +511,7 @@ export type ListAttachmentsResponse = Message<"rawstor.v1.ListAttachmentsRespons
  * Use `create(ListAttachmentsResponseSchema)` to create a new message.
  */
 export const ListAttachmentsResponseSchema: GenMessage<ListAttachmentsResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 7);
+  messageDesc(file_rawstor_mds, 11);
 
 /**
  * The RawstorVolume that a map belongs to.
@@ -433,7 +540,7 @@ export type VolumeOwner = Message<"rawstor.v1.VolumeOwner"> & {
  * Use `create(VolumeOwnerSchema)` to create a new message.
  */
 export const VolumeOwnerSchema: GenMessage<VolumeOwner> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 8);
+  messageDesc(file_rawstor_mds, 12);
 
 /**
  * @generated from message rawstor.v1.Copy
@@ -478,7 +585,7 @@ export type Copy = Message<"rawstor.v1.Copy"> & {
  * Use `create(CopySchema)` to create a new message.
  */
 export const CopySchema: GenMessage<Copy> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 9);
+  messageDesc(file_rawstor_mds, 13);
 
 /**
  * @generated from message rawstor.v1.Lease
@@ -521,7 +628,7 @@ export type Lease = Message<"rawstor.v1.Lease"> & {
  * Use `create(LeaseSchema)` to create a new message.
  */
 export const LeaseSchema: GenMessage<Lease> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 10);
+  messageDesc(file_rawstor_mds, 14);
 
 /**
  * @generated from message rawstor.v1.GetRangeRequest
@@ -550,7 +657,7 @@ export type GetRangeRequest = Message<"rawstor.v1.GetRangeRequest"> & {
  * Use `create(GetRangeRequestSchema)` to create a new message.
  */
 export const GetRangeRequestSchema: GenMessage<GetRangeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 11);
+  messageDesc(file_rawstor_mds, 15);
 
 /**
  * @generated from message rawstor.v1.RangeMap
@@ -572,7 +679,7 @@ export type RangeMap = Message<"rawstor.v1.RangeMap"> & {
  * Use `create(RangeMapSchema)` to create a new message.
  */
 export const RangeMapSchema: GenMessage<RangeMap> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 12);
+  messageDesc(file_rawstor_mds, 16);
 
 /**
  * @generated from message rawstor.v1.Chunk
@@ -606,7 +713,7 @@ export type Chunk = Message<"rawstor.v1.Chunk"> & {
  * Use `create(ChunkSchema)` to create a new message.
  */
 export const ChunkSchema: GenMessage<Chunk> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 13);
+  messageDesc(file_rawstor_mds, 17);
 
 /**
  * @generated from message rawstor.v1.OpenVolumeRequest
@@ -683,7 +790,7 @@ export type OpenVolumeRequest = Message<"rawstor.v1.OpenVolumeRequest"> & {
  * Use `create(OpenVolumeRequestSchema)` to create a new message.
  */
 export const OpenVolumeRequestSchema: GenMessage<OpenVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 14);
+  messageDesc(file_rawstor_mds, 18);
 
 /**
  * @generated from message rawstor.v1.NewAttachment
@@ -702,7 +809,7 @@ export type NewAttachment = Message<"rawstor.v1.NewAttachment"> & {
  * Use `create(NewAttachmentSchema)` to create a new message.
  */
 export const NewAttachmentSchema: GenMessage<NewAttachment> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 15);
+  messageDesc(file_rawstor_mds, 19);
 
 /**
  * @generated from message rawstor.v1.ChangeVolumeRequest
@@ -837,6 +944,22 @@ export type ChangeVolumeRequest = Message<"rawstor.v1.ChangeVolumeRequest"> & {
     case: "wrappedKey";
   } | {
     /**
+     * Replaces the clients of the export, unless the map has this revision or a later one.
+     *
+     * @generated from field: rawstor.v1.ExportClients export_clients = 31;
+     */
+    value: ExportClients;
+    case: "exportClients";
+  } | {
+    /**
+     * Answered writes may be lost, so the export refuses clients until a user acknowledges that.
+     *
+     * @generated from field: rawstor.v1.LostWrites lost_writes = 32;
+     */
+    value: LostWrites;
+    case: "lostWrites";
+  } | {
+    /**
      * Ends the lease of an immutable volume's writer for good. Needs no holder.
      *
      * @generated from field: rawstor.v1.SealVolume seal = 50;
@@ -859,7 +982,7 @@ export type ChangeVolumeRequest = Message<"rawstor.v1.ChangeVolumeRequest"> & {
  * Use `create(ChangeVolumeRequestSchema)` to create a new message.
  */
 export const ChangeVolumeRequestSchema: GenMessage<ChangeVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 16);
+  messageDesc(file_rawstor_mds, 20);
 
 /**
  * The copies on these targets have the layer, which makes the snapshot Ready in a new epoch.
@@ -907,7 +1030,7 @@ export type TakeSnapshot = Message<"rawstor.v1.TakeSnapshot"> & {
  * Use `create(TakeSnapshotSchema)` to create a new message.
  */
 export const TakeSnapshotSchema: GenMessage<TakeSnapshot> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 17);
+  messageDesc(file_rawstor_mds, 21);
 
 /**
  * An attempt to take the snapshot has failed.
@@ -938,7 +1061,7 @@ export type FailSnapshot = Message<"rawstor.v1.FailSnapshot"> & {
  * Use `create(FailSnapshotSchema)` to create a new message.
  */
 export const FailSnapshotSchema: GenMessage<FailSnapshot> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 18);
+  messageDesc(file_rawstor_mds, 22);
 
 /**
  * Removes a Deleting entry whose layer is gone.
@@ -964,7 +1087,7 @@ export type DropSnapshot = Message<"rawstor.v1.DropSnapshot"> & {
  * Use `create(DropSnapshotSchema)` to create a new message.
  */
 export const DropSnapshotSchema: GenMessage<DropSnapshot> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 19);
+  messageDesc(file_rawstor_mds, 23);
 
 /**
  * @generated from message rawstor.v1.ReportSnapshotsRequest
@@ -993,7 +1116,7 @@ export type ReportSnapshotsRequest = Message<"rawstor.v1.ReportSnapshotsRequest"
  * Use `create(ReportSnapshotsRequestSchema)` to create a new message.
  */
 export const ReportSnapshotsRequestSchema: GenMessage<ReportSnapshotsRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 20);
+  messageDesc(file_rawstor_mds, 24);
 
 /**
  * @generated from message rawstor.v1.ReportSnapshotsResponse
@@ -1006,7 +1129,7 @@ export type ReportSnapshotsResponse = Message<"rawstor.v1.ReportSnapshotsRespons
  * Use `create(ReportSnapshotsResponseSchema)` to create a new message.
  */
 export const ReportSnapshotsResponseSchema: GenMessage<ReportSnapshotsResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 21);
+  messageDesc(file_rawstor_mds, 25);
 
 /**
  * @generated from message rawstor.v1.CloseLease
@@ -1019,7 +1142,7 @@ export type CloseLease = Message<"rawstor.v1.CloseLease"> & {
  * Use `create(CloseLeaseSchema)` to create a new message.
  */
 export const CloseLeaseSchema: GenMessage<CloseLease> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 22);
+  messageDesc(file_rawstor_mds, 26);
 
 /**
  * @generated from message rawstor.v1.RenewEpoch
@@ -1032,7 +1155,7 @@ export type RenewEpoch = Message<"rawstor.v1.RenewEpoch"> & {
  * Use `create(RenewEpochSchema)` to create a new message.
  */
 export const RenewEpochSchema: GenMessage<RenewEpoch> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 23);
+  messageDesc(file_rawstor_mds, 27);
 
 /**
  * @generated from message rawstor.v1.SealVolume
@@ -1045,7 +1168,7 @@ export type SealVolume = Message<"rawstor.v1.SealVolume"> & {
  * Use `create(SealVolumeSchema)` to create a new message.
  */
 export const SealVolumeSchema: GenMessage<SealVolume> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 24);
+  messageDesc(file_rawstor_mds, 28);
 
 /**
  * What a target stored with an epoch. Of its copies, target and state count.
@@ -1084,7 +1207,7 @@ export type NewerMap = Message<"rawstor.v1.NewerMap"> & {
  * Use `create(NewerMapSchema)` to create a new message.
  */
 export const NewerMapSchema: GenMessage<NewerMap> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 25);
+  messageDesc(file_rawstor_mds, 29);
 
 /**
  * @generated from message rawstor.v1.ReportWorkRequest
@@ -1123,7 +1246,7 @@ export type ReportWorkRequest = Message<"rawstor.v1.ReportWorkRequest"> & {
  * Use `create(ReportWorkRequestSchema)` to create a new message.
  */
 export const ReportWorkRequestSchema: GenMessage<ReportWorkRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 26);
+  messageDesc(file_rawstor_mds, 30);
 
 /**
  * @generated from message rawstor.v1.ReportWorkResponse
@@ -1136,7 +1259,7 @@ export type ReportWorkResponse = Message<"rawstor.v1.ReportWorkResponse"> & {
  * Use `create(ReportWorkResponseSchema)` to create a new message.
  */
 export const ReportWorkResponseSchema: GenMessage<ReportWorkResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 27);
+  messageDesc(file_rawstor_mds, 31);
 
 /**
  * @generated from message rawstor.v1.ListTargetsRequest
@@ -1155,7 +1278,7 @@ export type ListTargetsRequest = Message<"rawstor.v1.ListTargetsRequest"> & {
  * Use `create(ListTargetsRequestSchema)` to create a new message.
  */
 export const ListTargetsRequestSchema: GenMessage<ListTargetsRequest> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 28);
+  messageDesc(file_rawstor_mds, 32);
 
 /**
  * @generated from message rawstor.v1.ListTargetsResponse
@@ -1172,7 +1295,7 @@ export type ListTargetsResponse = Message<"rawstor.v1.ListTargetsResponse"> & {
  * Use `create(ListTargetsResponseSchema)` to create a new message.
  */
 export const ListTargetsResponseSchema: GenMessage<ListTargetsResponse> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 29);
+  messageDesc(file_rawstor_mds, 33);
 
 /**
  * @generated from message rawstor.v1.Target
@@ -1238,7 +1361,7 @@ export type Target = Message<"rawstor.v1.Target"> & {
  * Use `create(TargetSchema)` to create a new message.
  */
 export const TargetSchema: GenMessage<Target> = /*@__PURE__*/
-  messageDesc(file_rawstor_mds, 30);
+  messageDesc(file_rawstor_mds, 34);
 
 /**
  * @generated from enum rawstor.v1.CopyState

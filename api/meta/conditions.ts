@@ -93,6 +93,8 @@ export const REDUNDANT = "Redundant";
 export const MOUNT_FAILED = "MountFailed";
 /** RawstorVolume: its exports answer. */
 export const EXPORTED = "Exported";
+/** RawstorVolume, only with `spec.passphraseChange`: the previous passphrase can be discarded. */
+export const PASSPHRASE_CHANGED = "PassphraseChanged";
 
 /** S3Store: the last backup of its index is good. */
 export const BACKED_UP = "BackedUp";

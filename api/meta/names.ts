@@ -80,6 +80,8 @@ export const ANNOTATIONS = {
   vacatedPods: "rawstor.io/vacated-pods",
   /** Names the stale copy that may become the current one of a lost volume. */
   promoteCopy: "rawstor.io/promote-copy",
+  /** On a RawstorVolume, with the number of a loss of writes: its export admits clients again. */
+  acknowledgeLostWrites: "rawstor.io/acknowledge-lost-writes",
   /** On an OstTarget, with the incarnation of its disk: it may be deleted with objects on it. */
   acceptDataLoss: "rawstor.io/accept-data-loss",
   /** On a RawstorVolume that the CSI driver provisioned: the name of its claim. */

@@ -68,6 +68,7 @@ export const REASONS = {
   EmptyDisk: "EmptyDisk",
   DiskFailed: "DiskFailed",
   MountFailed: "MountFailed",
+  WritesLost: "WritesLost",
   // Elsewhere.
   Unreachable: "Unreachable",
   ConnectionFailed: "ConnectionFailed",

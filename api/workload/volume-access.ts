@@ -18,7 +18,7 @@ export const DEFAULT_SECRET_ENTRY = "key";
 export type AccessChange =
   | { readonly kind: "secret"; readonly secretRef?: EncryptionSecretRef }
   | { readonly kind: "qos"; readonly qos?: MapQos }
-  | { readonly kind: "export"; readonly export?: MapExport };
+  | { readonly kind: "export"; readonly export?: Pick<MapExport, "account" | "secret"> };
 
 /** By the holder of the lease, before its first write. */
 export interface KeyChange {
@@ -44,7 +44,7 @@ export function changeAccess(
   const { export: before, ...rest } = spec;
   const { account, secret = before?.secret } = change.export ?? {};
   if (before?.account === account && before?.secret === secret) return undefined;
-  return change.export === undefined ? rest : { ...rest, export: change.export };
+  return change.export === undefined ? rest : { ...rest, export: { ...before, ...change.export } };
 }
 
 function withSecretRef(

@@ -15,6 +15,8 @@ import type { AccessChange, KeyChange } from "./volume-access.ts";
 import { changeAccess, withKey } from "./volume-access.ts";
 import type { AttachmentChange, AttachRequest } from "./volume-attachment.ts";
 import { attachmentOf, changeAttachment, refuseClient, withClient } from "./volume-attachment.ts";
+import type { AcknowledgeLoss, ExportHolderChange } from "./volume-export.ts";
+import { changeExport, withLostWrites } from "./volume-export.ts";
 import { refuseOlderClient } from "./volume-features.ts";
 import { recordSize, requestSize, withSize } from "./volume-size.ts";
 import type { PendingFailure, SnapshotChange, SnapshotHolderChange } from "./volume-snapshots.ts";
@@ -50,6 +52,7 @@ export type MakingChange =
 /** By the operator and by mds: what shall be, and what has gone. */
 export type WantedChange =
   | AccessChange
+  | AcknowledgeLoss
   | { readonly kind: "own"; readonly volume: MapVolume }
   /** The RawstorVolume goes; the data stays, on targets that match its selector. */
   | {
@@ -86,6 +89,7 @@ export type HolderChange = (LeaseChange | SnapshotHolderChange) & {
 
 type LeaseChange =
   | KeyChange
+  | ExportHolderChange
   /**
    * Takes the lease, also from another client, which is fenced off by the new epoch. With
    * `isBackground` only if no client uses the volume; never from another node's attachment.
@@ -187,6 +191,8 @@ function outcomeOf(spec: RawstorMapSpec, change: MapChange): MapOutcome {
     case "grown":
     case "renew":
     case "key":
+    case "export-clients":
+    case "lost-writes":
     case "correct":
     case "take-snapshot":
     case "fail-snapshot":
@@ -230,6 +236,8 @@ function changeWanted(spec: RawstorMapSpec, change: WantedChange): MapOutcome {
     case "qos":
     case "export":
       return sameUnless(changeAccess(spec, change));
+    case "acknowledge-loss":
+      return sameUnless(changeExport(spec, change));
     case "policy":
       return unlessEqual(spec, { policy: change.policy });
     case "grow":
@@ -286,6 +294,9 @@ function changeHeld(spec: RawstorMapSpec, change: HolderChange): MapOutcome {
       return recordSize(spec, change.sizeBytes);
     case "key":
       return sameUnless(withKey(spec, change.wrappedKey));
+    case "export-clients":
+    case "lost-writes":
+      return sameUnless(changeExport(spec, change));
     case "renew":
       return nextEpoch(changed(spec));
     case "correct":
@@ -497,5 +508,5 @@ function promote(spec: RawstorMapSpec, target: string): MapOutcome {
   });
   // A mounted file system must not continue on data that lacks its last writes.
   const { lease: _, attachment: _attachment, ...rest } = withLossByPromotion(spec, target);
-  return changed({ ...rest, epoch: spec.epoch + 1, copies });
+  return changed(withLostWrites({ ...rest, epoch: spec.epoch + 1, copies }));
 }

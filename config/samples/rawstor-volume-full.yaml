@@ -27,6 +27,7 @@ spec:
       secretRef:
         name: sample-full-key
         key: key
+  passphraseChange: "2030-01"
   qos:
     iops: 5000
     bytesPerSecond: 200Mi
@@ -53,6 +54,7 @@ spec:
     nbd:
       readOnly: false
       port: 10809
+      requireClientName: true
   deletionPolicy: Delete
 ---
 # Written once: compressed, with parity, from a snapshot.

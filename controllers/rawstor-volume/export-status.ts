@@ -2,17 +2,17 @@
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import type { ConditionDraft } from "#api/meta/index.ts";
-import { conditions, REASONS } from "#api/meta/index.ts";
+import { ANNOTATIONS, conditions, REASONS } from "#api/meta/index.ts";
 import type { NbdExport } from "#api/rawstor/v1alpha1/index.ts";
 import { DEFAULT_NBD_PORT } from "#api/rawstor/v1alpha1/index.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { podTrouble, present } from "#controllers/objects/index.ts";
 
 import type { ObservedExport } from "./plan/export-model.ts";
-import { exportNameOf, exportPodOf, exportSecretOf, isExportDue } from "./plan/export.ts";
+import { exportLossOf, exportNameOf, exportPodOf, exportSecretOf, isExportDue } from "./plan/export.ts";
 import type { Observed } from "./plan/plan.ts";
 import { isReassigned } from "./plan/plan.ts";
-import { READ_ONLY_FLAG } from "./render.ts";
+import { ACCESS_FLAGS, accessFlagsOf } from "./render.ts";
 import type { computeStatus } from "./status.ts";
 
 type Status = ReturnType<typeof computeStatus>;
@@ -36,9 +36,11 @@ export function withExportStatus(observed: Observed, status: Status): Status {
     endpoint: obstacle === undefined ? endpoint : undefined,
     exportSecret: exportSecretOf(observed),
   });
-  const isWaiting =
-    obstacle !== undefined && !status.conditions.some((one) => one.type === conditions.RECONCILING);
-  const waiting: ConditionDraft = { ...exported, type: conditions.RECONCILING, status: "True" };
+  // The framework records an Event when Stalled changes.
+  const needsUser = exported.reason === REASONS.WritesLost;
+  const progress = needsUser ? conditions.STALLED : conditions.RECONCILING;
+  const isWaiting = obstacle !== undefined && !status.conditions.some((one) => one.type === progress);
+  const waiting: ConditionDraft = { ...exported, type: progress, status: "True" };
   return {
     ...status,
     fields: { ...status.fields, ...fields },
@@ -62,6 +64,14 @@ function obstacleOf(
   if (map === undefined || !isExportDue(observed)) {
     return { reason: REASONS.Pending, message: "waits until the volume is allocated" };
   }
+  const loss = exportLossOf(observed);
+  if (loss !== undefined) {
+    const message =
+      "refuses clients, because the volume may have lost writes. Stop its clients, then run: " +
+      `kubectl annotate --overwrite -n ${volume.metadata.namespace ?? ""} rawstorvolume ` +
+      `${volume.metadata.name} ${ANNOTATIONS.acknowledgeLostWrites}=${loss}`;
+    return { reason: REASONS.WritesLost, message };
+  }
   const name = exportPodOf(volume, seen);
   const attachment = attachmentOf(map.spec);
   if (attachment !== undefined && attachment.pod !== name) {
@@ -78,9 +88,9 @@ function obstacleOf(
   return { reason: REASONS.WaitingForPods, message: `waits for pod ${name}` };
 }
 
-function isServingAs({ metadata, spec, status }: Pod, { readOnly = false }: NbdExport): boolean {
+function isServingAs({ metadata, spec, status }: Pod, nbd: NbdExport): boolean {
   const ready = status?.conditions?.find(({ type }) => type === "Ready");
-  const isReadOnly = spec?.containers[0]?.args?.includes(READ_ONLY_FLAG) ?? false;
+  const flags = Object.values(ACCESS_FLAGS).filter((one) => spec?.containers[0]?.args?.includes(one));
   const isStaying = metadata?.deletionTimestamp === undefined;
-  return ready?.status === "True" && isStaying && isReadOnly === readOnly;
+  return ready?.status === "True" && isStaying && flags.join() === accessFlagsOf(nbd).join();
 }

@@ -150,6 +150,42 @@ it("Exported and the endpoint follow the pod, its attachment and its mode", asyn
   expect(secrets()).toHaveLength(2);
 });
 
+it("a loss of writes stalls the export until an annotation names that very loss", async () => {
+  await exported();
+  const acknowledge = async (loss: string): Promise<void> => {
+    const annotations = { "rawstor.io/acknowledge-lost-writes": loss };
+    server.userPatch(RAWSTOR_VOLUME, KEY, { metadata: { annotations } });
+    await settle();
+  };
+  const holder = "on-node-1";
+  const clients = [{ id: "vm" }, { id: "@10.0.0.9" }];
+  await change({ kind: "export-clients", holder, revision: 1, clients });
+  await change({ kind: "lost-writes", holder });
+  await acknowledge("1");
+  expect(condition("Exported")).toMatch(/^False WritesLost: .* disk .*-lost-writes=2$/);
+  expect(condition("Stalled")).toContain("True WritesLost");
+  expect(server.readAll(KINDS.Event)).toContainEqual(
+    expect.objectContaining({ type: "Warning", reason: "WritesLost" }),
+  );
+  await acknowledge("2");
+  expect(condition("Exported")).toContain("True Available");
+  expect(map()?.export?.clients).toEqual([{ id: "vm", superseded: true }]);
+
+  await change({ kind: "renew", holder });
+  await change({ kind: "lost-writes", holder });
+  expect(condition("Exported")).toContain("-lost-writes=3");
+});
+
+it("the pod is replaced when names of clients become required", async () => {
+  await exported();
+  await apply({ export: { nbd: { requireClientName: true } } });
+  expect(condition("Exported")).toContain("False WaitingForPods");
+  await endPod();
+  await runPod("node-2");
+  expect(server.readAll(KINDS.Pod)[0]?.spec?.containers[0]?.args).toContain("--require-client-name");
+  expect(condition("Exported")).toContain("True Available");
+});
+
 it("an export waits for a node that has the volume, and never takes it away", async () => {
   await apply({});
   await change({ kind: "made" });

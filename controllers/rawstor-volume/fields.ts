@@ -5,6 +5,7 @@ export const served: readonly string[] = [
   "deletionPolicy",
   "export.nbd.port",
   "export.nbd.readOnly",
+  "export.nbd.requireClientName",
   "mode",
   "policy.checksum",
   "policy.chunkSize",

@@ -2,6 +2,7 @@
 import type { Container, Volume } from "kubernetes-types/core/v1.js";
 
 import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
+import type { NbdExport } from "#api/rawstor/v1alpha1/index.ts";
 import { DEFAULT_NBD_PORT } from "#api/rawstor/v1alpha1/index.ts";
 import {
   MDS_AUDIENCE,
@@ -34,8 +35,11 @@ import { volumeIdOf } from "./plan/plan.ts";
 
 /** Value of the component label of exports' pods; the watch on pods is narrowed by it. */
 export const EXPORT_COMPONENT = "nbd";
-/** The argument of a pod that refuses writes. */
-export const READ_ONLY_FLAG = "--read-only";
+/** The arguments that decide which clients a pod admits, by their field in the spec. */
+export const ACCESS_FLAGS = {
+  readOnly: "--read-only",
+  requireClientName: "--require-client-name",
+} as const;
 
 const DEFAULT_IMAGE = "oaas-operator.local/ost:dev";
 const TOKEN_AT = MDS_TOKEN_FILE.lastIndexOf("/");
@@ -81,6 +85,14 @@ export function renderExport(observed: Observed, defaults: VolumeDefaults): read
   return [...first, workload];
 }
 
+/** Those of {@link ACCESS_FLAGS} that the spec asks for, in their order. */
+export function accessFlagsOf({ readOnly, requireClientName }: NbdExport = {}): readonly string[] {
+  return [
+    ...(readOnly === true ? [ACCESS_FLAGS.readOnly] : []),
+    ...(requireClientName === true ? [ACCESS_FLAGS.requireClientName] : []),
+  ];
+}
+
 function renderContainer(volume: ObservedVolume, defaults: VolumeDefaults): Container {
   const namespace = exportNamespaceOf(defaults);
   const fromField = (name: string, fieldPath: string) => ({
@@ -102,7 +114,7 @@ function renderContainer(volume: ObservedVolume, defaults: VolumeDefaults): Cont
       `--pod=${namespace}/$(POD_NAME)`,
       `--listen=:${nbdPorts.nbd}`,
       `--health-listen=:${nbdPorts.health}`,
-      ...(volume.spec.export?.nbd?.readOnly === true ? [READ_ONLY_FLAG] : []),
+      ...accessFlagsOf(volume.spec.export?.nbd),
     ],
     env: [fromField("NODE_NAME", "spec.nodeName"), fromField("POD_NAME", "metadata.name")],
     ports: [

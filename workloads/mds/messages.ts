@@ -23,6 +23,7 @@ import type { AttachRequest, NodeChange } from "#api/workload/volume-attachment.
 import { VOLUME_FEATURES } from "#api/workload/volume-features.ts";
 import type { HolderChange } from "#api/workload/volume-map.ts";
 import type { SnapshotChange } from "#api/workload/volume-snapshots.ts";
+import { exportMessage, parseClients } from "#workloads/rawstor/volume/export-messages.ts";
 import {
   parseSnapshotChange,
   parseSnapshots,
@@ -80,6 +81,7 @@ export function mapMessage(
     ...(volume === undefined ? {} : { owner: volume }),
     ...(attachment === undefined ? {} : { attachment: attachmentMessage(attachment) }),
     ...(spec.encryption === undefined ? {} : { encryption: encryptionMessage(spec.encryption) }),
+    ...(spec.export === undefined ? {} : { export: exportMessage(spec.export) }),
     iopsMax: spec.qos?.iops ?? 0,
     bytesPerSecondMax: BigInt(spec.qos?.bytesPerSecond ?? 0),
     ...(stripe === undefined
@@ -189,6 +191,10 @@ function bareChangeOf({
       return { kind: "grown", holder, sizeBytes: Number(change.value) };
     case "wrappedKey":
       return { kind: "key", holder, wrappedKey: change.value };
+    case "exportClients":
+      return { kind: "export-clients", holder, ...parseClients(change.value) };
+    case "lostWrites":
+      return { kind: "lost-writes", holder };
     case "renew":
       return { kind: "renew", holder };
     case "correct": {

@@ -18,6 +18,7 @@ export { connectVolumeTarget, listVolumes } from "./volume-target.ts";
 export type { VolumeTargetOptions } from "./volume-target.ts";
 export type { RetryPolicy } from "./retry.ts";
 export { openTargetDevice } from "./target-device.ts";
+export type { ExportRecord } from "./volume/export-record.ts";
 export { openVolume } from "./volume/open-volume.ts";
 export type { OpenedVolume, OpenVolumeOptions } from "./volume/open-volume.ts";
 export { NodeAttachments } from "./volume/node-attachments.ts";

@@ -12,7 +12,7 @@ import type {
   Time,
 } from "../../meta/index.ts";
 
-import type { MapEncryption, MapExport, MapQos } from "./map-access.ts";
+import type { MapEncryption, MapExport, MapPassphraseChange, MapQos } from "./map-access.ts";
 import type { MapSource } from "./map-source.ts";
 import type { MapStripe } from "./map-stripe.ts";
 import type { FailureDomain, Locality } from "./policy.ts";
@@ -110,6 +110,8 @@ export interface RawstorMapSpec {
   readonly selector?: LabelSelector;
   /** Clients encrypt the data. Set when the map is created. Default: they do not. */
   readonly encryption?: MapEncryption;
+  /** The last requested change of the passphrase; in the first stripe only. Default: none. */
+  readonly passphraseChange?: MapPassphraseChange;
   /** Limits of the client. Default: none. */
   readonly qos?: MapQos;
   /** The NBD export of the volume. Default: none. */

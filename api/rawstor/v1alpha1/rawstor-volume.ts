@@ -127,6 +127,15 @@ export interface RawstorVolumeSpec {
   readonly volumeId?: string;
   /** How its data is cut up, copied and prepared. */
   readonly policy?: StoragePolicy;
+  /**
+   * Any label, such as a date. Each new value changes the passphrase of all volumes that use the
+   * Secret of policy.encryption: from the entry key.previous to the entry key, or likewise for the
+   * entry that secretRef names. The condition PassphraseChanged reports it. Default: no change.
+   *
+   * @minLength 1
+   * @maxLength 63
+   */
+  readonly passphraseChange?: string;
   /** Limits of its client; may change while it is in use. Default: none. */
   readonly qos?: VolumeQos;
   /** Initial content, which is copied before the volume is Ready. Immutable. Default: zeros. */
@@ -200,9 +209,17 @@ export interface NbdExport {
    * @maximum 65535
    */
   readonly port?: Int32;
+  /**
+   * Whether a writable export refuses clients that do not name themselves with the export name
+   * VOLUME/CLIENT. Other clients are told apart only by their addresses. Default false.
+   */
+  readonly requireClientName?: boolean;
 }
 
-/** Observed state. Conditions: Ready, Allocated, Redundant, Exported, DiskFull, MountFailed. */
+/**
+ * Observed state. Conditions: Ready, Allocated, Redundant, Exported, PassphraseChanged, DiskFull,
+ * MountFailed.
+ */
 export interface RawstorVolumeStatus extends StatusBase {
   /**
    * Id of the volume in mds.

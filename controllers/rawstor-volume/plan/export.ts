@@ -3,8 +3,9 @@
 // The export's pod runs in the operator's namespace, so no tenant gets credentials for mds or the
 // targets, and the operator needs no right to create workloads in other namespaces. The map names
 // the pod's ServiceAccount, which mds then admits to this volume only.
-import { RAWSTOR_SYSTEM_NAMESPACE, REASONS } from "#api/meta/index.ts";
+import { ANNOTATIONS, RAWSTOR_SYSTEM_NAMESPACE, REASONS } from "#api/meta/index.ts";
 import type { MapExport, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { unacknowledgedLossOf } from "#api/workload/volume-export.ts";
 import { stripeIdOf } from "#api/workload/volume-stripes.ts";
 
 import type { CreateExportKey, ObservedExport } from "./export-model.ts";
@@ -51,6 +52,11 @@ export function exportSecretOf({ volume, map, export: seen }: Observed): string 
   return secret?.startsWith(secretPrefixOf(volume, seen.accountUid)) === true ? secret : undefined;
 }
 
+/** The number of the loss of writes for which the export refuses clients. */
+export function exportLossOf({ map, laterStripes = [] }: Observed): number | undefined {
+  return unacknowledgedLossOf([map, ...laterStripes].map((one) => one?.spec.export));
+}
+
 /** The changes of maps that the export needs, also while it ends. */
 export function planExport(observed: Observed): readonly VolumeCall[] {
   const { volume, export: seen } = observed;
@@ -63,7 +69,9 @@ export function planExport(observed: Observed): readonly VolumeCall[] {
   if (seen.accountUid === undefined) return revocation;
   const account = { namespace: seen.namespace, name: exportNameOf(volume), uid: seen.accountUid };
   const admitted = admit(observed, { account: `${account.namespace}/${account.name}` });
-  if (exportSecretOf(observed) !== undefined) return [...revocation, ...admitted];
+  if (exportSecretOf(observed) !== undefined) {
+    return [...revocation, ...admitted, ...planAcknowledgement(observed)];
+  }
   const key: CreateExportKey = {
     kind: "create-export-key",
     id: volumeIdOf(volume),
@@ -81,6 +89,16 @@ export function exportEnding(
   const calls = planExport(observed);
   if (calls.length === 0 && !isExportRunning(observed)) return undefined;
   return { reason: REASONS.Deleting, message: "its NBD export is ending", calls };
+}
+
+/** The annotation names one loss, so a forgotten annotation does not cover the next one. */
+function planAcknowledgement(observed: Observed): readonly VolumeCall[] {
+  const { volume } = observed;
+  const loss = exportLossOf(observed);
+  const named = volume.metadata.annotations?.[ANNOTATIONS.acknowledgeLostWrites];
+  if (loss === undefined || named !== String(loss)) return [];
+  const change = { kind: "acknowledge-loss", loss } as const;
+  return [{ kind: "change-map", id: volumeIdOf(volume), change }];
 }
 
 function ownMapOf({ volume, map }: Observed): RawstorMapSpec | undefined {

@@ -9,6 +9,7 @@ import type { NbdServerOptions } from "#workloads/ost/nbd/server.ts";
 import { HANDSHAKES_MAX, NbdServer, READERS_MAX } from "#workloads/ost/nbd/server.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
+import type { RawRequest } from "./raw-client.ts";
 import { integer, nameData, optionMessage, RawClient } from "./raw-client.ts";
 
 jest.setTimeout(60_000);
@@ -21,6 +22,8 @@ const [FUA, NO_HOLE, ACK] = [1, 2, 1] as const;
 const refusal = (number: number): number => 2 ** 31 + number;
 const until = (what: string, look: () => boolean) => waitUntil(look, { what, deadlineMs: 30_000 });
 
+const EMPTY_RECORD = { unacknowledgedLoss: undefined, clients: [], revision: 0 };
+
 let server: NbdServer;
 let device: MemoryVolume;
 
@@ -29,6 +32,7 @@ async function start(options: Partial<NbdServerOptions> = {}): Promise<void> {
   server = await NbdServer.start({
     listen: { host: "127.0.0.1", port: 0 },
     device,
+    record: { ...EMPTY_RECORD, store: () => Promise.resolve(true) },
     name: "disk",
     isReadOnly: false,
     keys: new Map([["qemu", KEY]]),
@@ -41,9 +45,9 @@ async function start(options: Partial<NbdServerOptions> = {}): Promise<void> {
 
 const secured = () => new RawClient(server.port).secure(KEY);
 
-async function admitted(): Promise<RawClient> {
+async function admitted(name = ""): Promise<RawClient> {
   const client = await secured();
-  expect(await client.option(GO, nameData(""))).toBe(ACK);
+  expect(await client.option(GO, nameData(name))).toBe(ACK);
   return client;
 }
 
@@ -72,7 +76,9 @@ describe("the handshake", () => {
     expect(await client.option(STARTTLS)).toBe(refusal(3));
     expect(await client.option(STRUCTURED)).toBe(refusal(1));
     expect(await client.option(LIST)).toBe(ACK);
-    expect(await client.option(GO, nameData("other"))).toBe(refusal(6));
+    for (const name of ["other", "other/vm", "disk/", "/a b", "/a/b", `/${"x".repeat(129)}`]) {
+      expect(await client.option(GO, nameData(name))).toBe(refusal(6));
+    }
     expect(await client.option(GO, nameData("disk").subarray(0, 9))).toBe(refusal(3));
     expect(await client.option(INFO, nameData("disk"))).toBe(ACK);
     expect(server.clientCount).toBe(0);
@@ -196,5 +202,93 @@ describe("requests", () => {
     const client = await admitted();
     device.health = { kind: "failed", code: "RAWSTOR_IN_DOUBT", reason: "lost" };
     for (const type of [FLUSH, FLUSH, READ]) expect(await client.request({ type })).toBe(5);
+  });
+});
+
+describe("writers", () => {
+  const CHANGE = { type: WRITE, data: Buffer.alloc(1) };
+  const answerTo = async (name: string) => (await secured()).option(GO, nameData(name));
+
+  async function end(client: RawClient, how: "in order" | "cut off"): Promise<void> {
+    if (how === "in order") client.send({ type: DISCONNECT });
+    else client.socket.destroy();
+    await until("the client to leave", () => server.clientCount === 0);
+  }
+
+  async function visit(name: string, request: RawRequest, how: "in order" | "cut off") {
+    const client = await admitted(name);
+    expect(await client.request(request)).toBe(0);
+    await end(client, how);
+  }
+
+  it.each([
+    ["write", CHANGE],
+    ["trim", { type: TRIM, length: 1 }],
+    ["write of zeros", { type: ZERO, length: 1 }],
+  ])("a %s supersedes a client that was cut off, even if that only read", async (_, change) => {
+    await start();
+    await visit("disk/a", { type: READ }, "cut off");
+    await visit("/b", change, "in order");
+    expect(await answerTo("/a")).toBe(refusal(2));
+    await admitted("/b");
+  });
+
+  it("a client that only reads supersedes none, and one that left in order may return", async () => {
+    await start();
+    await visit("/a", CHANGE, "cut off");
+    await visit("/probe", { type: READ }, "in order");
+    await visit("/a", CHANGE, "cut off");
+    await admitted("/probe");
+  });
+
+  it("an address stays superseded until its successor has left in order", async () => {
+    await start();
+    await visit("", CHANGE, "cut off");
+    await visit("/b", CHANGE, "cut off");
+    await visit("/probe", { type: READ }, "in order");
+    expect(await answerTo("")).toBe(refusal(2));
+    await visit("/b", CHANGE, "in order");
+    await admitted("");
+  });
+
+  it("a setting refuses clients without a name", async () => {
+    await start({ requiresClientName: true });
+    expect(await answerTo("disk")).toBe(refusal(2));
+    await admitted("disk/a");
+  });
+
+  it("neither an admission nor a first write happens before the map has it", async () => {
+    const stores: (() => void)[] = [];
+    const store = () => new Promise<boolean>((resolve) => stores.push(() => resolve(true)));
+    await start({ record: { ...EMPTY_RECORD, clients: [{ id: "a" }], store } });
+    let isAdmitted = false;
+    const admitting = admitted("/b").finally(() => (isAdmitted = true));
+    await until("the admission to be stored", () => stores.length === 1);
+    await secured();
+    expect(isAdmitted).toBe(false);
+    stores[0]?.();
+    const writing = (await admitting).request(CHANGE);
+    await until("the claim to be stored", () => stores.length === 2);
+    await secured();
+    expect(device.calls).toEqual([]);
+    stores[1]?.();
+    expect(await writing).toBe(0);
+  });
+
+  it("an mds that cannot store the clients still lets them in and keeps them apart", async () => {
+    await start({ record: { ...EMPTY_RECORD, store: () => Promise.resolve(false) } });
+    await visit("/a", CHANGE, "cut off");
+    await visit("/b", CHANGE, "cut off");
+    expect(await answerTo("/a")).toBe(refusal(2));
+  });
+
+  it("a client that takes no replies any more makes room for its replacement", async () => {
+    await start({ silenceMs: 500 });
+    const dead = await admitted("/a");
+    dead.socket.pause();
+    for (let at = 0; at < 64; at += 1) dead.send({ type: READ, length: SIZE });
+    await until("the client to be dropped", () => server.clientCount === 0);
+    dead.socket.destroy();
+    await admitted("/b");
   });
 });

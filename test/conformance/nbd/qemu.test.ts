@@ -2,8 +2,10 @@
 import type { ChildProcess } from "node:child_process";
 import { execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
 import { mkdir, writeFile } from "node:fs/promises";
+import type { Socket } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
@@ -13,6 +15,7 @@ import type { VolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { ID, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { ensureQemu, exportImage, keyArguments } from "#test/support/qemu.ts";
 import { waitUntil } from "#test/support/wait.ts";
+import { Volumes } from "#workloads/ost/volumes/volumes.ts";
 import { NodeAttachments, openVolume } from "#workloads/rawstor/index.ts";
 
 import { nameData, RawClient } from "./raw-client.ts";
@@ -30,6 +33,9 @@ let child: ChildProcess;
 let exited: Promise<unknown[]>;
 let log: string;
 let port: number;
+/** The connections that the targets and mds, which run in this process, have accepted. */
+const accepted = new Set<Socket>();
+const onAccept = (message: unknown): void => void accepted.add((message as { socket: Socket }).socket);
 
 async function keyFolder(name: string, text: string): Promise<string> {
   const folder = join(bed.folder, name);
@@ -63,9 +69,41 @@ async function qemuImg(verb: string, ...args: readonly string[]): Promise<string
   return (await run("qemu-img", [verb, ...keyArguments(join(bed.folder, "psk")), ...args])).stdout;
 }
 
+/** Runs qemu-io as the client with this name. */
+async function qemuAs(name: string, command: string): Promise<string> {
+  const args = [...keyArguments(join(bed.folder, "psk")), "--image-opts"];
+  return (await run("qemu-io", [...args, `${image()},export=/${name}`, "-c", command])).stdout;
+}
+
+/** A client that has written, and has neither flushed nor disconnected. */
+async function writer(name: string, address?: string): Promise<RawClient> {
+  const client = await new RawClient(port, address).secure(KEY);
+  expect(await client.option(7, nameData(name))).toBe(1);
+  expect(await client.request({ type: 1, data: Buffer.alloc(512, 1) })).toBe(0);
+  return client;
+}
+
+async function restart(): Promise<void> {
+  child.kill("SIGKILL");
+  await exited;
+  launch();
+  await serving();
+}
+
+/** All targets drop their connections without notice, and report another boot from now on. */
+function losePower(): void {
+  const { hello } = Volumes.prototype;
+  jest.spyOn(Volumes.prototype, "hello").mockImplementation(async function (this: Volumes) {
+    return { ...(await hello.call(this)), incarnation: { boot: "next", failedSyncs: 0 } };
+  });
+  const ports = bed.targets.map((target) => target.port);
+  for (const socket of accepted) if (ports.includes(socket.localPort ?? 0)) socket.destroy();
+}
+
 beforeAll(ensureQemu, 300_000);
 
 beforeEach(async () => {
+  subscribe("net.server.socket", onAccept);
   bed = await startVolumeBed(2, SIZE);
   await keyFolder("psk", `qemu:${KEY.toString("hex")}\n`);
 });
@@ -74,6 +112,9 @@ afterEach(async () => {
   child.kill("SIGKILL");
   await exited;
   await bed.stop();
+  unsubscribe("net.server.socket", onAccept);
+  accepted.clear();
+  jest.restoreAllMocks();
 });
 
 it("qemu-img copies an image, and a read-only successor shows the same bytes", async () => {
@@ -143,6 +184,59 @@ it("the export and a node exclude each other, and a revoked export fails", async
   expect(await client.request({ type: 1, data: Buffer.alloc(512, 1) })).toBe(5);
   client.socket.destroy();
   expect(await exited).toEqual([1, null]);
+});
+
+async function exportVolume(): Promise<void> {
+  await bed.store.change(ID, { kind: "export", export: { account: "system/nbd" } });
+  launch();
+  await serving();
+}
+
+it("a superseded client is refused after a restart of the export", async () => {
+  await exportVolume();
+  (await writer("/vm-1")).socket.destroy();
+  await qemuAs("vm-2", "write -P 2 0 512");
+  await restart();
+  await expect(qemuAs("vm-1", "write -P 1 0 512")).rejects.toThrow("vm-1 was superseded");
+  await qemuAs("vm-2", "read -P 2 0 512");
+});
+
+it("of two clients with one key and no name, the later one gets the restarted export", async () => {
+  await exportVolume();
+  (await writer("")).socket.destroy();
+  await writer("", "127.0.0.2");
+  await restart();
+  await expect(qemuIo(["write 0 512"])).rejects.toThrow("this address was superseded");
+  await writer("", "127.0.0.2");
+});
+
+it.each([
+  ["the next export", async () => undefined],
+  ["mds", () => bed.revoke()],
+  ["the running export", undefined],
+])("writes that %s finds lost keep clients out until that is acknowledged", async (_, between) => {
+  await exportVolume();
+  const client = await writer("/vm-1");
+  if (between === undefined) {
+    losePower();
+    expect(await client.request({ type: 3 })).toBe(5);
+  } else {
+    child.kill("SIGKILL");
+    await exited;
+    losePower();
+    await between();
+  }
+  await restart();
+  const loss = bed.spec().export?.lostWritesEpoch ?? 0;
+  await restart();
+  await expect(qemuAs("vm-1", "read 0 512")).rejects.toThrow(`acknowledge-lost-writes=${loss}`);
+  await expect(qemuIo(["read 0 512"])).rejects.toThrow("may have lost writes");
+
+  await bed.store.change(ID, { kind: "acknowledge-loss", loss });
+  await until("a new client", () => qemuAs("vm-2", "read 0 512").catch(() => undefined));
+  await expect(qemuAs("vm-1", "read 0 512")).rejects.toThrow("vm-1 was superseded");
+  await restart();
+  await qemuAs("vm-2", "write 0 512");
 });
 
 it("a malformed key file ends the program, without being quoted", async () => {

@@ -42,8 +42,8 @@ export class RawClient {
   isClosed = false;
   #received = Buffer.alloc(0);
 
-  constructor(port: number) {
-    this.socket = this.#follow(connect({ host: "127.0.0.1", port }));
+  constructor(port: number, localAddress = "127.0.0.1") {
+    this.socket = this.#follow(connect({ host: "127.0.0.1", port, localAddress }));
   }
 
   /** Reads the greeting and sends the client's flags. */

@@ -5,6 +5,7 @@ import type { Mutant } from "#hack/mutants/model.ts";
 import { testsOf } from "../killer.ts";
 import { BAD_SECTOR_MUTANTS } from "./bad-sectors.ts";
 import { CLIENT_MUTANTS } from "./client.ts";
+import { EXPORT_MUTANTS } from "./export.ts";
 import { OUTAGE_MUTANTS } from "./outages.ts";
 import { SNAPSHOT_MUTANTS } from "./snapshots.ts";
 
@@ -22,6 +23,7 @@ const inController = testsOf("controllers/rawstor-volume/reconcile.test.ts");
 export const VOLUME_MUTANTS: readonly Mutant[] = [
   ...BAD_SECTOR_MUTANTS,
   ...CLIENT_MUTANTS,
+  ...EXPORT_MUTANTS,
   ...OUTAGE_MUTANTS,
   ...SNAPSHOT_MUTANTS,
   {

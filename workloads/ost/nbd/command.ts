@@ -34,6 +34,7 @@ function buildCommand(): Command {
     .requiredOption("--pod <namespace/name>", "its pod, which the volume's attachment records")
     .option("--name <name>", "name of the export, besides the empty one", "")
     .option("--read-only", "refuse writes, and admit several clients", false)
+    .option("--require-client-name", "refuse writers without the export name /CLIENT", false)
     .option("--token-file <file>", "token of its ServiceAccount for mds")
     .option("--tls-folder <folder>", "certificates for mds; default: clear text")
     .option("--listen <host:port>", "NBD", parseListen, local(nbdPorts.nbd))

@@ -17,6 +17,7 @@ export interface ExportConfig extends NodeAttachmentsOptions {
   readonly pod: string;
   readonly name: string;
   readonly readOnly: boolean;
+  readonly requireClientName: boolean;
   /** Lines of the form USER:HEX. */
   readonly pskFile: string;
   readonly listen: NbdServerOptions["listen"];
@@ -50,7 +51,7 @@ export class VolumeExport {
     this.#log = log;
   }
 
-  /** Why clients cannot use the export; undefined if they can. */
+  /** Why the pod is not ready. An export that refuses clients is ready, so that it can say why. */
   get notReady(): string | undefined {
     const health = this.#serving?.device.health;
     if (health === undefined) return this.#obstacle;
@@ -59,7 +60,7 @@ export class VolumeExport {
 
   /**
    * Serves until {@link stop}, then flushes and detaches. Throws if the volume has failed, but only
-   * after its client has left: a client that reconnected by itself would not notice lost writes.
+   * after its client has left, so that the client gets errors rather than a broken connection.
    */
   async run(): Promise<void> {
     const { pskFile, listen, name, readOnly: isReadOnly, volumeId } = this.#config;
@@ -68,7 +69,9 @@ export class VolumeExport {
     if (device === undefined) return;
     try {
       const log = this.#log;
-      const server = await NbdServer.start({ listen, device, name, isReadOnly, keys, log });
+      const rules = { isReadOnly, requiresClientName: this.#config.requireClientName };
+      const record = device.exportRecord;
+      const server = await NbdServer.start({ listen, device, record, name, ...rules, keys, log });
       this.#serving = { device, server };
       log.info("serving", { port: server.port, sizeBytes: device.sizeBytes, isReadOnly });
       const isOver = (): boolean => device.health.kind === "failed" && server.clientCount === 0;

@@ -32,6 +32,8 @@ export interface Applicant {
   /** GO or EXPORT_NAME, which is still unanswered. */
   readonly option: number;
   readonly wantsPadding: boolean;
+  /** The name that it gave itself as part of the export name. */
+  readonly clientName?: string | undefined;
 }
 
 /** What the handshake needs. */
@@ -57,8 +59,8 @@ export async function negotiate(
   const socket = await startTls(plain, keys);
   const reader = new SocketReader(socket);
   const info = await describe();
-  const option = await answerOptions(socket, reader, (one, data) => planOption(one, data, info));
-  return { socket, reader, option, wantsPadding: client.wantsPadding };
+  const entry = await answerOptions(socket, reader, (one, data) => planOption(one, data, info));
+  return { socket, reader, ...entry, wantsPadding: client.wantsPadding };
 }
 
 /** Answers options until one starts TLS or asks for the export, and returns that one. */
@@ -66,14 +68,14 @@ async function answerOptions(
   socket: Socket,
   reader: SocketReader,
   plan: (option: number, data: Uint8Array) => OptionStep,
-): Promise<number> {
+): Promise<Pick<Applicant, "option" | "clientName">> {
   for (let count = 0; count < OPTIONS_MAX; count += 1) {
     const head = decodeOptionHead(await reader.read(nbdBytes.optionHead));
     if (head === undefined) throw new Error("an option is malformed or too long");
     const step = plan(head.option, await reader.read(head.lengthBytes));
-    if (step.kind === "enter") return head.option;
+    if (step.kind === "enter") return { option: head.option, clientName: step.clientName };
     await new Promise((resolve) => socket.write(Buffer.concat(step.replies), resolve));
-    if (step.kind === "start-tls") return head.option;
+    if (step.kind === "start-tls") return { option: head.option };
     if (step.kind === "close") throw new ConnectionEnded();
   }
   throw new Error(`the client sent more than ${String(OPTIONS_MAX)} options`);

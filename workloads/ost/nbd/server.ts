@@ -1,5 +1,6 @@
 // An NBD server for one block device. A writable export admits one connection at a time, and the
-// next one only after the requests of the last have ended and are durable.
+// next one only after the requests of the last have ended and are durable. `Writers` decides
+// which clients may connect at all.
 import type { AddressInfo, Server, Socket } from "node:net";
 import { createServer } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
@@ -8,21 +9,26 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage, hostToBind } from "#api/base/index.ts";
 import type { NbdExportInfo } from "#workloads/core/rawstor/nbd/index.ts";
 import { encodeAdmission, encodeRefusal } from "#workloads/core/rawstor/nbd/index.ts";
-import type { RemoteDevice } from "#workloads/rawstor/index.ts";
+import { limitUnacknowledged } from "#workloads/platform/kernel/index.ts";
+import type { ExportRecord, RemoteDevice } from "#workloads/rawstor/index.ts";
 
 import { PendingConnections } from "../pending-connections.ts";
 import type { Applicant } from "./negotiation.ts";
 import { negotiate } from "./negotiation.ts";
 import { ConnectionEnded } from "./socket-reader.ts";
 import { Transmission } from "./transmission.ts";
+import { clientIdOf, lossRefusalOf, Writers } from "./writers.ts";
 
 /** What to serve, and to whom. */
 export interface NbdServerOptions {
   readonly listen: { readonly host: string; readonly port: number };
   /** Stays the caller's. */
   readonly device: RemoteDevice;
+  readonly record: ExportRecord;
   readonly name: string;
   readonly isReadOnly: boolean;
+  /** Whether a writable export refuses clients that give no name. Default false. */
+  readonly requiresClientName?: boolean;
   /** Pre-shared keys by user name. */
   readonly keys: ReadonlyMap<string, Uint8Array>;
   readonly log: Logger;
@@ -30,6 +36,8 @@ export interface NbdServerOptions {
   readonly handshakeMs?: number;
   /** How long a client waits for another one to leave. Default: three seconds. */
   readonly patienceMs?: number;
+  /** A client that takes no data and answers no probe for this long is dropped. Default 20 s. */
+  readonly silenceMs?: number;
 }
 
 /** A further connection replaces one that has not finished its handshake. */
@@ -38,8 +46,10 @@ export const HANDSHAKES_MAX = 64;
 export const READERS_MAX = 4;
 /** After this silence TCP probes a client, so that a lost machine frees the export. */
 const KEEP_ALIVE_MS = 10_000;
-/** A client gets the known size if mds takes longer to confirm it. */
-const SIZE_MS = 2000;
+/** TCP sends no probes while replies are unacknowledged, and would resend them for 15 minutes. */
+const SILENCE_MS = 20_000;
+/** How long mds is awaited where the export can go on without its answer. */
+const MDS_MS = 2000;
 const POLL_MS = 50;
 
 /** A server that listens. */
@@ -47,12 +57,16 @@ export class NbdServer {
   readonly #options: NbdServerOptions;
   readonly #server: Server;
   readonly #handshaking: PendingConnections;
+  /** Undefined for a read-only export, whose clients cannot outdate each other's caches. */
+  readonly #writers: Writers | undefined;
   readonly #admitted = new Set<Socket>();
   readonly #sessions = new Set<Promise<void>>();
 
   private constructor(options: NbdServerOptions) {
     this.#options = options;
     this.#handshaking = new PendingConnections(options.handshakeMs);
+    const { record, isReadOnly, requiresClientName: requiresName = false, log } = options;
+    this.#writers = isReadOnly ? undefined : new Writers(record, { requiresName, log });
     const tcp = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
     this.#server = createServer(tcp, (socket) => {
       const session = this.#serve(socket).finally(() => this.#sessions.delete(session));
@@ -90,19 +104,25 @@ export class NbdServer {
   }
 
   async #serve(socket: Socket): Promise<void> {
-    const { device, keys } = this.#options;
-    const log = this.#options.log.child({ client: socket.remoteAddress ?? "" });
+    const { device, keys, silenceMs = SILENCE_MS } = this.#options;
+    const address = socket.remoteAddress;
+    const log = this.#options.log.child({ client: address ?? "" });
     // The reader sees the close that follows an error.
     socket.on("error", () => socket.destroy());
     if (this.#handshaking.size >= HANDSHAKES_MAX) this.#handshaking.evict();
     this.#handshaking.add(socket);
+    let departed: string | undefined;
     try {
+      limitUnacknowledged(socket, silenceMs);
       const client = await negotiate(socket, { keys, describe: () => this.#describe() });
-      await this.#admit(socket, client);
+      const id = clientIdOf(client.clientName, address);
+      await this.#admit(socket, client, id);
       const info = this.#info();
       client.socket.write(Buffer.concat(encodeAdmission(client.option, info, client)));
-      log.info("client connected");
-      await new Transmission(client, { device, info, log }).run();
+      log.info("client connected", { id });
+      const beforeFirstChange = () => whileOpen(socket, this.#writers?.claim(id));
+      await new Transmission(client, { device, info, log, beforeFirstChange }).run();
+      departed = id;
     } catch (cause: unknown) {
       const hasLeft = cause instanceof ConnectionEnded;
       if (!hasLeft) log.warn("client dropped", { error: errorMessage(cause) });
@@ -113,27 +133,46 @@ export class NbdServer {
     await device.flush().catch((cause: unknown) => {
       log.error("the last writes of the client may be lost", { error: errorMessage(cause) });
     });
+    const isServing = device.health.kind !== "failed";
+    const left = departed !== undefined && isServing ? this.#writers?.leave(departed) : undefined;
     this.#admitted.delete(socket);
     log.info("client disconnected");
+    // `Writers` logs a failure, which only leaves the client on the list.
+    await Promise.race([Promise.allSettled([left]), delay(MDS_MS, undefined, { ref: false })]);
   }
 
   /** Waits briefly, because a client that has just left keeps its place until it is flushed. */
-  async #admit(socket: Socket, client: Applicant): Promise<void> {
-    const { isReadOnly, patienceMs = 3000 } = this.#options;
+  async #admit(socket: Socket, client: Applicant, id: string): Promise<void> {
+    const { patienceMs = 3000 } = this.#options;
     const untilMs = performance.now() + patienceMs;
-    const isFull = (): boolean => this.#admitted.size >= (isReadOnly ? READERS_MAX : 1);
-    while (isFull() && !socket.destroyed && performance.now() < untilMs) await delay(POLL_MS);
+    while (this.#isFull && !socket.destroyed && performance.now() < untilMs) await delay(POLL_MS);
     if (socket.destroyed) throw new ConnectionEnded();
-    if (isFull()) {
-      const why = isReadOnly
-        ? `the export has ${String(READERS_MAX)} readers already`
-        : "another client uses the export, which admits one writer";
+    const why = this.#refusalOf(id);
+    if (why !== undefined) {
       const refusal = Buffer.concat(encodeRefusal(client.option, why));
       await new Promise((resolve) => client.socket.write(refusal, resolve));
       throw new Error(why);
     }
-    this.#handshaking.delete(socket);
     this.#admitted.add(socket);
+    // The time limit of the handshake still applies, and ends this wait if mds is unreachable.
+    await whileOpen(socket, this.#writers?.enter(id));
+    this.#handshaking.delete(socket);
+  }
+
+  get #isFull(): boolean {
+    return this.#admitted.size >= (this.#options.isReadOnly ? READERS_MAX : 1);
+  }
+
+  #refusalOf(id: string): string | undefined {
+    const { record, device, isReadOnly } = this.#options;
+    const lasting = lossRefusalOf(record) ?? this.#writers?.refusalOf(id);
+    if (lasting !== undefined) return lasting;
+    const { health } = device;
+    if (health.kind === "failed") return `the volume has failed: ${health.reason}`;
+    if (!this.#isFull) return undefined;
+    return isReadOnly
+      ? `the export has ${String(READERS_MAX)} readers already`
+      : "another client uses the export, which admits one writer";
   }
 
   /** NBD cannot resize a connection, so a grown volume shows its size to the next client. */
@@ -142,7 +181,7 @@ export class NbdServer {
     const resized = device.resized().catch((cause: unknown) => {
       log.warn("cannot check the size", { error: errorMessage(cause) });
     });
-    await Promise.race([resized, delay(SIZE_MS, undefined, { ref: false })]);
+    await Promise.race([resized, delay(MDS_MS, undefined, { ref: false })]);
     return this.#info();
   }
 
@@ -150,4 +189,14 @@ export class NbdServer {
     const { name, isReadOnly, device } = this.#options;
     return { name, isReadOnly, sizeBytes: device.sizeBytes };
   }
+}
+
+/** Awaits `work`, but throws {@link ConnectionEnded} if the socket closes while it is pending. */
+function whileOpen(socket: Socket, work: Promise<void> | undefined): Promise<void> {
+  const closed = new Promise<never>((_resolve, reject) => {
+    const end = (): void => reject(new ConnectionEnded());
+    if (socket.destroyed) end();
+    else socket.once("close", end);
+  });
+  return Promise.race([work, closed]);
 }

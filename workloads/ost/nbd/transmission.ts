@@ -21,12 +21,23 @@ const RUNNING_MAX = 64;
 const RUNNING_BYTES_MAX = 16 << 20;
 const ZEROS = new Uint8Array(1 << 20);
 
+/** What a connection is served with. */
+export interface TransmissionParts {
+  readonly device: RemoteDevice;
+  readonly info: NbdExportInfo;
+  readonly log: Logger;
+  /** Awaited once, before the first request that changes the volume. A failure ends the client. */
+  readonly beforeFirstChange: () => Promise<void>;
+}
+
 /** One connection in its transmission phase. */
 export class Transmission {
   readonly #client: Pick<Applicant, "socket" | "reader">;
   readonly #device: RemoteDevice;
   readonly #info: NbdExportInfo;
   readonly #log: Logger;
+  /** Undefined once it has been called. */
+  #beforeFirstChange: (() => Promise<void>) | undefined;
   #running = 0;
   #runningBytes = 0;
   /** Ends the wait of `run` for a request to finish. */
@@ -34,16 +45,17 @@ export class Transmission {
 
   constructor(
     client: Pick<Applicant, "socket" | "reader">,
-    parts: { readonly device: RemoteDevice; readonly info: NbdExportInfo; readonly log: Logger },
+    parts: TransmissionParts,
   ) {
     this.#client = client;
     this.#device = parts.device;
     this.#info = parts.info;
     this.#log = parts.log;
+    this.#beforeFirstChange = parts.beforeFirstChange;
   }
 
   /**
-   * Serves until the client disconnects. Throws ConnectionEnded, or another Error if the client
+   * Serves until the client disconnects in order. Throws ConnectionEnded, or another Error if the client
    * breaks the protocol. In every case, all of its requests have ended by then.
    */
   async run(): Promise<void> {
@@ -57,6 +69,10 @@ export class Transmission {
         if (typeof request === "string") throw new Error(request);
         if (request.command === "disconnect") return;
         const data = await reader.read(request.command === "write" ? request.lengthBytes : 0);
+        if (this.#beforeFirstChange !== undefined && this.#isChange(request)) {
+          await this.#beforeFirstChange();
+          this.#beforeFirstChange = undefined;
+        }
         void this.#serve(request, data);
       }
     } catch (cause: unknown) {
@@ -65,6 +81,11 @@ export class Transmission {
     } finally {
       while (this.#running > 0) await this.#oneEnded();
     }
+  }
+
+  #isChange(request: NbdRequest): boolean {
+    if (request.command === "read" || request.command === "flush") return false;
+    return !this.#hasFailed() && errorOfRequest(request, this.#info) === 0;
   }
 
   #oneEnded(): Promise<void> {

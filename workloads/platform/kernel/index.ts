@@ -25,3 +25,4 @@ export {
 } from "./processes.ts";
 export { Readiness } from "./readiness.ts";
 export { checkKernel, isLinuxAtLeast } from "./requirements.ts";
+export { limitUnacknowledged } from "./tcp.ts";

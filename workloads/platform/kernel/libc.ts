@@ -38,6 +38,7 @@ const PROTOTYPES = {
   read: "int64_t read(int fd, void *buffer, size_t count)",
   statvfs: "int statvfs(str path, void *status)",
   getxattr: "int64_t getxattr(str path, str name, void *value, size_t size)",
+  setsockopt: "int setsockopt(int fd, int level, int name, void *value, uint size)",
   prctl: "int prctl(int option, uint64_t a, uint64_t b, uint64_t c, uint64_t d)",
   fsopen: "int64_t syscall(int64_t number, str type, uint flags)",
   fsconfig: "int64_t syscall(int64_t number, int fd, uint command, str key, str value, int aux)",

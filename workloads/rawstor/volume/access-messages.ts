@@ -1,10 +1,12 @@
-// Reads the encryption and the limits of a volume from the map that mds sends.
+// Reads the encryption, the limits and the export of a volume from the map that mds sends.
 import type { Encryption, VolumeMap } from "#api/gen/rawstor-mds_pb.ts";
 import type { MapEncryption, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
 
-/** The fields are absent for a volume that has neither. */
-export function accessIn(map: VolumeMap): Pick<RawstorMapSpec, "encryption" | "qos"> {
+import { parseExport } from "./export-messages.ts";
+
+/** A field is absent if the volume does not use it. */
+export function accessIn(map: VolumeMap): Pick<RawstorMapSpec, "encryption" | "qos" | "export"> {
   const { encryption, iopsMax, bytesPerSecondMax } = map;
   const qos = {
     ...(iopsMax === 0 ? {} : { iops: iopsMax }),
@@ -13,6 +15,7 @@ export function accessIn(map: VolumeMap): Pick<RawstorMapSpec, "encryption" | "q
   return {
     ...(encryption === undefined ? {} : { encryption: encryptionIn(encryption) }),
     ...(Object.keys(qos).length === 0 ? {} : { qos }),
+    ...(map.export === undefined ? {} : { export: parseExport(map.export) }),
   };
 }
 

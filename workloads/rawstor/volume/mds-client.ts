@@ -21,6 +21,7 @@ import type { DialTarget } from "#workloads/platform/http2/index.ts";
 import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 
 import { accessIn } from "./access-messages.ts";
+import { clientsMessage } from "./export-messages.ts";
 import type { ChangeAnswer, MapService, VolumeView } from "./ports.ts";
 import type { ChangeMessage } from "./snapshot-messages.ts";
 import { parseSnapshots, snapshotChangeMessage, snapshotMessages } from "./snapshot-messages.ts";
@@ -267,6 +268,10 @@ function messageOf(change: Exclude<ClientChange, { kind: "open" }>): ChangeMessa
       return { case: "grownToBytes", value: BigInt(change.sizeBytes) } as const;
     case "key":
       return { case: "wrappedKey", value: change.wrappedKey } as const;
+    case "export-clients":
+      return { case: "exportClients", value: clientsMessage(change) } as const;
+    case "lost-writes":
+      return { case: "lostWrites", value: {} } as const;
     case "renew":
       return { case: "renew", value: {} } as const;
     case "correct": {

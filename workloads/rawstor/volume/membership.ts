@@ -101,6 +101,11 @@ export class Membership {
    * were lost or the attachment has ended; later epochs are then stored without the attachment.
    */
   isResumable = true;
+  /**
+   * The epoch of the last loss of writes under an export, or 0. It is kept beside the map, because
+   * a lagging mds may send a map of the same epoch that lacks it. `recordLostWrites` raises it.
+   */
+  lostWritesEpoch: number;
   #view: VolumeView;
   /** The last result of `encryption`. Once it has a key, it never changes. */
   #encryption: RawstorMapSpec["encryption"];
@@ -118,6 +123,7 @@ export class Membership {
   constructor(options: MembershipOptions, view: VolumeView) {
     this.options = options;
     this.attachment = attachmentIn(view.spec, options);
+    this.lostWritesEpoch = view.spec.export?.lostWritesEpoch ?? 0;
     this.#view = view;
   }
 
@@ -185,6 +191,20 @@ export class Membership {
       if (answer.kind === "ok") await this.#applyView(answer.view, onFailed);
       return answer;
     });
+  }
+
+  /**
+   * Records in the map of an exported volume that answered writes may be lost. This must precede
+   * marking a replica as complete, after which no later client could detect the loss. An older mds
+   * refuses the change, and the volume goes on without the record.
+   */
+  async recordLostWrites(onFailed: OnFailed): Promise<"held" | "fenced"> {
+    if (this.spec.export === undefined) return "held";
+    const { holder } = this.options;
+    const answer = await this.change({ kind: "lost-writes", holder }, onFailed);
+    if (answer.kind === "refused") return answer.reason === "Fenced" ? "fenced" : "held";
+    this.lostWritesEpoch = answer.view.spec.export?.lostWritesEpoch ?? 0;
+    return "held";
   }
 
   /** Reloads the volume map from mds. Returns `fenced` if this client has lost the lease. */

@@ -17,6 +17,8 @@ import { systemTime } from "../system-time.ts";
 import { connectVolumeTarget } from "../volume-target.ts";
 import type { EncryptionFacts } from "./client-layers.ts";
 import { withClientLayers } from "./client-layers.ts";
+import type { ExportRecord } from "./export-record.ts";
+import { exportRecordOf } from "./export-record.ts";
 import { MdsClient } from "./mds-client.ts";
 import { dialMds } from "./mds-dial.ts";
 import type { Connect } from "./ports.ts";
@@ -65,6 +67,7 @@ export interface OpenVolumeOptions {
 export interface OpenedVolume extends RemoteDevice, EncryptionFacts {
   /** To resume or detach with; undefined without an attachment, as with an older mds. */
   readonly attachmentNumber: number | undefined;
+  readonly exportRecord: ExportRecord;
   /** Suspends the limits of `qos` until the returned function is called once. */
   suspendLimits(): () => void;
 }
@@ -117,7 +120,8 @@ export async function openVolume(options: OpenVolumeOptions): Promise<OpenedVolu
         return { ...stripe, checkMap };
       },
     });
-    return await withClientLayers(opened, unlocker);
+    const exportRecord = exportRecordOf(opened.stripes);
+    return Object.assign(await withClientLayers(opened, unlocker), { exportRecord });
   } catch (cause: unknown) {
     first.close();
     throw cause;

@@ -1,6 +1,7 @@
 // A replicated volume as a block device. This file connects the volume state machine
 // (workloads/core/rawstor/volume) to the replicas, the volume map and the background maintenance.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { ExportClientsChange } from "#api/workload/volume-export.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import type { VolumeRequest, VolumeState } from "#workloads/core/rawstor/volume/index.ts";
@@ -14,6 +15,7 @@ import { takeLease } from "./lease.ts";
 import type { MembershipOptions } from "./membership.ts";
 import { Membership } from "./membership.ts";
 import { BlockRepair } from "./block-repair.ts";
+import type { ChangeAnswer } from "./ports.ts";
 import { pause } from "./ports.ts";
 import { unlessOnlySlow } from "./slow-replica.ts";
 import { StripeLayers } from "./stripe-layers.ts";
@@ -181,6 +183,16 @@ export class RedundantVolume implements RemoteDevice {
     const stored = this.spec.encryption?.wrappedKey;
     if (stored !== undefined && !this.isFenced) return stored;
     throw new RawstorError("RAWSTOR_FENCED", "mds refused to store the volume's key");
+  }
+
+  /** The epoch of the last loss of writes under an export, or 0. */
+  get lostWritesEpoch(): number {
+    return this.#membership.lostWritesEpoch;
+  }
+
+  /** Commits a change as the holder of the lease, and waits for that while mds is unreachable. */
+  change(change: Omit<ExportClientsChange, "holder">): Promise<ChangeAnswer> {
+    return this.#membership.change({ ...change, holder: this.#options.holder }, this.#onFailed);
   }
 
   /** Begins a new epoch, with which the replicas store the present map. */
@@ -404,6 +416,10 @@ export class RedundantVolume implements RemoteDevice {
     const { hasLostWrites } = link;
     // Accept lost writes only on the last current replica: another one may still have them.
     if (hasLostWrites && !this.#hasOneCurrentCopy) return false;
+    if (hasLostWrites && (await this.#membership.recordLostWrites(this.#onFailed)) === "fenced") {
+      this.#io.handle({ kind: "fenced" });
+      return false;
+    }
     link.markComplete();
     this.#hasLostWrites ||= hasLostWrites;
     if (hasLostWrites) this.#membership.isResumable = false;

@@ -39,7 +39,7 @@ export async function takeOver(
   for (const { target } of copiesIn(membership.spec, "Syncing")) await leaveOut(membership, target);
   const reached = await fenceCurrentCopies(membership, deadlineAtMs);
   for (let links = reached; ;) {
-    if (!links.some((link) => link.isComplete)) handleLossOnAllCopies(membership);
+    if (!links.some((link) => link.isComplete)) await handleLossOnAllCopies(membership);
     const result = await resyncDirtyRegions(
       links,
       membership.spec.sizeBytes,
@@ -54,15 +54,19 @@ export async function takeOver(
  * Handles the case that every replica restarted with dirty regions and may have lost unflushed
  * writes. A new mount recovers as after a power failure. An existing mount would assume that those
  * writes are stored, so resuming it fails with RAWSTOR_IN_DOUBT. A background repair removes the
- * attachment from the targets, so that a later attempt to resume fails too.
+ * attachment from the targets, so that a later attempt to resume fails too. The clients of an NBD
+ * export outlive every attachment, so for them the loss is recorded in the map.
  */
-function handleLossOnAllCopies(membership: Membership): void {
+async function handleLossOnAllCopies(membership: Membership): Promise<void> {
   const { attach, isBackground } = membership.options;
   if (attach?.kind === "resume") {
     const message = "every copy restarted and may have lost the writes since the last flush";
     throw new RawstorError("RAWSTOR_IN_DOUBT", message);
   }
   if (isBackground) membership.isResumable = false;
+  if ((await membership.recordLostWrites(() => undefined)) === "fenced") {
+    throw new RawstorError("RAWSTOR_FENCED", "another client has opened the volume");
+  }
 }
 
 /**

@@ -20,6 +20,8 @@ const PADDING_BYTES = 124;
 const INFO_EXPORT = 0;
 const INFO_BLOCK_SIZE = 3;
 const PREFERRED_BLOCK_BYTES = 4096;
+const REQUESTED_NAME = /^([^/]*)(?:\/([\w.-]{1,128}))?$/;
+const CLIENT_RULE = "CLIENT is 1 to 128 letters, digits, dots, hyphens or underscores";
 
 const transmissionFlag = {
   hasFlags: 1 << 0,
@@ -37,8 +39,14 @@ export type OptionStep =
   | { readonly kind: "reply"; readonly replies: readonly Uint8Array[] }
   /** Sends the replies, then starts TLS or closes the connection. */
   | { readonly kind: "start-tls" | "close"; readonly replies: readonly Uint8Array[] }
-  /** The client asks to use the export: see {@link encodeAdmission} and {@link encodeRefusal}. */
-  | { readonly kind: "enter" };
+  | EnterStep;
+
+/** The client asks to use the export: see {@link encodeAdmission} and {@link encodeRefusal}. */
+export interface EnterStep {
+  readonly kind: "enter";
+  /** What follows the slash in the export name VOLUME/CLIENT. */
+  readonly clientName?: string;
+}
 
 /** The server's first message. */
 export function encodeGreeting(): Uint8Array {
@@ -92,7 +100,7 @@ export function planOption(option: number, data: Uint8Array, info: NbdExportInfo
     case nbdOption.abort:
       return { kind: "close", replies: [ack] };
     case nbdOption.exportName:
-      return isNameOf(info, data) ? { kind: "enter" } : { kind: "close", replies: [] };
+      return enterStepOf(info, data) ?? { kind: "close", replies: [] };
     case nbdOption.startTls:
       return refuse(option, nbdReply.invalid, "TLS has started already");
     case nbdOption.list: {
@@ -107,10 +115,12 @@ export function planOption(option: number, data: Uint8Array, info: NbdExportInfo
     case nbdOption.go: {
       const name = decodeRequestedName(data);
       if (name === undefined) return refuse(option, nbdReply.invalid, "the lengths do not add up");
-      if (!isNameOf(info, name)) {
-        return refuse(option, nbdReply.unknownExport, `the only export is "${info.name}"`);
+      const enter = enterStepOf(info, name);
+      if (enter === undefined) {
+        const names = `"${info.name}", or "${info.name}/CLIENT" where ${CLIENT_RULE}`;
+        return refuse(option, nbdReply.unknownExport, `the only export is ${names}`);
       }
-      if (option === nbdOption.go) return { kind: "enter" };
+      if (option === nbdOption.go) return enter;
       return { kind: "reply", replies: encodeInfo(option, info) };
     }
     default:
@@ -136,8 +146,13 @@ export function encodeRefusal(option: number, message: string): readonly Uint8Ar
   return option === nbdOption.go ? [encodeReply(option, nbdReply.policy, utf8Encode(message))] : [];
 }
 
-function isNameOf({ name }: NbdExportInfo, requested: Uint8Array): boolean {
-  return requested.byteLength === 0 || utf8Decode(requested) === name;
+/** Undefined if the requested name is not that of this export. */
+function enterStepOf({ name }: NbdExportInfo, requested: Uint8Array): EnterStep | undefined {
+  const text = utf8Decode(requested);
+  if (text === name) return { kind: "enter" };
+  const [, volume, clientName] = REQUESTED_NAME.exec(text ?? "/") ?? [];
+  if (volume !== "" && volume !== name) return undefined;
+  return clientName === undefined ? { kind: "enter" } : { kind: "enter", clientName };
 }
 
 /** The data of INFO and GO is a name and a list of wishes. The server sends all that it has. */
