@@ -52,14 +52,15 @@ function withSecretRef(
   secretRef: EncryptionSecretRef | undefined,
 ): RawstorMapSpec | undefined {
   if (spec.encryption === undefined) return undefined;
-  const { secretRef: before, ...rest } = spec.encryption;
+  // The namespace belongs to the name: the operator records that of another Secret anew.
+  const { secretRef: before, secretNamespace: _, ...rest } = spec.encryption;
   if (before?.name === secretRef?.name && before?.key === secretRef?.key) return undefined;
   return { ...spec, encryption: secretRef === undefined ? rest : { ...rest, secretRef } };
 }
 
 /**
  * The map with this data key and a new epoch, with which the targets store the key. Undefined if
- * the map has a key already: a key is never replaced, because the data depends on it.
+ * the map has a key already: the data key is never replaced, because the data depends on it.
  */
 export function withKey(spec: RawstorMapSpec, wrappedKey: string): RawstorMapSpec | undefined {
   if (spec.encryption?.wrappedKey !== undefined) return undefined;

@@ -22,8 +22,7 @@ export interface ExportClientsChange {
 
 /** By the holder of the lease. Both do nothing to a map without an export. */
 export type ExportHolderChange =
-  | ExportClientsChange
-  | { readonly kind: "lost-writes"; readonly holder: string };
+  ExportClientsChange | { readonly kind: "lost-writes"; readonly holder: string };
 
 /** By the operator, on stripe 0. */
 export interface AcknowledgeLoss {

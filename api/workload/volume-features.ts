@@ -12,6 +12,7 @@ export const VOLUME_FEATURES = [
   "snapshots",
   "stripes",
   "encryption",
+  "rewrapped-key",
   "immutable",
   "sealed",
   "zstd",

@@ -18,6 +18,8 @@ import { attachmentOf, changeAttachment, refuseClient, withClient } from "./volu
 import type { AcknowledgeLoss, ExportHolderChange } from "./volume-export.ts";
 import { changeExport, withLostWrites } from "./volume-export.ts";
 import { refuseOlderClient } from "./volume-features.ts";
+import type { PassphraseChange, PassphraseRequest } from "./volume-passphrase.ts";
+import { changePassphrase, isNewerWrapping, withNewerWrapping } from "./volume-passphrase.ts";
 import { recordSize, requestSize, withSize } from "./volume-size.ts";
 import type { PendingFailure, SnapshotChange, SnapshotHolderChange } from "./volume-snapshots.ts";
 import {
@@ -53,6 +55,7 @@ export type MakingChange =
 export type WantedChange =
   | AccessChange
   | AcknowledgeLoss
+  | PassphraseRequest
   | { readonly kind: "own"; readonly volume: MapVolume }
   /** The RawstorVolume goes; the data stays, on targets that match its selector. */
   | {
@@ -135,6 +138,7 @@ export type MapChange =
   | PendingFailure
   | ReaderChange
   | FillChange
+  | PassphraseChange
   | SealChange;
 
 export type { MapOutcome, MapRefusal };
@@ -203,6 +207,11 @@ function outcomeOf(spec: RawstorMapSpec, change: MapChange): MapOutcome {
       return changeSnapshots(spec, change);
     case "fail-pending":
       return failPending(spec, change);
+    case "request-passphrase":
+    case "secret-namespace":
+    case "rewrap":
+    case "report-passphrase":
+      return changePassphrase(spec, change);
     case "add-reader":
     case "remove-reader":
       return changeReaders(spec, change);
@@ -222,7 +231,10 @@ function outcomeOf(spec: RawstorMapSpec, change: MapChange): MapOutcome {
   }
 }
 
-function changeWanted(spec: RawstorMapSpec, change: WantedChange): MapOutcome {
+function changeWanted(
+  spec: RawstorMapSpec,
+  change: Exclude<WantedChange, PassphraseRequest>,
+): MapOutcome {
   switch (change.kind) {
     case "own":
       return own(spec, change.volume);
@@ -464,8 +476,7 @@ function correct(spec: RawstorMapSpec, newer: NewerMap): MapOutcome {
       copies.push({ ...copy, state: "Out" });
   }
   const sizeBytes = Math.max(spec.sizeBytes, newer.sizeBytes);
-  const wrappedKey = newer.encryption?.wrappedKey;
-  const keyed = (wrappedKey === undefined ? undefined : withKey(spec, wrappedKey)) ?? spec;
+  const keyed = withNewerWrapping(spec, newer.encryption);
   return changed({
     ...withSize(withNewerSnapshots(keyed, newer), sizeBytes),
     epoch: newer.epoch + 1,
@@ -478,6 +489,10 @@ function restore(
   spec: RawstorMapSpec,
   change: Extract<WantedChange, { kind: "restore" }>,
 ): MapOutcome {
+  // A client corrects the epoch of a restored map, but not its key.
+  if (change.epoch <= spec.epoch && isNewerWrapping(change.encryption, spec.encryption)) {
+    return changed(withNewerWrapping(spec, change.encryption));
+  }
   // A clone that the targets know to be complete must not be filled again.
   const { source: _source, ...filled } = spec;
   const outcome = correct(change.source === undefined ? filled : spec, change);

@@ -9,7 +9,13 @@ import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { podTrouble, present } from "#controllers/objects/index.ts";
 
 import type { ObservedExport } from "./plan/export-model.ts";
-import { exportLossOf, exportNameOf, exportPodOf, exportSecretOf, isExportDue } from "./plan/export.ts";
+import {
+  exportLossOf,
+  exportNameOf,
+  exportPodOf,
+  exportSecretOf,
+  isExportDue,
+} from "./plan/export.ts";
 import type { Observed } from "./plan/plan.ts";
 import { isReassigned } from "./plan/plan.ts";
 import { ACCESS_FLAGS, accessFlagsOf } from "./render.ts";
@@ -39,7 +45,8 @@ export function withExportStatus(observed: Observed, status: Status): Status {
   // The framework records an Event when Stalled changes.
   const needsUser = exported.reason === REASONS.WritesLost;
   const progress = needsUser ? conditions.STALLED : conditions.RECONCILING;
-  const isWaiting = obstacle !== undefined && !status.conditions.some((one) => one.type === progress);
+  const isWaiting =
+    obstacle !== undefined && !status.conditions.some((one) => one.type === progress);
   const waiting: ConditionDraft = { ...exported, type: progress, status: "True" };
   return {
     ...status,
@@ -90,7 +97,9 @@ function obstacleOf(
 
 function isServingAs({ metadata, spec, status }: Pod, nbd: NbdExport): boolean {
   const ready = status?.conditions?.find(({ type }) => type === "Ready");
-  const flags = Object.values(ACCESS_FLAGS).filter((one) => spec?.containers[0]?.args?.includes(one));
+  const flags = Object.values(ACCESS_FLAGS).filter((one) =>
+    spec?.containers[0]?.args?.includes(one),
+  );
   const isStaying = metadata?.deletionTimestamp === undefined;
   return ready?.status === "True" && isStaying && flags.join() === accessFlagsOf(nbd).join();
 }

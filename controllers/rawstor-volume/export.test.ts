@@ -122,6 +122,38 @@ it("the map has the encryption from its creation, and follows the limits", async
   expect(map()?.qos).toBeUndefined();
 });
 
+it("PassphraseChanged is True only for the request that mds has finished", async () => {
+  await apply({ policy: ENCRYPTION, passphraseChange: "may" });
+  expect(condition("PassphraseChanged")).toContain("False Pending: may: keep both passphrases");
+  await change({ kind: "report-passphrase", id: "may", done: true, message: "all done" });
+  expect(condition("PassphraseChanged")).toBe("True Succeeded: may: all done");
+  await apply({ policy: ENCRYPTION, passphraseChange: "june" });
+  expect(condition("PassphraseChanged")).toContain("False Pending: june");
+  await apply({ policy: ENCRYPTION });
+  expect(map()?.passphraseChange).toBeUndefined();
+  expect(condition("PassphraseChanged")).toContain("undefined");
+});
+
+it("a plain volume has no passphrase to change", async () => {
+  await apply({ passphraseChange: "may" });
+  expect(condition("Stalled")).toContain("spec.passphraseChange");
+});
+
+it("the map has the namespace of the Secret that the PersistentVolume names", async () => {
+  await apply({ policy: ENCRYPTION });
+  const csi = {
+    driver: "csi.rawstor.io",
+    volumeHandle: "shop/disk",
+    volumeAttributes: { volumeId: volume()?.metadata.uid },
+    nodeStageSecretRef: { namespace: "keys", name: "vault" },
+  };
+  const metadata = { name: "disk", annotations: { "pv.kubernetes.io/provisioned-by": csi.driver } };
+  const object = { apiVersion: "v1", kind: "PersistentVolume", metadata, spec: { csi } };
+  server.userApply(KINDS.PersistentVolume, object);
+  await settle();
+  expect(map()?.encryption?.secretNamespace).toBe("keys");
+});
+
 it("Exported and the endpoint follow the pod, its attachment and its mode", async () => {
   await apply(EXPORT);
   expect(condition("Exported")).toContain("False Pending");
@@ -182,7 +214,9 @@ it("the pod is replaced when names of clients become required", async () => {
   expect(condition("Exported")).toContain("False WaitingForPods");
   await endPod();
   await runPod("node-2");
-  expect(server.readAll(KINDS.Pod)[0]?.spec?.containers[0]?.args).toContain("--require-client-name");
+  expect(server.readAll(KINDS.Pod)[0]?.spec?.containers[0]?.args).toContain(
+    "--require-client-name",
+  );
   expect(condition("Exported")).toContain("True Available");
 });
 

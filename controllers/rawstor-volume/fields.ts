@@ -7,6 +7,7 @@ export const served: readonly string[] = [
   "export.nbd.readOnly",
   "export.nbd.requireClientName",
   "mode",
+  "passphraseChange",
   "policy.checksum",
   "policy.chunkSize",
   "policy.compression",

@@ -59,7 +59,7 @@ export function provisionedVolumeOf(mapId: string, reader: Reader): ProvisionedV
   if (found === undefined) return undefined;
   const { claimRef, csi } = found.spec ?? {};
   const namespace = claimRef?.namespace ?? parseVolumeHandle(csi?.volumeHandle ?? "")?.namespace;
-  return { name: found.metadata.name, namespace };
+  return { name: found.metadata.name, namespace, stageSecret: csi?.nodeStageSecretRef };
 }
 
 /** All bindings. */

@@ -21,6 +21,7 @@ import {
   volumesOfNode,
   volumesOfPersistentVolume,
 } from "./observe.ts";
+import { withPassphraseStatus } from "./passphrase-status.ts";
 import { permissions } from "./permissions.ts";
 import { PERSISTENT_VOLUMES } from "./persistent-volumes.ts";
 import { exportNamespaceOf } from "./plan/export.ts";
@@ -91,8 +92,10 @@ export function rawstorVolumeController(defaults: VolumeDefaults, port: VolumePo
     act: async (calls, at, signal) => {
       for (const call of calls) await at.change(call, signal);
     },
-    computeStatus: (observed, next) =>
-      withExportStatus(observed, withSnapshotStatus(observed, computeVolumeStatus(observed, next))),
+    computeStatus: (observed, next) => {
+      const ofData = withSnapshotStatus(observed, computeVolumeStatus(observed, next));
+      return withPassphraseStatus(observed, withExportStatus(observed, ofData));
+    },
     requeueAfterMs: (_observed, { trouble, shortage, dueInMs }) =>
       trouble === undefined && shortage === undefined
         ? dueInMs

@@ -95,8 +95,9 @@ export function mapMessage(
   };
 }
 
-function encryptionMessage({ wrappedKey = "", secretRef }: MapEncryption) {
-  return { wrappedKey, secretName: secretRef?.name ?? "", secretKey: secretRef?.key ?? "" };
+function encryptionMessage({ wrappedKey = "", keyGeneration = 0, secretRef }: MapEncryption) {
+  const secret = { secretName: secretRef?.name ?? "", secretKey: secretRef?.key ?? "" };
+  return { wrappedKey, keyGeneration, ...secret };
 }
 
 /** An attachment. */

@@ -18,6 +18,8 @@ import { CloneFiller } from "./clones/filler.ts";
 import type { FindNode } from "./lost-nodes.ts";
 import { LostNodes } from "./lost-nodes.ts";
 import { KubeMaps } from "./maps.ts";
+import { secretsOf } from "./passphrases/secrets.ts";
+import { PassphraseWorker } from "./passphrases/worker.ts";
 import { Repair } from "./repair.ts";
 import { addMds } from "./services.ts";
 import { SnapshotWorker } from "./snapshot-worker.ts";
@@ -69,6 +71,13 @@ export async function startMds(config: MdsConfig, log: Logger): Promise<RunningM
   worker.start();
   const snapshots = new SnapshotWorker({ maps, optionsOf: (id) => repair.optionsOf(id), log });
   snapshots.start();
+  const passphrases = new PassphraseWorker({
+    maps,
+    optionsOf: (id) => repair.optionsOf(id),
+    readSecret: secretsOf(cluster),
+    log,
+  });
+  passphrases.start();
   const lostNodes = new LostNodes(maps, findNodeIn(cluster), log);
   lostNodes.start();
   const isOpen = accounts.length === 0 && confined.length === 0;
@@ -85,6 +94,7 @@ export async function startMds(config: MdsConfig, log: Logger): Promise<RunningM
     close: async (graceMs) => {
       worker.stop();
       snapshots.stop();
+      passphrases.stop();
       lostNodes.stop();
       repair.isStopped = true;
       await Promise.all([server.close(graceMs), clones.stop()]);

@@ -33,9 +33,18 @@ export function accessProblem(
   volume: RawstorVolume,
   map: RawstorMapSpec | undefined,
 ): Problem | undefined {
+  const { mode, policy, qos, passphraseChange } = volume.spec;
+  if (
+    passphraseChange !== undefined &&
+    (mode === "Immutable" || policy?.encryption === undefined)
+  ) {
+    const message =
+      "only a volume with mode Mutable and spec.policy.encryption can change its passphrase: " +
+      "remove this field";
+    return { reason: REASONS.Invalid, path: "spec.passphraseChange", message };
+  }
   // The chunks of an immutable volume are encrypted in another way; see immutable.ts.
-  if (volume.spec.mode === "Immutable") return undefined;
-  const { policy, qos } = volume.spec;
+  if (mode === "Immutable") return undefined;
   const rate = qosOf(volume)?.bytesPerSecond ?? BYTES_PER_SECOND_MIN;
   if (rate < BYTES_PER_SECOND_MIN || !Number.isSafeInteger(rate)) {
     const message = `${String(qos?.bytesPerSecond)} is no rate from 4Ki to 7Pi, such as 100Mi`;

@@ -32,6 +32,7 @@ import type { CreateExportKey, ObservedExport } from "./export-model.ts";
 import { modeProblem, startingCopies, waitsForTargets, withoutOvercommitted } from "./immutable.ts";
 import { planLocality } from "./locality.ts";
 import type { NodeState } from "./handover.ts";
+import { passphraseChanges } from "./passphrase.ts";
 import type { Place } from "./placement.ts";
 import { sizeText } from "./placement.ts";
 import { layoutProblem } from "./stripe-layout.ts";
@@ -64,6 +65,8 @@ export interface ProvisionedVolume {
   readonly name: string;
   /** Of its present or last claim. */
   readonly namespace: string | undefined;
+  /** Its nodeStageSecretRef. */
+  readonly stageSecret?: { readonly name?: string; readonly namespace?: string } | undefined;
 }
 
 /** The map that lists, or will list, the snapshot of a clone. */
@@ -319,10 +322,11 @@ export function createMap(
 }
 
 function changesOf(
-  { volume }: Observed,
+  observed: Observed,
   { spec }: ObservedMap,
   effective: EffectiveRawstorVolume,
 ): readonly WantedChange[] {
+  const { volume } = observed;
   const wanted: WantedChange[] = [];
   if (spec.volume === undefined) wanted.push({ kind: "own", volume: mapVolumeOf(volume) });
   const policy = policyOf(effective);
@@ -337,7 +341,7 @@ function changesOf(
   if (toBytes >= spec.sizeBytes && toBytes !== (spec.growToBytes ?? spec.sizeBytes)) {
     wanted.push({ kind: "grow", toBytes });
   }
-  return [...wanted, ...accessChanges(volume, spec)];
+  return [...wanted, ...accessChanges(volume, spec), ...passphraseChanges(observed, spec)];
 }
 
 function policyOf({ policy }: EffectiveRawstorVolume): MapPolicy {

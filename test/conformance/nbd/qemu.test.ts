@@ -35,7 +35,8 @@ let log: string;
 let port: number;
 /** The connections that the targets and mds, which run in this process, have accepted. */
 const accepted = new Set<Socket>();
-const onAccept = (message: unknown): void => void accepted.add((message as { socket: Socket }).socket);
+const onAccept = (message: unknown): void =>
+  void accepted.add((message as { socket: Socket }).socket);
 
 async function keyFolder(name: string, text: string): Promise<string> {
   const folder = join(bed.folder, name);

@@ -1,12 +1,14 @@
 // A pod writes a different text to an encrypted claim and to a plain one. The targets' disks must
 // hold the plain text, which shows that the search works, and neither the other nor the passphrase.
+// The passphrase is then changed under the running pod, whose successor has only the new one.
 import { expect } from "@jest/globals";
 
 import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
 
 import { claimOf, claimUser } from "./claim-user.ts";
 import { onNode } from "./faults.ts";
-import { eventually } from "./kube.ts";
+import type { Kube } from "./kube.ts";
+import { eventually, waitCondition } from "./kube.ts";
 import type { TargetDisk } from "./targets.ts";
 import { loadToolImage } from "./tool-image.ts";
 import type { World } from "./world.ts";
@@ -56,6 +58,7 @@ export async function checkEncryptedClaim(
     const policies = (await kube.list("rawstorvolumes")).map(({ spec }) => spec?.["policy"]);
     expect(policies).toContainEqual({ encryption: { secretRef: { name: "data-sealed-0" } } });
 
+    await changePassphrase(kube, "data-sealed-0");
     await kube.run("delete", "pod", "sealed-0", "--timeout=60s");
     await logged("sealed", textOf("sealed"));
   } finally {
@@ -65,6 +68,30 @@ export async function checkEncryptedClaim(
   await eventually("both volumes to go", MINUTES_3, async () =>
     (await kube.list("rawstorvolumes")).length === 0 ? true : undefined,
   );
+}
+
+/** Follows the steps of the guide, and leaves only the new passphrase in the Secret. */
+async function changePassphrase(kube: Kube, secret: string): Promise<void> {
+  const patch = (kind: string, name: string, body: object) =>
+    kube.run("patch", kind, name, "--type=merge", "-p", JSON.stringify(body));
+  const volumes = await kube.list("rawstorvolumes");
+  const found = volumes.find(({ spec }) => JSON.stringify(spec).includes(secret));
+  const volume = { kind: "rawstorvolume", name: found?.metadata.name ?? "" };
+  await patch("secret", secret, { stringData: { key: "another one", "key.previous": PASSPHRASE } });
+  await kube.run(
+    "create",
+    "role",
+    secret,
+    "--verb=get",
+    "--resource=secrets",
+    `--resource-name=${secret}`,
+  );
+  const account = "--serviceaccount=rawstor-system:rawstor-mds";
+  await kube.run("create", "rolebinding", secret, `--role=${secret}`, account);
+  await patch(volume.kind, volume.name, { spec: { passphraseChange: "first" } });
+  await waitCondition(kube, volume, { type: "PassphraseChanged", status: "True" }, MINUTES_3);
+  await patch("secret", secret, { data: { "key.previous": null } });
+  await kube.run("delete", "role,rolebinding", secret);
 }
 
 /** How many disks have a file with this text. */

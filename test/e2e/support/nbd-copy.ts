@@ -22,7 +22,7 @@ export async function copyOverNbd({ cluster, kube }: World): Promise<void> {
   const spec = {
     size: `${MIB}Mi`,
     policy: { chunkSize: "1Mi", distribution: { targets: 2 } },
-    export: { nbd: {} },
+    export: { nbd: { requireClientName: true } },
     deletionPolicy: "Delete",
   };
   const head = { apiVersion: "rawstor.io/v1alpha1", kind: "RawstorVolume" };
@@ -32,7 +32,7 @@ export async function copyOverNbd({ cluster, kube }: World): Promise<void> {
     await kube.apply(JSON.stringify(clientPod(image, String(exportSecret))));
     await kube.run("wait", `pod/${CLIENT}`, "--for=condition=Ready", "--timeout=180s");
     const [host = "", port = ""] = String(endpoint).split(":");
-    const target = exportImage(host, port);
+    const target = `${exportImage(host, port)},export=/${CLIENT}`;
     const run = (...command: readonly string[]) => kube.run("exec", CLIENT, "--", ...command);
     const qemu = (verb: string, ...args: readonly string[]) =>
       eventually(`qemu-img ${verb}`, 60_000, () =>
@@ -45,6 +45,10 @@ export async function copyOverNbd({ cluster, kube }: World): Promise<void> {
     const attachment = async () =>
       (await kube.get("rawstormap", String(volumeId)))?.spec?.["attachment"];
     const before = await attachment();
+    // The client was listed in the map before it was admitted.
+    expect((await kube.get("rawstormap", String(volumeId)))?.spec?.["export"]).toHaveProperty(
+      "clientsRevision",
+    );
     expect(before).toMatchObject({ pod: `rawstor-system/${pod}` });
     await system.run("delete", "pod", pod, "--timeout=60s");
     await exported(kube);

@@ -7,6 +7,7 @@ import { BAD_SECTOR_MUTANTS } from "./bad-sectors.ts";
 import { CLIENT_MUTANTS } from "./client.ts";
 import { EXPORT_MUTANTS } from "./export.ts";
 import { OUTAGE_MUTANTS } from "./outages.ts";
+import { PASSPHRASE_MUTANTS } from "./passphrase.ts";
 import { SNAPSHOT_MUTANTS } from "./snapshots.ts";
 
 const MAP = "api/workload/volume-map.ts";
@@ -25,6 +26,7 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
   ...CLIENT_MUTANTS,
   ...EXPORT_MUTANTS,
   ...OUTAGE_MUTANTS,
+  ...PASSPHRASE_MUTANTS,
   ...SNAPSHOT_MUTANTS,
   {
     id: "last-copy-left-out",

@@ -1,5 +1,5 @@
 // Maps made again from what targets have stored with their volumes. Pure. The newest epoch that any
-// target knows is the truth; a map that is as new stays as it is.
+// target knows is the truth; a map that is as new takes only a newer wrapped key.
 import type {
   CopyState,
   MapAttachment,
@@ -8,6 +8,7 @@ import type {
   RawstorMapSpec,
 } from "#api/rawstor/v1alpha1/index.ts";
 import type { NewerMap } from "#api/workload/volume-map.ts";
+import { isNewerWrapping } from "#api/workload/volume-passphrase.ts";
 import { isLaterStripe, stripeIdsOf } from "#api/workload/volume-stripes.ts";
 import type { VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 import { isRecord, RELEASED } from "#workloads/core/rawstor/ost/index.ts";
@@ -185,6 +186,7 @@ function stepOf(
   known: RawstorMap | undefined,
 ): MapStep {
   if (known !== undefined && known.spec.epoch >= newer.epoch) {
+    if (isNewerWrapping(newer.encryption, known.spec.encryption)) return { kind: "correct", newer };
     return { kind: "keep", why: `its map has epoch ${known.spec.epoch}` };
   }
   const missing = newer.copies.filter(({ state, address }) => {

@@ -43,10 +43,7 @@ export class Transmission {
   /** Ends the wait of `run` for a request to finish. */
   #wake: () => void = () => undefined;
 
-  constructor(
-    client: Pick<Applicant, "socket" | "reader">,
-    parts: TransmissionParts,
-  ) {
+  constructor(client: Pick<Applicant, "socket" | "reader">, parts: TransmissionParts) {
     this.#client = client;
     this.#device = parts.device;
     this.#info = parts.info;

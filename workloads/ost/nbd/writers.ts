@@ -53,7 +53,8 @@ export class Writers {
   refusalOf(id: string): string | undefined {
     this.#adoptNewer();
     const isNamed = !id.startsWith(ADDRESS_PREFIX);
-    if (!isNamed && this.#requiresName) return `the export admits no unnamed client: ${NAME_ADVICE}`;
+    if (!isNamed && this.#requiresName)
+      return `the export admits no unnamed client: ${NAME_ADVICE}`;
     if (!this.#clients.some((one) => one.id === id && one.superseded === true)) return undefined;
     const what = isNamed ? `client ${id}` : "a client with this address";
     return `${what} was superseded, and its cached data is out of date: ${NAME_ADVICE}`;

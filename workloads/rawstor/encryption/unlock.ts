@@ -4,13 +4,14 @@
 import type { MapEncryption } from "#api/rawstor/v1alpha1/index.ts";
 import { DEFAULT_SECRET_ENTRY } from "#api/workload/volume-access.ts";
 
-import { RawstorError } from "../errors.ts";
+import type { Passphrases, SecretEntries } from "./passphrases.ts";
+import { describeEntry, keyError, parsePassphrases, previousEntryOf } from "./passphrases.ts";
 import { createDataKey, holdsDataKey, unwrapDataKey } from "./wrapped-key.ts";
 
 /** What a client has to open an encrypted volume. With both, the data key is used. */
 export interface VolumeKeys {
   /** The entries of the user's Secret. Line breaks at the end of the passphrase are ignored. */
-  readonly secret?: Readonly<Record<string, string>> | undefined;
+  readonly secret?: SecretEntries | undefined;
   /** `dataKey` of an earlier opening of the volume. */
   readonly dataKey?: string | undefined;
 }
@@ -25,8 +26,6 @@ export interface KeyStore {
    */
   storeKey(wrappedKey: string): Promise<string>;
 }
-
-const PASSPHRASE_LENGTH_MAX = 4096;
 
 /** The keys of one opening of a volume. Its methods throw RAWSTOR_KEY, and never quote a key. */
 export class Unlocker {
@@ -43,7 +42,7 @@ export class Unlocker {
     if (encryption === undefined) this.#assertNoKey();
     else if (encryption.wrappedKey !== undefined) {
       await this.#unwrap(encryption, encryption.wrappedKey);
-    } else if (this.#keys.dataKey === undefined) this.#passphrase(encryption);
+    } else if (this.#keys.dataKey === undefined) this.#passphrases(encryption);
   }
 
   /** The data key of an open volume, stored durably; undefined if it is not encrypted. */
@@ -53,7 +52,7 @@ export class Unlocker {
     if (encryption === undefined) return undefined;
     let { wrappedKey } = encryption;
     if (wrappedKey === undefined) {
-      this.#known = await createDataKey(this.#passphrase(encryption));
+      this.#known = await createDataKey(this.#passphrases(encryption).present);
       ({ wrappedKey } = this.#known);
     }
     return await this.#unwrap(encryption, await volume.storeKey(wrappedKey));
@@ -76,45 +75,22 @@ export class Unlocker {
       if (holdsDataKey(wrappedKey, dataKey)) return dataKey;
       throw keyError("the data key of the earlier mount is not that of this volume");
     }
-    const dataKey = await unwrapDataKey(wrappedKey, this.#passphrase(encryption));
+    const { present, previous } = this.#passphrases(encryption);
+    let dataKey = await unwrapDataKey(wrappedKey, present);
+    if (previous !== undefined) dataKey ??= await unwrapDataKey(wrappedKey, previous);
     if (dataKey === undefined) {
       throw keyError(
-        `the key is wrong: ${describeEntry(encryption)} does not have the passphrase with which ` +
-          "this volume, or the source of this clone, was first mounted. Restore that passphrase",
+        `the key is wrong: ${describeEntry(encryption)} does not have the passphrase of this ` +
+          "volume, which a clone takes from its source. If you have changed the entry, put the " +
+          `passphrase that it had into entry "${previousEntryOf(encryption)}". If etcd was restored ` +
+          "from before a change of the passphrase, run mds reconstruct and give the newer one",
       );
     }
     this.#known = { wrappedKey, dataKey };
     return dataKey;
   }
 
-  #passphrase(encryption: MapEncryption): string {
-    const { secret = {} } = this.#keys;
-    const entry = describeEntry(encryption);
-    if (Object.keys(secret).length === 0) {
-      throw keyError(`the volume is encrypted, and no key was given: it needs ${entry}`);
-    }
-    const name = entryOf(encryption);
-    const value = Object.hasOwn(secret, name) ? secret[name] : undefined;
-    if (value === undefined) throw keyError(`the volume is encrypted, and ${entry} is missing`);
-    if (value.length > PASSPHRASE_LENGTH_MAX) {
-      throw keyError(`${entry} is longer than ${String(PASSPHRASE_LENGTH_MAX)} characters`);
-    }
-    const passphrase = value.replace(/[\r\n]+$/, "");
-    if (passphrase === "") throw keyError(`${entry} is empty: put a passphrase into it`);
-    return passphrase;
+  #passphrases(encryption: MapEncryption): Passphrases {
+    return parsePassphrases(encryption, this.#keys.secret ?? {});
   }
-}
-
-function entryOf({ secretRef }: MapEncryption): string {
-  return secretRef?.key ?? DEFAULT_SECRET_ENTRY;
-}
-
-function describeEntry(encryption: MapEncryption): string {
-  const { name } = encryption.secretRef ?? {};
-  const secret = name === undefined ? "the node-stage Secret" : `Secret ${name}`;
-  return `entry "${entryOf(encryption)}" of ${secret}`;
-}
-
-function keyError(message: string): RawstorError {
-  return new RawstorError("RAWSTOR_KEY", message);
 }

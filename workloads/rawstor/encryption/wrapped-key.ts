@@ -29,12 +29,17 @@ export async function createDataKey(
   passphrase: string,
 ): Promise<{ readonly dataKey: Uint8Array; readonly wrappedKey: string }> {
   const dataKey = randomBytes(XTS_KEY_BYTES);
+  return { dataKey, wrappedKey: await wrapDataKey(dataKey, passphrase) };
+}
+
+/** The stored form of a data key, with a new salt and nonce. */
+export async function wrapDataKey(dataKey: Uint8Array, passphrase: string): Promise<string> {
   const salt = randomBytes(SALT_BYTES);
   const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv("aes-256-gcm", await derive(passphrase, salt), nonce);
   const sealed = Buffer.concat([cipher.update(dataKey), cipher.final(), cipher.getAuthTag()]);
   const fields = [salt, nonce, sealed, checkOf(dataKey)].map((one) => one.toString("base64url"));
-  return { dataKey, wrappedKey: [VERSION, ...fields].join(".") };
+  return [VERSION, ...fields].join(".");
 }
 
 /** The data key, or undefined if the passphrase is wrong. Throws RAWSTOR_KEY on malformed text. */

@@ -19,10 +19,12 @@ export function accessIn(map: VolumeMap): Pick<RawstorMapSpec, "encryption" | "q
   };
 }
 
-function encryptionIn({ wrappedKey, secretName: name, secretKey: key }: Encryption): MapEncryption {
+function encryptionIn(message: Encryption): MapEncryption {
+  const { wrappedKey, keyGeneration, secretName: name, secretKey: key } = message;
   return {
     cipher: NEW_ENCRYPTION.cipher,
     ...(wrappedKey === "" ? {} : { wrappedKey }),
+    ...(keyGeneration === 0 ? {} : { keyGeneration }),
     ...(name === "" ? {} : { secretRef: key === "" ? { name } : { name, key } }),
   };
 }

@@ -75,7 +75,8 @@ export class Maintenance {
     if (growToBytes > sizeBytes && this.#isDue("grow")) {
       return this.#runTask("grow", () => this.#grow(growToBytes));
     }
-    if (!this.#parts.membership.areIncarnationsStored && this.#isDue("record")) {
+    const { areIncarnationsStored, isKeyStored } = this.#parts.membership;
+    if (!(areIncarnationsStored && isKeyStored) && this.#isDue("record")) {
       return this.#runTask("record", () => this.#storeIncarnations());
     }
     const stale = copies.find(

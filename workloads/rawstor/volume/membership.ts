@@ -107,8 +107,10 @@ export class Membership {
    */
   lostWritesEpoch: number;
   #view: VolumeView;
-  /** The last result of `encryption`. Once it has a key, it never changes. */
+  /** The last result of `encryption`, which keeps a wrapping after its source has gone. */
   #encryption: RawstorMapSpec["encryption"];
+  /** The wrapped key in the newest record that `install` built for the targets. */
+  #storedKey: string | undefined;
   /** The incarnations in the newest record that `install` built for the targets. */
   #storedIncarnations: StoredMap["incarnations"] = {};
   /**
@@ -131,11 +133,16 @@ export class Membership {
     return this.#view.spec;
   }
 
-  /** The map's encryption, with the key that the targets have if the map has lost it. */
+  /** The map's encryption, with the newest wrapped key that the map or a target has had. */
   get encryption(): RawstorMapSpec["encryption"] {
-    if (this.#encryption?.wrappedKey !== undefined) return this.#encryption;
     const documents = [...this.links.values()].map((link) => link.initialRecord?.map ?? {});
-    return (this.#encryption = withStoredKey(this.spec.encryption, documents));
+    const last = { encryption: this.#encryption };
+    return (this.#encryption = withStoredKey(this.spec.encryption, [...documents, last]));
+  }
+
+  /** False after a change of the passphrase, until maintenance has begun a new epoch. */
+  get isKeyStored(): boolean {
+    return this.encryption?.wrappedKey === this.#storedKey;
   }
 
   /** The replicas that receive writes, in the form that the volume state machine takes. */
@@ -425,6 +432,7 @@ export class Membership {
     this.#storedIncarnations = incarnations;
     const attachment = this.isResumable ? this.attachment : undefined;
     const { encryption } = this;
+    this.#storedKey = encryption?.wrappedKey;
     const stored: StoredMap = {
       sizeBytes,
       policy,

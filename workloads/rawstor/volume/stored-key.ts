@@ -1,29 +1,36 @@
 // The wrapped data key as targets store it with each epoch. Without it the data is lost, so the
-// targets keep it even if the map was restored from a backup that was made before the first mount.
+// targets keep it even if the map was restored from a backup that was made before the first mount,
+// or before a change of the passphrase.
 import type { MapEncryption } from "#api/rawstor/v1alpha1/index.ts";
 import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
+import { isNewerWrapping } from "#api/workload/volume-passphrase.ts";
 import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
 import { isRecord } from "#workloads/core/rawstor/ost/index.ts";
 
 /** Undefined if the document is that of a plain volume. */
 export function storedEncryption({ encryption }: VolumeMapDocument): MapEncryption | undefined {
   if (!isRecord(encryption)) return undefined;
-  const { wrappedKey, secretRef } = encryption;
+  const { wrappedKey, keyGeneration, secretRef } = encryption;
   const { name, key } = isRecord(secretRef) ? secretRef : {};
   const entry = typeof key === "string" ? { key } : {};
   return {
     cipher: NEW_ENCRYPTION.cipher,
     ...(typeof wrappedKey === "string" ? { wrappedKey } : {}),
+    ...(typeof keyGeneration === "number" ? { keyGeneration } : {}),
     ...(typeof name === "string" ? { secretRef: { name, ...entry } } : {}),
   };
 }
 
-/** `known`, completed with the key that the targets' documents have. */
+/** `known`, with the newest wrapping of its key that it or one of the targets' documents has. */
 export function withStoredKey(
   known: MapEncryption | undefined,
   documents: readonly VolumeMapDocument[],
 ): MapEncryption | undefined {
-  if (known?.wrappedKey !== undefined) return known;
-  const stored = documents.map(storedEncryption).find((one) => one?.wrappedKey !== undefined);
-  return stored === undefined ? known : { ...stored, ...known };
+  let newest = known;
+  for (const stored of documents.map(storedEncryption)) {
+    if (stored === undefined || !isNewerWrapping(stored, newest)) continue;
+    const { secretRef: _, ...wrapping } = stored;
+    newest = { ...stored, ...newest, ...wrapping };
+  }
+  return newest;
 }
