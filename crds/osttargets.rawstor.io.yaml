@@ -320,6 +320,30 @@ spec:
                         description: Id of the object; for a copy of a volume, the id of the volume.
                         type: string
                         maxLength: 36
+                      ranges:
+                        description: The first damaged ranges of the object, in ascending order. Damage in snapshots is not listed.
+                        type: array
+                        items:
+                          description: Consecutive damaged blocks.
+                          type: object
+                          properties:
+                            lengthBytes:
+                              description: Length of the range.
+                              type: integer
+                              format: int64
+                              minimum: 0
+                              maximum: 9007199254740991
+                            offset:
+                              description: Bytes from the start of the object.
+                              type: integer
+                              format: int64
+                              minimum: 0
+                              maximum: 9007199254740991
+                          required:
+                            - lengthBytes
+                            - offset
+                        maxItems: 16
+                        x-kubernetes-list-type: atomic
                       since:
                         description: Time at which the first of them was found.
                         type: string

@@ -495,12 +495,20 @@ export interface OstStatus {
 /** Further objects are listed when these have been repaired. */
 export const OST_DAMAGE_LISTED_MAX = 32;
 
+/** Further ranges of an object are listed when these have been repaired or overwritten. */
+export const OST_DAMAGED_RANGES_MAX = 16;
+
 /** An object with damaged blocks. */
 export interface OstDamage {
   readonly id: string;
   readonly blocks: number;
   /** RFC 3339. */
   readonly since: string;
+  /**
+   * The first {@link OST_DAMAGED_RANGES_MAX} damaged ranges of the object itself, ascending. Absent
+   * if only its layers are damaged.
+   */
+  readonly ranges?: readonly { readonly offset: number; readonly lengthBytes: number }[];
 }
 
 /** Something that the disk did, as `/status` tells it. */

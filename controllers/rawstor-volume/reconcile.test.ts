@@ -311,6 +311,13 @@ it("a volume is not redundant while a copy has damaged blocks", async () => {
   await report(world.map().metadata.name);
   expect(world.seen().conditions).toContain("Redundant=False Degraded");
   expect(world.message("Redundant")).toBe("damaged blocks: 3 on a");
+  const ranges = [{ offset: 4096, lengthBytes: 12_288 }];
+  const status = {
+    damage: [{ id: world.map().metadata.name, blocks: 3, since: "2030-01-01T00:00:00Z", ranges }],
+  };
+  world.server.userPatch(OST_TARGET, { namespace: "", name: "a" }, { status }, "status", "ost");
+  await world.clock.advance(5_000);
+  expect(world.message("Redundant")).toBe("damaged blocks: 3 on a (bytes 4096-16383)");
   await report("another volume");
   expect(world.seen().conditions).toContain("Redundant=True Available");
 });

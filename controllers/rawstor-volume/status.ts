@@ -1,7 +1,12 @@
 // Status of a volume from its map.
 import { ANNOTATIONS, conditions, REASONS } from "#api/meta/index.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";
-import type { MapCopy, RawstorMapSpec, RawstorVolumeStatus } from "#api/rawstor/v1alpha1/index.ts";
+import type {
+  MapCopy,
+  MapStripe,
+  RawstorMapSpec,
+  RawstorVolumeStatus,
+} from "#api/rawstor/v1alpha1/index.ts";
 import { isDataDeleted } from "#api/workload/claim-volume.ts";
 import { isImmutable, isSealed } from "#api/workload/immutable-volume.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
@@ -10,6 +15,7 @@ import { snapshotsMissingOn } from "#api/workload/volume-snapshots.ts";
 import type { Warning } from "#controllers/objects/index.ts";
 import { canonicalQuantity, present, warningsOf } from "#controllers/objects/index.ts";
 
+import { damageText } from "./damage-text.ts";
 import { fullTargets, leastDiskFree } from "./plan/full-disks.ts";
 import { sizeText } from "./plan/placement.ts";
 import type { Observed, ObservedMap, VolumePlan } from "./plan/plan.ts";
@@ -26,6 +32,7 @@ type Word = Omit<ConditionDraft, "type">;
 export function computeStatus(
   observed: Observed,
   plan: VolumePlan,
+  stripe = observed.map?.spec.stripe,
 ): {
   readonly fields: VolumeFields;
   readonly conditions: readonly ConditionDraft[];
@@ -33,7 +40,7 @@ export function computeStatus(
 } {
   const { map } = observed;
   const allocated = allocatedWord(map, plan);
-  const redundant = redundantWord(observed, plan.shortage);
+  const redundant = redundantWord(observed, stripe, plan.shortage);
   const ready = readyWord(observed, allocated);
   // A sound volume of one copy is not redundant, and False would report a fault.
   const isSingle = map?.spec.policy.copies === 1 && redundant.status === "True";
@@ -130,7 +137,11 @@ function allocatedWord(map: ObservedMap | undefined, { trouble }: VolumePlan): W
   };
 }
 
-function redundantWord(observed: Observed, shortage: string | undefined): Word {
+function redundantWord(
+  observed: Observed,
+  stripe: MapStripe | undefined,
+  shortage: string | undefined,
+): Word {
   const { volume, map, places } = observed;
   if (map === undefined && wasAllocated(volume)) {
     if (isDataDeleted(volume.metadata)) return { status: "False", ...DATA_DELETED };
@@ -143,12 +154,13 @@ function redundantWord(observed: Observed, shortage: string | undefined): Word {
   // The map alone does not tell: a copy is left out only when a client misses it.
   const served = servedCopies({ places }, map);
   const count = served.length;
-  const message = `${count} of ${spec.policy.copies} copies are current`;
+  const damage = damageText({ id: volumeIdOf(volume), stripe }, served, places);
+  const counted = `${count} of ${spec.policy.copies} copies are current`;
+  const message = damage === undefined ? counted : `${counted}; ${damage}`;
   if (count >= spec.policy.copies) {
-    const damage = damageText(observed, served);
-    return damage === ""
+    return damage === undefined
       ? { status: "True", reason: REASONS.Available, message }
-      : { status: "False", reason: REASONS.Degraded, message: `damaged blocks: ${damage}` };
+      : { status: "False", reason: REASONS.Degraded, message: damage };
   }
   const stale = spec.copies.filter((copy) => !served.includes(copy));
   const full = fullTargets(stale, places).join(", ");
@@ -163,17 +175,6 @@ function redundantWord(observed: Observed, shortage: string | undefined): Word {
     reason: isSyncing ? REASONS.Resyncing : REASONS.Degraded,
     message: why === "" ? message : `${message}; ${why}`,
   };
-}
-
-function damageText({ volume, places }: Observed, served: readonly MapCopy[]): string {
-  const id = volumeIdOf(volume);
-  return served
-    .flatMap(({ target }) => {
-      const place = places.find((one) => one.target === target);
-      const found = place?.damage?.find((object) => object.id === id);
-      return found === undefined ? [] : [`${found.blocks} on ${target}`];
-    })
-    .join(", ");
 }
 
 const STALE_TEXTS = { Current: "is unavailable", Syncing: "is syncing", Out: "is out of date" };

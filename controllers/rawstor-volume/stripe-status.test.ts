@@ -95,6 +95,20 @@ it("a damaged block or a full disk of a later stripe shows on the volume", () =>
   expect(said["DiskFull"]).toMatch(/^True StorageFull stripe 2: the disk of OstTarget b2/);
 });
 
+it("the damage of a stripe is named by its offsets in the volume", () => {
+  const MIB = 1 << 20;
+  const ranges = [{ offset: MIB - 4096, lengthBytes: 8192 }];
+  const damage = [
+    { id: stripeIdOf(owner.uid, 1), blocks: 2, since: "2030-01-01T00:00:00Z", ranges },
+  ];
+  const now = [placeOf("a1", { damage }), ...places];
+  const { said } = judge({ map: stripe(0), laterStripes: [stripe(1), stripe(2)], places: now });
+  const bytes = `${2 * MIB - 4096}-${2 * MIB - 1}, ${4 * MIB}-${4 * MIB + 4095}`;
+  expect(said["Redundant"]).toBe(
+    `False Degraded stripe 1: damaged blocks: 2 on a1 (bytes ${bytes})`,
+  );
+});
+
 it.each([
   [{ distribution: { targets: 2 } }, "spec.policy.distribution.targets", /chunkSize/],
   [{ ...policy, distribution: { targets: 33 } }, "spec.policy.distribution.targets", /at most 32/],

@@ -30,7 +30,7 @@ export function computeVolumeStatus(observed: Observed, plan: VolumePlan): Statu
   const later = laterStripes.map((map, at) => {
     const stripePlan = plan.stripes?.[at + 1] ?? plan;
     if (map === undefined) return missingStatus(stripePlan);
-    return computeStatus(asVolume(observed, [first, map], layout), stripePlan);
+    return computeStatus(asVolume(observed, [first, map], layout), stripePlan, map.spec.stripe);
   });
   const all = [own, ...later];
   // Stripe 0 is made last, so until then the other stripes tell what the volume waits for.

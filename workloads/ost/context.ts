@@ -5,6 +5,7 @@ import type { PlatformError } from "#api/base/index.ts";
 import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 
 import type { GroupKey, Intents } from "./intents.ts";
+import type { ReadProbe } from "./read-blocks.ts";
 import type { Damage } from "./scrub/damage.ts";
 import type { WriteGuard } from "./write-guard.ts";
 
@@ -15,7 +16,7 @@ export interface Closable {
 }
 
 /** The disk as its objects see it. */
-export interface DiskContext {
+export interface DiskContext extends ReadProbe {
   readonly intents: Intents;
   /** Checksum pages by group: what is in memory is also in the page cache, and is the truth. */
   readonly sums: LRUCache<GroupKey, BigUint64Array>;

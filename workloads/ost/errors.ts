@@ -17,7 +17,7 @@ export class DiskRefusedError extends PlatformError {
 }
 
 /**
- * OST_CHECKSUM: bytes on the disk are not those that were written. OST_FAILED: an earlier sync
+ * OST_CHECKSUM: a block cannot be read or is not what was written. OST_FAILED: an earlier sync
  * failed, so that what is on the disk is unknown. OST_RELEASED: the object is gone. OST_DAMAGED:
  * the object's header cannot be read. OST_NO_ROOM: the disk's capacity is promised to other
  * objects. OST_FENCED: another epoch of the volume is installed. OST_EXISTS: it is there and is

@@ -6,6 +6,7 @@ import type { Logger, PlatformError } from "#api/base/index.ts";
 import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 
 import type { Closable, DiskContext } from "./context.ts";
+import { probeDisk } from "./disk-probe.ts";
 import type { DiskState } from "./disk-state.ts";
 import type { GroupKey, Intents } from "./intents.ts";
 import { groupKey } from "./intents.ts";
@@ -30,6 +31,8 @@ export interface Attended {
 /** The folder of the disk, and the parts that housekeeping updates. */
 export interface HousekeepingOptions {
   readonly folder: string;
+  /** The path of the superblock. */
+  readonly superblock: string;
   readonly intents: Intents;
   readonly buffers: BufferPool;
   readonly state: DiskState;
@@ -92,6 +95,10 @@ export class Housekeeping implements DiskContext {
 
   assertWritable(): void {
     this.#options.state.assertWritable();
+  }
+
+  assertReadable(): void {
+    probeDisk(this.#options.superblock);
   }
 
   inDoubt(group: GroupKey): boolean {

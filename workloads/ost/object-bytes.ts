@@ -5,25 +5,23 @@ import { closeSync, constants, openSync } from "node:fs";
 
 import { assert } from "#api/base/index.ts";
 import type { DataRegions, ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { standsFor, UNKNOWN_CHECKSUM } from "#workloads/core/rawstor/ost/index.ts";
 import {
   FilesError,
   punchHole,
-  readCached,
-  readFully,
-  readFullySync,
   syncData,
   toFilesError,
   writeFullySync,
 } from "#workloads/platform/files/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-import { mismatches, sumBlocks, sumOf } from "./blocks.ts";
+import { mismatches, sumBlocks } from "./blocks.ts";
 import type { DiskContext } from "./context.ts";
 import { findDataRegions } from "./data-regions.ts";
 import { OstError } from "./errors.ts";
 import type { GroupKey } from "./intents.ts";
 import { groupKey } from "./intents.ts";
-import { checksumOfDamaged, fillerOf } from "./known-bad.ts";
+import { checksumOfDamaged, fillerOf, reseal, unverifiedPage } from "./known-bad.ts";
 import type { Segment } from "./layout.ts";
 import {
   BLOCK_BYTES,
@@ -31,10 +29,11 @@ import {
   GROUP_BLOCKS,
   GROUP_BYTES,
   groupCount,
+  segmentsOf,
   SUMS_BYTES,
   sumsPosition,
 } from "./layout.ts";
-import { readBlocks } from "./read-blocks.ts";
+import { isReadFromCache, readBlocks, readBlocksSync, writeEntries } from "./read-blocks.ts";
 
 /** What an object is, and where. */
 export interface ObjectIdentity {
@@ -50,6 +49,10 @@ export interface ObjectIdentity {
 export type ReadAttempt = "read" | "would-wait";
 
 const zeroBlock = new Uint8Array(BLOCK_BYTES);
+
+function blockStartOf(offset: number): number {
+  return offset - (offset % BLOCK_BYTES);
+}
 
 /** The blocks that cover a segment: first index within the group, count, and where they start. */
 function cover(segment: Segment) {
@@ -103,9 +106,33 @@ export class ObjectBytes {
       const where = `object ${this.#object.id}: group ${String(group)}`;
       throw new OstError("OST_FAILED", `${where} was being written when a sync failed`);
     }
-    const page = new BigUint64Array(GROUP_BLOCKS);
-    await readFully(this.#open(), new Uint8Array(page.buffer), sumsPosition(group));
+    const page = (await this.#readSums(group)) ?? (await this.#substituteSums(group));
     this.#disk.sums.set(this.#key(group), page);
+  }
+
+  /** The stored checksums of a group; undefined if their sector is bad. */
+  async #readSums(group: number): Promise<BigUint64Array | undefined> {
+    const page = new BigUint64Array(GROUP_BLOCKS);
+    const bytes = new Uint8Array(page.buffer);
+    const unreadable = await readBlocks(this.#open(), bytes, sumsPosition(group), this.#disk);
+    return unreadable.length === 0 ? page : undefined;
+  }
+
+  /** Damages every block of a group. The disk gets the page only with the group's next change. */
+  async #substituteSums(group: number): Promise<BigUint64Array> {
+    const data = Buffer.allocUnsafe(this.#groupBlocks(group) * BLOCK_BYTES);
+    const unreadable = await this.#readData(group * GROUP_BYTES, data);
+    const all = Array.from({ length: this.#groupBlocks(group) }, (_, index) => index);
+    this.#report(group * GROUP_BYTES, all, "has a checksum page that cannot be read");
+    return unverifiedPage(data, unreadable);
+  }
+
+  #readData(offset: number, into: Uint8Array): Promise<readonly number[]> {
+    return readBlocks(this.#open(), into, dataPosition(offset), this.#disk);
+  }
+
+  #readDataSync(offset: number, into: Uint8Array): readonly number[] {
+    return readBlocksSync(this.#open(), into, dataPosition(offset), this.#disk);
   }
 
   /**
@@ -115,14 +142,13 @@ export class ObjectBytes {
   readNow(segment: Segment, payload: Buffer, base: number): ReadAttempt {
     const sums = this.#disk.sums.get(this.#key(segment.group));
     if (sums === undefined) return "would-wait";
-    const { start, end, first } = cover(segment);
+    const { start, end } = cover(segment);
     const whole = start === segment.offset && end === segment.offset + segment.lengthBytes;
     const at = segment.offset - base;
     const into = payload.subarray(at, at + segment.lengthBytes);
     const blocks = whole ? into : Buffer.allocUnsafe(end - start);
-    const count = readCached(this.#open(), blocks, dataPosition(start));
-    if (count !== blocks.byteLength) return "would-wait";
-    this.#check(blocks, sums, { group: segment.group, first });
+    if (!isReadFromCache(this.#open(), blocks, dataPosition(start))) return "would-wait";
+    this.#check(blocks, sums, start);
     if (!whole) blocks.copy(into, 0, segment.offset - start);
     return "read";
   }
@@ -137,14 +163,15 @@ export class ObjectBytes {
     base: number,
     blocking: boolean,
   ): Promise<ReadAttempt> {
-    const { start, end, first } = cover(segment);
+    const { start, end } = cover(segment);
     const before = this.#changeCount;
     const blocks = Buffer.allocUnsafe(end - start);
-    if (blocking) readFullySync(this.#open(), blocks, dataPosition(start));
-    else await readFully(this.#open(), blocks, dataPosition(start));
+    const unreadable = blocking
+      ? this.#readDataSync(start, blocks)
+      : await this.#readData(start, blocks);
     const sums = this.#disk.sums.get(this.#key(segment.group));
     if (sums === undefined || before !== this.#changeCount) return "would-wait";
-    this.#check(blocks, sums, { group: segment.group, first });
+    this.#check(blocks, sums, start, unreadable);
     const from = segment.offset - start;
     blocks.copy(payload, segment.offset - base, from, from + segment.lengthBytes);
     return "read";
@@ -167,8 +194,13 @@ export class ObjectBytes {
   hashes(segment: Segment, into: BigUint64Array): boolean {
     const sums = this.#disk.sums.get(this.#key(segment.group));
     if (sums === undefined) return false;
-    const { first, count } = cover(segment);
+    const { start, first, count } = cover(segment);
     for (let i = 0; i < count; i++) into[i] = (sums[first + i] ?? 0n) ^ zeroSum;
+    const [{ damage }, { id }] = [this.#disk, this.#object];
+    if (damage.countOf(id) === 0) return true;
+    for (let i = 0; i < count; i++) {
+      if (damage.has(id, start / BLOCK_BYTES + i)) into[i] = checksumOfDamaged(into[i] ?? zeroSum);
+    }
     return true;
   }
 
@@ -185,22 +217,22 @@ export class ObjectBytes {
     return sums?.subarray(first, first + count).every((sum) => sum === 0n) ?? false;
   }
 
-  /** Reads whole blocks of one group as they are stored, without checking them. */
-  readStored(offset: number, into: Uint8Array): Promise<void> {
-    return readBlocks(this.#open(), into, dataPosition(offset));
+  /** Reads whole blocks of one group without checking them. Unreadable ones come back as zeros. */
+  async readStored(offset: number, into: Uint8Array): Promise<void> {
+    await this.#readData(offset, into);
   }
 
   /** Undefined if the partly covered blocks can be read without waiting, else what to wait for. */
   warm(segments: readonly Segment[]): Promise<void> | undefined {
     const cold = edgesOf(segments).filter(
-      (start) => readCached(this.#open(), scratch, dataPosition(start)) !== BLOCK_BYTES,
+      (start) => !isReadFromCache(this.#open(), scratch, dataPosition(start)),
     );
     return cold.length === 0 ? undefined : this.#fetch(cold);
   }
 
   async #fetch(starts: readonly number[]): Promise<void> {
     const block = Buffer.allocUnsafe(BLOCK_BYTES);
-    for (const start of starts) await readFully(this.#open(), block, dataPosition(start));
+    for (const start of starts) await this.#readData(start, block);
   }
 
   /**
@@ -223,13 +255,28 @@ export class ObjectBytes {
     for (const { segment, data, fresh } of parts) this.#writeSegment(segment, data, fresh);
   }
 
-  /** Makes the block at `offset` known-bad, unless its checksum is `hash` already. */
+  /** Makes the block at `offset` known-bad, unless its checksum stands for `hash` already. */
   markDamaged(offset: number, hash: bigint): void {
     const segment = { group: Math.floor(offset / GROUP_BYTES), offset, lengthBytes: BLOCK_BYTES };
     const expected = checksumOfDamaged(hash);
-    if (this.#sums(segment.group)[cover(segment).first] === (expected ^ zeroSum)) return;
+    const stored = (this.#sums(segment.group)[cover(segment).first] ?? 0n) ^ zeroSum;
+    if (standsFor(stored, expected)) return;
     this.write([segment], fillerOf(1), expected);
     this.#disk.damage.add(this.#object.id, [offset / BLOCK_BYTES]);
+  }
+
+  /** As `write`, but a damaged block that is partly kept becomes known-bad instead of refusing. */
+  writeAroundDamage(offset: number, payload: Uint8Array): void {
+    try {
+      this.write(segmentsOf(offset, payload.byteLength), payload);
+    } catch (cause: unknown) {
+      if (!(cause instanceof OstError) || cause.code !== "OST_CHECKSUM") throw cause;
+      const [head, tail] = [blockStartOf(offset), blockStartOf(offset + payload.byteLength - 1)];
+      if (head === tail) return this.markDamaged(head, UNKNOWN_CHECKSUM);
+      const border = (offset === head ? tail : head + BLOCK_BYTES) - offset;
+      this.writeAroundDamage(offset, payload.subarray(0, border));
+      this.writeAroundDamage(offset + border, payload.subarray(border));
+    }
   }
 
   /** An upper bound of what a write allocates: a block of zeros has the checksum of a hole. */
@@ -249,7 +296,6 @@ export class ObjectBytes {
     const { start, first, count } = cover(segment);
     this.#changeCount += 1;
     this.#writeSums(segment.group, first, fresh);
-    this.#disk.damage.changed(this.#object.id, start / BLOCK_BYTES, count);
     try {
       writeFullySync(this.#open(), data, dataPosition(segment.offset));
     } catch (cause: unknown) {
@@ -257,6 +303,7 @@ export class ObjectBytes {
       throw cause;
     }
     sums.set(fresh, first);
+    this.#disk.damage.changed(this.#object.id, start / BLOCK_BYTES, count);
   }
 
   /** The checksums of a segment's blocks once `data` is written to it. */
@@ -285,26 +332,23 @@ export class ObjectBytes {
   #readEdge(segment: Segment, blocks: Buffer, start: number, edge: number): void {
     const sums = this.#sums(segment.group);
     const block = blocks.subarray(edge - start, edge - start + BLOCK_BYTES);
-    const count = readFullySync(this.#open(), block, dataPosition(edge));
-    block.fill(0, count);
     const covered =
       edge >= segment.offset && edge + BLOCK_BYTES <= segment.offset + segment.lengthBytes;
     if (covered) return;
-    this.#check(block, sums, { group: segment.group, first: (edge % GROUP_BYTES) / BLOCK_BYTES });
+    this.#check(block, sums, edge, this.#readDataSync(edge, block));
   }
 
   #writeSums(group: number, first: number, fresh: BigUint64Array): void {
-    const bytes = new Uint8Array(fresh.buffer, fresh.byteOffset, fresh.byteLength);
-    writeFullySync(this.#open(), bytes, sumsPosition(group) + first * 8);
+    const stored = { page: this.#sums(group), position: sumsPosition(group) };
+    writeEntries(this.#open(), stored, first, fresh);
   }
 
-  /** After a failed data write: whatever arrived is what the checksums shall say. */
+  /** After a failed data write, makes the checksums those of the bytes that have arrived. */
   #sealAsFound(segment: Segment, sums: BigUint64Array): void {
     const { start, end, first, count } = cover(segment);
-    const blocks = Buffer.alloc(end - start);
-    readFullySync(this.#open(), blocks, dataPosition(start));
-    const found = new BigUint64Array(count);
-    sumBlocks(blocks, found, 0);
+    const blocks = Buffer.allocUnsafe(end - start);
+    const found = sums.slice(first, first + count);
+    this.#reseal(start, blocks, found, this.#readDataSync(start, blocks));
     this.#writeSums(segment.group, first, found);
     sums.set(found, first);
   }
@@ -325,7 +369,6 @@ export class ObjectBytes {
     const sums = this.#sums(group);
     const offset = group * GROUP_BYTES + first * BLOCK_BYTES;
     this.#changeCount += 1;
-    this.#disk.damage.changed(this.#object.id, offset / BLOCK_BYTES, count);
     try {
       if (count === this.#groupBlocks(group)) {
         punchHole(this.#open(), sumsPosition(group), SUMS_BYTES + count * BLOCK_BYTES);
@@ -339,6 +382,7 @@ export class ObjectBytes {
       this.#writeZeros(group, first, count);
     }
     sums.fill(0n, first, first + count);
+    this.#disk.damage.changed(this.#object.id, offset / BLOCK_BYTES, count);
   }
 
   /** What a file system without holes gets instead; blocks that are zero already stay untouched. */
@@ -362,26 +406,40 @@ export class ObjectBytes {
   }
 
   /**
-   * After a crash: makes the checksums of a group those of the data as found. Returns how many
-   * blocks did not match. Nothing else may use the object yet.
+   * After a crash: makes the checksums of a group those of the data as found, except for damaged
+   * blocks. Returns how many it has changed. Nothing else may use the object yet.
    */
   async seal(group: number): Promise<number> {
     const count = this.#groupBlocks(group);
     if (count <= 0) return 0; // Of a former, larger object of this id.
-    const data = Buffer.alloc(count * BLOCK_BYTES);
-    const page = new BigUint64Array(GROUP_BLOCKS);
-    await readFully(this.#open(), new Uint8Array(page.buffer), sumsPosition(group));
-    await readFully(this.#open(), data, dataPosition(group * GROUP_BYTES));
-    const wrong = mismatches(data, page, 0);
+    const data = Buffer.allocUnsafe(count * BLOCK_BYTES);
+    const page = (await this.#readSums(group)) ?? (await this.#substituteSums(group));
+    const unreadable = await this.#readData(group * GROUP_BYTES, data);
+    const sealed = this.#reseal(group * GROUP_BYTES, data, page, unreadable);
     // Even if all match: what the crashed process wrote may be in the page cache only.
     this.#changeCount += 1;
-    if (wrong.length === 0) return 0;
-    for (const index of wrong) {
-      page[index] = sumOf(data.subarray(index * BLOCK_BYTES, (index + 1) * BLOCK_BYTES));
-    }
+    if (sealed === 0) return 0;
     writeFullySync(this.#open(), new Uint8Array(page.buffer), sumsPosition(group));
     this.#disk.sums.delete(this.#key(group));
-    return wrong.length;
+    return sealed;
+  }
+
+  /** See {@link reseal}. Lists the damage among the blocks from `offset` on, and counts the rest. */
+  #reseal(
+    offset: number,
+    blocks: Buffer,
+    sums: BigUint64Array,
+    unreadable: readonly number[],
+  ): number {
+    const [{ damage }, { id }, first] = [this.#disk, this.#object, offset / BLOCK_BYTES];
+    const isDamaged = (index: number): boolean =>
+      unreadable.includes(index) || damage.has(id, first + index);
+    const { sealed, damaged } = reseal(blocks, sums, isDamaged);
+    damage.add(
+      id,
+      damaged.map((index) => first + index),
+    );
+    return sealed.length;
   }
 
   #open(): number {
@@ -405,22 +463,32 @@ export class ObjectBytes {
     return sums;
   }
 
+  /** Throws OST_CHECKSUM if one of the blocks from `offset` on is damaged. */
   #check(
     blocks: Buffer,
     sums: BigUint64Array,
-    at: { readonly group: number; readonly first: number },
+    offset: number,
+    unreadable?: readonly number[],
   ): void {
-    const all = mismatches(blocks, sums, at.first);
-    const [wrong] = all;
-    if (wrong === undefined) return;
-    const numbers = all.map((block) => at.group * GROUP_BLOCKS + block);
-    this.#disk.damage.add(this.#object.id, numbers);
-    const offset = at.group * GROUP_BYTES + wrong * BLOCK_BYTES;
-    const where = `object ${this.#object.id}: block at ${String(offset)}`;
-    const message = `${where} does not match its checksum`;
-    const error = new OstError("OST_CHECKSUM", message);
+    const first = (offset % GROUP_BYTES) / BLOCK_BYTES;
+    const wrong = mismatches(blocks, sums, first);
+    if (wrong.length === 0 && !unreadable?.length) return;
+    const indexes = new Set([...(unreadable ?? []), ...wrong.map((index) => index - first)]);
+    const problem = unreadable?.length ? "cannot be read" : "does not match its checksum";
+    throw this.#report(offset, [...indexes], problem);
+  }
+
+  /** Records damage in the blocks from `offset` on, by their indexes. */
+  #report(offset: number, indexes: readonly number[], problem: string): OstError {
+    const { id } = this.#object;
+    this.#disk.damage.add(
+      id,
+      indexes.map((index) => offset / BLOCK_BYTES + index),
+    );
+    const at = offset + (indexes[0] ?? 0) * BLOCK_BYTES;
+    const error = new OstError("OST_CHECKSUM", `object ${id}: block at ${String(at)} ${problem}`);
     this.#disk.damaged(error);
-    throw error;
+    return error;
   }
 
   #groupBlocks(group: number): number {

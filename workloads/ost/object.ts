@@ -226,7 +226,7 @@ export class StoredObject {
     await this.#ready(segments, "fill");
     for (const { start, end } of this.#trackerOf(token).gaps(offset, payload.byteLength)) {
       const part = payload.subarray(start - offset, end - offset);
-      this.#bytes.write(segmentsOf(start, end - start), part);
+      this.#bytes.writeAroundDamage(start, part);
     }
   }
 

@@ -1,25 +1,116 @@
-// Reads blocks whose checksums the caller compares itself.
-import { FilesError, readCached, readFully } from "#workloads/platform/files/index.ts";
+// Reads and writes around bad sectors. A sector that cannot be read costs one block of 4 KiB, and
+// does not fail its neighbours.
+import {
+  FilesError,
+  readCached,
+  readFully,
+  readFullySync,
+  writeFullySync,
+} from "#workloads/platform/files/index.ts";
 
 import { BLOCK_BYTES } from "./layout.ts";
 
-/**
- * Fills `into`, a multiple of 4 KiB, from `position`. A block that the medium cannot read comes
- * back as zeros, so that a bad sector is one damaged block and does not fail its neighbours.
- */
-export async function readBlocks(fd: number, into: Uint8Array, position: number): Promise<void> {
+/** Direct reads pass on the block layer's codes for a medium error and a failed integrity check. */
+const BAD_SECTOR_CODES: readonly unknown[] = ["EIO", "ENODATA", "EILSEQ"];
+
+/** Tells a bad sector from a disk that fails everywhere. */
+export interface ReadProbe {
+  /** Throws FILES_IO if the disk fails elsewhere too. */
+  assertReadable(): void;
+}
+
+/** Whether the medium has refused a read. */
+export function isBadSector(cause: unknown): boolean {
+  if (!(cause instanceof FilesError)) return false;
+  return BAD_SECTOR_CODES.includes((cause.cause as NodeJS.ErrnoException | undefined)?.code);
+}
+
+/** Whether the page cache has filled `into`. A failure is left to the read that then waits. */
+export function isReadFromCache(fd: number, into: Uint8Array, position: number): boolean {
   try {
-    if (readCached(fd, into, position) === into.byteLength) return;
-    into.fill(0, await readFully(fd, into, position));
+    return readCached(fd, into, position) === into.byteLength;
   } catch (cause: unknown) {
-    if (!(cause instanceof FilesError) || cause.code !== "FILES_IO") throw cause;
-    if (into.byteLength === BLOCK_BYTES) into.fill(0);
-    else await readOneByOne(fd, into, position);
+    if (cause instanceof FilesError) return false;
+    throw cause;
   }
 }
 
-async function readOneByOne(fd: number, into: Uint8Array, position: number): Promise<void> {
-  for (let at = 0; at < into.byteLength; at += BLOCK_BYTES) {
-    await readBlocks(fd, into.subarray(at, at + BLOCK_BYTES), position + at);
+/**
+ * Fills `into`, a multiple of 4 KiB, from `position`. Returns the indexes of the blocks that cannot
+ * be read; they and the bytes beyond the end of the file are zeros.
+ */
+export async function readBlocks(
+  fd: number,
+  into: Uint8Array,
+  position: number,
+  probe?: ReadProbe,
+): Promise<readonly number[]> {
+  if (isReadFromCache(fd, into, position) || (await isRead(fd, into, position))) return [];
+  probe?.assertReadable();
+  if (into.byteLength === BLOCK_BYTES) return [0];
+  const unreadable: number[] = [];
+  for (const [index, block] of blocksOf(into).entries()) {
+    if (!(await isRead(fd, block, position + index * BLOCK_BYTES))) unreadable.push(index);
   }
+  if (unreadable.length > 0) probe?.assertReadable();
+  return unreadable;
+}
+
+/** As {@link readBlocks}, blocking the event loop. */
+export function readBlocksSync(
+  fd: number,
+  into: Uint8Array,
+  position: number,
+  probe: ReadProbe,
+): readonly number[] {
+  try {
+    into.fill(0, readFullySync(fd, into, position));
+    return [];
+  } catch (cause: unknown) {
+    if (!isBadSector(cause)) throw cause;
+  }
+  probe.assertReadable();
+  into.fill(0);
+  if (into.byteLength === BLOCK_BYTES) return [0];
+  return blocksOf(into).flatMap((block, index) =>
+    readBlocksSync(fd, block, position + index * BLOCK_BYTES, probe).map(() => index),
+  );
+}
+
+/**
+ * Writes `entries` into the stored `page` from entry `first` on; `page` itself stays as it is. The
+ * kernel must read a page to change a part of it, so a bad sector is replaced as a whole.
+ */
+export function writeEntries(
+  fd: number,
+  { page, position }: { readonly page: BigUint64Array; readonly position: number },
+  first: number,
+  entries: BigUint64Array,
+): void {
+  try {
+    const bytes = new Uint8Array(entries.buffer, entries.byteOffset, entries.byteLength);
+    writeFullySync(fd, bytes, position + first * 8);
+  } catch (cause: unknown) {
+    if (!isBadSector(cause)) throw cause;
+    const whole = page.slice();
+    whole.set(entries, first);
+    writeFullySync(fd, new Uint8Array(whole.buffer), position);
+  }
+}
+
+async function isRead(fd: number, into: Uint8Array, position: number): Promise<boolean> {
+  try {
+    into.fill(0, await readFully(fd, into, position));
+    return true;
+  } catch (cause: unknown) {
+    if (!isBadSector(cause)) throw cause;
+    into.fill(0);
+    return false;
+  }
+}
+
+function blocksOf(bytes: Uint8Array): readonly Uint8Array[] {
+  return Array.from({ length: bytes.byteLength / BLOCK_BYTES }, (_, index) =>
+    bytes.subarray(index * BLOCK_BYTES, (index + 1) * BLOCK_BYTES),
+  );
 }

@@ -35,7 +35,7 @@ import type { ScrubSettings } from "./scrub/scrubber.ts";
 import { Scrubber } from "./scrub/scrubber.ts";
 import { observeSpace, observeSpaceSync } from "./space.ts";
 import type { OpenDisk } from "./superblock.ts";
-import { INTENTS, LAYERS, MARKS, OBJECTS, VOLUMES } from "./superblock.ts";
+import { INTENTS, LAYERS, MARKS, OBJECTS, SUPERBLOCK, VOLUMES } from "./superblock.ts";
 import { Volumes } from "./volumes/volumes.ts";
 import { WriteGuard } from "./write-guard.ts";
 
@@ -88,14 +88,31 @@ export class OstStore {
     if (closedFor !== undefined) logger.warn("takes no new objects", { closedFor });
     const state = new DiskState(disk.dataDir, logger);
     const folder = join(disk.dataDir, OBJECTS);
-    const keeping = new Housekeeping({ folder, intents, buffers, state, metrics, logger });
+    const keeping = new Housekeeping({
+      folder,
+      superblock: join(disk.dataDir, SUPERBLOCK),
+      intents,
+      buffers,
+      state,
+      metrics,
+      logger,
+    });
     const { table, budget, layers } = await openObjects(options, keeping, state);
     if (await budget.isOvercommitted())
       keeping.guard = new WriteGuard(() => observeSpaceSync(folder));
     const volumes = await Volumes.load({ disk, table, layers, budget, allocationGate, state });
     const { dataDir } = disk;
     const scrubber = new Scrubber(
-      { settings: options.scrub, dataDir, table, layers, damage: keeping.damage, state, logger },
+      {
+        settings: options.scrub,
+        dataDir,
+        table,
+        layers,
+        damage: keeping.damage,
+        probe: keeping,
+        state,
+        logger,
+      },
       await readScrubRecord(dataDir, logger),
     );
     const parts = {

@@ -51,7 +51,8 @@ export interface OpenDisk {
   release(): void;
 }
 
-const SUPERBLOCK = "superblock";
+/** The file that identifies the disk. */
+export const SUPERBLOCK = "superblock";
 const LOCK = "lock";
 /** Name of the write-intent table, see intents.ts. */
 export const INTENTS = "intents";

@@ -4,6 +4,7 @@ import type {
   DnsName,
   Int32,
   Int64,
+  Int64,
   KubeResource,
   LabelValue,
   Quantity,
@@ -235,6 +236,21 @@ export interface ObjectDamage {
   readonly blocks: Int32;
   /** Time at which the first of them was found. */
   readonly since: Time;
+  /**
+   * The first damaged ranges of the object, in ascending order. Damage in snapshots is not listed.
+   *
+   * @maxItems 16
+   * @x-kubernetes-list-type atomic
+   */
+  readonly ranges?: readonly DamagedRange[];
+}
+
+/** Consecutive damaged blocks. */
+export interface DamagedRange {
+  /** Bytes from the start of the object. */
+  readonly offset: Int64;
+  /** Length of the range. */
+  readonly lengthBytes: Int64;
 }
 
 /** Size and use of a disk. */

@@ -165,7 +165,7 @@ it("a start rewrites the group bitmap, whose last sync may have failed", async (
   const trace = join(scratch.folder(), "trace");
   const wrapper = ["strace", "-f", "-qq", "-o", trace, "-P", layerFile, "-e", "trace=pwrite64"];
   await stopOst(await startOst({ dataDir, wrapper }));
-  expect(readFileSync(trace, "utf8")).toContain(`, 512, ${String(trailerOf(SIZE).bitmapAt)})`);
+  expect(readFileSync(trace, "utf8")).toContain(`, 4096, ${String(trailerOf(SIZE).bitmapAt)})`);
 });
 
 it("a deletion ends on a disk that has no room to rename the layer's file", async () => {

@@ -51,6 +51,18 @@ export const BAD_SECTOR_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    id: "lost-page-destroys-intact-blocks",
+    breaks: "a rebuild destroys intact blocks because the source has lost their checksums",
+    file: "workloads/core/rawstor/ost/volumes/damaged-checksums.ts",
+    find: " || stored === unverified(wanted)",
+    replace: "",
+    killers: [
+      inScripts(
+        "a rebuild keeps a block whose bytes the source has, although their checksum is lost",
+      ),
+    ],
+  },
+  {
     id: "known-bad-over-a-newer-write",
     breaks: "a rebuild destroys a block that was just overwritten",
     file: SALVAGE,

@@ -102,9 +102,9 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
   {
     id: "copy-not-filled",
     breaks: "a copy that was away counts as current without the writes it has missed",
-    file: `${CLIENT}/replica-rebuild.ts`,
-    find: "object.fill(token, piece.offset, data)",
-    replace: "object.fill(token, piece.offset, data.subarray(0, 0))",
+    file: `${CLIENT}/salvage.ts`,
+    find: "object.fill(token, offset, data)",
+    replace: "object.fill(token, offset, data.subarray(0, 0))",
     killers: [inSimulation("fills a copy that was away, while it takes every new write")],
   },
   {

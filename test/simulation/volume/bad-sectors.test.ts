@@ -1,10 +1,11 @@
 // Scripts with unreadable blocks: on different copies, and on all of them.
 import { describe, expect, it } from "@jest/globals";
 
-import { UNKNOWN_CHECKSUM } from "#workloads/core/rawstor/ost/index.ts";
+import { UNKNOWN_CHECKSUM, unverified } from "#workloads/core/rawstor/ost/index.ts";
 import type { RedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
 
 import { opened, page, soon, worldWithCopies } from "./script.ts";
+import { checksumOf } from "./sim-disk.ts";
 import type { SimTarget } from "./sim-target.ts";
 import { Script } from "./snapshots/script.ts";
 import type { VolumeWorld } from "./world.ts";
@@ -110,6 +111,15 @@ describe("a rebuild", () => {
     await untilCurrent(world, b);
     await world.time.run(world.time.nowMs + 70_000);
     expect(valuesOn(c)).toEqual([8, 2, 3, 4, 5]);
+  });
+
+  it("keeps a block whose bytes the source has, although their checksum is lost", async () => {
+    const { world, volume, a, b } = await written(2);
+    await missWrite(world, volume, b, 1);
+    for (const block of [1, 2])
+      a.disk.breakBlock(block, unverified(checksumOf(a.disk.grain(block))));
+    await untilCurrent(world, b);
+    expect(valuesOn(b)).toEqual([1, "damaged", 3, 4, 5]);
   });
 
   it("keeps a write that overtakes the copy of a lost block", async () => {

@@ -5,10 +5,12 @@ import {
   CHECKSUM_BLOCK_BYTES,
   REGION_BYTES,
   UNKNOWN_CHECKSUM,
+  unverified,
 } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { Fault, FaultWorld } from "./faults.ts";
 import type { SimDisk } from "./sim-disk.ts";
+import { checksumOf } from "./sim-disk.ts";
 
 type Copies = Pick<FaultWorld, "maps" | "targets">;
 
@@ -27,7 +29,10 @@ export const BAD_SECTOR: Fault = {
     const shape = dice.pick(["one", "staggered", "everywhere", "checksums"] as const);
     if (shape === "checksums") {
       const page = disk.blocks.filter((one) => regionOf(one) === regionOf(block));
-      for (const one of page) disk.breakBlock(one, UNKNOWN_CHECKSUM);
+      for (const one of page) {
+        const grain = disk.grain(one);
+        disk.breakBlock(one, grain.isDamaged ? UNKNOWN_CHECKSUM : unverified(checksumOf(grain)));
+      }
       return true;
     }
     for (const [index, one] of (shape === "one" ? [disk] : disks).entries()) {

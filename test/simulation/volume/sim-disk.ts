@@ -4,6 +4,7 @@ import type { DataRegions, VolumeMapDocument } from "#workloads/core/rawstor/ost
 import {
   CHECKSUM_BLOCK_BYTES,
   REGION_BYTES,
+  standsFor,
   UNKNOWN_CHECKSUM,
 } from "#workloads/core/rawstor/ost/index.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
@@ -98,7 +99,7 @@ export class SimDisk {
   }
 
   markDamaged(block: number, checksum: bigint): void {
-    if (checksumOf(this.grain(block)) !== checksum) this.#set(block, ZEROS, checksum);
+    if (!standsFor(checksumOf(this.grain(block)), checksum)) this.#set(block, ZEROS, checksum);
   }
 
   write(offset: number, data: Uint8Array): void {

@@ -12,6 +12,7 @@ import {
   CHECKSUM_BLOCK_BYTES,
   LAYER_NAME_PATTERN,
   membersBetween,
+  standsFor,
 } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
@@ -160,7 +161,7 @@ class SimLayer implements TargetLayer {
       for (const [index, checksum] of checksums.entries()) {
         const block = offset / BLOCK + index;
         const stored = chain.resolve(this.#layer).get(block);
-        if (stored === undefined || checksumOf(stored) !== checksum) {
+        if (stored === undefined || !standsFor(checksumOf(stored), checksum)) {
           chain.fill(this.#layer, block, knownBad(checksum));
         }
       }

@@ -6,7 +6,7 @@
 // the live object cannot be written before it is copied, and copying needs the lock.
 import { assert } from "#api/base/index.ts";
 import type { DataRegions } from "#workloads/core/rawstor/ost/index.ts";
-import { keepersOf, membersBetween } from "#workloads/core/rawstor/ost/index.ts";
+import { keepersOf, membersBetween, standsFor } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3Blocks } from "#workloads/platform/hash/blocks.ts";
 
 import type { DiskContext } from "../context.ts";
@@ -92,12 +92,17 @@ export class Chain implements ChangeGuard {
     return into;
   }
 
-  /** The stored checksums of a layer's content. */
+  /**
+   * The stored checksums of a layer's content. A filling layer alters those of blocks that are known
+   * to be damaged, so that the rebuild copies them.
+   */
   async checksums(layer: Layer, first: number, lengthBytes: number): Promise<BigUint64Array> {
     const hashes = new BigUint64Array(lengthBytes / BLOCK_BYTES);
     await this.#eachSpanAtOnce(layer, first, lengthBytes, async (span, index) => {
       for (const source of await this.#resolve(index, span)) {
-        hashes.set(await this.#hashesOf(source), source.span.first - first);
+        const stored = await this.#hashesOf(source);
+        const shown = layer.state === "filling" ? this.#spoilDamaged(source, stored) : stored;
+        hashes.set(shown, source.span.first - first);
       }
     });
     return hashes;
@@ -142,7 +147,7 @@ export class Chain implements ChangeGuard {
       for (const source of await this.#resolve(index, span)) {
         const stored = await this.#hashesOf(source);
         const differs = (block: number): boolean =>
-          stored[block - source.span.first] !== wanted[block - first];
+          !standsFor(stored[block - source.span.first] ?? 0n, wanted[block - first] ?? 0n);
         for (const run of runsOf(source.span, differs)) {
           await this.#putKnownBad(layer, run, hashesOf(wanted, first, run));
         }
@@ -173,6 +178,12 @@ export class Chain implements ChangeGuard {
         for (const run of runsOf(held, (block) => damaged.has(block))) {
           await taker.put(hashed(run, bytesOf(payload, first, run)), this.#context.journal());
         }
+      }
+      // The scrub finds bad sectors under blocks that the page cache still has. Writing heals them.
+      const isOnlyCached = (block: number): boolean =>
+        !damaged.has(block) && this.#context.disk.damage.has(layer.id, block);
+      for (const run of runsOf(span, isOnlyCached)) {
+        await layer.put(hashed(run, bytesOf(scratch, span.first, run)), this.#context.journal());
       }
     });
   }
@@ -213,7 +224,10 @@ export class Chain implements ChangeGuard {
     const keeper = keepers.at(-1);
     if (keeper === undefined) return;
     let missing: readonly Span[] = [keeper.clip(span)].filter(({ count }) => count > 0);
-    for (const layer of keepers) missing = (await splitAll(layer, missing)).absent;
+    for (const layer of keepers) {
+      missing = (await splitAll(layer, missing)).absent;
+      await layer.settle(groupOf(span));
+    }
     const copyAll = (): Promise<void> =>
       allOf(missing.map((run) => this.#copy(index, run, keeper)));
     await (span.count > COPY_AHEAD_BLOCKS ? this.#context.whenRoom(copyAll) : copyAll());
@@ -276,6 +290,12 @@ export class Chain implements ChangeGuard {
       rest = absent;
     }
     return [...sources, ...rest.map((run) => ({ holder: undefined, span: run }))];
+  }
+
+  #spoilDamaged({ holder, span }: Source, hashes: BigUint64Array): BigUint64Array {
+    const [{ damage }, { id }] = [this.#context.disk, holder ?? this.live];
+    if (damage.countOf(id) === 0) return hashes;
+    return hashes.map((hash, at) => (damage.has(id, span.first + at) ? hash ^ 1n : hash));
   }
 
   #hashesOf({ holder, span }: Source): Promise<BigUint64Array> {

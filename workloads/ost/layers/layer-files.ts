@@ -6,7 +6,7 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { readFully, toFilesError, writeFullySync } from "#workloads/platform/files/index.ts";
+import { toFilesError, writeFullySync } from "#workloads/platform/files/index.ts";
 
 import { HEADER_BYTES } from "../layout.ts";
 import { readBlocks } from "../read-blocks.ts";
@@ -91,10 +91,11 @@ async function readLayerFile(path: string): Promise<LayerMetadata | undefined> {
     // A crash may leave one header a step ahead. Either is right, and the later state is taken.
     const [header] = headers.sort((a, b) => STATES.indexOf(b.state) - STATES.indexOf(a.state));
     if (header === undefined) return undefined;
-    const { bitmapAt, bitmapBytes } = trailerOf(header.sizeBytes);
-    const bitmap = Buffer.alloc(bitmapBytes);
-    await readFully(file.fd, bitmap, bitmapAt);
-    return { header, groups: new GroupBitmap(bitmap) };
+    const { bitmapAt, bitmapBytes, headerAt } = trailerOf(header.sizeBytes);
+    const pages = Buffer.alloc(headerAt - bitmapAt);
+    // An unreadable page comes back as zeros, which do not match their checksums.
+    await readBlocks(file.fd, pages, bitmapAt);
+    return { header, groups: new GroupBitmap(pages.subarray(0, bitmapBytes)) };
   } catch (cause: unknown) {
     throw toFilesError(`read ${path}`, cause);
   }
@@ -120,9 +121,10 @@ export async function createLayerFile(path: string, header: LayerHeader): Promis
 
 /** Writes both headers in place, which needs no free space once the file exists. */
 export function writeHeaders(fd: number, header: LayerHeader): void {
-  const sector = encodeLayerHeader(header);
-  writeFullySync(fd, sector, 0);
-  writeFullySync(fd, sector, trailerOf(header.sizeBytes).headerAt);
+  // Only the write of a whole page replaces a bad sector.
+  const page = Buffer.concat([encodeLayerHeader(header)], HEADER_BYTES);
+  writeFullySync(fd, page, 0);
+  writeFullySync(fd, page, trailerOf(header.sizeBytes).headerAt);
 }
 
 /**

@@ -54,8 +54,8 @@ export function trailerOf(sizeBytes: number): {
   return { bitmapAt, bitmapBytes, headerAt };
 }
 
-/** A sector of the bitmap, and its place within the bitmap. */
-export interface BitmapSector {
+/** A page of the bitmap, and its place within the bitmap. */
+export interface BitmapPage {
   readonly at: number;
   readonly bytes: Buffer;
 }
@@ -92,21 +92,24 @@ export class GroupBitmap {
     this.#changed.add(at - (at % SECTOR_BYTES));
   }
 
-  /** Copies of all sectors. None counts as changed afterwards. */
-  takeAll(): readonly BitmapSector[] {
+  /** Copies of all pages. None counts as changed afterwards. */
+  takeAll(): readonly BitmapPage[] {
     for (let at = 0; at < this.#bytes.byteLength; at += SECTOR_BYTES) this.#changed.add(at);
     return this.takeChanges();
   }
 
-  /** Copies of the sectors that have changed since the last call. */
-  takeChanges(): readonly BitmapSector[] {
-    const sectors = [...this.#changed].map((at) => {
-      const bytes = Buffer.from(this.#bytes.subarray(at, at + SECTOR_BYTES));
-      bytes.writeBigUInt64LE(xxh3(bytes.subarray(0, BITS_BYTES)), BITS_BYTES);
+  /** Copies of the pages that have changed since the last call. Only whole ones replace bad sectors. */
+  takeChanges(): readonly BitmapPage[] {
+    const places = new Set([...this.#changed].map((at) => at - (at % HEADER_BYTES)));
+    this.#changed.clear();
+    return [...places].map((at) => {
+      const bytes = Buffer.alloc(HEADER_BYTES);
+      const usedBytes = this.#bytes.copy(bytes, 0, at, at + HEADER_BYTES);
+      for (let from = 0; from < usedBytes; from += SECTOR_BYTES) {
+        bytes.writeBigUInt64LE(xxh3(bytes.subarray(from, from + BITS_BYTES)), from + BITS_BYTES);
+      }
       return { at, bytes };
     });
-    this.#changed.clear();
-    return sectors;
   }
 }
 

@@ -9,10 +9,10 @@ import { closeSync, constants, openSync, statSync } from "node:fs";
 import type { LRUCache } from "lru-cache";
 
 import type { ChainLayer, LayerState, ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+import { UNKNOWN_CHECKSUM } from "#workloads/core/rawstor/ost/index.ts";
 import {
   FilesError,
   punchHole,
-  readFully,
   syncData,
   toFilesError,
   writeFullySync,
@@ -20,6 +20,7 @@ import {
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import type { DiskContext } from "../context.ts";
+import { OstError } from "../errors.ts";
 import type { GroupKey } from "../intents.ts";
 import { groupKey } from "../intents.ts";
 import {
@@ -31,7 +32,7 @@ import {
   sumsPosition,
   ZERO_BLOCK_HASH,
 } from "../layout.ts";
-import { readBlocks } from "../read-blocks.ts";
+import { readBlocks, writeEntries } from "../read-blocks.ts";
 import type { Journal, Journaled } from "./journal.ts";
 import type { JournalRecord } from "./journal-format.ts";
 import type { LayerMetadata, LayerPlace } from "./layer-files.ts";
@@ -68,6 +69,11 @@ export class Layer implements ChainLayer, Journaled {
   readonly #groups: GroupBitmap;
   readonly #absent: bigint;
   readonly #loads = new Map<number, Promise<BigUint64Array>>();
+  /**
+   * The groups whose index page could not be read. All their blocks count as held and damaged.
+   * `#page` adds a group, and `settle` removes it once that page is durable in the file.
+   */
+  readonly #lostPages = new Set<number>();
   readonly #syncs = new SerialQueue();
   #header: LayerHeader;
   #fd: number | undefined;
@@ -147,6 +153,7 @@ export class Layer implements ChainLayer, Journaled {
   /** The runs of a span that the layer lacks; undefined if its index page is not in memory. */
   absentNow(span: Span): readonly Span[] | undefined {
     if (!this.hasGroup(groupOf(span))) return [span];
+    if (this.#lostPages.has(groupOf(span))) return undefined;
     const page = this.#context.pages.get(groupKey(this.handle, groupOf(span)));
     return page && runsOf(span, (block) => !this.isHeld(page[block % GROUP_BLOCKS]));
   }
@@ -157,6 +164,17 @@ export class Layer implements ChainLayer, Journaled {
     const page = await this.#page(groupOf(span));
     const isHeld = (block: number): boolean => this.isHeld(page[block % GROUP_BLOCKS]);
     return { held: runsOf(span, isHeld), absent: runsOf(span, (block) => !isHeld(block)) };
+  }
+
+  /**
+   * Durably replaces an index page that could not be read. Call it before a change relies on
+   * `split`: if the old page became readable again, it would show the changed blocks as absent.
+   */
+  async settle(group: number): Promise<void> {
+    if (!this.#lostPages.has(group)) return;
+    this.#write(new Uint8Array(lostPage().buffer), sumsPosition(group));
+    await this.sync();
+    this.#lostPages.delete(group);
   }
 
   /** The stored checksums of a span that the layer holds. */
@@ -171,7 +189,8 @@ export class Layer implements ChainLayer, Journaled {
     for (const run of runsOf(span, isZeros)) bytesOf(data, span.first, run).fill(0);
     for (const run of runsOf(span, (block) => !isZeros(block))) {
       const position = dataPosition(run.first * BLOCK_BYTES);
-      await this.#use((fd) => readBlocks(fd, bytesOf(data, span.first, run), position));
+      const into = bytesOf(data, span.first, run);
+      await this.#use((fd) => readBlocks(fd, into, position, this.#context.disk));
     }
   }
 
@@ -206,10 +225,14 @@ export class Layer implements ChainLayer, Journaled {
     const key = groupKey(this.handle, group);
     let page = this.#context.pages.get(key);
     // The page must be in memory in the turn of the write, so that no load can miss the write.
-    for (; page === undefined; page = this.#context.pages.get(key)) await this.#page(group);
+    for (; page === undefined || this.#lostPages.has(group); page = this.#context.pages.get(key)) {
+      await this.#page(group);
+      await this.settle(group);
+    }
     const index = span.first % GROUP_BLOCKS;
-    const bytes = new Uint8Array(entries.buffer, entries.byteOffset, entries.byteLength);
-    this.#write(bytes, sumsPosition(group) + index * 8);
+    this.#isChanged = true;
+    this.#storedBytes = undefined;
+    writeEntries(this.#open(), { page, position: sumsPosition(group) }, index, entries);
     page.set(entries, index);
     this.#context.disk.damage.changed(this.id, span.first, span.count);
   }
@@ -224,6 +247,7 @@ export class Layer implements ChainLayer, Journaled {
   /** From now on the layer holds no block of the group. `punch` then gives the space back. */
   drop(group: number): void {
     this.#groups.set(group, false);
+    this.#lostPages.delete(group);
     this.#isChanged = true;
     this.#context.pages.delete(groupKey(this.handle, group));
     this.#context.disk.damage.changed(this.id, group * GROUP_BLOCKS, GROUP_BLOCKS);
@@ -335,13 +359,28 @@ export class Layer implements ChainLayer, Journaled {
     const known = this.#context.pages.get(key) ?? this.#loads.get(group);
     if (known !== undefined) return known;
     const load = this.#use(async (fd) => {
-      const page = new BigUint64Array(GROUP_BLOCKS);
-      await readFully(fd, new Uint8Array(page.buffer), sumsPosition(group));
+      const page = this.#lostPages.has(group) ? lostPage() : await this.#readPage(fd, group);
       this.#context.pages.set(key, page);
       return page;
     }).finally(() => this.#loads.delete(group));
     this.#loads.set(group, load);
     return load;
+  }
+
+  async #readPage(fd: number, group: number): Promise<BigUint64Array> {
+    const { disk } = this.#context;
+    const page = new BigUint64Array(GROUP_BLOCKS);
+    const unreadable = await readBlocks(fd, new Uint8Array(page.buffer), sumsPosition(group), disk);
+    if (unreadable.length === 0) return page;
+    this.#lostPages.add(group);
+    const { first, count } = this.spanOfGroup(group);
+    disk.damage.add(
+      this.id,
+      Array.from({ length: count }, (_, index) => first + index),
+    );
+    const where = `layer ${this.name} of object ${this.place.object}: group ${String(group)}`;
+    disk.damaged(new OstError("OST_CHECKSUM", `${where} has an index page that cannot be read`));
+    return lostPage();
   }
 
   async #use<T>(work: (fd: number) => Promise<T>): Promise<T> {
@@ -363,6 +402,10 @@ export class Layer implements ChainLayer, Journaled {
     this.#context.disk.opened(this);
     return this.#fd;
   }
+}
+
+function lostPage(): BigUint64Array {
+  return new BigUint64Array(GROUP_BLOCKS).fill(UNKNOWN_CHECKSUM);
 }
 
 /** The disk space that a file takes; 0 if it has just been removed. */

@@ -1,5 +1,8 @@
 import type { OstDamage } from "#api/workload/ost.ts";
+import { OST_DAMAGED_RANGES_MAX } from "#api/workload/ost.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
+
+import { BLOCK_BYTES } from "../layout.ts";
 
 /** 256 MiB. A disk with more damage is to be replaced; later scrubs find the rest. */
 export const DAMAGED_BLOCKS_MAX = 65_536;
@@ -51,12 +54,33 @@ export class Damage {
       const { since, blocks } = merged.get(id) ?? { since: one.since, blocks: 0 };
       merged.set(id, { id, since, blocks: blocks + one.blocks });
     }
-    return [...merged.values()];
+    return [...merged.values()].map((one) => {
+      const ranges = this.#rangesOf(one.id as ObjectId);
+      return ranges.length === 0 ? one : { ...one, ranges };
+    });
+  }
+
+  #rangesOf(id: ObjectId): NonNullable<OstDamage["ranges"]> {
+    const ranges: { offset: number; lengthBytes: number }[] = [];
+    for (const block of this.blocksOf(id, 0)) {
+      const [offset, last] = [block * BLOCK_BYTES, ranges.at(-1)];
+      if (last !== undefined && last.offset + last.lengthBytes === offset) {
+        last.lengthBytes += BLOCK_BYTES;
+      } else if (ranges.length < OST_DAMAGED_RANGES_MAX) {
+        ranges.push({ offset, lengthBytes: BLOCK_BYTES });
+      }
+    }
+    return ranges;
   }
 
   /** How many blocks of an object or layer are damaged. */
   countOf(id: ObjectId): number {
     return this.#objects.get(id)?.blocks.size ?? 0;
+  }
+
+  /** Whether this block of an object or layer is known to be damaged. */
+  has(id: ObjectId, block: number): boolean {
+    return this.#objects.get(id)?.blocks.has(block) ?? false;
   }
 
   /** Everything, for the record on the disk. */

@@ -4,10 +4,11 @@ import { constants } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { open } from "node:fs/promises";
 
-import { FilesError, readFully, toFilesError } from "#workloads/platform/files/index.ts";
+import { readFully, toFilesError } from "#workloads/platform/files/index.ts";
 
 import { mismatches } from "../blocks.ts";
 import { BLOCK_BYTES, GROUP_BLOCKS, GROUP_BYTES, SUMS_BYTES, sumsPosition } from "../layout.ts";
+import { isBadSector } from "../read-blocks.ts";
 
 /** Node has it; its types are in the DOM library only. */
 declare const WebAssembly: {
@@ -22,9 +23,14 @@ export type ReadAt = (buffer: Uint8Array, position: number) => Promise<number>;
 /** The indexes of the blocks of a group that do not match the page in front of them. */
 export type Compare = (data: Uint8Array, page: BigUint64Array) => readonly number[];
 
-/** Room for one group. Direct reads need aligned memory, which Node gives only to WebAssembly. */
+/** Room for one group. */
 export function groupBuffer(): Uint8Array {
-  const pages = Math.ceil((SUMS_BYTES + GROUP_BYTES) / WASM_PAGE_BYTES);
+  return alignedBuffer(SUMS_BYTES + GROUP_BYTES);
+}
+
+/** At least so many bytes. Direct reads need aligned memory, which only WebAssembly gets in Node. */
+export function alignedBuffer(lengthBytes: number): Uint8Array {
+  const pages = Math.ceil(lengthBytes / WASM_PAGE_BYTES);
   return new Uint8Array(new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer);
 }
 
@@ -79,8 +85,7 @@ async function isRead(read: ReadAt, into: Uint8Array, position: number): Promise
   try {
     return (await read(into, position)) === into.byteLength;
   } catch (cause: unknown) {
-    const code = cause instanceof FilesError && (cause.cause as NodeJS.ErrnoException).code;
-    if (code === "EIO") return false;
+    if (isBadSector(cause)) return false;
     throw cause;
   }
 }

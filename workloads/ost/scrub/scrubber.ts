@@ -10,6 +10,7 @@ import type { DiskState } from "../disk-state.ts";
 import type { Layers } from "../layers/layers.ts";
 import { BLOCK_BYTES, GROUP_BLOCKS, groupCount } from "../layout.ts";
 import type { ObjectTable } from "../object-table.ts";
+import type { ReadProbe } from "../read-blocks.ts";
 import type { Damage } from "./damage.ts";
 import type { ScrubbedFile } from "./files.ts";
 import { scrubbedFiles } from "./files.ts";
@@ -37,6 +38,7 @@ export interface ScrubParts {
   readonly table: ObjectTable;
   readonly layers: Layers;
   readonly damage: Damage;
+  readonly probe: ReadProbe;
   readonly state: DiskState;
   readonly logger: Logger;
 }
@@ -145,9 +147,11 @@ export class Scrubber {
     const count = Math.min(GROUP_BLOCKS, Math.ceil(sizeBytes / BLOCK_BYTES) - first);
     const endAtMs = performance.now() + ((count * BLOCK_BYTES) / settings.bytesPerSecond) * 1_000;
     const buffer = (this.#buffer ??= groupBuffer());
-    const fresh = await damage.verify({ id, first, count }, () =>
-      damagedIn(read, { group, count }, buffer, file.compare),
-    );
+    const fresh = await damage.verify({ id, first, count }, async () => {
+      const found = await damagedIn(read, { group, count }, buffer, file.compare);
+      if (found.length > 0) this.#parts.probe.assertReadable();
+      return found;
+    });
     const [block] = fresh;
     if (block !== undefined) {
       const offset = block * BLOCK_BYTES;

@@ -9,6 +9,7 @@ import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
 import { RawstorError } from "../errors.ts";
 import { objectIdOf, parseAddress, TIMEOUTS } from "../volume/open-volume.ts";
 import type { VolumeView } from "../volume/ports.ts";
+import { salvage } from "../volume/salvage.ts";
 import type { StoredChunk } from "./chunk-codec.ts";
 import { alignedBytes, isIntact } from "./chunk-codec.ts";
 import { ConnectionPool } from "./connection-pool.ts";
@@ -56,7 +57,7 @@ export class ChunkReader {
   readonly #maps = new Map<string, KnownMap>();
   /** The running requests to mds, which concurrent reads share. */
   readonly #loads = new Map<string, Promise<KnownMap>>();
-  /** By address: until when it is asked last. `#readCopy` sets and deletes entries. */
+  /** By address: until when it is asked last. `#readBlocks` sets and deletes entries. */
   readonly #suspectUntilMs = new Map<string, number>();
   readonly #idleTimer: NodeJS.Timeout;
   #isClosed = false;
@@ -70,8 +71,8 @@ export class ChunkReader {
 
   /**
    * The stored bytes of a chunk, which match its hash. Tries every copy, and then the copies of a
-   * newer map. Rejects with RAWSTOR_NOT_FOUND if the volume is gone, RAWSTOR_DAMAGED if every
-   * current copy has other bytes, RAWSTOR_UNREACHABLE, or as `locate` does.
+   * newer map. Rejects with RAWSTOR_NOT_FOUND if the volume is gone, RAWSTOR_DAMAGED if no
+   * current copy has one of its blocks, RAWSTOR_UNREACHABLE, or as `locate` does.
    */
   async read(volumeId: string, place: StoredChunk): Promise<Uint8Array> {
     const failures: Failure[] = [];
@@ -82,7 +83,9 @@ export class ChunkReader {
       if (stored !== undefined) return stored;
     }
     const newer = await this.#load(volumeId);
-    const stored = await this.#readAnyCopy(newer, place, failures);
+    const stored =
+      (await this.#readAnyCopy(newer, place, failures)) ??
+      (await this.#readAcrossCopies(newer, place, failures));
     if (stored !== undefined) return stored;
     throw errorOf(newer.volume, place, failures);
   }
@@ -113,6 +116,28 @@ export class ChunkReader {
     return undefined;
   }
 
+  /** Joins the intact blocks of the current copies that have damage in the chunk. */
+  async #readAcrossCopies(
+    map: KnownMap,
+    place: StoredChunk,
+    failures: readonly Failure[],
+  ): Promise<Uint8Array | undefined> {
+    const last = new Map(failures.map(({ copy, cause }) => [copy.target, codeOf(cause)]));
+    const sources = map.volume.spec.copies
+      .filter(({ target, state }) => state === "Current" && last.get(target) === "RAWSTOR_DAMAGED")
+      .map((copy) => ({
+        read: (offset: number, length: number) => this.#readBlocks(map, copy, offset, length),
+      }));
+    if (sources.length < 2) return undefined;
+    const lengthBytes = alignedBytes(place.storedBytes);
+    const runs = await salvage(sources, { offset: place.offset, lengthBytes });
+    const stored = Buffer.concat(runs.flatMap(({ data }) => data ?? [])).subarray(
+      0,
+      place.storedBytes,
+    );
+    return isIntact(stored, place) ? stored : undefined;
+  }
+
   /** Ties keep the order of the map, which placement draws for each volume. */
   #inReadingOrder({ spec, nodes }: LocatedVolume): readonly MapCopy[] {
     const nowMs = performance.now();
@@ -123,7 +148,19 @@ export class ChunkReader {
     return spec.copies.toSorted((a, b) => rankOf(a) - rankOf(b));
   }
 
-  async #readCopy(map: KnownMap, { address }: MapCopy, place: StoredChunk): Promise<Uint8Array> {
+  async #readCopy(map: KnownMap, copy: MapCopy, place: StoredChunk): Promise<Uint8Array> {
+    const blocks = await this.#readBlocks(map, copy, place.offset, alignedBytes(place.storedBytes));
+    const stored = blocks.subarray(0, place.storedBytes);
+    if (isIntact(stored, place)) return stored;
+    throw new RawstorError("RAWSTOR_DAMAGED", "the bytes do not match the chunk's hash");
+  }
+
+  async #readBlocks(
+    map: KnownMap,
+    { address }: MapCopy,
+    offset: number,
+    lengthBytes: number,
+  ): Promise<Uint8Array> {
     const { key, spec } = map.volume;
     const connect = (): Promise<TargetReader> =>
       connectTargetReader({
@@ -137,7 +174,7 @@ export class ChunkReader {
     let blocks: Uint8Array;
     try {
       blocks = await this.#pool.use(`${map.id} ${address}`, connect, (reader) =>
-        reader.read(place.offset, alignedBytes(place.storedBytes)),
+        reader.read(offset, lengthBytes),
       );
     } catch (cause: unknown) {
       const isSilent = ["RAWSTOR_UNREACHABLE", "RAWSTOR_TIMEOUT"].includes(codeOf(cause));
@@ -145,9 +182,7 @@ export class ChunkReader {
       throw cause;
     }
     this.#suspectUntilMs.delete(address);
-    const stored = blocks.subarray(0, place.storedBytes);
-    if (isIntact(stored, place)) return stored;
-    throw new RawstorError("RAWSTOR_DAMAGED", "the bytes do not match the chunk's hash");
+    return blocks;
   }
 
   #reloadInBackground(known: KnownMap): void {

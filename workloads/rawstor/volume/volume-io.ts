@@ -1,6 +1,7 @@
 // The I/O side of the volume state machine (workloads/core/rawstor/volume). It feeds requests to
 // the machine, sends them to the replicas that the machine chooses, and settles the callers'
 // promises.
+import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import type {
   OpId,
   VolumeEffect,
@@ -16,6 +17,7 @@ import { RawstorError } from "../errors.ts";
 import { payloads } from "../payloads.ts";
 import { CopyError } from "./copy-link.ts";
 import type { CopyLink } from "./copy-link.ts";
+import { changeAroundDamage } from "./partial-write.ts";
 import type { VolumeTime } from "./ports.ts";
 import { pause } from "./ports.ts";
 import { readInHalves } from "./split-read.ts";
@@ -34,6 +36,11 @@ interface PendingRequest {
   readonly deadlineAtMs: number;
   /** The data that a read returned, by the name of the target that served it. */
   readonly readResults: Map<string, Uint8Array>;
+  /**
+   * The damaged blocks that a write or discard covers in part, by offset, each with the targets that
+   * had to skip it. Undefined until `#changeAroundDamage` has run.
+   */
+  skipped?: Map<number, readonly string[]>;
   resolve: (data: Uint8Array) => void;
   reject: (cause: RawstorError) => void;
 }
@@ -166,11 +173,45 @@ export class VolumeIo {
     const pending = this.#pending.get(id);
     if (pending === undefined) return;
     this.#releaseBuffer(id);
+    if (pending.skipped !== undefined) return this.#answerAfterSkips(pending, pending.skipped);
     pending.resolve(pending.readResults.get(target ?? "") ?? EMPTY);
     const { request } = pending;
     if (damaged !== undefined && request.kind === "read") {
       this.#parts.onDamaged(damaged, request.offset, request.lengthBytes);
     }
+  }
+
+  /** Fails a change if every current replica has skipped a block. Otherwise starts the repairs. */
+  #answerAfterSkips(
+    pending: PendingRequest,
+    skipped: ReadonlyMap<number, readonly string[]>,
+  ): void {
+    const current = [...this.#parts.state.members.values()].filter(
+      ({ state }) => state === "Current",
+    );
+    const isLost = [...skipped.values()].some((targets) =>
+      current.every(({ target }) => targets.includes(target)),
+    );
+    if (isLost) pending.reject(errorOf("damaged"));
+    else pending.resolve(EMPTY);
+    for (const [at, targets] of skipped) this.#parts.onDamaged(targets, at, CHECKSUM_BLOCK_BYTES);
+  }
+
+  /** Repeats a write or discard that a replica has refused for damage. Rethrows other failures. */
+  async #changeAroundDamage(
+    link: CopyLink,
+    pending: PendingRequest,
+    cause: unknown,
+  ): Promise<void> {
+    const { request, isSync } = pending;
+    const isChange = request.kind === "write" || request.kind === "discard";
+    if (!isChange || failureOf(cause) !== "damaged") throw cause;
+    const data = (): Uint8Array | undefined =>
+      request.kind === "write" ? pending.data : undefined;
+    const isShared = this.#parts.state.members.size > 1;
+    const blocks = await changeAroundDamage(link, { ...request, data, isSync, isShared });
+    const skipped = (pending.skipped ??= new Map<number, readonly string[]>());
+    for (const at of blocks) skipped.set(at, [...(skipped.get(at) ?? []), link.target]);
   }
 
   /**
@@ -199,6 +240,8 @@ export class VolumeIo {
       pending.sendCount += 1;
       try {
         await this.#sendRetryingWhileFull(id, link, pending);
+      } catch (cause: unknown) {
+        await this.#changeAroundDamage(link, pending, cause);
       } finally {
         pending.sendCount -= 1;
         if (this.#waitingForSpace.get(id) === target) this.#waitingForSpace.delete(id);

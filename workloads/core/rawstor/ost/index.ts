@@ -90,6 +90,7 @@ export type {
   TargetLayer,
   TargetLayers,
 } from "./volumes/layer-port.ts";
+export { standsFor, UNKNOWN_CHECKSUM, unverified } from "./volumes/damaged-checksums.ts";
 export {
   CHECKSUM_BLOCK_BYTES,
   CHECKSUMS_RANGE_BYTES_MAX,
@@ -98,7 +99,6 @@ export {
   FEATURE_LAYERS,
   REGION_BYTES,
   RELEASED,
-  UNKNOWN_CHECKSUM,
   WITH_LAYERS,
 } from "./volumes/port.ts";
 export type {

@@ -36,9 +36,6 @@ export const FEATURE_LAYERS = "layers";
 /** The entry of {@link TargetHello.features} of a target that serves `markDamaged`. */
 export const FEATURE_KNOWN_BAD = "known-bad";
 
-/** Stands for the checksum of a damaged block if that is lost too. */
-export const UNKNOWN_CHECKSUM = 0n;
-
 /** The entry of {@link TargetHello.features} of a target that can list {@link DataRegions}. */
 export const FEATURE_DATA_REGIONS = "data-regions";
 
@@ -147,8 +144,9 @@ export interface TargetObject {
   damagedBlocks(first: number): Promise<readonly number[]>;
   /**
    * Makes the blocks from `offset` on known-bad: each gets its entry of `checksums` and reads as
-   * damaged until it is overwritten. A block that has this checksum already is left alone, so an
-   * intact one survives. With a token it acts as `fill` does, otherwise as `write`. At most 64 MiB.
+   * damaged until it is overwritten. A block whose checksum `standsFor` the entry is left alone,
+   * so an intact one survives.
+   * With a token it acts as `fill` does, otherwise as `write`. At most 64 MiB.
    */
   markDamaged(offset: number, checksums: BigUint64Array, token?: FillToken): Promise<void>;
   /** Numbers of the regions that are marked, ascending. */

@@ -1,0 +1,44 @@
+// Describes the damaged blocks of a volume's copies for its status, with offsets in the volume.
+import type { MapCopy, MapStripe, ObjectDamage } from "#api/rawstor/v1alpha1/index.ts";
+
+import type { Place } from "./plan/placement.ts";
+
+/** Keeps the message short. The OstTarget lists more. */
+const RANGES_MAX = 8;
+
+/** Undefined if no target of these copies reports damage in the map's object. */
+export function damageText(
+  map: { readonly id: string; readonly stripe: MapStripe | undefined },
+  copies: readonly MapCopy[],
+  places: readonly Place[],
+): string | undefined {
+  const parts = copies.flatMap(({ target }) => {
+    const place = places.find((one) => one.target === target);
+    const found = place?.damage?.find(({ id }) => id === map.id);
+    if (found === undefined) return [];
+    const ranges = rangesInVolume(found, map.stripe);
+    const shown = ranges.length > RANGES_MAX ? [...ranges.slice(0, RANGES_MAX), "..."] : ranges;
+    const where = shown.length === 0 ? "" : ` (bytes ${shown.join(", ")})`;
+    return [`${found.blocks} on ${target}${where}`];
+  });
+  return parts.length === 0 ? undefined : `damaged blocks: ${parts.join(", ")}`;
+}
+
+/** Each range as "first-last". A range of a stripe falls apart at the borders of chunks. */
+function rangesInVolume(
+  { ranges = [] }: ObjectDamage,
+  stripe: MapStripe | undefined,
+): readonly string[] {
+  const { index = 0, count = 1, chunkBytes = Number.MAX_SAFE_INTEGER } = stripe ?? {};
+  const texts: string[] = [];
+  for (const { offset, lengthBytes } of ranges) {
+    for (let at = offset; at < offset + lengthBytes && texts.length <= RANGES_MAX;) {
+      const within = at % chunkBytes;
+      const size = Math.min(chunkBytes - within, offset + lengthBytes - at);
+      const first = (Math.floor(at / chunkBytes) * count + index) * chunkBytes + within;
+      texts.push(`${first}-${first + size - 1}`);
+      at += size;
+    }
+  }
+  return texts;
+}
