@@ -49,12 +49,16 @@ spec:
                   pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
                   maxLength: 32
                 device:
-                  description: A disk or partition by id. The kubelet formats it with ext4 if blkid finds no signature
-                    on it. A device with partitions, another file system or other files is refused.
-                    Immutable.
+                  description: A disk or partition by id. At its first use, the kubelet formats it with ext4 if blkid
+                    finds no signature on it. A device with partitions, another file system or other
+                    files is refused. Immutable.
                   type: string
                   pattern: ^/dev/disk/by-(id|path|partuuid|uuid|partlabel)/[-A-Za-z0-9_.:+]+$
                   maxLength: 512
+                formatDevice:
+                  description: "False: `device` must already have ext4, and is not formatted even by a new cluster
+                    that has no record of it. Set it in Git once the target is Ready. Default true."
+                  type: boolean
                 image:
                   description: "Image of its pod. Default: the operator's."
                   type: string
@@ -349,6 +353,12 @@ spec:
                         type: string
                         format: date-time
                         maxLength: 64
+                      snapshots:
+                        description: Number of snapshots that it refuses, because their journal was damaged. Default 0.
+                        type: integer
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
                     required:
                       - blocks
                       - id

@@ -69,6 +69,8 @@ export const REASONS = {
   DiskFailed: "DiskFailed",
   MountFailed: "MountFailed",
   WritesLost: "WritesLost",
+  Paused: "Paused",
+  DeviceNotMounted: "DeviceNotMounted",
   // Elsewhere.
   Unreachable: "Unreachable",
   ConnectionFailed: "ConnectionFailed",

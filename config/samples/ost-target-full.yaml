@@ -6,6 +6,7 @@ metadata:
 spec:
   nodeName: node-1
   device: /dev/disk/by-id/nvme-EXAMPLE_SSD_1TB_0123456789
+  formatDevice: false
   capacity: 900Gi
   overcommitPercent: 150
   weight: 100

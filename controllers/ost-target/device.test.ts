@@ -27,9 +27,15 @@ const target = { ...folder, spec: { nodeName: folder.spec.nodeName, device: DEVI
 const { uid } = target.metadata;
 
 /** One pass over a target whose pod is not ready, and has refused the device if `refusal` is set. */
-function pass(record: TargetRecord, refusal?: OstRefusal) {
+function pass(record: TargetRecord, refusal?: OstRefusal, spec: object = {}) {
   const pod = { ...serving.pod!, ready: false, ...(refusal === undefined ? {} : { refusal }) };
-  const observed: Observed = { ...serving, target, record, pod, seen: { kind: "absent" } };
+  const observed: Observed = {
+    ...serving,
+    target: { ...target, spec: { ...target.spec, ...spec } },
+    record,
+    pod,
+    seen: { kind: "absent" },
+  };
   const next = plan(observed, new Date(0), defaults);
   const children = render(observed, next, defaults) as readonly TargetChild[];
   const objectOf = (kind: string) => children.find(({ object }) => object.kind === kind)?.object;
@@ -47,11 +53,10 @@ function pass(record: TargetRecord, refusal?: OstRefusal) {
 
 const UNTOUCHED = { mayFormat: false, changesOwners: false };
 
-it("is a local volume with ext4, and its status says why it may not be mounted", () => {
+it("is a local volume with ext4", () => {
   const first = pass({ target: uid });
   expect(first.volume).toMatchObject({ spec: { local: { path: DEVICE, fsType: "ext4" } } });
   expect(first).toMatchObject(UNTOUCHED);
-  expect(first.ready?.message).toContain(`${DEVICE} is not mounted if it is missing`);
 });
 
 it("is formatted only after the finding that it is empty has been stored", () => {
@@ -69,4 +74,21 @@ it.each<readonly [string, TargetRecord, OstRefusal]>([
 ])("is left as it is if it %s", (_what, record, refusal) => {
   const second = pass(pass(record, refusal).record, refusal);
   expect(second).toMatchObject({ ...UNTOUCHED, isStalled: true, ready: { reason: refusal } });
+});
+
+const PROTECTED = ["noatime", "ro", "rw"];
+
+it.each<readonly [string, Parameters<typeof pass>, readonly string[]]>([
+  ["is new", [{ target: uid }], ["noatime"]],
+  ["is registered", [{ target: "an earlier one", incarnation: "first" }], PROTECTED],
+  ["has been mounted and found empty", [{ target: uid }, "EmptyDisk"], PROTECTED],
+  ["has the data of another cluster", [{ target: uid }, "WrongDisk"], PROTECTED],
+  ["has formatDevice: false", [{ target: uid }, undefined, { formatDevice: false }], PROTECTED],
+  [
+    "is named by its file system",
+    [{ target: uid }, undefined, { device: "/dev/disk/by-uuid/0a1b" }],
+    PROTECTED,
+  ],
+])("the mount options of a device that %s", (_what, given, mountOptions) => {
+  expect(pass(...given).volume).toMatchObject({ spec: { mountOptions } });
 });

@@ -73,8 +73,8 @@ function effectOf(target: ObservedTarget, spec: object): string {
 
 /** Volumes are placed by them: controllers/rawstor-volume. */
 const ELSEWHERE = ["maintenance", "weight"];
-/** device.test.ts covers it. */
-const DEVICE = "device";
+/** device.test.ts covers them. */
+const DEVICE = ["device", "formatDevice"];
 
 describe("the table of served fields", () => {
   it("is sorted and names fields that exist", () => {
@@ -88,7 +88,7 @@ describe("the table of served fields", () => {
     expect([...all.filter((path) => !isServed(path)), ...unserved]).toEqual([]);
   });
 
-  it.each(all.filter((path) => ![...ELSEWHERE, DEVICE].includes(path)))(
+  it.each(all.filter((path) => ![...ELSEWHERE, ...DEVICE].includes(path)))(
     "serves %s: something comes of it",
     (path) => {
       expect(findUnsupported(only(path), served)).toEqual([]);

@@ -4,6 +4,7 @@
 export const served: readonly string[] = [
   "capacity",
   "device",
+  "formatDevice",
   "image",
   "maintenance",
   "nodeName",

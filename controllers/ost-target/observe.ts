@@ -15,6 +15,7 @@ import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.t
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";
 
 import { deletionsWaitingFor, isNeeded, lastCopyOf } from "./dependents.ts";
+import { NO_FORMAT_OPTION } from "./plan/device.ts";
 import type { Observed, TargetDefaults, TargetPod } from "./plan/plan.ts";
 import { HOSTNAME_LABEL, TEMPLATE_ANNOTATION } from "./plan/plan.ts";
 import { parseRecord } from "./plan/record.ts";
@@ -39,6 +40,7 @@ export async function observe(
     key.name,
     reader.get(TARGET, key) === undefined || asked === undefined ? undefined : statusUrl(asked),
   );
+  const mounting = await mountingOf(reader.get(TARGET, key), asked, port);
   const target = reader.get(TARGET, key);
   if (target === undefined) return undefined;
   const names = targetNames(key.name);
@@ -49,15 +51,19 @@ export async function observe(
   const claim = reader.get(KINDS.PersistentVolumeClaim, { namespace, name: names.claim });
   const volume = reader.get(KINDS.PersistentVolume, { namespace: "", name: names.volume });
   const volumeHostname = hostnameOf(volume);
-  const pod = live === undefined ? undefined : observePod(live, port);
+  const isAsked = live?.metadata.uid === asked?.metadata.uid;
+  const pod = live && { ...observePod(live, port), ...(isAsked ? mounting : {}) };
   const isVacated = isDownForLong(pod, node) && !isNeeded(key.name, reader);
   return {
     target,
     claim: claimState(claim),
     ...(claim === undefined ? {} : { claimUid: claim.metadata.uid }),
     ...(volumeHostname === undefined ? {} : { volumeHostname }),
+    ...(volume?.spec?.mountOptions?.includes(NO_FORMAT_OPTION) === true
+      ? { isVolumeProtected: true }
+      : {}),
     // Of the pod that was asked: another one has not said anything yet.
-    seen: live?.metadata.uid === asked?.metadata.uid ? seen : { kind: "absent" },
+    seen: isAsked ? seen : { kind: "absent" },
     othersDown: othersDown(key.name, reader, port, namespace),
     lastCopyOf: lastCopyOf(key.name, reader),
     vacatedPods: reader
@@ -73,10 +79,27 @@ export async function observe(
   };
 }
 
-/** Not a restart: the node is lost, the disk is refused, or the program keeps crashing. */
+/** Asks for the kubelet's Events only while the pod of a device has no sandbox. */
+async function mountingOf(
+  target: Live<OstTarget> | undefined,
+  pod: Live<Pod> | undefined,
+  port: TargetPort,
+): Promise<Pick<TargetPod, "mounting">> {
+  if (target?.spec.device === undefined || pod === undefined) return {};
+  const waiting = pod.status?.containerStatuses?.[0]?.state?.waiting;
+  const isStarted = waiting?.reason !== "ContainerCreating";
+  if (isStarted || isTrue(pod, "PodReadyToStartContainers")) return {};
+  const { namespace = "", uid } = pod.metadata;
+  const { volume } = targetNames(target.metadata.name);
+  const failure = await port.mountFailure({ namespace, uid }, volume);
+  return { mounting: failure === undefined ? {} : { failure } };
+}
+
+/** Not a restart: the node is lost, the disk is unusable, or the program keeps crashing. */
 function isDownForLong(pod: TargetPod | undefined, node: Node | undefined): boolean {
   if (pod === undefined || pod.ready) return false;
-  return isLost(node) || pod.refusal !== undefined || pod.trouble?.isLasting === true;
+  const isUnusable = pod.refusal !== undefined || pod.mounting?.failure !== undefined;
+  return isLost(node) || isUnusable || pod.trouble?.isLasting === true;
 }
 
 function isLost(node: Node | undefined): boolean {

@@ -17,5 +17,12 @@ export function permissions(namespace: string): readonly {
       namespaces: [namespace],
       reason: "targets restart one at a time, and a label protects a last copy from eviction",
     },
+    {
+      apiGroups: ["events.k8s.io"],
+      resources: ["events"],
+      verbs: ["list"],
+      namespaces: [namespace],
+      reason: "only Events say why the kubelet does not mount a device",
+    },
   ];
 }

@@ -11,6 +11,11 @@ export interface TargetPort {
    * it has not asked yet for one that does not answer.
    */
   seen(name: string, statusUrl: string | undefined): OstSeen | Promise<OstSeen>;
+  /** The kubelet's latest report that it could not mount this PersistentVolume for the pod. */
+  mountFailure(
+    pod: { readonly namespace: string; readonly uid: string },
+    volume: string,
+  ): Promise<string | undefined>;
   /** Wakes targets by name. */
   start(wake: (name: string) => void): () => void;
   /**

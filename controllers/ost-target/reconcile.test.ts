@@ -12,6 +12,7 @@ import type { Condition } from "#api/meta/index.ts";
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import type { OstStatus } from "#api/workload/ost.ts";
+import { ostExitCodes } from "#api/workload/ost.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS, Manager } from "#controllers/runtime/index.ts";
 import { computeKstatus } from "#controllers/runtime/conditions/kstatus.ts";
@@ -62,6 +63,8 @@ class FakePort implements TargetPort {
   seen(): ReturnType<TargetPort["seen"]> {
     return this.status === undefined ? { kind: "absent" } : { kind: "known", status: this.status };
   }
+
+  mountFailure: TargetPort["mountFailure"] = () => Promise.resolve(undefined);
 
   start(wake: (name: string) => void): () => void {
     this.#wake = wake;
@@ -528,5 +531,48 @@ describe("a target that is deleted", () => {
     await world.settled();
     expect(world.server.read(TARGETS, KEY)).toBeUndefined();
     expect(children()).toEqual([]);
+  });
+});
+
+describe("a device", () => {
+  const device = "/dev/disk/by-id/a";
+  const podKey = inSystem(`${names.statefulSet}-0`);
+  const volumeKey = { namespace: "", name: names.volume };
+  const options = () => world.server.read(KINDS.PersistentVolume, volumeKey)?.spec?.mountOptions;
+
+  async function podIn(state: object): Promise<void> {
+    replacePod();
+    const status = {
+      conditions: [{ type: "Ready", status: "False" }],
+      containerStatuses: [{ name: "ost", state }],
+    };
+    world.server.userPatch(KINDS.Pod, podKey, { status }, "status", "kubelet");
+    await world.settled();
+  }
+
+  beforeEach(async () => {
+    world.server.userApply(OST_TARGET, { ...targetWith(), spec: { nodeName: "node-1", device } });
+    await world.settled();
+    runPod();
+  });
+
+  it("stays protected from formatting after the pod that saw its data has gone", async () => {
+    expect(options()).toEqual(["noatime"]);
+    await podIn({ terminated: { exitCode: ostExitCodes.WrongDisk } });
+    await podIn({ waiting: { reason: "ContainerCreating" } });
+    expect(options()).toEqual(["noatime", "ro", "rw"]);
+  });
+
+  it.each([
+    [`cannot mount unformatted disk ${device} as we are manipulating it`, "superblock is damaged"],
+    [`path "${device}" does not exist`, "does not exist"],
+  ])("is Stalled when the kubelet reports: %s", async (report, text) => {
+    await podIn({ waiting: { reason: "ContainerCreating" } });
+    expect(conditionOf("Stalled")).toBeUndefined();
+    world.port.mountFailure = () => Promise.resolve(report);
+    await world.settled();
+    const message = expect.stringContaining(text);
+    expect(conditionOf("Stalled")).toMatchObject({ reason: "DeviceNotMounted", message });
+    expect(conditionOf("Vacated")?.status).toBe("True");
   });
 });

@@ -24,7 +24,7 @@ type PlanWithCalls = TargetPlan & {
   readonly isOutdated: boolean;
 };
 
-const RESTART_RETRY_MS = 10_000;
+const POLL_MS = 10_000;
 
 /** A target may go once nothing is on it; after this long it says so as `Stalled`. */
 const FINALIZE_TIMEOUT_MS = 10 * 60 * 1000;
@@ -86,7 +86,9 @@ export function ostTargetController(defaults: TargetDefaults, port: TargetPort):
       const isLate = isOutdated(observed, next, template);
       return { ...next, calls: calls(observed, next, template), isOutdated: isLate };
     },
-    requeueAfterMs: (_observed, next) => (next.isOutdated ? RESTART_RETRY_MS : undefined),
+    // The Events of a failed mount are not watched.
+    requeueAfterMs: ({ pod }, next) =>
+      next.isOutdated || pod?.mounting !== undefined ? POLL_MS : undefined,
     render,
     calls: (next) => next.calls,
     act,

@@ -36,6 +36,7 @@ import {
   statefulSet,
 } from "#controllers/objects/index.ts";
 
+import { mountOptionsOf } from "./plan/device.ts";
 import type { Observed, TargetDefaults, TargetPlan } from "./plan/plan.ts";
 import { HOSTNAME_LABEL, TEMPLATE_ANNOTATION } from "./plan/plan.ts";
 import { encodeRecord } from "./plan/record.ts";
@@ -179,7 +180,7 @@ export function templateName(
 }
 
 function renderMedium(context: Context): readonly TargetChild[] {
-  const { observed, defaults, labels, names } = context;
+  const { observed, plan, defaults, labels, names } = context;
   const { medium } = effectiveOstTarget(observed.target.spec);
   const size = medium?.kind === "claim" ? canonicalQuantity(medium.size) : NOMINAL_SIZE;
   const storageClassName = medium?.kind === "claim" ? medium.storageClassName : "";
@@ -213,7 +214,7 @@ function renderMedium(context: Context): readonly TargetChild[] {
         ...(observed.claimUid === undefined ? {} : { uid: observed.claimUid }),
       },
       local,
-      ...(medium?.kind === "device" ? { mountOptions: ["noatime"] } : {}),
+      ...(medium?.kind === "device" ? { mountOptions: mountOptionsOf(observed, plan) } : {}),
       nodeAffinity: {
         required: {
           nodeSelectorTerms: [

@@ -9,6 +9,7 @@ import { ostPorts } from "#api/workload/ost.ts";
 import type { Warning } from "#controllers/objects/index.ts";
 import { present, warningsOf } from "#controllers/objects/index.ts";
 
+import { mountFailureText } from "./plan/device.ts";
 import type { Observed, TargetPlan } from "./plan/plan.ts";
 import { ACCEPT_DATA_LOSS, UNKNOWN } from "./plan/finalize.ts";
 import { HOSTNAME_LABEL, isDiskFull } from "./plan/plan.ts";
@@ -32,7 +33,12 @@ const REFUSAL_TEXT: Readonly<Record<string, string>> = {
 
 function diskHealthy(observed: Observed, plan: TargetPlan): ConditionDraft {
   const type = conditions.DISK_HEALTHY;
-  const refusal = observed.pod?.refusal;
+  const { refusal, mounting } = observed.pod ?? {};
+  if (mounting?.failure !== undefined) {
+    const text = mountFailureText(observed.target.spec.device ?? "", mounting.failure);
+    const message = cutText(text, 2 * MESSAGE_MAX);
+    return { type, status: "False", reason: REASONS.DeviceNotMounted, message };
+  }
   if (refusal === "EmptyDisk" && plan.record.blankFor !== undefined) {
     const message = "its device is empty and is being formatted";
     return { type, status: "Unknown", reason: REASONS.Formatting, message };
@@ -58,6 +64,7 @@ function diskHealthy(observed: Observed, plan: TargetPlan): ConditionDraft {
 function errorsText({ lastErrors: [last], damage = [] }: OstStatus): string {
   const blocks = damage.reduce((sum, object) => sum + object.blocks, 0);
   if (blocks > 0) return `serving; damaged blocks: ${blocks}, see status.damage`;
+  if (damage.length > 0) return "serving; some snapshots are damaged, see status.damage";
   return last === undefined ? "no errors" : `serving; last error: ${last.message}`;
 }
 
@@ -93,14 +100,9 @@ function ready(observed: Observed, disk: ConditionDraft): ConditionDraft {
   return { type, status: "True", reason: REASONS.Available, message: "serving" };
 }
 
-function waitingText({ pod, seen, target }: Observed): string {
+function waitingText({ pod }: Observed): string {
   if (pod === undefined) return "its pod does not exist yet";
-  const { device } = target.spec;
-  if (device === undefined || seen.kind !== "absent") return `pod ${pod.name} is not ready`;
-  return (
-    `pod ${pod.name} has not started; if that lasts, read its Events: ${device} is not mounted ` +
-    "if it is missing, or holds partitions or a file system other than ext4"
-  );
+  return `pod ${pod.name} ${pod.mounting === undefined ? "is not ready" : "has not started"}`;
 }
 
 function diskFull({ seen }: Observed): readonly ConditionDraft[] {

@@ -105,6 +105,20 @@ export class OperatorTargetPort implements TargetPort {
     return firstOf(this.#world.timers, first, FIRST_ANSWER_MS).then(() => fresh.seen);
   }
 
+  async mountFailure(
+    { namespace, uid }: { readonly namespace: string; readonly uid: string },
+    volume: string,
+  ): Promise<string | undefined> {
+    const fieldSelector = `regarding.uid=${uid},reason=FailedMount`;
+    const { items } = await this.#client.list(KINDS.Event, { namespace, fieldSelector });
+    const timeOf = (event: (typeof items)[number]): string =>
+      event.series?.lastObservedTime ?? event.deprecatedLastTimestamp ?? event.eventTime ?? "";
+    return items
+      .filter(({ note = "" }) => note.includes(`failed for volume "${volume}"`))
+      .sort((a, b) => timeOf(a).localeCompare(timeOf(b)))
+      .at(-1)?.note;
+  }
+
   start(wake: (name: string) => void): () => void {
     this.#forgetAll();
     this.#wake = wake;

@@ -269,10 +269,8 @@ describe("a raw device", () => {
     await onItsNode(`mkswap ${device}`);
     const before = await onItsNode(`sha256sum ${device}`);
     await apply(name, { nodeName: "node-2", device });
-    await eventually("the kubelet to refuse the device", SECONDS_90, async () =>
-      /FailedMount.*MountDevice failed/.test(await described(name)) ? true : undefined,
-    );
-    expect(condition(await get(name), "Ready")?.message).toContain(`${device} is not mounted`);
+    const target = await until(name, "Ready", "False", "DeviceNotMounted");
+    expect(condition(target, "Ready")?.message).toContain(`${device} is not mounted`);
     await remove();
     expect(await onItsNode(`sha256sum ${device}`)).toBe(before);
   }, 300_000);
@@ -301,8 +299,39 @@ describe("a raw device", () => {
     });
     await replacePod(name);
     expect(await readBack(name)).toEqual(Buffer.from(PATTERN));
-    await withClient(name, (client) => client.release(OBJECT));
   }, 360_000);
+
+  it("with a damaged superblock is not formatted again, and serves after e2fsck", async () => {
+    const [volume] = await rawstor.list("persistentvolumes", `rawstor.io/target=${name}`);
+    expect(volume?.spec).toMatchObject({ mountOptions: ["noatime", "ro", "rw"] });
+    // This unmounts the device. The record stays, so the next target of this name finds its data.
+    const disk = String((await until(name, "Ready", "True")).status?.["incarnation"]);
+    await world.kube.run("annotate", "osttarget", name, `rawstor.io/accept-data-loss=${disk}`);
+    await remove();
+    const facts = await onItsNode(`dumpe2fs ${device} 2>/dev/null`);
+    const backup = must(/Backup superblock at (\d+)/.exec(facts)?.[1]);
+    const blockBytes = must(/Block size: +(\d+)/.exec(facts)?.[1]);
+    await onItsNode(`dd if=/dev/zero of=${device} bs=1024 seek=1 count=1 conv=notrunc,fsync`);
+    const before = await onItsNode(`sha256sum ${device}`);
+
+    await apply(name, { nodeName: "node-2", device });
+    const target = await until(name, "DiskHealthy", "False", "DeviceNotMounted");
+    expect(condition(target, "Stalled")?.message).toContain("superblock is damaged");
+    expect(await onItsNode(`sha256sum ${device}`)).toBe(before);
+
+    // Exit code 1 means that errors were corrected.
+    await onItsNode(`e2fsck -y -b ${backup} -B ${blockBytes} ${device} || [ $? -eq 1 ]`);
+    // The kubelet waits up to two minutes between its attempts.
+    const isReady = { type: "Ready", status: "True" };
+    await waitCondition(world.kube, { kind: "osttarget", name }, isReady, 2 * SECONDS_90);
+    expect(await readBack(name)).toEqual(Buffer.from(PATTERN));
+    await withClient(name, async (client) => {
+      const object = must(await client.open(OBJECT));
+      await object.write(0, PATTERN, { sync: true });
+      object.close();
+      await client.release(OBJECT);
+    });
+  }, 600_000);
 });
 
 describe("what is not served is refused by field, and nothing is made:", () => {

@@ -93,13 +93,19 @@ export interface OstTargetSpec {
    */
   readonly path?: string;
   /**
-   * A disk or partition by id. The kubelet formats it with ext4 if blkid finds no signature on it.
-   * A device with partitions, another file system or other files is refused. Immutable.
+   * A disk or partition by id. At its first use, the kubelet formats it with ext4 if blkid finds no
+   * signature on it. A device with partitions, another file system or other files is refused.
+   * Immutable.
    *
    * @pattern ^/dev/disk/by-(id|path|partuuid|uuid|partlabel)/[-A-Za-z0-9_.:+]+$
    * @maxLength 512
    */
   readonly device?: string;
+  /**
+   * False: `device` must already have ext4, and is not formatted even by a new cluster that has no
+   * record of it. Set it in Git once the target is Ready. Default true.
+   */
+  readonly formatDevice?: boolean;
   /** A claim of a StorageClass that binds on the node. Immutable, but its size may grow. */
   readonly volumeClaimTemplate?: TargetClaim;
   /** How much of it may be used. Default: all that is there when it is formatted. */
@@ -234,6 +240,8 @@ export interface ObjectDamage {
   readonly id: string;
   /** Number of damaged blocks of 4 KiB. */
   readonly blocks: Int32;
+  /** Number of snapshots that it refuses, because their journal was damaged. Default 0. */
+  readonly snapshots?: Int32;
   /** Time at which the first of them was found. */
   readonly since: Time;
   /**

@@ -41,6 +41,8 @@ export interface TargetPod {
   readonly vacatedPods?: string;
   /** The program's own reason for refusing the disk, until a later run is ready. */
   readonly refusal?: OstRefusal;
+  /** It has a device and waits for its start. `failure`: why the kubelet cannot mount that. */
+  readonly mounting?: { readonly failure?: string };
   /** Why it does not run otherwise, in the kubelet's or scheduler's words. */
   readonly trouble?: {
     readonly reason: string;
@@ -80,6 +82,8 @@ export interface Observed {
   readonly claimUid?: string;
   /** Value of the node's {@link HOSTNAME_LABEL} that its volume asks for; undefined: no volume. */
   readonly volumeHostname?: string;
+  /** Its volume has the mount options with which the kubelet does not format. */
+  readonly isVolumeProtected?: boolean;
   /** Names of the other targets that were made and do not serve now. */
   readonly othersDown: readonly string[];
   /** Degraded volumes that would stop without this target, sorted. */

@@ -258,6 +258,10 @@ class Members implements CollectionPort {
 
 /** Programs on disks that serve whatever they are started on. */
 class Targets implements TargetPort {
+  mountFailure(): Promise<undefined> {
+    return Promise.resolve(undefined);
+  }
+
   readonly #server: FakeApiServer;
   readonly #closedFor = new Map<string, string>();
 
