@@ -498,10 +498,12 @@ export const OST_DAMAGE_LISTED_MAX = 32;
 /** Further ranges of an object are listed when these have been repaired or overwritten. */
 export const OST_DAMAGED_RANGES_MAX = 16;
 
-/** An object with damaged blocks. */
+/** An object with damaged blocks or snapshots. */
 export interface OstDamage {
   readonly id: string;
   readonly blocks: number;
+  /** The layers that are refused, because their journal was damaged. Absent if there are none. */
+  readonly snapshots?: number;
   /** RFC 3339. */
   readonly since: string;
   /**

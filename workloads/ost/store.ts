@@ -26,6 +26,7 @@ import type { GroupName } from "./intents.ts";
 import { groupKey, Intents } from "./intents.ts";
 import { readLayerFiles } from "./layers/layer-files.ts";
 import { Layers } from "./layers/layers.ts";
+import { withRefusedLayers } from "./layers/refused-layers.ts";
 import type { OstMetrics } from "./metrics.ts";
 import type { StoredObject } from "./object.ts";
 import { ObjectTable } from "./object-table.ts";
@@ -201,6 +202,7 @@ export class OstStore {
     const objectsOfLayers = new Map(
       [...layers.all].map(({ layer }) => [layer.id, layer.place.object]),
     );
+    const damage = withRefusedLayers(keeping.damage.summaryByObject(objectsOfLayers), layers.all);
     const { formatVersion, cluster, target, incarnation } = this.#options.disk.superblock;
     const space = await observeSpace(this.#folder);
     return {
@@ -219,7 +221,7 @@ export class OstStore {
       ...(allocationGate.closedFor === undefined ? {} : { closedFor: allocationGate.closedFor }),
       lastErrors: state.errors,
       ...(scrubber.completedAt === undefined ? {} : { scrubbedAt: scrubber.completedAt }),
-      damage: keeping.damage.summaryByObject(objectsOfLayers).slice(0, OST_DAMAGE_LISTED_MAX),
+      damage: damage.slice(0, OST_DAMAGE_LISTED_MAX),
     };
   }
 

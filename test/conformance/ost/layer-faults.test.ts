@@ -15,6 +15,7 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it, jest } from "@jest/globals";
 
+import { SimulatedDisk } from "#test/support/disk/index.ts";
 import { describeOrSkip } from "#test/support/skip.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
@@ -41,6 +42,7 @@ const BLOCK = 4096;
 const MIB = 1 << 20;
 const SIZE = 4 * MIB;
 const DAMAGED = { code: "RAWSTOR_DAMAGED" };
+const OTHER = "0190aaaa-bbbb-7ccc-8ddd-000000000002" as ObjectId;
 const scratch = new Scratch();
 
 afterEach(() => scratch.clear());
@@ -191,7 +193,7 @@ describe("the journal after a crash", () => {
     const disk = await stoppedDisk();
     const { ost, object } = await restart(disk.dataDir);
     // A layer of another volume makes every start replay and empty the journal.
-    const volume = "0190aaaa-bbbb-7ccc-8ddd-000000000002" as ObjectId;
+    const volume = OTHER;
     const { target, layers } = await connect(ost.port, { volume });
     await target.install(1, {});
     await target.allocate(volume, SIZE);
@@ -247,18 +249,89 @@ describe("the journal after a crash", () => {
     expect(await textOf(await openLayer(again.layers, "old"), 5)).toBe("aaaa.");
   });
 
-  it.each([
-    { what: "reports a damaged record that was synced", record: 1, errors: [{ code: "Checksum" }] },
-    { what: "takes a torn last record for no damage", record: 2, errors: [] },
-  ])("$what", async ({ record, errors }) => {
-    const { dataDir } = await crashedDisk();
+  /** The first run has used the first half, so the records of `crashedDisk` are in the second. */
+  function recordAt(dataDir: string, record: number): readonly [string, number] {
     const journal = join(dataDir, "layers", "journal");
-    const recordBytes = 56;
-    // The first run has used the first half, so these records are in the second.
-    overwrite(journal, statSync(journal).size / 2 + BLOCK + record * recordBytes + 8);
-    const { lastErrors } = await statusOf(await startTarget(scratch, dataDir));
-    expect(lastErrors).toMatchObject(errors);
+    return [journal, statSync(journal).size / 2 + BLOCK + record * 56 + 8];
+  }
+
+  /** The states of the layer "old" of the volume with the records, and of the idle one. */
+  async function statesOn(port: number): Promise<readonly (string | undefined)[]> {
+    const states = [ID, OTHER].map(async (volume) => {
+      return (await (await connect(port, { volume })).layers.list(volume))[0]?.state;
+    });
+    return Promise.all(states);
+  }
+
+  it("with a damaged record refuses the layers that it names, until they are filled again", async () => {
+    const { dataDir } = await crashedDisk();
+    overwrite(...recordAt(dataDir, 1));
+    const first = await startTarget(scratch, dataDir);
+    expect((await statusOf(first)).lastErrors).toMatchObject([{ code: "Checksum" }]);
+    await stopOst(first);
+
+    const ost = await startTarget(scratch, dataDir);
+    expect(await statesOn(ost.port)).toEqual(["filling", "complete"]);
+    expect((await statusOf(ost)).damage).toMatchObject([{ id: ID, blocks: 0, snapshots: 1 }]);
+    const { layers, object } = await openCopy(ost.port);
+    expect(await textOf(object, 4)).toBe("bbaa");
+    await expect(layers.open(ID, "old")).rejects.toMatchObject(DAMAGED);
+    await layers.create(ID, { name: "old", sequence: 1, sizeBytes: SIZE, state: "filling" });
+    const layer = await openLayer(layers, "old");
+    await expect(textOf(layer, 1)).rejects.toMatchObject(DAMAGED);
+    await layer.fill(2 * MIB, Buffer.alloc(2 * BLOCK));
+    await layer.complete();
+    await expectZeros(ost.port);
+    expect((await statusOf(ost)).damage).toEqual([]);
   });
+
+  it("with a torn last record refuses nothing", async () => {
+    const { dataDir } = await crashedDisk();
+    overwrite(...recordAt(dataDir, 2));
+    const ost = await startTarget(scratch, dataDir);
+    expect(await statesOn(ost.port)).toEqual(["complete", "complete"]);
+    expect((await statusOf(ost)).lastErrors).toEqual([]);
+  });
+
+  it("with a damaged record also refuses a copy that only a later start can read", async () => {
+    const { dataDir, layerFile } = await crashedDisk();
+    overwrite(...recordAt(dataDir, 0));
+    await stopOst(await startWithFault(dataDir, layerFile, "openat:error=EIO"));
+    expect((await statesOn((await startTarget(scratch, dataDir)).port))[0]).toBe("filling");
+  });
+
+  it("with an unreadable sector refuses the older layers too, and is usable again", async () => {
+    const { dataDir } = await stoppedDisk();
+    const first = await restart(dataDir);
+    const take = (name: string, sequence: number) =>
+      first.layers.create(ID, { name, sequence, sizeBytes: SIZE, state: "complete" });
+    await take("middle", 2);
+    await first.object.write(2 * MIB, Buffer.alloc(BLOCK, "c"));
+    await take("new", 3);
+    first.ost.kill("SIGKILL");
+    await first.ost.ended;
+    const disk = new SimulatedDisk();
+    await disk.breakSector(...recordAt(dataDir, 0));
+    const ost = await startOst({ dataDir, args: ["--key-file", keyFile(scratch.folder())], disk });
+    const { layers, object } = await openCopy(ost.port);
+    const states = (await layers.list(ID)).map(({ state }) => state);
+    expect(states).toEqual(["filling", "filling", "complete"]);
+    await object.write(0, Buffer.alloc(BLOCK, "d"), { sync: true });
+    expect(await disk.badSectorCount()).toBe(0);
+  });
+
+  it("that is missing refuses all layers", async () => {
+    const { dataDir } = await crashedDisk();
+    rmSync(join(dataDir, "layers", "journal"));
+    const { port } = await startTarget(scratch, dataDir);
+    expect(await statesOn(port)).toEqual(["filling", "filling"]);
+  });
+});
+
+it("a damaged header of the journal refuses nothing after an orderly stop", async () => {
+  const { dataDir } = await stoppedDisk();
+  overwrite(join(dataDir, "layers", "journal"), 20);
+  expect(await textOf((await restart(dataDir)).layer, 4)).toBe("aaaa");
 });
 
 const OWN_MOUNTS = ["--user", "--map-root-user", "--mount"];

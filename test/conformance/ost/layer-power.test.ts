@@ -118,7 +118,9 @@ describe(`a complete layer (seed ${String(SEED)})`, () => {
     // Opening the journal writes two headers, and each checkpoint one more.
     const headers = recording.journal.data.filter(
       (change) =>
-        change.kind === "write" && change.data.byteLength === 512 && change.data.includes('"salt"'),
+        change.kind === "write" &&
+        change.data.byteLength === 1024 &&
+        change.data.includes('"salt"'),
     );
     expect(headers.length).toBeGreaterThan(2);
     const recovery = await record(dataDir, () => Promise.resolve());

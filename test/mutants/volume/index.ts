@@ -8,6 +8,7 @@ import { CLIENT_MUTANTS } from "./client.ts";
 import { EXPORT_MUTANTS } from "./export.ts";
 import { OUTAGE_MUTANTS } from "./outages.ts";
 import { PASSPHRASE_MUTANTS } from "./passphrase.ts";
+import { REFUSED_LAYER_MUTANTS } from "./refused-layers.ts";
 import { SNAPSHOT_MUTANTS } from "./snapshots.ts";
 
 const MAP = "api/workload/volume-map.ts";
@@ -27,6 +28,7 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
   ...EXPORT_MUTANTS,
   ...OUTAGE_MUTANTS,
   ...PASSPHRASE_MUTANTS,
+  ...REFUSED_LAYER_MUTANTS,
   ...SNAPSHOT_MUTANTS,
   {
     id: "last-copy-left-out",

@@ -26,6 +26,7 @@ import {
 } from "../volumes/answers.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 import type { ChainedLayer } from "./layers.ts";
+import { isRefused, refusalOf } from "./refused-layers.ts";
 
 /** The commands that need no epoch if the layer is complete. */
 const READS: ReadonlySet<VolumeCommand> = new Set([
@@ -96,6 +97,7 @@ async function serveRead(
   { command, offset, lengthBytes, payload }: VolumeRequest,
 ): Promise<Answer> {
   const { chain, layer } = found;
+  if (command === "layer-read" && isRefused(layer)) throw refusalOf(layer);
   if (command === "layer-read") return bytes(await readRange(found, offset, lengthBytes));
   if (command === "layer-damaged") {
     const damaged = volumes.layers.damagedBlocks(layer, offset).slice(0, DAMAGED_LISTED_MAX);

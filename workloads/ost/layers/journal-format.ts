@@ -1,5 +1,6 @@
 // The file `layers/journal`: two halves of equal size, each a header page followed by records.
-// The header is one line of sealed JSON. A record, little-endian:
+// The header is one line of sealed JSON; journal-roster.ts has the next sector. A record is
+// little-endian:
 //
 //   0   XXH3 of the rest of the record u64     32  first block u32 | 36 block count u32
 //   8   the salt of the half's header u64      40  data bytes u32  | 44 synced bytes u32
@@ -27,6 +28,8 @@ export interface HalfHeader {
   readonly order: number;
   /** Eight random bytes as hex. */
   readonly salt: string;
+  /** True: the program stopped with both halves empty. A start removes it from both headers. */
+  readonly isClosed?: boolean;
 }
 
 /** Blocks that a layer holds from now on. */
@@ -87,16 +90,17 @@ export function encodeHalf(records: readonly JournalRecord[]): Buffer {
 }
 
 /** What a half holds. */
-export interface HalfContent {
-  readonly order: number;
+export interface HalfContent extends HalfHeader {
   readonly records: readonly JournalRecord[];
   /** False if the records end at one that is known to have been durable. */
   readonly isWhole: boolean;
+  /** The bytes in which a further record was looked for. */
+  readonly next: { readonly from: number; readonly to: number };
 }
 
 /** Undefined if the header of the half is damaged. */
 export function decodeHalf(half: Buffer): HalfContent | undefined {
-  const { order, salt } = decodeSealed(half.subarray(0, half.indexOf(0))) ?? {};
+  const { order, salt, isClosed } = decodeSealed(half.subarray(0, half.indexOf(0))) ?? {};
   if (typeof order !== "number" || typeof salt !== "string") return undefined;
   const records: JournalRecord[] = [];
   let rest = half.subarray(HALF_HEADER_BYTES);
@@ -113,14 +117,22 @@ export function decodeHalf(half: Buffer): HalfContent | undefined {
     rest = rest.subarray(end);
   }
   const endBytes = half.byteLength - rest.byteLength;
-  return { order, records, isWhole: syncedBytesIn(rest, salt) <= endBytes };
+  const next = { from: endBytes, to: endBytes + (claimedLengthOf(rest, salt) ?? HEAD_BYTES) };
+  const isWhole = syncedBytesIn(rest, salt) <= endBytes;
+  return { order, salt, isClosed: isClosed === true, records, isWhole, next };
 }
 
 /** The length of the record that `bytes` begin with; undefined if there is no valid one. */
 function lengthOf(bytes: Buffer, salt: string): number | undefined {
-  if (bytes.byteLength < HEAD_BYTES || bytes.toString("hex", 8, 16) !== salt) return undefined;
-  const end = HEAD_BYTES + bytes.readUInt32LE(36) * 8 + bytes.readUInt32LE(40);
+  const end = claimedLengthOf(bytes, salt);
+  if (end === undefined) return undefined;
   return xxh3Direct(bytes.subarray(8, end)) === bytes.readBigUInt64LE(0) ? end : undefined;
+}
+
+/** The length according to the head that `bytes` begin with; undefined if it has another salt. */
+function claimedLengthOf(bytes: Buffer, salt: string): number | undefined {
+  if (bytes.byteLength < HEAD_BYTES || bytes.toString("hex", 8, 16) !== salt) return undefined;
+  return HEAD_BYTES + bytes.readUInt32LE(36) * 8 + bytes.readUInt32LE(40);
 }
 
 /** The highest "synced bytes" of the valid records that lie anywhere in `bytes`. */

@@ -7,10 +7,10 @@
 import { closeSync, fstatSync } from "node:fs";
 
 import { assert } from "#api/base/index.ts";
+import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import {
   GroupSync,
   openOrCreate,
-  readFully,
   replaceFile,
   syncData,
   writeFullySync,
@@ -20,13 +20,15 @@ import type { DiskContext } from "../context.ts";
 import { Running } from "../volumes/running.ts";
 import type { HalfHeader, JournalRecord } from "./journal-format.ts";
 import {
-  decodeHalf,
   encodeHalfHeader,
   encodeRecord,
   HALF_HEADER_BYTES,
   newHalfHeader,
   recordBytes,
 } from "./journal-format.ts";
+import type { Recovered } from "./journal-recovery.ts";
+import { PAGE_BYTES, readHalf, recoveredOf } from "./journal-recovery.ts";
+import { encodeRoster, ROSTER_AT } from "./journal-roster.ts";
 
 const MIB = 1 << 20;
 /** The time after which a half that does not fill up gets its checkpoint. */
@@ -34,6 +36,7 @@ const CHECKPOINT_AFTER_MS = 5_000;
 
 /** A layer, as the journal needs it. */
 export interface Journaled {
+  readonly id: ObjectId;
   /** Puts a durable record into the page cache of the layer's file. */
   apply(record: JournalRecord): Promise<void>;
   /** Makes all applied records durable in the layer's file. */
@@ -94,12 +97,12 @@ export class Journal {
 
   /**
    * Replays what the last run left, and empties the journal. `replay` must make the records durable
-   * in their layers; `isWhole` is false if damage hides some.
+   * in their layers, and durably refuse the layers that may lack some.
    */
   static async open(
     path: string,
     disk: DiskContext,
-    replay: (records: readonly JournalRecord[], isWhole: boolean) => Promise<void>,
+    replay: (recovered: Recovered) => Promise<void>,
   ): Promise<Journal> {
     const journal = new Journal(openOrCreate(path), disk);
     const halves = [journal.#active, journal.#other];
@@ -107,20 +110,20 @@ export class Journal {
     await syncData(journal.#fd);
     const found = [];
     for (const half of halves) {
-      const bytes = Buffer.alloc(journal.#halfBytes);
-      await readFully(journal.#fd, bytes, half.position);
-      const content = decodeHalf(bytes);
-      found.push({ half, order: content?.order ?? 0, content });
+      const read = await readHalf(journal.#fd, half.position, journal.#halfBytes);
+      found.push({ half, read, order: read.content?.order ?? 0 });
     }
     found.sort((a, b) => a.order - b.order);
-    const records = found.flatMap((one) => one.content?.records ?? []);
-    await replay(
-      records,
-      found.every((one) => one.content?.isWhole === true),
-    );
+    await replay(recoveredOf(found.map(({ read }) => read)));
     // The older half is emptied first: replaying it alone would undo records of the newer one.
     let order = Math.max(...found.map((one) => one.order));
-    for (const { half } of found) await journal.#empty(half, (order += 1));
+    for (const { half, read } of found) {
+      // Only a write of the whole page replaces a bad sector.
+      for (const at of read.unreadable) {
+        writeFullySync(journal.#fd, Buffer.alloc(PAGE_BYTES), half.position + at);
+      }
+      await journal.#empty(half, (order += 1));
+    }
     if (journal.#other.header.order < journal.#active.header.order) journal.#swap();
     return journal;
   }
@@ -139,7 +142,7 @@ export class Journal {
     await half.applying.run(async () => {
       try {
         this.#append(half, record, lengthBytes);
-        half.layers.add(layer);
+        this.#enroll(half, layer);
         const { usedBytes } = half;
         await this.#sync.wait();
         half.syncedBytes = Math.max(half.syncedBytes, usedBytes);
@@ -166,7 +169,26 @@ export class Journal {
   async close(): Promise<void> {
     await this.checkpoint();
     clearTimeout(this.#timer);
+    const halves = [this.#active, this.#other];
+    try {
+      // This needs no sync: without it, a start only has less proof that damage hides no record.
+      for (const { header, position } of halves.some(({ layers }) => layers.size > 0)
+        ? []
+        : halves) {
+        const closed = { order: header.order, salt: header.salt, isClosed: true };
+        writeFullySync(this.#fd, encodeHalfHeader(closed), position);
+      }
+    } catch (cause: unknown) {
+      this.#disk.fail("closing the journal of layers", cause);
+    }
     closeSync(this.#fd);
+  }
+
+  /** Adds a layer to the half's roster, which the sync of the layer's record makes durable. */
+  #enroll({ layers, header, position }: Half, layer: Journaled): void {
+    if (layers.has(layer)) return;
+    layers.add(layer);
+    writeFullySync(this.#fd, encodeRoster(header.salt, layers), position + ROSTER_AT);
   }
 
   #append(half: Half, record: JournalRecord, lengthBytes: number): void {
@@ -203,7 +225,8 @@ export class Journal {
 
   async #empty(half: Half, order: number): Promise<void> {
     half.header = newHalfHeader(order);
-    writeFullySync(this.#fd, encodeHalfHeader(half.header), half.position);
+    const sectors = [encodeHalfHeader(half.header), encodeRoster(half.header.salt, [])];
+    writeFullySync(this.#fd, Buffer.concat(sectors), half.position);
     await this.#sync.wait();
     half.usedBytes = HALF_HEADER_BYTES;
     half.syncedBytes = 0;

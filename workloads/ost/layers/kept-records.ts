@@ -9,6 +9,7 @@ import { replaceFile, toFilesError } from "#workloads/platform/files/index.ts";
 
 import type { JournalRecord } from "./journal-format.ts";
 import { decodeHalf, encodeHalf, HALF_HEADER_BYTES, recordBytes } from "./journal-format.ts";
+import type { Recovered } from "./journal-recovery.ts";
 import type { LayerPlace } from "./layer-files.ts";
 
 /** The file with the kept records of a layer. */
@@ -16,15 +17,18 @@ export function keptRecordsPath({ path, id }: LayerPlace): string {
   return join(dirname(path), `${id}.records`);
 }
 
-/** Durably keeps those of `records` that belong to the layer. */
+/** Durably keeps the layer's records, and whether it may lack some. */
 export async function keepRecords(
   place: LayerPlace,
-  records: readonly JournalRecord[],
+  { records, mayLack }: Recovered,
 ): Promise<void> {
   const path = keptRecordsPath(place);
   const own = records.filter(({ layer }) => layer === place.id);
+  // A byte behind the last record stands for the lost ones.
+  const lost = Buffer.alloc(mayLack(place.id) ? 1 : 0);
   // The layer was not served since an existing file was written, so that file has all of them.
-  if (own.length > 0 && !existsSync(path)) await replaceFile(path, encodeHalf(own));
+  if ((own.length === 0 && lost.byteLength === 0) || existsSync(path)) return;
+  await replaceFile(path, Buffer.concat([encodeHalf(own), lost]));
 }
 
 /** The kept records of a layer, if it has any. `isWhole` is false if damage hides some. */

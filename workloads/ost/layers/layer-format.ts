@@ -27,6 +27,8 @@ export interface LayerHeader extends ChainLayer {
   readonly absent: string;
   /** The disk space that the file may grow to without asking for more. */
   readonly reservedBytes: number;
+  /** When the layer was set back to `filling`, RFC 3339. It has no meaning in other states. */
+  readonly refusedSince?: string;
 }
 
 /** The first sector of a header. */

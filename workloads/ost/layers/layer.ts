@@ -282,7 +282,9 @@ export class Layer implements ChainLayer, Journaled {
   }
 
   /** Durably changes the header. */
-  async update(change: Partial<Pick<LayerHeader, "state" | "reservedBytes">>): Promise<void> {
+  async update(
+    change: Partial<Pick<LayerHeader, "state" | "reservedBytes" | "refusedSince">>,
+  ): Promise<void> {
     await this.#durably(async (fd) => {
       const header = Object.assign({}, this.#header, change);
       writeHeaders(fd, header);

@@ -24,12 +24,13 @@ import type { ChainContext } from "./chain.ts";
 import { Chain } from "./chain.ts";
 import { Deletions } from "./deletion.ts";
 import { createJournal, Journal, journalBytesOf } from "./journal.ts";
-import type { JournalRecord } from "./journal-format.ts";
+import type { Recovered } from "./journal-recovery.ts";
 import { keepRecords, keptRecordsPath, readKeptRecords } from "./kept-records.ts";
 import type { LayerContext } from "./layer.ts";
 import { Layer } from "./layer.ts";
 import type { FoundLayer, LayerMetadata, LayerPlace } from "./layer-files.ts";
 import { createLayerFile, hideLayerFile, placeOf, removeFile } from "./layer-files.ts";
+import { isRefused, refusalOf, refuseAffected } from "./refused-layers.ts";
 import {
   bequeathReservation,
   promisedBytesOf,
@@ -80,6 +81,8 @@ export class Layers {
   readonly #fillBytes = new WeakMap<Layer, number>();
   /** Serializes the extensions of reservations, so that fills which run together share one. */
   readonly #extensions = new SerialQueue();
+  /** The layers whose creation a client has repeated, which it does before it fills them again. */
+  readonly #refilling = new WeakSet<Layer>();
   #journal: Journal | undefined;
   #nextHandle = 1;
 
@@ -162,11 +165,15 @@ export class Layers {
     });
   }
 
-  /** Throws OST_RELEASED if the layer is missing or is being deleted. */
+  /** Throws OST_RELEASED if the layer is missing or is being deleted, OST_DAMAGED if refused. */
   open(id: ObjectId, name: string): Layer {
     const layer = this.#chains.get(id)?.layers.find((one) => one.name === name);
-    if (layer !== undefined && layer.state !== "deleting") return layer;
-    throw new OstError("OST_RELEASED", `object ${id} has no layer ${name}`);
+    if (layer === undefined || layer.state === "deleting") {
+      throw new OstError("OST_RELEASED", `object ${id} has no layer ${name}`);
+    }
+    // An older client takes any layer of a current copy as the source of a rebuild.
+    if (isRefused(layer) && !this.#refilling.has(layer)) throw refusalOf(layer);
+    return layer;
   }
 
   /** The layer that `open` has answered. Throws OST_RELEASED once its deletion has begun. */
@@ -189,7 +196,11 @@ export class Layers {
       await object.flush();
       const plan = planLayer(chain.layers, object.sizeBytes, wanted);
       if (plan.kind === "refused") throw new OstError("OST_INVALID", plan.message);
-      if (plan.kind === "exists") return;
+      if (plan.kind === "exists") {
+        const same = chain.layers.find(({ name }) => name === wanted.name);
+        if (same !== undefined) this.#refilling.add(same);
+        return;
+      }
       const { reservedBytes, moreBytes } = reservationOf(chain, wanted, plan.index);
       await this.#withRoom(wanted.name, moreBytes, async () => {
         await this.#settleDeletions(chain, plan.index);
@@ -346,38 +357,46 @@ export class Layers {
   async #openJournal(): Promise<void> {
     const { budget, context } = this.#options;
     const path = join(this.#folder, "journal");
-    if (!existsSync(path)) await createJournal(path, await budget.capacityBytes());
-    this.#journal = await Journal.open(path, context, async (records, isWhole) => {
-      if (!isWhole) this.#reportLostRecords(path);
-      await this.spare.spendOn(() => this.#replay(records));
+    if (!existsSync(path)) {
+      // The journal is created before the first layer, so layers without one have lost it.
+      await this.#replay({ records: [], mayLack: () => true });
+      await createJournal(path, await budget.capacityBytes());
+    }
+    this.#journal = await Journal.open(path, context, async (recovered) => {
+      await this.spare.spendOn(() => this.#replay(recovered));
       this.spare.refill();
     });
   }
 
-  /** Makes each record durable outside the journal; harmless to repeat. */
-  async #replay(records: readonly JournalRecord[]): Promise<void> {
+  /** Makes each record, and each loss of records, durable outside the journal. Idempotent. */
+  async #replay(recovered: Recovered): Promise<void> {
+    const { records, mayLack } = recovered;
     const layers = new Map([...this.all].map(({ layer }) => [layer.id, layer]));
-    for (const layer of layers.values()) await this.#replayKept(layer);
+    for (const found of this.all) await this.#replayKept(found);
     for (const record of records) await layers.get(record.layer)?.replay(record);
     for (const layer of layers.values()) await layer.sync();
-    for (const place of this.#unusable) await keepRecords(place, records);
+    for (const chain of this.#chains.values()) await this.#refuse(chain, mayLack);
+    for (const place of this.#unusable) await keepRecords(place, recovered);
     if (records.length === 0) return;
     this.#options.logger.info("replayed the journal of layers", { records: records.length });
   }
 
-  async #replayKept(layer: Layer): Promise<void> {
+  async #replayKept({ chain, layer }: ChainedLayer): Promise<void> {
     const kept = await readKeptRecords(layer.place);
     if (kept === undefined) return;
-    const path = keptRecordsPath(layer.place);
-    if (!kept.isWhole) this.#reportLostRecords(path);
     for (const record of kept.records) await layer.replay(record);
     await layer.sync();
-    await removeFile(path);
+    if (!kept.isWhole) await this.#refuse(chain, (id) => id === layer.id);
+    await removeFile(keptRecordsPath(layer.place));
     await this.#syncFolder();
   }
 
-  #reportLostRecords(path: string): void {
-    const message = `${path} is damaged, so snapshots may show writes from just before the crash`;
+  async #refuse(chain: Chain, mayLack: Recovered["mayLack"]): Promise<void> {
+    const { length } = await refuseAffected(chain, mayLack);
+    if (length === 0) return;
+    const message =
+      `the journal of layers is damaged: ${String(length)} snapshots of object ${chain.live.id} ` +
+      "are refused until they are rebuilt from another copy";
     this.#options.state.remember("Checksum", message);
     this.#options.logger.error(message);
   }

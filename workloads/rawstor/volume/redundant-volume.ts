@@ -134,6 +134,7 @@ export class RedundantVolume implements RemoteDevice {
       onFailed,
     });
     this.layers = new StripeLayers({
+      throttle,
       membership,
       io: this.#io,
       failure: () => (this.health.kind === "failed" ? this.health.reason : undefined),

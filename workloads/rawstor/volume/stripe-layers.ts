@@ -12,7 +12,10 @@ import { RawstorError } from "../errors.ts";
 import type { CopyLink } from "./copy-link.ts";
 import { CopyError } from "./copy-link.ts";
 import { allEnded, currentLayerLinks, LayerLink, mayHaveLayers, readLayer } from "./layer-link.ts";
+import type { Listing } from "./layer-refill.ts";
+import { mayReturn, refillLayers, stateIn } from "./layer-refill.ts";
 import type { Membership } from "./membership.ts";
+import type { Throttle } from "./throttle.ts";
 import type { VolumeIo } from "./volume-io.ts";
 
 const REVIEW_INTERVAL_MS = 30_000;
@@ -24,6 +27,7 @@ const LOCK_TIMEOUT_MS = 10_000;
 export interface StripeLayersParts {
   readonly membership: Membership;
   readonly io: VolumeIo;
+  readonly throttle: Throttle;
   /** Why the stripe has failed for good, such as by a fence or lost writes; else undefined. */
   readonly failure: () => string | undefined;
   /** Reports a replica that failed, so that it is left out of the map. */
@@ -35,11 +39,6 @@ export interface Cut {
   readonly targets: readonly string[];
   readonly seenEpoch: number;
   readonly sizeBytes: number;
-}
-
-interface Listing {
-  readonly copy: LayerLink;
-  readonly layers: readonly LayerInfo[];
 }
 
 type WithoutHolder<Change> = Change extends unknown ? Omit<Change, "holder"> : never;
@@ -57,6 +56,8 @@ export class StripeLayers {
   /** True once a regular review has succeeded. Reset by `reviewSoon`. */
   #isReviewed = false;
   #isReviewing = false;
+  /** Set by a review that left a refused layer unfilled. A later epoch may bring a source. */
+  #refillWaitsInEpoch: number | undefined;
   /** The space that was last reported, serialized; undefined before the first report. */
   #reportedSpace: string | undefined;
   /** The links to rebuilt replicas whose live objects are filled. Each rebuild has a new link. */
@@ -77,13 +78,23 @@ export class StripeLayers {
 
   /** Whether the layers have been checked and repaired since the stripe was opened. */
   get isDone(): boolean {
-    return !mayHaveLayers(this.spec) || (this.#isReviewed && !this.#isReviewing);
+    return (
+      !mayHaveLayers(this.spec) || (this.#isReviewed && !this.#isReviewing && !this.#mayRefill)
+    );
+  }
+
+  get #mayRefill(): boolean {
+    return (this.#refillWaitsInEpoch ?? Infinity) < this.spec.epoch;
   }
 
   /** Starts the work that is due, in the background. */
   tick(): void {
     if (this.isStopped) return;
     this.onTick();
+    if (this.#mayRefill) {
+      this.#refillWaitsInEpoch = undefined;
+      this.reviewSoon();
+    }
     const isDue = this.#parts.membership.options.time.nowMs() >= this.#reviewAtMs;
     if (isDue && !this.isReserved && !this.#isReviewing && mayHaveLayers(this.spec)) {
       void this.#review();
@@ -160,9 +171,11 @@ export class StripeLayers {
     this.#isReviewing = true;
     this.#reviewAtMs = time.nowMs() + REVIEW_INTERVAL_MS;
     try {
+      const { epoch } = this.spec;
       const listings = await this.#reviews.run(() => this.#prune());
       await this.#reportSpace(listings);
       for (const listing of listings) await this.#repair(listing);
+      await this.#refill(listings, epoch);
       this.#isReviewed = this.#reviewAtMs !== -Infinity;
       const isReported = this.#reportedSpace !== undefined || this.spec.features === undefined;
       if (this.#isReviewed && isReported && this.spec.snapshots === undefined) {
@@ -202,29 +215,45 @@ export class StripeLayers {
 
   /**
    * A current replica lacks a Ready snapshot only after a promotion or a restored backup. It is
-   * rebuilt if another replica has the snapshot; otherwise the snapshot is Lost.
+   * rebuilt if another replica has the snapshot; otherwise the snapshot is Lost. A replica that has
+   * refused its layer stays current, and `#refill` fills that layer again.
    */
   async #handleMissing(required: readonly string[], listings: readonly Listing[]): Promise<void> {
     for (const { id, layer = "", state } of this.spec.snapshots ?? []) {
       if (state !== "Ready" || !required.includes(layer)) continue;
-      const lacking = listings.filter(
-        ({ layers }) => !layers.some((one) => one.name === layer && one.state === "complete"),
-      );
-      const target = lacking[0]?.copy.target;
-      if (target === undefined) continue;
-      if (lacking.length < listings.length) {
+      const states = listings.map((one) => stateIn(one, layer));
+      if (states.includes("complete")) {
+        const target = listings[states.indexOf(undefined)]?.copy.target;
+        if (target === undefined) continue;
         const error = new CopyError("broken", target, `lacks snapshot ${id}`);
         this.#parts.onFailed(target, error);
         throw new RawstorError("RAWSTOR_IO", error.message);
       }
-      const message = "no current copy has this snapshot";
+      const isRefused = states.includes("filling");
+      if (listings.length === 0 || (isRefused && mayReturn(this.spec, id))) continue;
+      const message = isRefused
+        ? "a damaged journal has left no copy with its exact content"
+        : "no current copy has this snapshot";
       await this.change({ kind: "fail-snapshot", id, message, isLost: true });
+    }
+  }
+
+  /** Fills the layers that current replicas have refused. `epoch` is that of the listings. */
+  async #refill(listings: readonly Listing[], epoch: number): Promise<void> {
+    this.#refillWaitsInEpoch = undefined;
+    for (const listing of listings) {
+      const isDone = await this.#on(listing.copy, () =>
+        refillLayers(this.#parts, listing, listings),
+      );
+      if (!isDone) this.#refillWaitsInEpoch = epoch;
     }
   }
 
   /** Rewrites the damaged blocks of a replica's layers from the other current replicas. */
   async #repair({ copy, layers }: Listing): Promise<void> {
-    for (const { name } of layers.filter(({ damagedBlocks }) => damagedBlocks > 0)) {
+    for (const { name } of layers.filter(
+      (one) => one.damagedBlocks > 0 && one.state === "complete",
+    )) {
       for (let first = 0; !this.isStopped;) {
         const from = first;
         const blocks = await this.#on(copy, () =>

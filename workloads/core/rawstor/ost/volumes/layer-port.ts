@@ -29,7 +29,9 @@ export const LAYERS_MAX = 64;
 export const LAYER_NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,62}$/;
 
 /**
- * - `filling`: a rebuild is writing the layer, so its content means nothing yet.
+ * - `filling`: a rebuild is writing the layer, so its content means nothing yet. A target also sets
+ *   a complete layer back to this state if its journal was damaged. Opening it then rejects with
+ *   RAWSTOR_DAMAGED until `create` is repeated, and reading it until it is complete again.
  * - `complete`: the content is durable and never changes.
  * - `deleting`: the layer cannot be opened, and is handing its grains to its older neighbour.
  */

@@ -1,0 +1,49 @@
+// Deliberate bugs in how the client treats layers that a target has refused.
+import type { Mutant } from "#hack/mutants/model.ts";
+
+import { testsOf } from "../killer.ts";
+
+const LAYERS = "workloads/rawstor/volume/stripe-layers.ts";
+const REFILL = "workloads/rawstor/volume/layer-refill.ts";
+const inSimulation = testsOf("test/simulation/volume/snapshots/refused-layers.test.ts");
+const inPlace = inSimulation("refused layers are filled again while their copy stays current");
+
+/** All of them. */
+export const REFUSED_LAYER_MUTANTS: readonly Mutant[] = [
+  {
+    id: "refused-layer-evicts",
+    breaks: "a copy with a correct live object is left out because of a snapshot",
+    file: LAYERS,
+    find: "states.indexOf(undefined)",
+    replace: 'states.findIndex((one) => one !== "complete")',
+    killers: [inPlace],
+  },
+  {
+    id: "refused-layers-oldest-first",
+    breaks: "a layer is compared with a base that is still wrong",
+    file: REFILL,
+    find: "of refused.reverse()",
+    replace: "of refused",
+    killers: [inPlace],
+  },
+  {
+    id: "refused-layer-lost-early",
+    breaks: "a snapshot is given up although the copy that is away has it",
+    file: REFILL,
+    find: "return away.length > 0 &&",
+    replace: "return away.length > 1 &&",
+    killers: [inSimulation("refused layers wait for the copy that is away")],
+  },
+  {
+    id: "refused-layer-blocks-rebuild",
+    breaks: "a new copy waits for ever for a snapshot that no copy has",
+    file: REFILL,
+    find: " && !away.some(({ target }) => lacks(target))",
+    replace: "",
+    killers: [
+      inSimulation(
+        "refused layers are Lost if the only other copy is a new one, which is then rebuilt",
+      ),
+    ],
+  },
+];

@@ -1,0 +1,55 @@
+// Layers that a target has refused after damage to its journal.
+import { expect, it } from "@jest/globals";
+
+import { Script } from "./script.ts";
+
+/** Two snapshots, and a write after each. */
+async function withSnapshots(copies: number): Promise<Script> {
+  const script = new Script(1, copies);
+  await script.open();
+  await script.write(0, 3);
+  await script.snapshot("old");
+  await script.write(0);
+  await script.snapshot("new");
+  await script.write(1, 2);
+  return script;
+}
+
+/** The newest layer loses its blocks, and the start of the target refuses both layers. */
+function damageJournal({ first }: Script, name: string): void {
+  const { layers } = first.target(name).disk.chain;
+  layers.at(-1)?.grains.clear();
+  for (const layer of layers) layer.state = "filling";
+}
+
+function isRefilled({ first }: Script, name: string): boolean {
+  return first.target(name).disk.chain.layers.every(({ state }) => state === "complete");
+}
+
+it("refused layers are filled again while their copy stays current", async () => {
+  const script = await withSnapshots(2);
+  const { epoch } = script.first.maps.spec;
+  damageJournal(script, "a0");
+  await script.until(() => isRefilled(script, "a0"));
+  expect(script.first.maps.spec.epoch).toBe(epoch);
+  expect(await script.faults()).toEqual([]);
+});
+
+it("refused layers wait for the copy that is away", async () => {
+  const script = await withSnapshots(2);
+  script.first.target("b0").crash(100_000, false);
+  await script.write(5);
+  expect(script.copyStateOf("b0")).toBe("Out");
+  damageJournal(script, "a0");
+  await script.until(() => script.copyStateOf("b0") === "Current" && isRefilled(script, "a0"));
+  expect([script.stateOf("old"), script.stateOf("new")]).toEqual(["Ready", "Ready"]);
+  expect(await script.faults()).toEqual([]);
+});
+
+it("refused layers are Lost if the only other copy is a new one, which is then rebuilt", async () => {
+  const script = await withSnapshots(1);
+  damageJournal(script, "a0");
+  script.addCopy();
+  await script.until(() => script.copyStateOf("c0") === "Current");
+  expect([script.stateOf("old"), script.stateOf("new")]).toEqual(["Lost", "Lost"]);
+});

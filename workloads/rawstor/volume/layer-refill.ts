@@ -1,0 +1,64 @@
+// Fills the layers of a current replica again after its target has refused them, because their
+// journal was damaged (docs/design/layers.md). The replica stays current: its live object is right.
+import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { readyLayers, snapshotsMissingOn } from "#api/workload/volume-snapshots.ts";
+import type { LayerInfo } from "#workloads/core/rawstor/ost/index.ts";
+
+import { RawstorError } from "../errors.ts";
+import type { LayerLink } from "./layer-link.ts";
+import type { LayerRebuildParts } from "./layer-rebuild.ts";
+import { LayerRebuild } from "./layer-rebuild.ts";
+
+/** The layers of one current replica. */
+export interface Listing {
+  readonly copy: LayerLink;
+  readonly layers: readonly LayerInfo[];
+}
+
+/** The state of a layer on a replica; undefined if the replica lacks it. */
+export function stateIn({ layers }: Listing, name: string): LayerInfo["state"] | undefined {
+  return layers.find((one) => one.name === name)?.state;
+}
+
+/**
+ * Whether a snapshot that no current replica serves is kept for the return of another replica. It
+ * is not if some replica lacks it, because that one's rebuild would wait for the snapshot too.
+ */
+export function mayReturn(spec: RawstorMapSpec, id: string): boolean {
+  const away = spec.copies.filter(
+    ({ state, retiring }) => state !== "Current" && retiring !== true,
+  );
+  const lacks = (target: string): boolean =>
+    snapshotsMissingOn(spec, target).some((one) => one.id === id);
+  return away.length > 0 && !away.some(({ target }) => lacks(target));
+}
+
+/**
+ * Fills the refused layers of `listing`, newest first, from the replicas of `all`. Returns false if
+ * it stopped at one that no current replica has.
+ */
+export async function refillLayers(
+  { membership, io, throttle }: Pick<LayerRebuildParts, "membership" | "io" | "throttle">,
+  listing: Listing,
+  all: readonly Listing[],
+): Promise<boolean> {
+  const ready = readyLayers(membership.spec);
+  const refused = ready.filter((name) => stateIn(listing, name) === "filling");
+  if (refused.length === 0) return true;
+  const rebuild = new LayerRebuild({
+    membership,
+    io,
+    link: listing.copy.link,
+    throttle,
+    onProgress: () => Promise.resolve(),
+  });
+  for (const name of refused.reverse()) {
+    if (!all.some((one) => stateIn(one, name) === "complete")) return false;
+    await rebuild.fillLayer(name, ready[ready.indexOf(name) + 1]);
+    // A new connection leaves the layer incomplete, and it must not be the base of the next one.
+    const layers = await listing.copy.list();
+    if (stateIn({ copy: listing.copy, layers }, name) === "complete") continue;
+    throw new RawstorError("RAWSTOR_BUSY", `${listing.copy.target}: layer ${name} is incomplete`);
+  }
+  return true;
+}
