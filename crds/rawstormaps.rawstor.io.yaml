@@ -759,6 +759,9 @@ spec:
         - name: Node
           type: string
           jsonPath: .spec.lease.node
+        - name: Paused
+          type: string
+          jsonPath: .metadata.annotations.rawstor\.io/paused
         - name: Deleted
           type: date
           jsonPath: .metadata.deletionTimestamp

@@ -90,6 +90,8 @@ export const ANNOTATIONS = {
   deleteData: "rawstor.io/delete-data",
   /** On a RawstorMap with snapshots: the file system of its claim; empty for a raw block volume. */
   fileSystem: "rawstor.io/file-system",
+  /** On a RawstorMap: mds and the operator leave it and its data alone. */
+  paused: "rawstor.io/paused",
   /** On a retained RawstorMap: the namespace whose RawstorVolumes may adopt it. */
   adoptableBy: "rawstor.io/adoptable-by",
   /** On a retained RawstorMap: the name of the S3 segment that it holds. */

@@ -1,6 +1,7 @@
 // What the plan of a volume reads of a map.
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import { isPaused } from "#api/workload/volume-pause.ts";
 import type { Live } from "#controllers/runtime/index.ts";
 
 import type { ObservedMap } from "./plan/plan.ts";
@@ -11,6 +12,7 @@ export function observedMapOf({ metadata, spec, status }: Live<RawstorMap>): Obs
   return {
     spec,
     isGoing: metadata.deletionTimestamp !== undefined,
+    ...(isPaused({ metadata }) ? { isPaused: true } : {}),
     ...(adoptableBy === undefined ? {} : { adoptableBy }),
     ...(status === undefined ? {} : { status }),
   };

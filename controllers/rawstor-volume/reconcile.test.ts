@@ -647,3 +647,25 @@ it("retained data is not adopted with another mode", async () => {
   const conditions = world.server.readAll(VOLUMES)[0]?.status?.conditions;
   expect(conditions?.find(({ type }) => type === "Stalled")?.message).toContain("spec.mode: ");
 });
+
+it("a paused map is neither changed nor deleted, and the status says so", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  const key = { namespace: "", name: world.map().metadata.name ?? "" };
+  const pause = async (value: string | null): Promise<void> => {
+    const annotations = { "rawstor.io/paused": value };
+    world.server.userPatch(RAWSTOR_MAP, key, { metadata: { annotations } });
+    await world.clock.advance(20_000);
+  };
+  await pause("true");
+  const { spec } = world.map();
+  world.volume({ size: "2Gi", deletionPolicy: "Delete" });
+  await world.clock.advance(20_000);
+  expect(world.seen().conditions).toContain("Ready=False Paused");
+  world.server.userDelete(RAWSTOR_VOLUME, { namespace: "default", name: "v" });
+  await world.clock.advance(20_000);
+  expect(world.map().spec).toEqual(spec);
+  expect(world.map().metadata).not.toHaveProperty("deletionTimestamp");
+  await pause(null);
+  expect(world.map().metadata).toHaveProperty("deletionTimestamp");
+});

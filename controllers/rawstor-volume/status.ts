@@ -11,6 +11,7 @@ import { isDataDeleted } from "#api/workload/claim-volume.ts";
 import { isImmutable, isSealed } from "#api/workload/immutable-volume.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { copiesIn, IO_WAITS } from "#api/workload/volume-map.ts";
+import { PAUSED_MESSAGE } from "#api/workload/volume-pause.ts";
 import { snapshotsMissingOn } from "#api/workload/volume-snapshots.ts";
 import type { Warning } from "#controllers/objects/index.ts";
 import { canonicalQuantity, present, warningsOf } from "#controllers/objects/index.ts";
@@ -28,6 +29,8 @@ const KIB = 1024;
 
 type Word = Omit<ConditionDraft, "type">;
 
+const PAUSED: Word = { status: "False", reason: REASONS.Paused, message: PAUSED_MESSAGE };
+
 /** Fields and conditions. Refusal of the spec, failure and deletion are added by the framework. */
 export function computeStatus(
   observed: Observed,
@@ -41,9 +44,9 @@ export function computeStatus(
   const { map } = observed;
   const allocated = allocatedWord(map, plan);
   const redundant = redundantWord(observed, stripe, plan.shortage);
-  const ready = readyWord(observed, allocated);
   // A sound volume of one copy is not redundant, and False would report a fault.
   const isSingle = map?.spec.policy.copies === 1 && redundant.status === "True";
+  const ready = map?.isPaused === true ? PAUSED : readyWord(observed, allocated);
   const troubles = [...diskFull(observed), ...mountFailed(map)];
   return {
     fields: { ...fieldsOf(observed), ...present({ locality: plan.locality }) },

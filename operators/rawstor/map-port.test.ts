@@ -2,6 +2,7 @@
 import { expect, it } from "@jest/globals";
 
 import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
+import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
 import type { Client } from "#controllers/runtime/index.ts";
 
 import { OperatorVolumePort } from "./map-port.ts";
@@ -39,4 +40,16 @@ it.each([
     name: "id",
     annotations: { [ANNOTATIONS.adoptableBy]: namespace },
   });
+});
+
+it.each<VolumeCall>([
+  { kind: "change-map", id: "id", change: { kind: "retire", target: "a" } },
+  { kind: "delete-map", id: "id" },
+])("a paused map refuses $kind", async (call) => {
+  const metadata = { name: "id", annotations: { [ANNOTATIONS.paused]: "true" } };
+  const map = { metadata, spec: { epoch: 1, copies: [{ target: "a", state: "Current" }] } };
+  const done = () => Promise.resolve();
+  const client = { get: () => Promise.resolve(map), replace: done, delete: done };
+  const port = new OperatorVolumePort(client as unknown as Client);
+  await expect(port.change(call, new AbortController().signal)).rejects.toThrow("is paused");
 });

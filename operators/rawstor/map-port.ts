@@ -4,6 +4,7 @@ import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapChange } from "#api/workload/volume-map.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/volume-map.ts";
+import { isPaused, PAUSED_MESSAGE } from "#api/workload/volume-pause.ts";
 import { snapshotOf } from "#api/workload/volume-snapshots.ts";
 import type { CreateExportKey } from "#controllers/rawstor-volume/plan/export-model.ts";
 import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
@@ -62,8 +63,16 @@ export class OperatorVolumePort implements VolumePort {
       case "create-export-key":
         return this.#addExportKey(call, signal);
       case "delete-map":
-        await this.#client.delete(MAPS, { namespace: "", name: call.id }, { signal });
+        return this.#delete(call.id, signal);
     }
+  }
+
+  async #delete(id: string, signal: AbortSignal): Promise<void> {
+    const key = { namespace: "", name: id };
+    const map = await this.#client.get(MAPS, key, { signal });
+    if (map === undefined) return;
+    if (isPaused(map)) throw new MapRefusedError(PAUSED_MESSAGE);
+    await this.#client.delete(MAPS, key, { signal });
   }
 
   async #addExportKey(call: CreateExportKey, signal: AbortSignal): Promise<void> {
@@ -98,6 +107,7 @@ export class OperatorVolumePort implements VolumePort {
       if (map === undefined) return;
       const outcome = changeMap(map.spec, change);
       if (outcome.kind === "same") return;
+      if (isPaused(map)) throw new MapRefusedError(PAUSED_MESSAGE);
       if (outcome.kind === "refused") throw new MapRefusedError(outcome.message);
       const next = { ...map, metadata: metadataAfter(map, change), spec: outcome.spec };
       try {

@@ -20,6 +20,7 @@ import type {
 import { OST_TARGET, RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapChange, MapRefusal } from "#api/workload/volume-map.ts";
 import { changeMap, MAP_FINALIZER } from "#api/workload/volume-map.ts";
+import { isPaused, PAUSED_MESSAGE } from "#api/workload/volume-pause.ts";
 import { isReleasing } from "#api/workload/volume-release.ts";
 
 import { sharedApiOf } from "./shared-connections.ts";
@@ -33,6 +34,16 @@ export class MapRefusedError extends PlatformError {
   constructor(reason: MapRefusal | "Missing", message: string) {
     super(message);
     this.reason = reason;
+  }
+}
+
+/** The map is paused. Callers treat that as they treat an unreachable mds: they wait and retry. */
+export class MapPausedError extends PlatformError {
+  override readonly name = "MapPausedError";
+  override readonly code = "MAP_PAUSED";
+
+  constructor() {
+    super(PAUSED_MESSAGE);
   }
 }
 
@@ -67,12 +78,13 @@ export interface MapStore {
   watch(listener: (id: string) => void): () => void;
   /**
    * Applies a change to the latest version of a map and returns the result. Throws
-   * {@link MapRefusedError} if the map does not allow the change.
+   * {@link MapRefusedError} if the map does not allow the change, and {@link MapPausedError} if
+   * it is paused, unless a client only leaves the volume.
    */
   change(id: string, change: MapChange): Promise<RawstorMapSpec>;
   /**
    * Records that the objects of `made` exist. Returns false and changes nothing if the stored map
-   * is gone, is being deleted, has another uid, or has another size or other targets by now.
+   * is gone, paused or being deleted, or has another uid, another size or other targets by now.
    */
   confirmObjects(made: RawstorMap): Promise<boolean>;
   /** Writes progress or an error to the map's `status.work`. Undefined clears that field. */
@@ -170,6 +182,8 @@ export class KubeMaps implements MapStore {
 
   async change(id: string, change: MapChange): Promise<RawstorMapSpec> {
     return this.#compareAndSwap(id, (map) => {
+      const isLeaving = change.kind === "close" || change.kind === "detach";
+      if (isPaused(map) && !isLeaving) throw new MapPausedError();
       // The map of a deleted volume may stay for its snapshots, but only mds may still open it.
       const isOpen = change.kind === "open";
       if (isOpen && (change.isBackground === true ? isReleasing(map) : isBeingDeleted(map))) {
@@ -189,7 +203,7 @@ export class KubeMaps implements MapStore {
       await this.#compareAndSwap(made.metadata.name ?? "", (map) => {
         const outcome = changeMap(map.spec, { kind: "made", sizeBytes: made.spec.sizeBytes });
         const isSame = essenceOf(map) === essenceOf(made) && outcome.kind !== "refused";
-        isConfirmed = isSame && !isBeingDeleted(map);
+        isConfirmed = isSame && !isBeingDeleted(map) && !isPaused(map);
         return isConfirmed && outcome.kind === "changed"
           ? { ...map, spec: outcome.spec }
           : undefined;

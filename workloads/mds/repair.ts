@@ -5,6 +5,7 @@ import { randomUUID } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
 import type { RawstorMap, RawstorMapSpec, SnapshotSpace } from "#api/rawstor/v1alpha1/index.ts";
+import { isPaused } from "#api/workload/volume-pause.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import { connectWith, RETRY_FOR_MS, systemTime } from "#workloads/rawstor/volume/open-volume.ts";
@@ -16,11 +17,14 @@ import { openRedundantVolume } from "#workloads/rawstor/volume/redundant-volume.
 import type { MapStore } from "./maps.ts";
 import { MapRefusedError } from "./maps.ts";
 import { downForMs, isSkipped } from "./target-health.ts";
+import { askTargets, assertNoneAhead } from "./witnesses.ts";
 
 const POLL_INTERVAL_MS = 200;
 /** A repair is blocked if it has reported a failure and has not advanced for this long since. */
 const BLOCKED_AFTER_MS = 3_000;
 const TIMEOUT_MS = 60_000;
+/** How long a target may take to tell its epoch before an open. A failover waits for that. */
+const WITNESS_PATIENCE_MS = 1_000;
 /** The rate limit of a background rebuild, which leaves bandwidth for volumes that are in use. */
 const REBUILD_BYTES_PER_SECOND = 50_000_000;
 
@@ -79,7 +83,8 @@ export class Repair {
 
   /**
    * Serializes the scrub damage that the targets of the current replicas report for a volume.
-   * Returns undefined if there is no damage, or no second replica to repair it from.
+   * Returns undefined if there is no damage, or no second replica to repair it from. Refused
+   * snapshots count even then, because the repair marks them as Lost.
    */
   #damageFingerprint(spec: RawstorMapSpec | undefined, volumeId: string): string | undefined {
     const current = spec?.copies.filter(({ state }) => state === "Current") ?? [];
@@ -88,13 +93,15 @@ export class Repair {
       const { status } = targets.find(({ metadata }) => metadata.name === target) ?? {};
       return status?.damage?.find(({ id }) => id === volumeId);
     });
-    const isRepairable = current.length > 1 && reports.some((report) => report !== undefined);
+    const isRepairable = reports.some(
+      (report) => report !== undefined && (current.length > 1 || report.snapshots !== undefined),
+    );
     return isRepairable ? JSON.stringify(reports) : undefined;
   }
 
   /**
    * Keeps the volume open until nothing is left that it can repair, a client takes it over,
-   * `mustYield` answers true, or mds stops.
+   * `mustYield` answers true, its map is paused, or mds stops.
    */
   async run(volumeId: string, mustYield?: (isBlocked: boolean) => boolean): Promise<void> {
     const damage = this.#damageFingerprint(this.#maps.get(volumeId)?.spec, volumeId);
@@ -106,7 +113,7 @@ export class Repair {
     const isDone = (): boolean =>
       opened.isFullyRepaired || (maps.spec !== undefined && !this.needs(maps.spec, volumeId));
     while (!opened.isFenced && !isDone() && !this.isStopped) {
-      if (mustYield?.(maps.isBlocked) === true) break;
+      if (maps.isPaused || mustYield?.(maps.isBlocked) === true) break;
       await pause(systemTime, POLL_INTERVAL_MS);
     }
     if (opened.isFullyRepaired && damage !== undefined) this.#attemptedDamage.set(volumeId, damage);
@@ -141,7 +148,10 @@ export class Repair {
     }
   }
 
-  /** The options with which mds opens a map in the background, each time as a new client. */
+  /**
+   * The options with which mds opens a map in the background, each time as a new client. The open
+   * fails while a target is ahead of the map, before it begins an epoch that could hide that.
+   */
   optionsOf(
     volumeId: string,
     maps: MapService = new LocalMaps(this.#maps, volumeId),
@@ -149,9 +159,11 @@ export class Repair {
   ): RedundantVolumeOptions {
     const volume = parseObjectId(volumeId);
     if (volume === undefined) throw new RawstorError("RAWSTOR_REFUSED", `${volumeId} is no UUID`);
+    const inquiry = { maps: this.#maps, connect, volume, patienceMs: WITNESS_PATIENCE_MS };
     return {
       maps,
       connect,
+      checkMap: async (spec) => assertNoneAhead(inquiry, await askTargets(inquiry, spec)),
       time: systemTime,
       volume,
       holder: randomUUID(),
@@ -183,6 +195,11 @@ class LocalMaps implements MapService {
     const cached = this.#maps.get(this.#id)?.spec;
     const isBehind = cached !== undefined && cached.epoch < (this.#changed?.epoch ?? 0);
     return isBehind ? this.#changed : cached;
+  }
+
+  get isPaused(): boolean {
+    const map = this.#maps.get(this.#id);
+    return map !== undefined && isPaused(map);
   }
 
   get isBlocked(): boolean {

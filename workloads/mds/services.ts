@@ -26,7 +26,7 @@ import { addService, GrpcFailure, status } from "#workloads/platform/grpc/index.
 import type { Admission } from "./admission.ts";
 import { assertReaches } from "./admission.ts";
 import type { MapStore } from "./maps.ts";
-import { isMissing, MapRefusedError } from "./maps.ts";
+import { isMissing, MapPausedError, MapRefusedError } from "./maps.ts";
 import {
   attachmentMessage,
   changeOf,
@@ -193,6 +193,9 @@ class MdsHandlers {
       return this.#message(id, await this.#maps.change(id, change));
     } catch (cause: unknown) {
       if (cause instanceof MapRefusedError) throw refused(cause.reason, cause.message);
+      if (cause instanceof MapPausedError) {
+        throw new GrpcFailure(status.UNAVAILABLE, "Unavailable", cause.message);
+      }
       throw new GrpcFailure(status.UNAVAILABLE, "Unavailable", "the map could not be stored", {
         cause,
       });

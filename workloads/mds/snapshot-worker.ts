@@ -6,6 +6,7 @@ import { randomUUID } from "node:crypto";
 import type { Logger } from "#api/base/index.ts";
 import { backoffMs, errorMessage } from "#api/base/index.ts";
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { isPaused } from "#api/workload/volume-pause.ts";
 import { isReleasing } from "#api/workload/volume-release.ts";
 import { hasSnapshotWork } from "#api/workload/volume-snapshots.ts";
 import { isLaterStripe } from "#api/workload/volume-stripes.ts";
@@ -100,7 +101,7 @@ export class SnapshotWorker {
   /** The time until the volume should be opened; Infinity if mds has nothing to do for it. */
   #dueInMs(id: string, nowMs: number): number {
     const map = this.#parts.maps.get(id);
-    const spec = map === undefined || isReleasing(map) ? undefined : map.spec;
+    const spec = map === undefined || isReleasing(map) || isPaused(map) ? undefined : map.spec;
     const isUsed = spec?.lease !== undefined && spec.lease.background !== true;
     if (spec === undefined || isUsed || isLaterStripe(spec) || !hasSnapshotWork(spec)) {
       this.#waiting.delete(id);

@@ -13,6 +13,7 @@ import { RawstorError } from "#workloads/rawstor/index.ts";
 import { connectWith } from "#workloads/rawstor/volume/open-volume.ts";
 
 import type { TargetObjects } from "./ports.ts";
+import { clientEpochOf } from "./witnesses.ts";
 
 /**
  * All mds instances use this client name on targets, so that one can retry another's allocation.
@@ -56,7 +57,7 @@ export function targetObjects(keyOf: (volumeId: string) => Uint8Array): TargetOb
         // first attempt: an epoch that grew with each retry would make the volume map look
         // outdated.
         const isMarked = record.map[RELEASED] === true;
-        await confirm(isMarked ? record.epoch - 1 : record.epoch);
+        await confirm(clientEpochOf(record));
         const hasLayers = record.objects.some(({ layers }) => layers !== undefined);
         const mark = { [RELEASED]: true, ...(hasLayers ? { [WITH_LAYERS]: true } : {}) };
         if (isMarked) await target.install(record.epoch, record.map);

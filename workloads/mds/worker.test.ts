@@ -142,27 +142,33 @@ it.each([
 });
 
 it.each([
-  ["first", "released"],
-  ["second", "kept"],
-])("the first map is cached as deleted, and the %s one is stored as deleted", async (uid, want) => {
+  ["the stored map agrees", {}, 1, "released"],
+  ["the stored map is another one", { uid: "second" }, 1, "kept"],
+  ["the stored map is paused", { annotations: { "rawstor.io/paused": "true" } }, 1, "kept"],
+  ["its target has a newer epoch", {}, 2, "kept"],
+])("a deleted map in the cache, while %s", async (_, stored, epoch, want) => {
   const first = setUp({ isDeleted: true });
   first.stop();
   const map = first.map() as RawstorMap;
-  const withUid = (one: string) => ({ ...map, metadata: { ...map.metadata, uid: one } });
+  const mapWith = (more: object) => ({
+    ...map,
+    metadata: { ...map.metadata, uid: "first", ...more },
+  });
   const done = () => Promise.resolve();
   const store = {
-    get: () => withUid("first"),
-    read: () => Promise.resolve(withUid(uid)),
+    get: () => mapWith({}),
+    read: () => Promise.resolve(mapWith(stored)),
     list: () => [map],
     targets: () => [{ metadata: { name: "a" } }],
     watch: () => () => undefined,
     finish: done,
+    report: done,
   } as unknown as MapStore;
   let confirming: Promise<void> | undefined;
   const objects: TargetObjects = {
     make: done,
     epoch: () => Promise.resolve(1),
-    release: (_copy, _id, confirm) => (confirming = confirm(1)),
+    release: (_copy, _id, confirm) => (confirming = confirm(epoch)),
   };
   const repairs = { needs: () => false, run: done, takeOver: done };
   const worker = new Worker(store, objects, repairs, silentLogger);
@@ -188,6 +194,7 @@ it.each<readonly [string, RetiredCopy, string]>([
   ["the stored map agrees", {}, "released"],
   ["the target has a current copy again", { stored: ["Current", "Current"] }, "kept"],
   ["the target has a newer epoch than the stored map", { retiredEpoch: 4 }, "kept"],
+  ["the current copy has a newer epoch than the stored map", { currentEpoch: 4 }, "kept"],
   ["no current copy answers", { currentEpoch: new Error("connection refused") }, "kept"],
   ["the current copy has lost its disk", { currentEpoch: 0 }, "kept"],
   ["the copy that answers is no longer current", { stored: ["Out", "Out"] }, "kept"],

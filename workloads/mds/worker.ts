@@ -5,6 +5,7 @@ import type { Logger } from "#api/base/index.ts";
 import { backoffMs, errorMessage, PlatformError } from "#api/base/index.ts";
 import type { MapCopy, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
+import { isPaused } from "#api/workload/volume-pause.ts";
 import { isReleasing } from "#api/workload/volume-release.ts";
 
 import { Fencing } from "./fencing.ts";
@@ -15,6 +16,7 @@ import type { Clones, Repairs, TargetObjects } from "./ports.ts";
 import { RepairQueue } from "./repair-queue.ts";
 import { followingChangeOf, laterIdsOf, STRIPE_POLL_MS, waitsForLaterStripes } from "./stripes.ts";
 import { runningCopiesOf } from "./target-health.ts";
+import { assertNotAhead } from "./witnesses.ts";
 
 /**
  * The interval for polling the targets' epochs while another client takes over a revoked volume.
@@ -175,6 +177,7 @@ export class Worker {
   /** Chooses the most urgent step for a volume, or undefined if there is nothing to do now. */
   #nextStep(map: RawstorMap): Step | undefined {
     const lanes = this.#lanes;
+    if (isPaused(map)) return undefined;
     if (waitsForLaterStripes(this.#maps, map)) {
       this.#requeueAfter(nameOf(map), STRIPE_POLL_MS);
       return undefined;
@@ -342,15 +345,14 @@ export class Worker {
     // of this volume by now.
     const confirm = async (epoch: number): Promise<void> => {
       const survivor = await this.#findSurvivor(map);
-      const { spec } = await this.#maps.read(id);
-      const isCurrent = copiesIn(spec, "Current").some(({ target }) => target === survivor);
-      if (!isCurrent) throw new OutdatedError();
+      const stored = await this.#maps.read(id);
+      const { spec } = stored;
+      const isCurrent = copiesIn(spec, "Current").some(({ target }) => target === survivor.target);
+      if (!isCurrent || isPaused(stored)) throw new OutdatedError();
       const now = spec.copies.find(({ target }) => target === copy.target);
       if (now?.state !== "Out" || now.retiring !== true) throw new OutdatedError();
-      if (epoch > spec.epoch) {
-        const newer = `epoch ${String(epoch)}, which is newer than the map`;
-        throw new Error(`${copy.target} has ${newer}: run mds reconstruct`);
-      }
+      assertNotAhead(copy.target, epoch, spec);
+      assertNotAhead(survivor.target, survivor.epoch, spec);
     };
     if (targetExists) await this.#objects.release(copy, id, confirm);
     await this.#maps.change(id, { kind: "forget", target: copy.target });
@@ -358,15 +360,15 @@ export class Worker {
   }
 
   /**
-   * Returns the target of a current replica that answers and still has the volume. Without one, a
-   * retired replica must stay: it may be the only one left to promote. The targets are asked
+   * Returns target and epoch of a current replica that answers and still has the volume. Without
+   * one, a retired replica must stay: it may be the only one left to promote. The targets are asked
    * directly, because their Ready condition lags behind a failure.
    */
-  async #findSurvivor(map: RawstorMap): Promise<string> {
+  async #findSurvivor(map: RawstorMap): Promise<{ target: string; epoch: number }> {
     const answers = copiesIn(map.spec, "Current").map(async (copy) => {
       const epoch = await this.#objects.epoch(copy, nameOf(map));
       if (epoch === 0) throw new Error(`${copy.target} has no record of the volume`);
-      return copy.target;
+      return { target: copy.target, epoch };
     });
     try {
       return await Promise.any(answers);
@@ -378,9 +380,11 @@ export class Worker {
   async #deleteObjects(map: RawstorMap): Promise<void> {
     const id = nameOf(map);
     const copies = this.#onKnownTargets(map.spec.copies);
-    const confirm = async (): Promise<void> => {
+    const confirm = async (epoch: number): Promise<void> => {
       const stored = await this.#maps.read(id);
-      if (!isReleasing(stored) || uidOf(stored) !== uidOf(map)) throw new OutdatedError();
+      const isSame = uidOf(stored) === uidOf(map);
+      if (!isSame || !isReleasing(stored) || isPaused(stored)) throw new OutdatedError();
+      assertNotAhead("the target", epoch, stored.spec);
     };
     await forAllCopies(copies, (copy) => this.#objects.release(copy, id, confirm));
     await this.#maps.finish(id, uidOf(map));

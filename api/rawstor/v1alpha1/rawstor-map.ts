@@ -37,6 +37,7 @@ import type { FailureDomain, Locality } from "./policy.ts";
  *   {name: "Target", type: "string", jsonPath: ".spec.copies[0].target"},
  *   {name: "Stale", type: "string", jsonPath: ".spec.copies[?(@.state!='Current')].target"},
  *   {name: "Node", type: "string", jsonPath: ".spec.lease.node"},
+ *   {name: "Paused", type: "string", jsonPath: ".metadata.annotations.rawstor\\.io/paused"},
  *   {name: "Deleted", type: "date", jsonPath: ".metadata.deletionTimestamp"},
  *   {name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp"}
  * ]

@@ -56,6 +56,8 @@ export interface ObservedMap {
   readonly status?: RawstorMapStatus;
   /** It has been deleted and waits for its objects to go. */
   readonly isGoing: boolean;
+  /** It has the annotation rawstor.io/paused. */
+  readonly isPaused?: boolean;
   /** The namespace that may adopt it; undefined if its origin is not recorded. */
   readonly adoptableBy?: string;
 }

@@ -4,9 +4,9 @@ import { randomBytes } from "node:crypto";
 import { closeSync, openSync, readdirSync, readFileSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
 
-import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
+import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
 
-import type { RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { OstTarget, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
 import { newMap } from "#api/workload/volume-map.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
@@ -83,14 +83,18 @@ async function writeSnapshot({ port }: OstProcess): Promise<void> {
   target.close();
 }
 
-/** One instance of mds. It awaits `onProgress` after it has recorded an offset. */
-function instance(onProgress: (filledBytes: number) => unknown = () => undefined): CloneFiller {
+type OnProgress = (filledBytes: number) => unknown;
+
+function mapsOfBoth(onProgress: OnProgress = () => undefined): MapStore {
   const of = (id: string): OneMapStore => (id === CLONE ? clone : source);
-  const maps: MapStore = {
+  return {
     get: (id) => of(id).get(id),
     read: (id) => of(id).read(id),
     list: () => [source.map, clone.map],
-    targets: () => [],
+    targets: () =>
+      osts.map(({ port }, at) => {
+        return { metadata: { name: `t${at}` }, status: { address: `127.0.0.1:${port}` } };
+      }) as OstTarget[],
     watch: (listener) => clone.watch(listener),
     change: async (id, change) => {
       const spec = await of(id).change(id, change);
@@ -101,6 +105,11 @@ function instance(onProgress: (filledBytes: number) => unknown = () => undefined
     report: (id, work) => of(id).report(id, work),
     finish: () => clone.finish(),
   };
+}
+
+/** One instance of mds. It awaits `onProgress` after it has recorded an offset. */
+function instance(onProgress?: OnProgress): CloneFiller {
+  const maps = mapsOfBoth(onProgress);
   const repair = new Repair(maps, { keyOf, node: "mds", log });
   const optionsOf = (id: string) => repair.optionsOf(id);
   return new CloneFiller({ maps, keyOf, optionsOf, log, checkpointMs: 0, peerTimeoutMs: 1_000 });
@@ -108,7 +117,8 @@ function instance(onProgress: (filledBytes: number) => unknown = () => undefined
 
 /** Opens the clone as a user does. */
 async function using<T>(use: (device: BlockDevice) => Promise<T>): Promise<T> {
-  const options = new Repair(clone, { keyOf, node: "a", log }).optionsOf(CLONE);
+  const repair = new Repair(clone, { keyOf, node: "a", log });
+  const { checkMap: _, ...options } = repair.optionsOf(CLONE);
   const device = await openRedundantVolume({ ...options, isBackground: false, timeoutMs: 10_000 });
   try {
     return await use(device);
@@ -189,6 +199,56 @@ it.each<[string, (before: RawstorMap) => RawstorMap]>([
   clone.map = stored(before);
   await instance().run(before);
   await expectContent(Buffer.from(content).fill(7, 0, MIB));
+});
+
+describe("a restored map of a clone that has left its first copy behind", () => {
+  const used = Buffer.from(content).fill(7, 0, MIB);
+  let newest: RawstorMap;
+
+  /** The clone is filled and used on t2. The map is from before, and names `targets` as current. */
+  async function restore(targets: readonly number[]): Promise<void> {
+    const before = clone.map;
+    await instance().run(before);
+    await using((device) => device.write(0, used.subarray(0, MIB), { sync: true }));
+    newest = clone.map;
+    const copies = targets.map((at) => {
+      return {
+        target: `t${at}`,
+        address: `127.0.0.1:${osts[at]?.port}`,
+        state: "Current",
+      } as const;
+    });
+    clone.map = { ...before, spec: { ...before.spec, copies } };
+    for (const copy of copies.slice(0, 1))
+      await targetObjects(keyOf).make(copy, CLONE, before.spec);
+  }
+
+  it("is not filled while only the stale copy answers", async () => {
+    await restore([0, 2]);
+    osts[2]?.kill("SIGKILL");
+    await osts[2]?.ended;
+    const restored = clone.map;
+    await expect(instance().run(restored)).rejects.toThrow("OstTarget t2 may have newer data");
+    expect(clone.map.spec).toEqual(restored.spec);
+  });
+
+  it("is not filled if its data has moved to a target that the map does not name", async () => {
+    await restore([0, 1]);
+    await expect(instance().run(clone.map)).rejects.toThrow("t2 has the complete clone");
+    clone.map = newest;
+    await expectContent(used);
+  });
+
+  it("is not repaired either, and keeps its epoch, by which reconstruct knows it", async () => {
+    await restore([0, 1]);
+    const { source: _, ...spec } = clone.map.spec;
+    clone.map = { ...clone.map, spec };
+    const repair = new Repair(mapsOfBoth(), { keyOf, node: "mds", log });
+    await expect(repair.takeOver(CLONE, () => Promise.resolve())).rejects.toThrow(
+      /t2 has epoch \d+, which is newer than the map: run mds reconstruct/,
+    );
+    expect(clone.map.spec).toEqual(spec);
+  });
 });
 
 it("reads from the other copy when a target is killed", async () => {

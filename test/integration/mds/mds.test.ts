@@ -112,6 +112,13 @@ it("makes the object of a new map, gives a lease, and releases both in the end",
   expect((await mapNow())?.spec.lease).toMatchObject({ node: nodeName, epoch: 2 });
   await client.report({ totalBytes: 2, doneBytes: 1 });
   expect((await mapNow())?.status?.work).toEqual({ totalBytes: 2, doneBytes: 1 });
+
+  await cluster.kubectl(["annotate", "rawstormap", ID, "rawstor.io/paused=true"]);
+  expect((await cluster.kubectl(["get", "rmap", ID])).stdout).toMatch(/PAUSED[^]* true /);
+  const open = client.change({ kind: "open", holder: "another", node: nodeName });
+  await expect(open).rejects.toThrow("is paused");
+  expect(await client.change({ kind: "close", holder: "holder" })).toMatchObject({ kind: "ok" });
+  await cluster.kubectl(["annotate", "rawstormap", ID, "rawstor.io/paused-"]);
   client.close();
 
   await cluster.kubectl(["delete", "rawstormap", ID, "--timeout=60s"]);

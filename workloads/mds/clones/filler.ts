@@ -1,15 +1,13 @@
 // Fills clones from their snapshots (docs/design/clones.md). mds opens the clone under a background
 // lease, so only one instance writes at a time, and records its progress in the clone's map, so any
 // instance can continue. Clients cannot open the clone until its map has lost `source`.
-import { randomUUID } from "node:crypto";
-
 import type { Logger } from "#api/base/index.ts";
 import { PlatformError } from "#api/base/index.ts";
 import type { MapSource, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
+import { isPaused } from "#api/workload/volume-pause.ts";
 import { snapshotOf } from "#api/workload/volume-snapshots.ts";
 import { readObstacleOf } from "#api/workload/volume-source.ts";
-import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import type { OpenedStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
 import { openStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
@@ -19,6 +17,8 @@ import { withStoredKey } from "#workloads/rawstor/volume/stored-key.ts";
 import type { MapStore } from "../maps.ts";
 import { isBeingDeleted, MapRefusedError } from "../maps.ts";
 import type { Clones } from "../ports.ts";
+import type { Inquiry } from "../witnesses.ts";
+import { askTargets } from "../witnesses.ts";
 import { copySnapshot } from "./copy-snapshot.ts";
 import type { ReadySnapshot } from "./snapshot-reader.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
@@ -89,7 +89,7 @@ export class CloneFiller implements Clones {
     try {
       await attempt;
     } catch (cause: unknown) {
-      if (this.#isStopped || this.#isDeleted(id)) return;
+      if (this.#isStopped || this.#mustEnd(id)) return;
       if (!isTakenOver(cause)) throw cause;
       this.#parts.log.info("another instance fills the clone", { volume: id });
     } finally {
@@ -123,12 +123,36 @@ export class CloneFiller implements Clones {
   }
 
   /**
-   * Whether a target knows that the clone was complete. Its map was then restored from a backup,
-   * and filling it again would overwrite what its users have written. Throws if no copy answers.
+   * Whether a copy knows that the clone was complete. Its map was then restored from a backup, and
+   * filling it again would overwrite what its users have written. Throws unless the targets prove
+   * one or the other.
    */
   async #wasFilled(id: string, spec: RawstorMapSpec): Promise<boolean> {
-    const documents = await this.#documentsOf(id, spec);
-    return documents.some((document) => "copies" in document && !("source" in document));
+    const inquiry = this.#inquiryOf(id);
+    const witnesses = await askTargets(inquiry, spec);
+    const complete = witnesses.filter(
+      ({ record }) => record !== undefined && "copies" in record.map && !("source" in record.map),
+    );
+    if (complete.some(({ target }) => spec.copies.some((one) => one.target === target)))
+      return true;
+    const [moved] = complete;
+    if (moved !== undefined) {
+      throw new CloneError(`${moved.target} has the complete clone: run mds reconstruct`);
+    }
+    // A target whose OstTarget was deleted has lost its data.
+    const known = new Set(this.#maps.targets().map(({ metadata }) => metadata.name));
+    const silent = witnesses.filter((one) => one.failure !== undefined && known.has(one.target));
+    const current = witnesses.filter(({ target }) =>
+      copiesIn(spec, "Current").some((one) => one.target === target),
+    );
+    // If a current copy is gone, the clone may have been moved to any target.
+    const hasMoved = current.some((one) => one.record === undefined && !silent.includes(one));
+    const needed = silent.find((one) => hasMoved || current.includes(one));
+    if (needed === undefined) return false;
+    throw new CloneError(
+      `OstTarget ${needed.target} may have newer data of the clone, and does not answer ` +
+        `(${needed.failure ?? ""}): bring it back, delete it if it is lost, or create the clone again`,
+    );
   }
 
   /**
@@ -139,26 +163,16 @@ export class CloneFiller implements Clones {
     const { encryption } = spec;
     if (encryption === undefined || encryption.wrappedKey !== undefined)
       return encryption?.wrappedKey;
-    return withStoredKey(encryption, await this.#documentsOf(volumeId, spec))?.wrappedKey;
+    const copies = copiesIn(spec, "Current");
+    const witnesses = await askTargets(this.#inquiryOf(volumeId), { ...spec, copies });
+    const documents = witnesses.flatMap(({ record }) => record?.map ?? []);
+    if (documents.length > 0) return withStoredKey(encryption, documents)?.wrappedKey;
+    throw new CloneError("no copy of the snapshot's volume answers with its key");
   }
 
-  /** What the current copies that answer have stored of the map. Throws if no copy answers. */
-  async #documentsOf(id: string, spec: RawstorMapSpec): Promise<readonly VolumeMapDocument[]> {
+  #inquiryOf(id: string): Inquiry {
     const { connect, volume } = this.#parts.optionsOf(id);
-    const answers = await Promise.allSettled(
-      copiesIn(spec, "Current").map(async ({ address }) => {
-        const target = await connect({ address, volume, client: randomUUID(), epoch: 0 });
-        try {
-          return (await target.record())?.map ?? {};
-        } finally {
-          target.close();
-        }
-      }),
-    );
-    const documents = answers.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
-    const failed = answers.find((one) => one.status === "rejected");
-    if (documents.length === 0 && failed !== undefined) throw failed.reason;
-    return documents;
+    return { maps: this.#maps, connect, volume };
   }
 
   async #snapshotOf({ volumeId, snapshotId }: MapSource): Promise<ReadySnapshot> {
@@ -172,7 +186,7 @@ export class CloneFiller implements Clones {
     throw new CloneError(`snapshot ${snapshotId} ${why}`);
   }
 
-  /** Opens all stripes of the clone for `use`, and aborts them if it is deleted or mds stops. */
+  /** Opens all stripes of the clone for `use`, and aborts them if the filling must end. */
   async #withClone(id: string, use: (clone: OpenedStripes) => Promise<void>): Promise<void> {
     const clone = await openStripes({
       volumeId: id,
@@ -180,7 +194,7 @@ export class CloneFiller implements Clones {
     });
     const abort = (): void => clone.device.abort();
     const unwatch = this.#maps.watch((changed) => {
-      if (changed === id && this.#isDeleted(id)) abort();
+      if (changed === id && this.#mustEnd(id)) abort();
     });
     this.#aborts.add(abort);
     try {
@@ -212,7 +226,7 @@ export class CloneFiller implements Clones {
     this.#parts.log.info("filling a clone", { volume: id, fromBytes, totalBytes });
     let recordedAtMs = -Infinity;
     const reached = async (filledBytes: number): Promise<void> => {
-      if (this.#isStopped || this.#isDeleted(id)) throw new CloneError("the copy was ended");
+      if (this.#isStopped || this.#mustEnd(id)) throw new CloneError("the copy was ended");
       if (performance.now() - recordedAtMs < (this.#parts.checkpointMs ?? 5_000)) return;
       await device.flush();
       await this.#maps.change(id, { kind: "fill", holder, filledBytes, totalBytes });
@@ -228,9 +242,10 @@ export class CloneFiller implements Clones {
     await first.renew();
   }
 
-  #isDeleted(id: string): boolean {
+  /** Whether the clone is deleted or its map is paused. */
+  #mustEnd(id: string): boolean {
     const map = this.#maps.get(id);
-    return map === undefined || isBeingDeleted(map);
+    return map === undefined || isBeingDeleted(map) || isPaused(map);
   }
 }
 

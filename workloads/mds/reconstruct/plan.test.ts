@@ -52,6 +52,11 @@ it("the newest epoch wins, and a copy that was left out stays out", () => {
 
 it.each([
   ["an older map follows the targets", mapAt(6), "correct"],
+  [
+    "an older map that is deleted would release the data",
+    { ...mapAt(6), metadata: { name: ID, deletionTimestamp: "2030-01-01T00:00:00Z" } },
+    "refuse: its map is deleted",
+  ],
   ["a map of the same epoch stays", mapAt(7), "keep: its map has epoch 7"],
   ["a newer map stays", mapAt(9), "keep: its map has epoch 9"],
 ])("%s", (_name, map, step) => {

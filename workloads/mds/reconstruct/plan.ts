@@ -9,6 +9,7 @@ import type {
 } from "#api/rawstor/v1alpha1/index.ts";
 import type { NewerMap } from "#api/workload/volume-map.ts";
 import { isNewerWrapping } from "#api/workload/volume-passphrase.ts";
+import { isReleasing } from "#api/workload/volume-release.ts";
 import { isLaterStripe, stripeIdsOf } from "#api/workload/volume-stripes.ts";
 import type { VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 import { isRecord, RELEASED } from "#workloads/core/rawstor/ost/index.ts";
@@ -188,6 +189,11 @@ function stepOf(
   if (known !== undefined && known.spec.epoch >= newer.epoch) {
     if (isNewerWrapping(newer.encryption, known.spec.encryption)) return { kind: "correct", newer };
     return { kind: "keep", why: `its map has epoch ${known.spec.epoch}` };
+  }
+  // mds would release the newer data as soon as the map has its epoch.
+  if (known !== undefined && isReleasing(known)) {
+    const why = "its map is deleted, but the volume was used since: remove the map's finalizer";
+    return { kind: "refuse", why: `${why}, and run this again` };
   }
   const missing = newer.copies.filter(({ state, address }) => {
     return state === "Current" && address === undefined;
