@@ -151,7 +151,7 @@ export class CloneFiller implements Clones {
     if (needed === undefined) return false;
     throw new CloneError(
       `OstTarget ${needed.target} may have newer data of the clone, and does not answer ` +
-        `(${needed.failure ?? ""}): bring it back, delete it if it is lost, or create the clone again`,
+        `(${needed.failure ?? ""}): bring it back, delete it if it is lost, or clone again`,
     );
   }
 

@@ -1,7 +1,7 @@
 // Which layers the records of a journal half name. If damage hides records, the roster tells which
 // layers may lack blocks, so that the others stay usable. It is the second sector of the half:
 //
-//   0  XXH3 of the rest u64 | 8  the salt of the half's header u64 | 16  one bit per class of layers
+//   0  XXH3 of the rest u64 | 8  the salt of the half's header u64 | 16  a bit per class of layers
 //
 // A layer's class is a hash of its id. Its bit is synced with its first record. Older programs do
 // not write the roster, which then has another salt and counts as unknown.
