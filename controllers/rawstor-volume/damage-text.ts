@@ -1,4 +1,4 @@
-// Describes the damaged blocks of a volume's copies for its status, with offsets in the volume.
+// Describes the damaged blocks and snapshots of a volume's copies, with offsets in the volume.
 import type { MapCopy, MapStripe, ObjectDamage } from "#api/rawstor/v1alpha1/index.ts";
 
 import type { Place } from "./plan/placement.ts";
@@ -12,16 +12,25 @@ export function damageText(
   copies: readonly MapCopy[],
   places: readonly Place[],
 ): string | undefined {
-  const parts = copies.flatMap(({ target }) => {
+  const reports = copies.flatMap(({ target }) => {
     const place = places.find((one) => one.target === target);
     const found = place?.damage?.find(({ id }) => id === map.id);
-    if (found === undefined) return [];
+    return found === undefined ? [] : [{ target, found }];
+  });
+  const blocks = reports.flatMap(({ target, found }) => {
+    if (found.blocks === 0) return [];
     const ranges = rangesInVolume(found, map.stripe);
     const shown = ranges.length > RANGES_MAX ? [...ranges.slice(0, RANGES_MAX), "..."] : ranges;
     const where = shown.length === 0 ? "" : ` (bytes ${shown.join(", ")})`;
     return [`${found.blocks} on ${target}${where}`];
   });
-  return parts.length === 0 ? undefined : `damaged blocks: ${parts.join(", ")}`;
+  const snapshots = reports.flatMap(({ target, found }) =>
+    found.snapshots === undefined ? [] : [`${found.snapshots} on ${target}`],
+  );
+  const parts = Object.entries({ blocks, snapshots })
+    .filter(([, list]) => list.length > 0)
+    .map(([what, list]) => `damaged ${what}: ${list.join(", ")}`);
+  return parts.length === 0 ? undefined : parts.join("; ");
 }
 
 /** Each range as "first-last". A range of a stripe falls apart at the borders of chunks. */

@@ -669,3 +669,14 @@ it("a paused map is neither changed nor deleted, and the status says so", async 
   await pause(null);
   expect(world.map().metadata).toHaveProperty("deletionTimestamp");
 });
+
+it("a volume is not redundant while a target refuses its snapshots", async () => {
+  await world.volumeOnTwo();
+  await world.change({ kind: "made" });
+  const id = world.map().metadata.name;
+  const status = { damage: [{ id, blocks: 0, snapshots: 2, since: "2030-01-01T00:00:00Z" }] };
+  world.server.userPatch(OST_TARGET, { namespace: "", name: "a" }, { status }, "status", "ost");
+  await world.clock.advance(5_000);
+  expect(world.seen().conditions).toContain("Redundant=False Degraded");
+  expect(world.message("Redundant")).toBe("damaged snapshots: 2 on a");
+});
