@@ -1,0 +1,19 @@
+// What all phases have in common.
+import type { Verified } from "./verify.ts";
+
+/** From the command line. */
+export interface Settings {
+  readonly sizeBytes: number;
+  /** How long a recovery is awaited. Absent: the phase's own limit. */
+  readonly timeoutMs: number | undefined;
+}
+
+/** One measured figure against its aim. */
+export interface Result extends Verified {
+  readonly aim: string;
+  readonly isMet: boolean;
+  readonly figures: Readonly<Record<string, unknown>>;
+}
+
+/** A phase leaves its processes running; they end with the process of the phase. */
+export type Phase = (settings: Settings) => Promise<readonly Result[]>;
