@@ -1,13 +1,13 @@
 // A client in a process of its own, which attaches the volume as the CSI driver does.
-//   driver-main.ts MDS VOLUME new|resume
+//   driver-main.ts MDS VOLUME [ATTACHMENT_TO_RESUME]
 import { errorMessage } from "#api/base/index.ts";
 import { openVolume } from "#workloads/rawstor/index.ts";
 
 import type { DriverAnswer, DriverCall } from "./driver.ts";
 import { BLOCK_BYTES, contentOf } from "./ledger.ts";
 
-const [mds = "", volumeId = "", kind] = process.argv.slice(2);
-const attach = kind === "new" ? ({ kind: "new" } as const) : ({ kind: "resume" } as const);
+const [mds = "", volumeId = "", resumed] = process.argv.slice(2);
+const attach = resumed === undefined ? ({ kind: "new" } as const) : ({ kind: "resume", number: Number(resumed) } as const);
 const opening = openVolume({ mds, volumeId, node: "t0", attach, timeoutMs: 600_000 });
 
 async function serve(call: DriverCall): Promise<Uint8Array | undefined> {

@@ -33,9 +33,10 @@ export class Driver {
   readonly #waiting = new Map<number, (answer: DriverAnswer) => void>();
   #lastId = 0;
 
-  constructor(mds: string, attach: "new" | "resume") {
+  /** Begins a new attachment, unless `resumed` is the number of one to continue. */
+  constructor(mds: string, resumed?: number) {
     const main = join(import.meta.dirname, "driver-main.ts");
-    this.#child = fork(main, [mds, ID, attach], { serialization: "advanced" });
+    this.#child = fork(main, [mds, ID, ...(resumed === undefined ? [] : [String(resumed)])], { serialization: "advanced" });
     this.#ended = once(this.#child, "close").then(() => undefined);
     this.#child.on("message", (answer: DriverAnswer) => {
       this.#waiting.get(answer.id)?.(answer);

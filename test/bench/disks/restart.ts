@@ -18,7 +18,7 @@ const TIMEOUT_MS = 30_000;
 /** The time counts from the kill until the new client has answered reads, writes and a flush. */
 export async function restart(settings: Settings): Promise<readonly Result[]> {
   const subject = await Subject.start(settings.sizeBytes, 2);
-  const first = new Driver(subject.bed.mds, "new");
+  const first = new Driver(subject.bed.mds);
   await burst(subject, first.write, { depth: 32, count: DIRTYING_WRITES, forMs: Infinity });
   await subject.slowDown("full");
   const load = new SteadyLoad(subject, first.write);
@@ -26,7 +26,7 @@ export async function restart(settings: Settings): Promise<readonly Result[]> {
   await Promise.all(subject.bed.targets.map(({ disk }) => disk.dropCache()));
   const killedAtMs = performance.now();
   await first.kill();
-  const second = new Driver(subject.bed.mds, "resume");
+  const second = new Driver(subject.bed.mds, subject.bed.spec().attachment?.number);
   await load.stop().catch((cause: unknown) => {
     if (!(cause instanceof DriverEndedError)) throw cause;
   });

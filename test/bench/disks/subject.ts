@@ -26,6 +26,11 @@ export function secondsSince(startedAtMs: number): number {
   return Math.round((performance.now() - startedAtMs) / 100) / 10;
 }
 
+/** Prints progress with the age of the phase. */
+export function say(step: string): void {
+  console.error(`  ${String(secondsSince(0))} s: ${step}`);
+}
+
 /** A volume, and the record of all writes to it. */
 export class Subject {
   readonly bed: VolumeBed;
@@ -40,6 +45,7 @@ export class Subject {
   static async start(sizeBytes: number, copies: number, spareTargets = 0): Promise<Subject> {
     const bed = await startVolumeBed(copies, sizeBytes, { hasSimulatedDisks: true, spareTargets });
     const subject = new Subject(bed);
+    say(`spreading data over ${String(sizeBytes / 2 ** 30)} GiB`);
     const volume = await subject.open();
     const stride = Math.floor(sizeBytes / BLOCK_BYTES / SPREAD_BLOCKS);
     const blocks = Array.from({ length: SPREAD_BLOCKS }, (_, index) => index * stride).values();
@@ -47,8 +53,14 @@ export class Subject {
       for (const block of blocks) await subject.ledger.write(writerOf(volume), block);
     });
     await volume.flush();
+    say("closing the volume");
     await volume.close();
     await Promise.all(bed.targets.map((target) => target.stop().then(() => target.start())));
+    let { states } = subject;
+    bed.store.watch(() => {
+      if (states !== subject.states) say(`replicas are ${(states = subject.states)}`);
+    });
+    say("prepared");
     return subject;
   }
 

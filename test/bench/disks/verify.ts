@@ -11,6 +11,7 @@ import type { Expected } from "./ledger.ts";
 import { acceptedVersionOf, BLOCK_BYTES } from "./ledger.ts";
 import { inParallel } from "./load.ts";
 import type { Subject } from "./subject.ts";
+import { say } from "./subject.ts";
 
 const VOLUME = objectIdOf(ID);
 const PROBLEMS_SHOWN = 5;
@@ -36,6 +37,7 @@ export async function verify(
   snapshots: readonly Check[] = [],
 ): Promise<Verified> {
   const { ledger, bed } = subject;
+  say("verifying");
   await subject.speedUp();
   const blocks = [...new Set([...ledger.acknowledged.keys(), ...ledger.unsettled])];
   const replicas = copiesIn(bed.spec(), "Current");
