@@ -4,7 +4,10 @@ import { Medium } from "./medium.ts";
 import type { DiskCommand, DiskReport, DiskSetup } from "./messages.ts";
 import { SETUP_VARIABLE } from "./messages.ts";
 import { interceptNodeCalls } from "./node-calls.ts";
-import { DiskFiles, unsupported } from "./system.ts";
+import { DiskFiles, keepAcrossExec, unsupported } from "./system.ts";
+
+/** The IPC channel follows the three standard streams. */
+const CHANNEL_FD = 3;
 
 if (process.send === undefined) unsupported("worker threads and child processes");
 
@@ -14,6 +17,14 @@ const medium = new Medium(setup, (sector) => report({ kind: "healed", sector }))
 const files = new DiskFiles(setup.folder);
 await interceptNodeCalls(medium, files);
 interceptLibcCalls(medium, files);
+
+// A program may execute itself again to resize its thread pool, and Node would close the channel.
+const execve = process.execve?.bind(process);
+process.execve = (file, args, env = process.env) => {
+  keepAcrossExec(CHANNEL_FD);
+  const withChannel = { ...env, NODE_CHANNEL_FD: String(CHANNEL_FD) };
+  return execve === undefined ? unsupported("execve") : execve(file, args, withChannel);
+};
 
 process.on("message", (command: DiskCommand) => {
   if (command.kind === "speed") medium.speed = command.speed;

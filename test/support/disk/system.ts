@@ -8,6 +8,7 @@ import type { Access } from "./medium.ts";
 import { fileIdOf } from "./messages.ts";
 
 const SEEK_DATA = 3;
+const F_SETFD = 2;
 const EXIT_UNSUPPORTED = 70;
 /** The most that koffi allows. */
 const SLEEPERS_MAX = 4096;
@@ -34,6 +35,11 @@ export async function blockPoolThread(delayMs: number): Promise<void> {
 export function unsupported(call: string): never {
   writeSync(2, `test/support/disk does not model ${call}; add it there\n`);
   process.exit(EXIT_UNSUPPORTED);
+}
+
+/** Lets the descriptor survive an `execve`. */
+export function keepAcrossExec(fd: number): void {
+  libc.func("int fcntl(int fd, int command, int flags)")(fd, F_SETFD, 0);
 }
 
 /** Whether the descriptor bypasses the page cache. */
