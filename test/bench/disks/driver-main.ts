@@ -7,7 +7,10 @@ import type { DriverAnswer, DriverCall } from "./driver.ts";
 import { BLOCK_BYTES, contentOf } from "./ledger.ts";
 
 const [mds = "", volumeId = "", resumed] = process.argv.slice(2);
-const attach = resumed === undefined ? ({ kind: "new" } as const) : ({ kind: "resume", number: Number(resumed) } as const);
+const attach =
+  resumed === undefined
+    ? ({ kind: "new" } as const)
+    : ({ kind: "resume", number: Number(resumed) } as const);
 const opening = openVolume({ mds, volumeId, node: "t0", attach, timeoutMs: 600_000 });
 
 async function serve(call: DriverCall): Promise<Uint8Array | undefined> {

@@ -36,7 +36,9 @@ export class Driver {
   /** Begins a new attachment, unless `resumed` is the number of one to continue. */
   constructor(mds: string, resumed?: number) {
     const main = join(import.meta.dirname, "driver-main.ts");
-    this.#child = fork(main, [mds, ID, ...(resumed === undefined ? [] : [String(resumed)])], { serialization: "advanced" });
+    this.#child = fork(main, [mds, ID, ...(resumed === undefined ? [] : [String(resumed)])], {
+      serialization: "advanced",
+    });
     this.#ended = once(this.#child, "close").then(() => undefined);
     this.#child.on("message", (answer: DriverAnswer) => {
       this.#waiting.get(answer.id)?.(answer);

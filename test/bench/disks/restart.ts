@@ -8,8 +8,8 @@ import type { Result, Settings } from "./phase.ts";
 import { secondsSince, Subject } from "./subject.ts";
 import { verify } from "./verify.ts";
 
-/** Twice as many as a target keeps checksum pages in its own memory. */
-const DIRTYING_WRITES = 32_768;
+/** At 1 TiB this dirties twice as many checksum pages as a target keeps in its own memory. */
+const BYTES_PER_DIRTYING_WRITE = 32 * 2 ** 20;
 const LEAD_MS = 2_000;
 const PROBES = 32;
 const AIM_SECONDS = 10;
@@ -19,7 +19,8 @@ const TIMEOUT_MS = 30_000;
 export async function restart(settings: Settings): Promise<readonly Result[]> {
   const subject = await Subject.start(settings.sizeBytes, 2);
   const first = new Driver(subject.bed.mds);
-  await burst(subject, first.write, { depth: 32, count: DIRTYING_WRITES, forMs: Infinity });
+  const count = settings.sizeBytes / BYTES_PER_DIRTYING_WRITE;
+  await burst(subject, first.write, { depth: 32, count, forMs: Infinity });
   await subject.slowDown("full");
   const load = new SteadyLoad(subject, first.write);
   await delay(LEAD_MS);
@@ -30,7 +31,7 @@ export async function restart(settings: Settings): Promise<readonly Result[]> {
   await load.stop().catch((cause: unknown) => {
     if (!(cause instanceof DriverEndedError)) throw cause;
   });
-  const probing = probe(subject, second);
+  const probing = probe(subject, second, count);
   const timeout = delay(settings.timeoutMs ?? TIMEOUT_MS, false);
   const isServing = await Promise.race([probing.then(() => true), timeout]);
   const seconds = secondsSince(killedAtMs);
@@ -49,10 +50,10 @@ export async function restart(settings: Settings): Promise<readonly Result[]> {
   return [{ aim, isMet, figures, ...verified, lostBlocks: verified.lostBlocks + wrongReads }];
 }
 
-/** Uses blocks from all over the dirty regions. Returns how many were read with wrong content. */
-async function probe({ ledger }: Subject, driver: Driver): Promise<number> {
-  const written = [...ledger.acknowledged.keys()].slice(-DIRTYING_WRITES);
-  const blocks = written.filter((_, index) => index % (DIRTYING_WRITES / PROBES) === 0);
+/** Uses blocks from among the last `count` written. Returns how many had wrong content. */
+async function probe({ ledger }: Subject, driver: Driver, count: number): Promise<number> {
+  const written = [...ledger.acknowledged.keys()].slice(-count);
+  const blocks = written.filter((_, index) => index % (count / PROBES) === 0);
   const versions = await Promise.all(
     blocks.map(async (block) => {
       const bytes = await driver.call({ kind: "read", block });

@@ -13,8 +13,9 @@ import { BLOCK_BYTES, contentOf, Ledger } from "./ledger.ts";
 import { inParallel } from "./load.ts";
 
 const ACCESS_MS = 10;
-/** The blocks that are written beforehand, at equal distances: one in every 64 MiB of 1 TiB. */
-const SPREAD_BLOCKS = 16_384;
+/** One block is written beforehand in every 64 MiB, or closer together on a small volume. */
+const SPREAD_BYTES = 64 * 2 ** 20;
+const SPREAD_BLOCKS_MIN = 256;
 
 /** Writes through a client in this process. */
 export function writerOf(volume: BlockDevice): WriteBlock {
@@ -47,8 +48,9 @@ export class Subject {
     const subject = new Subject(bed);
     say(`spreading data over ${String(sizeBytes / 2 ** 30)} GiB`);
     const volume = await subject.open();
-    const stride = Math.floor(sizeBytes / BLOCK_BYTES / SPREAD_BLOCKS);
-    const blocks = Array.from({ length: SPREAD_BLOCKS }, (_, index) => index * stride).values();
+    const length = Math.max(sizeBytes / SPREAD_BYTES, SPREAD_BLOCKS_MIN);
+    const stride = Math.floor(sizeBytes / BLOCK_BYTES / length);
+    const blocks = Array.from({ length }, (_, index) => index * stride).values();
     await inParallel(32, async () => {
       for (const block of blocks) await subject.ledger.write(writerOf(volume), block);
     });
