@@ -39,7 +39,7 @@ export async function restart(settings: Settings): Promise<readonly Result[]> {
     seconds,
     isServing,
     states: subject.states,
-    writesInFlight: subject.ledger.unsettled.size,
+    unacknowledgedWrites: subject.ledger.unsettled.size,
     ...(await subject.diskCounts()),
   };
   const aim = `serves within ${String(AIM_SECONDS)} s, with both replicas current`;
