@@ -24,14 +24,14 @@ export async function away(settings: Settings, how: "stop" | "kill"): Promise<re
   const wasLeftOut = !subject.isWhole;
   const beforeReturn = load.acknowledged;
   const returnedAtMs = performance.now();
-  await target.start();
-  const startSeconds = secondsSince(returnedAtMs);
+  // After a kill the start itself can outlast the time limit.
+  const starting = target.start().then(() => secondsSince(returnedAtMs));
   const isWhole = await subject.becomesWhole(returnedAtMs + (settings.timeoutMs ?? TIMEOUT_MS));
   const seconds = secondsSince(returnedAtMs);
   const figures = {
     seconds,
     states: subject.states,
-    startSeconds,
+    startSeconds: await Promise.race([starting, Promise.resolve("not yet serving")]),
     wasLeftOut,
     writesPerSecondBefore: Math.round((beforeLeaving * 1000) / LEAD_MS),
     missedWrites: beforeReturn - beforeLeaving,
@@ -39,7 +39,7 @@ export async function away(settings: Settings, how: "stop" | "kill"): Promise<re
     longestWriteMs: Math.round(load.longestWriteMs),
     ...(await subject.diskCounts()),
   };
-  await Promise.all([load.stop(), subject.speedUp()]);
+  await Promise.all([load.stop(), subject.speedUp(), starting]);
   const aim = `current within ${String(AIM_SECONDS)} s`;
   const isMet = wasLeftOut && isWhole && seconds <= AIM_SECONDS;
   return [{ aim, isMet, figures, ...(await verify(subject)) }];
