@@ -14,16 +14,11 @@ import { writeFile } from "node:fs/promises";
 
 import { assert } from "#api/base/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import {
-  GroupSync,
-  openOrCreate,
-  readFully,
-  syncData,
-  writeFullySync,
-} from "#workloads/platform/files/index.ts";
+import { GroupSync, openOrCreate, syncData } from "#workloads/platform/files/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { GROUP_COUNT_MAX } from "./layout.ts";
+import { readBlocks, writePart } from "./read-blocks.ts";
 
 const SLOT_BYTES = 32;
 /** At most 16 GiB of groups are announced at a time, which bounds the work after a crash. */
@@ -60,13 +55,21 @@ export async function writeBlankIntents(path: string): Promise<void> {
 /** The table of one disk. Synchronous but for `announce` and `sync`. */
 export class Intents {
   readonly #fd: number;
+  /** The content of the file, from which a bad sector is rewritten. */
+  readonly #table: Buffer;
   readonly #entries = new Map<GroupKey, Entry>();
   readonly #free: number[] = [];
   readonly #sync: GroupSync;
   readonly #slot = Buffer.alloc(SLOT_BYTES);
 
-  private constructor(fd: number, taken: ReadonlySet<number>, onSync: (ms: number) => void) {
+  private constructor(
+    fd: number,
+    table: Buffer,
+    taken: ReadonlySet<number>,
+    onSync: (ms: number) => void,
+  ) {
     this.#fd = fd;
+    this.#table = table;
     for (let slot = SLOT_COUNT - 1; slot >= 0; slot--) if (!taken.has(slot)) this.#free.push(slot);
     this.#sync = new GroupSync(async () => {
       const startedAtMs = performance.now();
@@ -85,13 +88,14 @@ export class Intents {
   ): Promise<{ readonly intents: Intents; readonly left: ReadonlyMap<number, GroupName> }> {
     const fd = openOrCreate(path);
     const table = Buffer.alloc(TABLE_BYTES);
-    await readFully(fd, table, 0);
+    // An unreadable page counts as empty, so the torn blocks of its groups read as damaged.
+    await readBlocks(fd, table, 0);
     const left = new Map<number, GroupName>();
     for (let slot = 0; slot < SLOT_COUNT; slot++) {
       const name = decodeSlot(table.subarray(slot * SLOT_BYTES, (slot + 1) * SLOT_BYTES));
       if (name !== undefined) left.set(slot, name);
     }
-    return { intents: new Intents(fd, new Set(left.keys()), onSync), left };
+    return { intents: new Intents(fd, table, new Set(left.keys()), onSync), left };
   }
 
   get size(): number {
@@ -129,7 +133,7 @@ export class Intents {
       const slot = this.#free.pop();
       assert(slot !== undefined, "free slots were counted");
       encodeSlot(this.#slot, { id: object.id, group });
-      writeFullySync(this.#fd, this.#slot, slot * SLOT_BYTES);
+      this.#writeSlot(slot);
       const entry = { slot, handle: object.handle, group, durable: false, touchedAtMs: nowMs };
       this.#entries.set(groupKey(object.handle, group), entry);
     }
@@ -173,8 +177,14 @@ export class Intents {
   /** Frees a slot that `open` found. Its groups have been sealed durably, or are gone. */
   forget(slot: number): void {
     this.#slot.fill(0);
-    writeFullySync(this.#fd, this.#slot, slot * SLOT_BYTES);
+    this.#writeSlot(slot);
     this.#free.push(slot);
+  }
+
+  #writeSlot(slot: number): void {
+    const [table, at] = [this.#table, slot * SLOT_BYTES];
+    table.set(this.#slot, at);
+    writePart(this.#fd, { table, position: 0 }, at, at + SLOT_BYTES);
   }
 
   /** Resolves once everything so far is durable. */

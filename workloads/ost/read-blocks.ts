@@ -1,10 +1,13 @@
 // Reads and writes around bad sectors. A sector that cannot be read costs one block of 4 KiB, and
 // does not fail its neighbours.
+import { open } from "node:fs/promises";
+
 import {
   FilesError,
   readCached,
   readFully,
   readFullySync,
+  toFilesError,
   writeFullySync,
 } from "#workloads/platform/files/index.ts";
 
@@ -95,6 +98,37 @@ export function writeEntries(
     const whole = page.slice();
     whole.set(entries, first);
     writeFullySync(fd, new Uint8Array(whole.buffer), position);
+  }
+}
+
+/**
+ * Writes the bytes `from` to `to` of a table of whole pages that is stored at `position`. If a bad
+ * sector refuses that, it writes the pages around them.
+ */
+export function writePart(
+  fd: number,
+  { table, position }: { readonly table: Uint8Array; readonly position: number },
+  from: number,
+  to: number,
+): void {
+  try {
+    writeFullySync(fd, table.subarray(from, to), position + from);
+  } catch (cause: unknown) {
+    if (!isBadSector(cause)) throw cause;
+    const [start, end] = [from - (from % BLOCK_BYTES), Math.ceil(to / BLOCK_BYTES) * BLOCK_BYTES];
+    writeFullySync(fd, table.subarray(start, end), position + start);
+  }
+}
+
+/** The first `lengthBytes` of a small file, or all of it. No bytes if a sector of them is bad. */
+export async function readUnlessBad(path: string, lengthBytes?: number): Promise<Buffer> {
+  try {
+    await using file = await open(path, "r");
+    const bytes = Buffer.alloc(lengthBytes ?? (await file.stat()).size);
+    return bytes.subarray(0, await readFully(file.fd, bytes, 0));
+  } catch (cause: unknown) {
+    if (isBadSector(cause)) return Buffer.alloc(0);
+    throw toFilesError(`read ${path}`, cause);
   }
 }
 

@@ -5,10 +5,13 @@ import { join } from "node:path";
 import { afterEach, expect, it, jest } from "@jest/globals";
 
 import { SimulatedDisk } from "#test/support/disk/index.ts";
+import { waitUntil } from "#test/support/wait.ts";
 import type { TargetLayer } from "#workloads/core/rawstor/ost/index.ts";
 import { unverified } from "#workloads/core/rawstor/ost/index.ts";
+import { SLOT_COUNT } from "#workloads/ost/intents.ts";
 import { trailerOf } from "#workloads/ost/layers/layer-format.ts";
 import { dataPosition, sumsPosition } from "#workloads/ost/layout.ts";
+import { OWNER_BYTES } from "#workloads/ost/volumes/owner.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
@@ -44,10 +47,10 @@ async function lettersOf(from: Pick<TargetLayer, "read">, count: number): Promis
 }
 
 /** A target whose object reads "abcd". */
-async function started() {
+async function started(more: readonly string[] = []) {
   const [dataDir, disk] = [scratch.folder(), new SimulatedDisk()];
   const key = ["--key-file", keyFile(scratch.folder())];
-  const args = [...key, "--health-listen", "127.0.0.1:0", "--capacity", "64Mi"];
+  const args = [...key, "--health-listen", "127.0.0.1:0", "--capacity", "64Mi", ...more];
   const start = async (sizeBytes?: number) => {
     const ost = await startOst({ dataDir, disk, args });
     return { ost, ...(await openCopy(ost.port, sizeBytes)) };
@@ -57,8 +60,8 @@ async function started() {
   return { ...copy, start, dataDir, disk, path: join(dataDir, "objects", ID) };
 }
 
-async function withLayer() {
-  const parts = await started();
+async function withLayer(more: readonly string[] = []) {
+  const parts = await started(more);
   await parts.layers.create(ID, { name: "old", sequence: 2, sizeBytes: SIZE, state: "complete" });
   const folder = join(parts.dataDir, "layers");
   const name = readdirSync(folder).find((one) => one.startsWith(ID)) ?? "";
@@ -168,4 +171,39 @@ it("bad sectors in the metadata of a layer never show newer data, and are repair
   await layer.repair(0, blocksOf("abc"));
   expect([await lettersOf(object, 4), await lettersOf(layer, 4)]).toEqual(["xbyd", "abc!"]);
   expect((await statusOf(ost)).state).toBe("Serving");
+});
+
+it("bad sectors in the tables of marks and intents fail neither a write nor a start", async () => {
+  const first = await started();
+  const { disk, dataDir } = first;
+  const breakTables = async (): Promise<void> => {
+    await disk.breakSector(join(dataDir, "marks", ID), OWNER_BYTES);
+    for (const at of [0, SLOT_COUNT * 32 - 1]) await disk.breakSector(join(dataDir, "intents"), at);
+  };
+  await breakTables();
+  await first.object.write(2 << 20, blocksOf("x"), { sync: true });
+  await first.object.clean([0, 1]);
+  await stopOst(first.ost);
+  await breakTables();
+  const { ost, object } = await first.start();
+  expect(await object.dirtyRegions()).toEqual([0, 1]);
+  await object.write(0, blocksOf("y"), { sync: true });
+  expect(await lettersOf(object, 4)).toBe("ybcd");
+  await stopOst(ost);
+
+  // Without its owner the copy is refused, but the target serves the others.
+  await disk.breakSector(join(dataDir, "marks", ID), 0);
+  await expect(first.start()).rejects.toMatchObject({ code: "RAWSTOR_DAMAGED" });
+});
+
+it("a repair rewrites a bad sector of a layer whose index page is still in memory", async () => {
+  const scrub = ["--scrub-interval-seconds", "1", "--scrub-rate", "1Gi"];
+  const { object, layers, disk, layerPath } = await withLayer(scrub);
+  await object.write(0, blocksOf("x"), { sync: true });
+  const layer = await openLayer(layers, "old");
+  await disk.breakSector(layerPath, sumsPosition(0));
+  const isFound = async () => (await layer.damagedBlocks(0)).length > 0;
+  await waitUntil(isFound, { what: "the scrub", deadlineMs: 60_000 });
+  await layer.repair(0, blocksOf("?"));
+  expect([await lettersOf(layer, 4), await disk.badSectorCount()]).toEqual(["abcd", 0]);
 });

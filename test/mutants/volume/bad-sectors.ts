@@ -6,6 +6,11 @@ import { testsOf } from "../killer.ts";
 const CLIENT = "workloads/rawstor/volume";
 const SALVAGE = `${CLIENT}/salvage.ts`;
 const inScripts = testsOf("test/simulation/volume/bad-sectors.test.ts");
+const onTargets = testsOf("test/conformance/volume/bad-sectors.test.ts");
+const aroundDamage = onTargets(
+  "reads and partial writes go around bad sectors, and only a dead disk is left out",
+);
+const inReseal = testsOf("workloads/ost/known-bad.test.ts");
 
 /** All of them. */
 export const BAD_SECTOR_MUTANTS: readonly Mutant[] = [
@@ -81,6 +86,38 @@ export const BAD_SECTOR_MUTANTS: readonly Mutant[] = [
         "a takeover does not replace a damaged block by the older one of a copy that lost writes",
       ),
     ],
+  },
+  {
+    id: "partial-write-evicts",
+    breaks: "a copy is left out because a write covers a part of a damaged block",
+    file: `${CLIENT}/partial-write.ts`,
+    find: "if (!(await isDamaged(link, block))) continue;",
+    replace: "if (block >= 0) continue;",
+    killers: [aroundDamage],
+  },
+  {
+    id: "chunk-needs-one-whole-copy",
+    breaks: "a chunk cannot be read although each of its blocks is intact on some copy",
+    file: "workloads/rawstor/immutable/chunk-reader.ts",
+    find: "if (sources.length < 2) return undefined;",
+    replace: "if (sources.length < 3) return undefined;",
+    killers: [onTargets("a chunk is read from two copies that are damaged in different blocks")],
+  },
+  {
+    id: "crash-validates-filler",
+    breaks: "after a crash, a known-bad block answers its filler as data",
+    file: "workloads/ost/known-bad.ts",
+    find: "isUnknown || hasFiller(block) ||",
+    replace: "isUnknown ||",
+    killers: [inReseal("a crash seals torn blocks, and no damaged ones")],
+  },
+  {
+    id: "crash-validates-unverified",
+    breaks: "after a crash, a block whose checksum was lost counts as intact",
+    file: "workloads/ost/known-bad.ts",
+    find: "isUnknown || hasFiller(block) ||",
+    replace: "hasFiller(block) ||",
+    killers: [inReseal("a crash seals torn blocks, and no damaged ones")],
   },
   {
     id: "full-repair-evicts",

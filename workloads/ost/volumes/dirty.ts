@@ -2,16 +2,16 @@
 // stays marked until the client confirms that all replicas are identical there. After a crash, only
 // marked regions need a resync. The bitmap follows the owner page (owner.ts) in a file of fixed
 // size, so an fdatasync costs a single disk write.
-import { closeSync } from "node:fs";
+import { closeSync, fstatSync } from "node:fs";
 
 import {
   GroupSync,
   openOrCreate,
-  readFully,
   syncData,
   writeFullySync,
 } from "#workloads/platform/files/index.ts";
 
+import { readBlocks, writePart } from "../read-blocks.ts";
 import { OWNER_BYTES } from "./owner.ts";
 
 /**
@@ -45,11 +45,15 @@ export class DirtyRegions {
     this.#sync = new GroupSync(() => syncData(fd));
   }
 
-  /** Loads the bitmap. If the file is too short, the missing regions count as dirty. */
+  /** Loads the bitmap. Regions that are missing from the file or unreadable count as dirty. */
   static async open(path: string, regions: number): Promise<DirtyRegions> {
     const fd = openOrCreate(path);
     const bits = new Uint8Array(dirtyBytes(regions));
-    const found = await readFully(fd, bits, OWNER_BYTES);
+    for (const page of await readBlocks(fd, bits, OWNER_BYTES)) {
+      const at = page * PAGE_BYTES;
+      writeFullySync(fd, bits.subarray(at, at + PAGE_BYTES).fill(0xff), OWNER_BYTES + at);
+    }
+    const found = Math.max(0, fstatSync(fd).size - OWNER_BYTES);
     bits.fill(0xff, found);
     if (found < bits.byteLength) writeFullySync(fd, bits.subarray(found), OWNER_BYTES + found);
     // A previous process may have crashed before syncing its marks, so sync them before any write.
@@ -118,6 +122,6 @@ export class DirtyRegions {
     const bit = 1 << (region & 7);
     const before = this.#bits[index] ?? 0;
     this.#bits[index] = marked ? before | bit : before & ~bit;
-    writeFullySync(this.#fd, this.#bits.subarray(index, index + 1), OWNER_BYTES + index);
+    writePart(this.#fd, { table: this.#bits, position: OWNER_BYTES }, index, index + 1);
   }
 }

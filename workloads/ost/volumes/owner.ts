@@ -1,13 +1,14 @@
 // Whose an object is. An object of a volume has a file in `marks` beside its bytes: a page of JSON
 // that names the volume, then the marks of dirty regions (dirty.ts). It is made before the object
 // and removed after it, so that no object of a volume is ever taken for one that all may read.
-import { open, readdir, readFile, rm } from "node:fs/promises";
+import { open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 
 import type { ObjectId, VolumeId } from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { isNoSuchFile, syncDirectory, toFilesError } from "#workloads/platform/files/index.ts";
 
+import { readUnlessBad } from "../read-blocks.ts";
 import { decodeSealed, encodeSealed } from "./sealed.ts";
 
 /** The page in front of the marks. */
@@ -73,7 +74,7 @@ export async function namesIn(folder: string): Promise<readonly string[]> {
 }
 
 async function readOwner(path: string, id: ObjectId): Promise<Owner | undefined> {
-  const page = (await readFile(path)).subarray(0, OWNER_BYTES);
+  const page = await readUnlessBad(path, OWNER_BYTES);
   const end = page.indexOf(0);
   const fields = decodeSealed(page.subarray(0, end === -1 ? undefined : end));
   const { object, volume, client } = fields ?? {};

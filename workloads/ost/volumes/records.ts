@@ -1,6 +1,6 @@
 // Epoch and map of each volume: one small file, replaced as a whole, so that a crash leaves the old
 // or the new one.
-import { readFile, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 
 import type { VolumeId } from "#workloads/core/rawstor/ost/index.ts";
@@ -8,6 +8,7 @@ import { isRecord, parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { replaceFile, syncDirectory, toFilesError } from "#workloads/platform/files/index.ts";
 
 import type { Installed } from "./gate.ts";
+import { readUnlessBad } from "../read-blocks.ts";
 import { namesIn } from "./owner.ts";
 import { decodeSealed, encodeSealed } from "./sealed.ts";
 
@@ -38,7 +39,7 @@ export async function readVolumeRecords(
   for (const name of await namesIn(folder)) {
     const id = parseObjectId(name);
     if (id !== name) continue; // What an interrupted replacement left.
-    const { volume, epoch, map } = decodeSealed(await readFile(join(folder, name))) ?? {};
+    const { volume, epoch, map } = decodeSealed(await readUnlessBad(join(folder, name))) ?? {};
     const isWhole = volume === id && typeof epoch === "number" && isRecord(map);
     records.set(id, isWhole ? { epoch, map } : undefined);
   }
