@@ -30,7 +30,9 @@ export function withExportStatus(observed: Observed, status: Status): Status {
   const nbd = volume.spec.export?.nbd;
   if (nbd === undefined || seen === undefined) return status;
   const port = nbd.port ?? DEFAULT_NBD_PORT;
-  const what = `the ${nbd.readOnly === true ? "read-only" : "writable"} export on port ${port}`;
+  const mode = nbd.readOnly === true ? "read-only" : "writable";
+  const clients = nbd.requireClientName === true ? " for named clients" : "";
+  const what = `the ${mode} export${clients} on port ${port}`;
   const obstacle = obstacleOf(observed, seen, nbd);
   const type = conditions.EXPORTED;
   const exported: ConditionDraft =

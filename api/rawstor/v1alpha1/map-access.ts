@@ -71,7 +71,8 @@ export interface MapExport {
   /** The Secret with the pre-shared key; in the first stripe only. Default: there is none yet. */
   readonly secret?: DnsName;
   /**
-   * Clients that did not disconnect in order, oldest first; in the first stripe only. Default: none.
+   * Clients that did not disconnect in order, oldest first; in the first stripe only.
+   * Default: none.
    *
    * @maxItems 256
    * @x-kubernetes-list-type atomic

@@ -1,10 +1,10 @@
 // Passes a request to change the passphrase on to mds, through the volume's first map. Pure.
-import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { SecretReference } from "kubernetes-types/core/v1.js";
+
+import type { RawstorMapSpec, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import type { PassphraseRequest } from "#api/workload/volume-passphrase.ts";
 import { isLaterStripe } from "#api/workload/volume-stripes.ts";
 import { present } from "#controllers/objects/index.ts";
-
-import type { Observed } from "./plan.ts";
 
 /**
  * The changes that one map of the volume needs. The Secret's namespace comes from the
@@ -12,13 +12,14 @@ import type { Observed } from "./plan.ts";
  * request covers all volumes of the Secret.
  */
 export function passphraseChanges(
-  { volume, provisioned }: Observed,
+  volume: RawstorVolume,
+  stageSecret: SecretReference | undefined,
   spec: RawstorMapSpec,
 ): readonly PassphraseRequest[] {
   const { encryption, passphraseChange } = spec;
   if (encryption === undefined || isLaterStripe(spec)) return [];
   const changes: PassphraseRequest[] = [];
-  const { name, namespace } = provisioned?.stageSecret ?? {};
+  const { name, namespace } = stageSecret ?? {};
   const recorded = encryption.secretNamespace ?? volume.metadata.namespace;
   if (name === encryption.secretRef?.name && namespace !== undefined && namespace !== recorded) {
     changes.push({ kind: "secret-namespace", namespace });

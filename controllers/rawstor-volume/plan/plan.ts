@@ -324,11 +324,10 @@ export function createMap(
 }
 
 function changesOf(
-  observed: Observed,
+  { volume, provisioned }: Observed,
   { spec }: ObservedMap,
   effective: EffectiveRawstorVolume,
 ): readonly WantedChange[] {
-  const { volume } = observed;
   const wanted: WantedChange[] = [];
   if (spec.volume === undefined) wanted.push({ kind: "own", volume: mapVolumeOf(volume) });
   const policy = policyOf(effective);
@@ -343,7 +342,8 @@ function changesOf(
   if (toBytes >= spec.sizeBytes && toBytes !== (spec.growToBytes ?? spec.sizeBytes)) {
     wanted.push({ kind: "grow", toBytes });
   }
-  return [...wanted, ...accessChanges(volume, spec), ...passphraseChanges(observed, spec)];
+  const ofPassphrase = passphraseChanges(volume, provisioned?.stageSecret, spec);
+  return [...wanted, ...accessChanges(volume, spec), ...ofPassphrase];
 }
 
 function policyOf({ policy }: EffectiveRawstorVolume): MapPolicy {

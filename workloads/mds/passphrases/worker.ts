@@ -162,7 +162,8 @@ export class PassphraseWorker {
       return users.some(({ spec }) => isSameDataKey(encryption, spec.encryption ?? {}));
     });
     if (others.length === 0) return "";
-    return `. These clones or sources use another Secret, and keep their passphrase: ${others.map(nameOf).join(", ")}`;
+    const ids = others.map(nameOf).join(", ");
+    return `. These clones or sources use another Secret, and keep their passphrase: ${ids}`;
   }
 }
 

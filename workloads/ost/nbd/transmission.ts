@@ -52,8 +52,8 @@ export class Transmission {
   }
 
   /**
-   * Serves until the client disconnects in order. Throws ConnectionEnded, or another Error if the client
-   * breaks the protocol. In every case, all of its requests have ended by then.
+   * Serves until the client disconnects in order. Throws ConnectionEnded, or another Error if the
+   * client breaks the protocol. In every case, all of its requests have ended by then.
    */
   async run(): Promise<void> {
     const { reader, socket } = this.#client;

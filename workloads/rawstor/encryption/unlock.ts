@@ -82,8 +82,9 @@ export class Unlocker {
       throw keyError(
         `the key is wrong: ${describeEntry(encryption)} does not have the passphrase of this ` +
           "volume, which a clone takes from its source. If you have changed the entry, put the " +
-          `passphrase that it had into entry "${previousEntryOf(encryption)}". If etcd was restored ` +
-          "from before a change of the passphrase, run mds reconstruct and give the newer one",
+          `passphrase that it had into entry "${previousEntryOf(encryption)}". If etcd was ` +
+          "restored from before a change of the passphrase, run mds reconstruct and use the " +
+          "new passphrase",
       );
     }
     this.#known = { wrappedKey, dataKey };
