@@ -34,6 +34,8 @@ export const csiParameters = {
   iops: "iops",
   /** Limit of each volume's bytes per second, such as 100Mi. */
   bytesPerSecond: "bytesPerSecond",
+  /** The rate of rebuilds, as a quantity. */
+  healingBytesPerSecond: "healingBytesPerSecond",
   /**
    * `ost://IP:PORT`: volumes are objects of this one target, made through the published protocol,
    * without RawstorVolume and without copies.

@@ -14,10 +14,14 @@ export const NEW_ENCRYPTION: MapEncryption = { cipher: "Aes256Xts" };
 /** The entry of a Secret that has the passphrase, unless `secretRef.key` names another. */
 export const DEFAULT_SECRET_ENTRY = "key";
 
+/** The lowest healing rate. At this rate, a rebuild still copies a piece each second. */
+export const HEALING_BYTES_PER_SECOND_MIN = 1 << 20;
+
 /** By the operator. An absent value removes the field; the same account keeps its Secret. */
 export type AccessChange =
   | { readonly kind: "secret"; readonly secretRef?: EncryptionSecretRef }
   | { readonly kind: "qos"; readonly qos?: MapQos }
+  | { readonly kind: "healing"; readonly bytesPerSecond?: number }
   | { readonly kind: "export"; readonly export?: Pick<MapExport, "account" | "secret"> };
 
 /** By the holder of the lease, before its first write. */
@@ -40,6 +44,12 @@ export function changeAccess(
       return undefined;
     }
     return qos === undefined ? rest : { ...rest, qos };
+  }
+  if (change.kind === "healing") {
+    const { healingBytesPerSecond: before, ...rest } = spec;
+    const { bytesPerSecond } = change;
+    if (before === bytesPerSecond) return undefined;
+    return bytesPerSecond === undefined ? rest : { ...rest, healingBytesPerSecond: bytesPerSecond };
   }
   const { export: before, ...rest } = spec;
   const { account, secret = before?.secret } = change.export ?? {};

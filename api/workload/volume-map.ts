@@ -246,6 +246,7 @@ function changeWanted(
     }
     case "secret":
     case "qos":
+    case "healing":
     case "export":
       return sameUnless(changeAccess(spec, change));
     case "acknowledge-loss":

@@ -31,6 +31,7 @@ spec:
   qos:
     iops: 5000
     bytesPerSecond: 200Mi
+  healingBytesPerSecond: 400Mi
   deletionPolicy: Delete
 ---
 # Local storage: one chunk on one target, filled from another volume, and exported over NBD.

@@ -154,6 +154,16 @@ it("the map has the namespace of the Secret that the PersistentVolume names", as
   expect(map()?.encryption?.secretNamespace).toBe("keys");
 });
 
+it("the map follows the healing rate, and keeps it when a new one is invalid", async () => {
+  await apply({ healingBytesPerSecond: "200Mi" });
+  expect(map()?.healingBytesPerSecond).toBe(200 << 20);
+  await apply({ healingBytesPerSecond: "200m" });
+  expect(condition("Stalled")).toContain("spec.healingBytesPerSecond: 200m is no rate from 1Mi");
+  expect(map()?.healingBytesPerSecond).toBe(200 << 20);
+  await apply({});
+  expect(map()?.healingBytesPerSecond).toBeUndefined();
+});
+
 it("Exported and the endpoint follow the pod, its attachment and its mode", async () => {
   await apply(EXPORT);
   expect(condition("Exported")).toContain("False Pending");

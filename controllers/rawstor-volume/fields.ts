@@ -6,6 +6,7 @@ export const served: readonly string[] = [
   "export.nbd.port",
   "export.nbd.readOnly",
   "export.nbd.requireClientName",
+  "healingBytesPerSecond",
   "mode",
   "passphraseChange",
   "policy.checksum",

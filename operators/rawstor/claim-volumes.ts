@@ -69,7 +69,7 @@ function missingVolumes(reader: Reader, parts: SweepParts): readonly Missing[] {
 
 function specOf(volumeId: string, map: RawstorMapSpec, sizeBytes: number): RawstorVolumeSpec {
   const { copies, minCopies, failureDomain, locality } = map.policy;
-  const { selector, stripe, encryption, qos } = map;
+  const { selector, stripe, encryption, qos, healingBytesPerSecond } = map;
   const chunkSize = CHUNK_SIZES.find((one) => chunkSizeBytes(one) === stripe?.chunkBytes);
   return {
     size: canonicalQuantity(`${sizeBytes / KIB}Ki`),
@@ -87,6 +87,7 @@ function specOf(volumeId: string, map: RawstorMapSpec, sizeBytes: number): Rawst
       ...(selector === undefined ? {} : { selector }),
     },
     ...(qos === undefined ? {} : { qos }),
+    ...(healingBytesPerSecond === undefined ? {} : { healingBytesPerSecond }),
     deletionPolicy: "Retain",
   };
 }

@@ -84,6 +84,7 @@ export function mapMessage(
     ...(spec.export === undefined ? {} : { export: exportMessage(spec.export) }),
     iopsMax: spec.qos?.iops ?? 0,
     bytesPerSecondMax: BigInt(spec.qos?.bytesPerSecond ?? 0),
+    healingBytesPerSecond: BigInt(spec.healingBytesPerSecond ?? 0),
     ...(stripe === undefined
       ? {}
       : { stripe: { ...stripe, chunkBytes: BigInt(stripe.chunkBytes) } }),

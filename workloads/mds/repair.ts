@@ -25,7 +25,7 @@ const BLOCKED_AFTER_MS = 3_000;
 const TIMEOUT_MS = 60_000;
 /** How long a target may take to tell its epoch before an open. A failover waits for that. */
 const WITNESS_PATIENCE_MS = 1_000;
-/** The rate limit of a background rebuild, which leaves bandwidth for volumes that are in use. */
+/** The default rate of a background rebuild, which leaves bandwidth for volumes that are in use. */
 const REBUILD_BYTES_PER_SECOND = 50_000_000;
 
 /**

@@ -115,6 +115,12 @@ export interface RawstorMapSpec {
   readonly passphraseChange?: MapPassphraseChange;
   /** Limits of the client. Default: none. */
   readonly qos?: MapQos;
+  /**
+   * Bytes per second that a rebuild copies. Default: the client's own rate.
+   *
+   * @minimum 1
+   */
+  readonly healingBytesPerSecond?: Int64;
   /** The NBD export of the volume. Default: none. */
   readonly export?: MapExport;
 }

@@ -138,6 +138,11 @@ export interface RawstorVolumeSpec {
   readonly passphraseChange?: string;
   /** Limits of its client; may change while it is in use. Default: none. */
   readonly qos?: VolumeQos;
+  /**
+   * Bytes per second that a rebuild copies for each stripe, at least 1Mi; may change while one
+   * runs. Default: 100M on the node that uses the volume, and 50M if mds rebuilds it.
+   */
+  readonly healingBytesPerSecond?: Quantity;
   /** Initial content, which is copied before the volume is Ready. Immutable. Default: zeros. */
   readonly source?: VolumeSource;
   /**

@@ -2,7 +2,11 @@
 import { REASONS } from "#api/meta/index.ts";
 import type { MapQos, RawstorMapSpec, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import type { AccessChange } from "#api/workload/volume-access.ts";
-import { changeAccess, NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
+import {
+  changeAccess,
+  HEALING_BYTES_PER_SECOND_MIN,
+  NEW_ENCRYPTION,
+} from "#api/workload/volume-access.ts";
 import { isLaterStripe } from "#api/workload/volume-stripes.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { parseQuantity, present } from "#controllers/objects/index.ts";
@@ -21,9 +25,11 @@ export function accessOf(volume: RawstorVolume): Pick<RawstorMapSpec, "encryptio
 export function accessChanges(volume: RawstorVolume, map: RawstorMapSpec): readonly AccessChange[] {
   const { secretRef } = volume.spec.policy?.encryption ?? {};
   const qos = isLaterStripe(map) ? undefined : qosOf(volume);
+  const bytesPerSecond = rateOf(volume.spec.healingBytesPerSecond);
   const wanted: readonly AccessChange[] = [
     secretRef === undefined ? { kind: "secret" } : { kind: "secret", secretRef },
     qos === undefined ? { kind: "qos" } : { kind: "qos", qos },
+    bytesPerSecond === undefined ? { kind: "healing" } : { kind: "healing", bytesPerSecond },
   ];
   return wanted.filter((change) => changeAccess(map, change) !== undefined);
 }
@@ -33,7 +39,7 @@ export function accessProblem(
   volume: RawstorVolume,
   map: RawstorMapSpec | undefined,
 ): Problem | undefined {
-  const { mode, policy, qos, passphraseChange } = volume.spec;
+  const { mode, policy, qos, passphraseChange, healingBytesPerSecond } = volume.spec;
   if (
     passphraseChange !== undefined &&
     (mode === "Immutable" || policy?.encryption === undefined)
@@ -42,6 +48,11 @@ export function accessProblem(
       "only a volume with mode Mutable and spec.policy.encryption can change its passphrase: " +
       "remove this field";
     return { reason: REASONS.Invalid, path: "spec.passphraseChange", message };
+  }
+  const healing = rateOf(healingBytesPerSecond) ?? HEALING_BYTES_PER_SECOND_MIN;
+  if (healing < HEALING_BYTES_PER_SECOND_MIN || !Number.isSafeInteger(healing)) {
+    const message = `${String(healingBytesPerSecond)} is no rate from 1Mi to 7Pi, such as 200Mi`;
+    return { reason: REASONS.Invalid, path: "spec.healingBytesPerSecond", message };
   }
   // The chunks of an immutable volume are encrypted in another way; see immutable.ts.
   if (mode === "Immutable") return undefined;
@@ -68,6 +79,11 @@ export function accessProblem(
 function qosOf({ spec }: RawstorVolume): MapQos | undefined {
   const { iops, bytesPerSecond: rate } = spec.qos ?? {};
   if (rate === undefined) return iops === undefined ? undefined : { iops };
-  const bytesPerSecond = Number((parseQuantity(rate)?.nano ?? 0n) / 1_000_000_000n);
-  return present({ iops, bytesPerSecond });
+  return present({ iops, bytesPerSecond: rateOf(rate) });
+}
+
+/** Whole bytes per second; 0 for a text that is no quantity. */
+function rateOf(rate: string | undefined): number | undefined {
+  if (rate === undefined) return undefined;
+  return Number((parseQuantity(rate)?.nano ?? 0n) / 1_000_000_000n);
 }

@@ -11,12 +11,17 @@ describe("parseAccess", () => {
     });
   });
 
+  it("takes the healing rate", () => {
+    expect(parseAccess({ healingBytesPerSecond: "1Gi" }).healingBytesPerSecond).toBe("1Gi");
+  });
+
   it.each([
     ["encrypted", "yes"],
     ["iops", "0"],
     ["iops", "2147483648"],
     ["bytesPerSecond", "20MB"],
     ["bytesPerSecond", "20m"],
+    ["healingBytesPerSecond", "1023Ki"],
   ])("refuses %s: %s by name", (name, value) => {
     expect(() => parseAccess({ [name]: value })).toThrow(`parameters.${name}: "${value}"`);
   });

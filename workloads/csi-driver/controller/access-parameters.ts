@@ -1,6 +1,7 @@
 // The parameters of a StorageClass for encryption and limits, as fields of a RawstorVolume.
 import type { EncryptionSecretRef, VolumeQos } from "#api/rawstor/v1alpha1/index.ts";
 import { parseQuantity } from "#api/meta/index.ts";
+import { HEALING_BYTES_PER_SECOND_MIN } from "#api/workload/volume-access.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { invalid } from "../refusals.ts";
@@ -29,28 +30,41 @@ const DEFAULT_SECRET = "csi.storage.k8s.io/secret";
 export interface ClassAccess {
   readonly isEncrypted: boolean;
   readonly qos?: VolumeQos;
+  readonly healingBytesPerSecond?: string;
 }
 
 /** Throws INVALID_ARGUMENT that names the first bad parameter. */
-export function parseAccess({ encrypted, iops, bytesPerSecond }: Parameters): ClassAccess {
+export function parseAccess(parameters: Parameters): ClassAccess {
+  const { encrypted, iops, bytesPerSecond, healingBytesPerSecond } = parameters;
   if (encrypted !== undefined && encrypted !== "true" && encrypted !== "false") {
     throw invalid(`parameters.encrypted: "${encrypted}" is neither "true" nor "false"`);
   }
   if (iops !== undefined && !(/^[1-9]\d*$/.test(iops) && Number(iops) <= IOPS_MAX)) {
     throw invalid(`parameters.iops: "${iops}" is not a number from 1 to ${String(IOPS_MAX)}`);
   }
-  if (bytesPerSecond !== undefined) {
-    const rate = Number((parseQuantity(bytesPerSecond)?.nano ?? 0n) / 1_000_000_000n);
-    if (rate < BYTES_PER_SECOND_MIN || !Number.isSafeInteger(rate)) {
-      const text = `"${bytesPerSecond}" is no rate from 4Ki to 7Pi, such as 100Mi`;
-      throw invalid(`parameters.bytesPerSecond: ${text}`);
-    }
-  }
+  assertRate("bytesPerSecond", bytesPerSecond, BYTES_PER_SECOND_MIN, "4Ki");
+  assertRate("healingBytesPerSecond", healingBytesPerSecond, HEALING_BYTES_PER_SECOND_MIN, "1Mi");
   const qos = {
     ...(iops === undefined ? {} : { iops: Number(iops) }),
     ...(bytesPerSecond === undefined ? {} : { bytesPerSecond }),
   };
-  return { isEncrypted: encrypted === "true", ...(Object.keys(qos).length === 0 ? {} : { qos }) };
+  return {
+    isEncrypted: encrypted === "true",
+    ...(Object.keys(qos).length === 0 ? {} : { qos }),
+    ...(healingBytesPerSecond === undefined ? {} : { healingBytesPerSecond }),
+  };
+}
+
+function assertRate(
+  name: string,
+  text: string | undefined,
+  least: number,
+  leastText: string,
+): void {
+  if (text === undefined) return;
+  const rate = Number((parseQuantity(text)?.nano ?? 0n) / 1_000_000_000n);
+  if (rate >= least && Number.isSafeInteger(rate)) return;
+  throw invalid(`parameters.${name}: "${text}" is no rate from ${leastText} to 7Pi, such as 100Mi`);
 }
 
 /**

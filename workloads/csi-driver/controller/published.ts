@@ -26,9 +26,9 @@ export function publishedVolumes(): Volumes {
         throw invalid(`volume_content_source: objects of a published target start blank: ${fix}`);
       }
       const location = parameters[csiParameters.location] ?? "";
-      const { isEncrypted, qos } = parseAccess(parameters);
-      if (isEncrypted || qos !== undefined) {
-        const names = "parameters.encrypted, iops and bytesPerSecond";
+      const { isEncrypted, qos, healingBytesPerSecond } = parseAccess(parameters);
+      if (isEncrypted || qos !== undefined || healingBytesPerSecond !== undefined) {
+        const names = "parameters.encrypted, iops, bytesPerSecond and healingBytesPerSecond";
         throw invalid(`${names} need a RawstorVolume: remove parameters.location`);
       }
       if (csiParameters.selector in parameters) {

@@ -83,7 +83,7 @@ async function make(
     throw invalid(`parameters.${CLAIM_NAMESPACE} is missing: set --extra-create-metadata`);
   }
   const { copies, failureDomain, locality, selector, ...layout } = parsePolicy(parameters);
-  const { isEncrypted, qos } = parseAccess(parameters);
+  const { isEncrypted, qos, healingBytesPerSecond } = parseAccess(parameters);
   const names = { namespace, claim, volume: name };
   const policy = {
     ...layoutPolicyOf(layout),
@@ -103,7 +103,14 @@ async function make(
       kind: "RawstorVolume",
       metadata: { name, ...claimVolumeMetadata(claim) },
       // The reclaim policy of the PersistentVolume decides, through DeleteVolume.
-      spec: { size: quantityOf(sizeBytes), policy, qos, source, deletionPolicy: "Retain" },
+      spec: {
+        size: quantityOf(sizeBytes),
+        policy,
+        qos,
+        healingBytesPerSecond,
+        source,
+        deletionPolicy: "Retain",
+      },
     };
     try {
       await kube({ method: "POST", path: `${GROUP}/namespaces/${namespace}/rawstorvolumes`, body });

@@ -6,8 +6,10 @@ import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
 import { parseExport } from "./export-messages.ts";
 
 /** A field is absent if the volume does not use it. */
-export function accessIn(map: VolumeMap): Pick<RawstorMapSpec, "encryption" | "qos" | "export"> {
-  const { encryption, iopsMax, bytesPerSecondMax } = map;
+export function accessIn(
+  map: VolumeMap,
+): Pick<RawstorMapSpec, "encryption" | "qos" | "export" | "healingBytesPerSecond"> {
+  const { encryption, iopsMax, bytesPerSecondMax, healingBytesPerSecond: healing } = map;
   const qos = {
     ...(iopsMax === 0 ? {} : { iops: iopsMax }),
     ...(bytesPerSecondMax === 0n ? {} : { bytesPerSecond: Number(bytesPerSecondMax) }),
@@ -16,6 +18,7 @@ export function accessIn(map: VolumeMap): Pick<RawstorMapSpec, "encryption" | "q
     ...(encryption === undefined ? {} : { encryption: encryptionIn(encryption) }),
     ...(Object.keys(qos).length === 0 ? {} : { qos }),
     ...(map.export === undefined ? {} : { export: parseExport(map.export) }),
+    ...(healing === 0n ? {} : { healingBytesPerSecond: Number(healing) }),
   };
 }
 

@@ -45,7 +45,7 @@ export interface OpenVolumeOptions {
    * `timeoutMs` if that is given, else to Infinity.
    */
   readonly requestTimeoutMs?: number;
-  /** Bytes per second that the copies of each stripe are filled with; 100 MB if not given. */
+  /** The rate limit of each stripe's rebuilds, unless the volume has one; 100 MB/s if not given. */
   readonly rebuildBytesPerSecond?: number;
   /**
    * Attaches the volume to the node, so that no other node can open it until

@@ -34,7 +34,7 @@ export interface RedundantVolumeOptions extends MembershipOptions {
    * replicas to return and for free space.
    */
   readonly requestTimeoutMs?: number;
-  /** The rate limit for copying data to a replica that is being rebuilt. */
+  /** The rate limit of a rebuild, unless the volume map has one. */
   readonly rebuildBytesPerSecond: number;
 }
 
@@ -123,7 +123,7 @@ export class RedundantVolume implements RemoteDevice {
     const onFailed = unlessOnlySlow(membership.links, this.#onFailed);
     const throttle = new Throttle({
       time,
-      bytesPerSecond: () => options.rebuildBytesPerSecond,
+      bytesPerSecond: () => membership.spec.healingBytesPerSecond ?? options.rebuildBytesPerSecond,
       isClosing: () => membership.isClosing,
       attempts: REBUILD_ATTEMPTS,
     });
