@@ -8,6 +8,7 @@ import { CLIENT_MUTANTS } from "./client.ts";
 import { EXPORT_MUTANTS } from "./export.ts";
 import { OUTAGE_MUTANTS } from "./outages.ts";
 import { PASSPHRASE_MUTANTS } from "./passphrase.ts";
+import { REBUILD_MUTANTS } from "./rebuild.ts";
 import { REFUSED_LAYER_MUTANTS } from "./refused-layers.ts";
 import { SNAPSHOT_MUTANTS } from "./snapshots.ts";
 
@@ -28,6 +29,7 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
   ...EXPORT_MUTANTS,
   ...OUTAGE_MUTANTS,
   ...PASSPHRASE_MUTANTS,
+  ...REBUILD_MUTANTS,
   ...REFUSED_LAYER_MUTANTS,
   ...SNAPSHOT_MUTANTS,
   {

@@ -9,6 +9,7 @@ import { BAD_SECTOR } from "./bad-sectors.ts";
 import type { SimMaps } from "./sim-maps.ts";
 import type { SimClient, SimTarget } from "./sim-target.ts";
 import type { SimTime } from "./sim-time.ts";
+import { SLOW_DISK } from "./slow-disk.ts";
 
 /** What a fault strikes: one map with its targets, and the clients of the volume. */
 export interface FaultWorld {
@@ -148,6 +149,7 @@ export const FAULTS: readonly Fault[] = [
       return true;
     },
   },
+  SLOW_DISK,
   {
     name: "partition",
     weight: 2,

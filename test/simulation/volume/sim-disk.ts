@@ -81,6 +81,10 @@ export class SimDisk {
     return this.sizeBytes === undefined;
   }
 
+  get unflushedBytes(): number {
+    return this.#durable.size * BLOCK;
+  }
+
   get blocks(): readonly number[] {
     return [...this.#blocks.keys()];
   }

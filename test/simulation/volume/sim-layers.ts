@@ -19,6 +19,7 @@ import { RawstorError } from "#workloads/rawstor/index.ts";
 import type { SimChain, StoredLayer } from "./sim-chain.ts";
 import type { SimDisk } from "./sim-disk.ts";
 import { checksumOf, checksumsOf, knownBad, regionsOf } from "./sim-disk.ts";
+import { accessesOf, pageReadsOf } from "./slow-disk.ts";
 
 const BLOCK = CHECKSUM_BLOCK_BYTES;
 
@@ -32,11 +33,18 @@ export interface LayerHost {
   resumeDeletions(): void;
 }
 
-/** Has the target do something. A request that `isFree` is served under any epoch. */
-export type Ask = <T>(
-  act: (target: LayerHost) => T,
-  options?: { readonly isFree?: boolean },
-) => Promise<T>;
+/** How a target serves a request. */
+export interface AskOptions {
+  /** It is served under any epoch. */
+  readonly isFree?: boolean;
+  /** It needs the installed epoch, but a new epoch does not wait for it. */
+  readonly isHarmless?: boolean;
+  /** The cold reads and syncs that it needs, one after another. */
+  readonly accesses?: number;
+}
+
+/** Has the target do something. */
+export type Ask = <T>(act: (target: LayerHost) => T, options?: AskOptions) => Promise<T>;
 
 /** See {@link TargetLayers}. */
 export class SimLayers implements TargetLayers {
@@ -74,7 +82,7 @@ export class SimLayers implements TargetLayers {
   open(_id: ObjectId, name: string): Promise<TargetLayer | undefined> {
     const open = ({ disk }: LayerHost): TargetLayer | undefined => {
       const layer = disk.chain.find(name);
-      return layer === undefined ? undefined : new SimLayer(this.#ask, layer);
+      return layer === undefined ? undefined : new SimLayer(this.#ask, layer, disk.chain);
     };
     return this.#ask(open, { isFree: true });
   }
@@ -87,8 +95,11 @@ class SimLayer implements TargetLayer {
   readonly state: "filling" | "complete";
   readonly #ask: Ask;
   readonly #layer: StoredLayer;
+  /** The number of layers from this one to the newest. */
+  readonly #depth: number;
 
-  constructor(ask: Ask, layer: StoredLayer) {
+  constructor(ask: Ask, layer: StoredLayer, { layers }: SimChain) {
+    this.#depth = layers.length - layers.indexOf(layer);
     this.#ask = ask;
     this.#layer = layer;
     this.name = layer.name;
@@ -98,43 +109,60 @@ class SimLayer implements TargetLayer {
   }
 
   read(offset: number, lengthBytes: number): Promise<Uint8Array> {
-    return this.#look(0, 0, (chain) => {
-      const data = new Uint8Array(Math.max(0, Math.min(lengthBytes, this.sizeBytes - offset)));
-      for (const [block, grain] of chain.resolve(this.#layer)) {
-        const at = block * BLOCK - offset;
-        if (at + BLOCK <= 0 || at >= data.byteLength) continue;
-        if (grain.isDamaged) throw new RawstorError("RAWSTOR_DAMAGED", "simulated");
-        const part = grain.data?.subarray(Math.max(0, -at), data.byteLength - at);
-        if (part !== undefined) data.set(part, Math.max(0, at));
-      }
-      return data;
-    });
+    return this.#look(
+      0,
+      0,
+      (chain) => {
+        const data = new Uint8Array(Math.max(0, Math.min(lengthBytes, this.sizeBytes - offset)));
+        for (const [block, grain] of chain.resolve(this.#layer)) {
+          const at = block * BLOCK - offset;
+          if (at + BLOCK <= 0 || at >= data.byteLength) continue;
+          if (grain.isDamaged) throw new RawstorError("RAWSTOR_DAMAGED", "simulated");
+          const part = grain.data?.subarray(Math.max(0, -at), data.byteLength - at);
+          if (part !== undefined) data.set(part, Math.max(0, at));
+        }
+        return data;
+      },
+      accessesOf(lengthBytes),
+    );
   }
 
   checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
-    return this.#look(offset, lengthBytes, (chain) => {
-      const content = chain.resolve(this.#layer);
-      const isSpoiled = (index: number): boolean =>
-        this.#layer.state === "filling" && content.get(offset / BLOCK + index)?.isDamaged === true;
-      return checksumsOf(content, offset, lengthBytes).map((sum, at) =>
-        isSpoiled(at) ? sum ^ 1n : sum,
-      );
-    });
+    return this.#look(
+      offset,
+      lengthBytes,
+      (chain) => {
+        const content = chain.resolve(this.#layer);
+        const isSpoiled = (index: number): boolean =>
+          this.#layer.state === "filling" &&
+          content.get(offset / BLOCK + index)?.isDamaged === true;
+        return checksumsOf(content, offset, lengthBytes).map((sum, at) =>
+          isSpoiled(at) ? sum ^ 1n : sum,
+        );
+      },
+      pageReadsOf(offset, lengthBytes, this.#depth + 1),
+    );
   }
 
   heldRanges(offset: number, lengthBytes: number, base?: string): Promise<readonly ByteRange[]> {
-    return this.#look(offset, lengthBytes, ({ layers }) => {
-      const members = membersBetween(layers, layers.indexOf(this.#layer), base);
-      const blocks = new Set(members.flatMap(({ grains }) => [...grains.keys()]));
-      const ranges: { offset: number; lengthBytes: number }[] = [];
-      for (const at of [...blocks].map((block) => block * BLOCK).sort((a, b) => a - b)) {
-        if (at < offset || at >= offset + lengthBytes) continue;
-        const last = ranges.at(-1);
-        if (last !== undefined && last.offset + last.lengthBytes === at) last.lengthBytes += BLOCK;
-        else ranges.push({ offset: at, lengthBytes: BLOCK });
-      }
-      return ranges;
-    });
+    return this.#look(
+      offset,
+      lengthBytes,
+      ({ layers }) => {
+        const members = membersBetween(layers, layers.indexOf(this.#layer), base);
+        const blocks = new Set(members.flatMap(({ grains }) => [...grains.keys()]));
+        const ranges: { offset: number; lengthBytes: number }[] = [];
+        for (const at of [...blocks].map((block) => block * BLOCK).sort((a, b) => a - b)) {
+          if (at < offset || at >= offset + lengthBytes) continue;
+          const last = ranges.at(-1);
+          if (last !== undefined && last.offset + last.lengthBytes === at)
+            last.lengthBytes += BLOCK;
+          else ranges.push({ offset: at, lengthBytes: BLOCK });
+        }
+        return ranges;
+      },
+      pageReadsOf(offset, lengthBytes, this.#depth),
+    );
   }
 
   heldRegions(first: number, base?: string): Promise<DataRegions | undefined> {
@@ -196,12 +224,13 @@ class SimLayer implements TargetLayer {
     offset: number,
     lengthBytes: number,
     look: (chain: SimChain, target: LayerHost) => T,
+    accesses = 0,
   ): Promise<T> {
     const act = (target: LayerHost): T => {
       this.#assertUsable(chainOf(target), offset, lengthBytes);
       return look(target.disk.chain, target);
     };
-    return this.#ask(act, { isFree: this.#layer.state === "complete" });
+    return this.#ask(act, { isFree: this.#layer.state === "complete", accesses });
   }
 
   #store(
@@ -210,12 +239,15 @@ class SimLayer implements TargetLayer {
     store: (target: LayerHost, block: number, data: Uint8Array) => void,
   ): Promise<void> {
     const data = new Uint8Array(payload);
-    return this.#ask((target) => {
-      this.#assertUsable(writableChainOf(target), offset, data.byteLength);
-      for (let at = 0; at < data.byteLength; at += BLOCK) {
-        store(target, (offset + at) / BLOCK, data.subarray(at, at + BLOCK));
-      }
-    });
+    return this.#ask(
+      (target) => {
+        this.#assertUsable(writableChainOf(target), offset, data.byteLength);
+        for (let at = 0; at < data.byteLength; at += BLOCK) {
+          store(target, (offset + at) / BLOCK, data.subarray(at, at + BLOCK));
+        }
+      },
+      { accesses: accessesOf(data.byteLength) },
+    );
   }
 
   #assertUsable(chain: SimChain, offset: number, lengthBytes: number): void {

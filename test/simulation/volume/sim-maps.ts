@@ -1,5 +1,5 @@
 // The map of the volume and the service in front of it, which is slow, away, or loses its answers.
-import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { HolderChange, MapChange, MapOutcome } from "#api/workload/volume-map.ts";
 import { changeMap } from "#api/workload/volume-map.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
@@ -24,6 +24,8 @@ export class SimMaps {
   leaveOutsInFlight = 0;
   /** Called after each change of the map. */
   onChange: (before: RawstorMapSpec) => void = () => undefined;
+  /** Called with a copy as it was before a client left it out. */
+  onLeftOut: (copy: MapCopy) => void = () => undefined;
   /** Called with each error that a client reports for the status. */
   onTrouble: (trouble: string) => void = () => undefined;
   /** Called with each number of rebuilt bytes that a client reports for the status. */
@@ -54,6 +56,8 @@ export class SimMaps {
       this.#past.push(before);
       this.spec = outcome.spec;
       this.onChange(before);
+      const left = change.kind === "leave-out" ? change.target : undefined;
+      for (const copy of before.copies) if (copy.target === left) this.onLeftOut(copy);
       for (const tell of this.#watchers) this.#time.after(5, tell);
     }
     return outcome;

@@ -19,10 +19,14 @@ import { RawstorError } from "#workloads/rawstor/index.ts";
 
 import type { Step } from "./sim-chain.ts";
 import { regionsOf, SimDisk } from "./sim-disk.ts";
+import type { AskOptions } from "./sim-layers.ts";
 import { SimLayers } from "./sim-layers.ts";
 import type { SimTime } from "./sim-time.ts";
+import { accessesOf, pageReadsOf } from "./slow-disk.ts";
 
 const REQUEST_MS = 2_000;
+/** The answers for which a client may leave a copy out. */
+const FAILURES: readonly RawstorErrorCode[] = ["RAWSTOR_IO", "RAWSTOR_NO_SPACE", "RAWSTOR_DAMAGED"];
 
 /** What a target tells the world that it has done. */
 export type TargetEvent = Step | "fill-started" | "layer-repaired" | "crashed";
@@ -35,6 +39,12 @@ export class SimTarget {
   readonly cut = new Set<string>();
   /** Adds to the time of each request. */
   delayMs = 0;
+  /** The time of each cold read and each sync. */
+  accessMs = 0;
+  /** The cold reads and syncs of all requests so far, and of the one that needed the most. */
+  readonly accesses = { count: 0, mostAtOnce: 0 };
+  /** Set, for good, by a crash and by a request that fails for any reason but a slow disk. */
+  hasFailed = false;
   /** Nothing is done before. */
   stalledUntilMs = 0;
   /** A new epoch is stored at once, and answered only after the client's timeout. */
@@ -78,6 +88,7 @@ export class SimTarget {
   /** The program ends and begins again after so long. */
   crash(downMs: number, losesPower: boolean): void {
     this.run += 1;
+    this.hasFailed = true;
     this.isDown = true;
     this.fill = undefined;
     this.running = new Set();
@@ -133,6 +144,13 @@ export class SimTarget {
   /** How long a message is under way. */
   hopMs(): number {
     return 0.05 + this.#dice.rng.next() * 0.5;
+  }
+
+  /** Counts the cold reads and syncs of a request, and returns their time. */
+  diskMs(accesses: number): number {
+    this.accesses.count += accesses;
+    this.accesses.mostAtOnce = Math.max(this.accesses.mostAtOnce, accesses);
+    return accesses * this.accessMs;
   }
 
   serviceMs(): number {
@@ -191,6 +209,10 @@ class SimConnection implements VolumeTarget {
     for (const fail of this.#waiting) this.#time.after(0.1, fail);
   };
 
+  get unflushedBytes(): number {
+    return this.#target.disk.unflushedBytes;
+  }
+
   get broken(): boolean {
     return this.#isClosed || this.#run !== this.#target.run;
   }
@@ -204,16 +226,17 @@ class SimConnection implements VolumeTarget {
    * Has the target do it and answers what came of it. Rejects as the real client does: at once if
    * the connection is broken, after its time if there is no answer.
    */
-  ask<T>(
-    act: (target: SimTarget) => T | Promise<T>,
-    options: { readonly isFree?: boolean } = {},
-  ): Promise<T> {
+  ask<T>(act: (target: SimTarget) => T | Promise<T>, options: AskOptions = {}): Promise<T> {
     const target = this.#target;
     const sentEpoch = this.epoch;
+    const diskMs = target.diskMs(options.accesses ?? 0);
     return new Promise<T>((resolve, reject) => {
       const late = this.#time.after(REQUEST_MS, () => {
         this.close();
         end(() => reject(failure("RAWSTOR_TIMEOUT")));
+        // The other calls fail with their connection.
+        if (diskMs >= REQUEST_MS) for (const other of [...this.#waiting]) other();
+        else target.hasFailed = true;
       });
       const end = (tell: () => void): void => {
         late();
@@ -236,11 +259,11 @@ class SimConnection implements VolumeTarget {
           });
           return;
         }
-        const done = this.#time.sleep(target.serviceMs()).then(() => {
+        const done = this.#time.sleep(target.serviceMs() + diskMs).then(() => {
           if (this.broken) throw failure("RAWSTOR_UNREACHABLE");
           return act(target);
         });
-        if (options.isFree !== true) target.running.add(done);
+        if (options.isFree !== true && options.isHarmless !== true) target.running.add(done);
         const over = (): void => void target.running.delete(done);
         done.then(over, over);
         const back = (tell: () => void): void => {
@@ -250,7 +273,11 @@ class SimConnection implements VolumeTarget {
         };
         done.then(
           (value) => back(() => resolve(value)),
-          (cause: unknown) => back(() => reject(cause)),
+          (cause: unknown) =>
+            back(() => {
+              target.hasFailed ||= cause instanceof RawstorError && FAILURES.includes(cause.code);
+              reject(cause);
+            }),
         );
       });
     });
@@ -340,11 +367,14 @@ class SimObject implements TargetObject {
   }
 
   read(offset: number, lengthBytes: number): Promise<Uint8Array> {
-    return this.#connection.ask(({ disk }) => {
-      const data = disk.read(offset, lengthBytes);
-      if (data === "damaged") throw failure("RAWSTOR_DAMAGED");
-      return data;
-    });
+    return this.#connection.ask(
+      ({ disk }) => {
+        const data = disk.read(offset, lengthBytes);
+        if (data === "damaged") throw failure("RAWSTOR_DAMAGED");
+        return data;
+      },
+      { accesses: accessesOf(lengthBytes) },
+    );
   }
 
   write(offset: number, payload: Uint8Array, options?: { readonly sync?: boolean }): Promise<void> {
@@ -366,11 +396,15 @@ class SimObject implements TargetObject {
   }
 
   flush(): Promise<void> {
-    return this.#connection.ask(sync);
+    const accesses = accessesOf(this.#connection.unflushedBytes);
+    return this.#connection.ask(sync, { accesses, isHarmless: true });
   }
 
   checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
-    return this.#connection.ask(({ disk }) => disk.checksums(offset, lengthBytes));
+    return this.#connection.ask(({ disk }) => disk.checksums(offset, lengthBytes), {
+      accesses: pageReadsOf(offset, lengthBytes),
+      isHarmless: true,
+    });
   }
 
   dataRegions(first: number): Promise<DataRegions | undefined> {
@@ -410,15 +444,18 @@ class SimObject implements TargetObject {
 
   fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void> {
     const data = new Uint8Array(payload);
-    return this.#connection.ask(({ disk, fill, failsSync }) => {
-      if (fill?.token !== token) throw failure("RAWSTOR_FILL_ENDED");
-      if (failsSync && disk.chain.layers.length > 0) throw failure("RAWSTOR_IO");
-      for (let at = 0; at < data.byteLength; at += CHECKSUM_BLOCK_BYTES) {
-        const block = (offset + at) / CHECKSUM_BLOCK_BYTES;
-        if (fill.written.has(block)) continue;
-        disk.write(offset + at, data.subarray(at, at + CHECKSUM_BLOCK_BYTES));
-      }
-    });
+    return this.#connection.ask(
+      ({ disk, fill, failsSync }) => {
+        if (fill?.token !== token) throw failure("RAWSTOR_FILL_ENDED");
+        if (failsSync && disk.chain.layers.length > 0) throw failure("RAWSTOR_IO");
+        for (let at = 0; at < data.byteLength; at += CHECKSUM_BLOCK_BYTES) {
+          const block = (offset + at) / CHECKSUM_BLOCK_BYTES;
+          if (fill.written.has(block)) continue;
+          disk.write(offset + at, data.subarray(at, at + CHECKSUM_BLOCK_BYTES));
+        }
+      },
+      { accesses: 1 },
+    );
   }
 
   markDamaged(offset: number, checksums: BigUint64Array, token?: FillToken): Promise<void> {
@@ -447,15 +484,18 @@ class SimObject implements TargetObject {
     isSync: boolean,
     apply: (target: SimTarget) => void,
   ): Promise<void> {
-    return this.#connection.ask((target) => {
-      if (target.failsSync) throw failure("RAWSTOR_IO");
-      target.disk.mark(offset, lengthBytes);
-      apply(target);
-      for (let at = offset; at < offset + lengthBytes; at += CHECKSUM_BLOCK_BYTES) {
-        target.fill?.written.add(at / CHECKSUM_BLOCK_BYTES);
-      }
-      if (isSync) sync(target);
-    });
+    return this.#connection.ask(
+      (target) => {
+        if (target.failsSync) throw failure("RAWSTOR_IO");
+        target.disk.mark(offset, lengthBytes);
+        apply(target);
+        for (let at = offset; at < offset + lengthBytes; at += CHECKSUM_BLOCK_BYTES) {
+          target.fill?.written.add(at / CHECKSUM_BLOCK_BYTES);
+        }
+        if (isSync) sync(target);
+      },
+      { accesses: Number(isSync) },
+    );
   }
 }
 

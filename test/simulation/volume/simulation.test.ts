@@ -185,7 +185,9 @@ it("mends damage that no read meets, also behind blocks that no copy has", async
 });
 
 it("passes the seed in which a restored map is changed under a live client", async () => {
-  const kinds = FAULTS.filter(({ name }) => !["planned-stop", "bad-sector"].includes(name));
+  const kinds = FAULTS.filter(
+    ({ name }) => !["planned-stop", "bad-sector", "slow-disk"].includes(name),
+  );
   const { violations, faults } = await simulate({ seed: 668_087 }, kinds);
   expect(violations).toEqual([]);
   expect(faults["old-map"]).toBe(1);

@@ -5,6 +5,7 @@ import { utf8Encode } from "#api/base/index.ts";
 
 import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
 import { FAULTS } from "./faults.ts";
+import { watchEvictions } from "./slow-disk.ts";
 import { VolumeWorld } from "./world.ts";
 
 const STEPS = 8;
@@ -24,6 +25,8 @@ export async function simulate(options: SeedOptions, kinds = FAULTS): Promise<Se
     REQUEST_TIMEOUTS_MS[seed % REQUEST_TIMEOUTS_MS.length],
   );
   for (const target of world.targets) target.installsSlowly = seed % 3 === 2;
+  for (const target of world.targets) target.hasDataRegions = seed % 5 !== 4;
+  const evictions = watchEvictions(world);
   const faults: Record<string, number> = {};
   const { time } = world;
   let isOver = false;
@@ -54,6 +57,7 @@ export async function simulate(options: SeedOptions, kinds = FAULTS): Promise<Se
   const isWell = (): boolean => world.wholeness().length + world.hanging().length === 0;
   while (time.nowMs < untilMs && !isWell()) await time.run(time.nowMs + 5_000);
   const violations = [...world.violations, ...world.wholeness(), ...world.hanging()];
+  if (faults["old-map"] === undefined) violations.push(...evictions);
   const digest = sha256Hex(utf8Encode(world.lines.join("\n"))).slice(0, 16);
   return { seed, violations, trace: world.lines, faults, writes: world.acknowledged, digest };
 }
@@ -67,6 +71,7 @@ export const suite: Suite = {
     "sync-fails": 45,
     stall: 360,
     slow: 180,
+    "slow-disk": 360,
     partition: 270,
     "bit-rot": 20,
     "bad-sector": 300,

@@ -93,7 +93,7 @@ class CopyRun {
 
   /** The parts of the ranges that have to be compared. */
   async *#windows(): AsyncGenerator<Piece> {
-    const { ranges, windowRegions = WINDOW_REGIONS } = this.#job;
+    const { ranges, throttle, windowRegions = WINDOW_REGIONS } = this.#job;
     for (const { offset, lengthBytes } of ranges) {
       const end = offset + lengthBytes;
       // Comparing a short range costs no more than asking for its holes.
@@ -107,8 +107,10 @@ class CopyRun {
           from = next * REGION_BYTES;
           continue;
         }
+        // A disk may be too slow to read several checksum pages within the time of a request.
+        const most = throttle.failureCount > 0 ? 1 : windowRegions;
         let after = region + 1;
-        while (after < region + windowRegions && (isShort || this.#isListed(after))) after += 1;
+        while (after < region + most && (isShort || this.#isListed(after))) after += 1;
         const to = Math.min(end, after * REGION_BYTES);
         yield { offset: from, lengthBytes: to - from };
         from = to;

@@ -18,10 +18,10 @@ export class Script {
   readonly dice: Dice;
   readonly first: SimStripe;
 
-  constructor(stripes: number, copies: number, seed = 1) {
+  constructor(stripes: number, copies: number, seed = 1, sizeBytes = 4 << 20) {
     this.dice = new Dice(seed);
     const layout = stripes === 1 ? undefined : { count: stripes, chunkBytes: CHUNK_BLOCKS * 4096 };
-    this.world = new SnapshotWorld(this.dice.fork(), { layout, copies, sizeBytes: 4 << 20 });
+    this.world = new SnapshotWorld(this.dice.fork(), { layout, copies, sizeBytes });
     this.workload = new Workload(this.world, this.dice.fork());
     [this.first] = this.world.stripes;
   }

@@ -8,6 +8,7 @@ import type { SeedOptions, SeedReport, Suite } from "../../run/suite.ts";
 import type { Step } from "../sim-chain.ts";
 import { STEPS } from "../sim-chain.ts";
 import type { TargetEvent } from "../sim-target.ts";
+import { watchEvictions } from "../slow-disk.ts";
 import { ControlPlane } from "./control.ts";
 import { SNAPSHOT_FAULTS, strikeAfter } from "./faults.ts";
 import { hasLostBlock, unfinished } from "./outcome.ts";
@@ -134,12 +135,19 @@ export async function simulateSnapshots(options: SeedOptions): Promise<SeedRepor
   const { seed, steps = FAULT_STEPS } = options;
   if (options.bug !== undefined) throw new Error("this simulation has no bugs; see hack/mutants");
   const run = new Run(seed);
+  const targets = run.world.stripes.flatMap((stripe) => stripe.targets);
+  for (const target of targets) target.hasDataRegions = seed % 5 !== 4;
+  const evictions = run.world.stripes.map(watchEvictions);
   await run.injectFaults(steps);
   const left = await run.heal();
   const { violations, lines, counts } = run.world;
   return {
     seed,
-    violations: [...violations, ...left],
+    violations: [
+      ...violations,
+      ...left,
+      ...(counts["old-map"] === undefined ? evictions.flat() : []),
+    ],
     trace: lines,
     faults: counts,
     writes: run.workload.acknowledged,
@@ -157,6 +165,7 @@ export const suite: Suite = {
     "sync-fails": 25,
     stall: 200,
     slow: 200,
+    "slow-disk": 190,
     partition: 190,
     "bit-rot": 8,
     "layer-rot": 10,
