@@ -240,6 +240,12 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                healingBytesPerSecond:
+                  description: "Bytes per second that a rebuild copies. Default: the client's own rate."
+                  type: integer
+                  format: int64
+                  minimum: 1
+                  maximum: 9007199254740991
                 lease:
                   description: "The client that may write. Default: none."
                   type: object

@@ -70,6 +70,16 @@ spec:
                             name VOLUME/CLIENT. Other clients are told apart only by their
                             addresses. Default false.
                           type: boolean
+                healingBytesPerSecond:
+                  description: "Bytes per second that a rebuild copies for each stripe, at least 1Mi; may change while
+                    one runs. Default: 100M on the node that uses the volume, and 50M if mds
+                    rebuilds it."
+                  anyOf:
+                    - type: integer
+                    - type: string
+                  x-kubernetes-int-or-string: true
+                  pattern: ^([0-9]+(\.[0-9]*)?|\.[0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]+)?$
+                  maxLength: 32
                 mode:
                   description: "Mutable: for block devices. Immutable: one client, such as an S3 gateway, appends to
                     it, and then it is only read; it has no mounts, stripes, snapshots, source, qos
