@@ -16,7 +16,7 @@ import { snapshotsMissingOn } from "#api/workload/volume-snapshots.ts";
 import type { Warning } from "#controllers/objects/index.ts";
 import { canonicalQuantity, present, warningsOf } from "#controllers/objects/index.ts";
 
-import { damageText } from "./damage-text.ts";
+import { damageText } from "./plan/damage-text.ts";
 import { fullTargets, leastDiskFree } from "./plan/full-disks.ts";
 import { sizeText } from "./plan/placement.ts";
 import type { Observed, ObservedMap, VolumePlan } from "./plan/plan.ts";

@@ -424,7 +424,7 @@ export class ObjectBytes {
     return sealed;
   }
 
-  /** See {@link reseal}. Lists the damage among the blocks from `offset` on, and counts the rest. */
+  /** See {@link reseal}. Lists the damage from `offset` on, and counts the sealed blocks. */
   #reseal(
     offset: number,
     blocks: Buffer,

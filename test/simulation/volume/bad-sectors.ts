@@ -8,20 +8,25 @@ import {
   unverified,
 } from "#workloads/core/rawstor/ost/index.ts";
 
-import type { Fault, FaultWorld } from "./faults.ts";
 import type { SimDisk } from "./sim-disk.ts";
 import { checksumOf } from "./sim-disk.ts";
+import type { SimMaps } from "./sim-maps.ts";
+import type { SimTarget } from "./sim-target.ts";
 
-type Copies = Pick<FaultWorld, "maps" | "targets">;
+/** One map with its targets. */
+interface Copies {
+  readonly maps: SimMaps;
+  readonly targets: readonly SimTarget[];
+}
 
 const regionOf = (block: number): number =>
   Math.floor((block * CHECKSUM_BLOCK_BYTES) / REGION_BYTES);
 
 /** Strikes one block, neighbouring blocks of different disks, all disks, or a checksum page. */
-export const BAD_SECTOR: Fault = {
+export const BAD_SECTOR = {
   name: "bad-sector",
   weight: 2,
-  strike({ targets }, dice) {
+  strike({ targets }: Copies, dice: Dice): boolean {
     const disks = targets.map(({ disk }) => disk).filter(({ blocks }) => blocks.length > 0);
     if (disks.length === 0) return false;
     const disk = dice.pick(disks);

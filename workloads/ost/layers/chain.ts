@@ -93,8 +93,8 @@ export class Chain implements ChangeGuard {
   }
 
   /**
-   * The stored checksums of a layer's content. A filling layer alters those of blocks that are known
-   * to be damaged, so that the rebuild copies them.
+   * The stored checksums of a layer's content. A filling layer alters those of blocks that are
+   * known to be damaged, so that the rebuild copies them.
    */
   async checksums(layer: Layer, first: number, lengthBytes: number): Promise<BigUint64Array> {
     const hashes = new BigUint64Array(lengthBytes / BLOCK_BYTES);

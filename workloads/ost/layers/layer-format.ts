@@ -100,7 +100,7 @@ export class GroupBitmap {
     return this.takeChanges();
   }
 
-  /** Copies of the pages that have changed since the last call. Only whole ones replace bad sectors. */
+  /** Copies of the pages that have changed since the last call. Whole ones replace bad sectors. */
   takeChanges(): readonly BitmapPage[] {
     const places = new Set([...this.#changed].map((at) => at - (at % HEADER_BYTES)));
     this.#changed.clear();

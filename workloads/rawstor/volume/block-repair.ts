@@ -20,7 +20,7 @@ export interface BlockRepairParts {
 }
 
 /**
- * Repairs blocks that are unreadable or have checksum errors by rewriting them from another replica.
+ * Repairs unreadable blocks and checksum errors by rewriting the blocks from another replica.
  * The damage is found either by a request or by a target's scrub, whose results this class polls.
  */
 export class BlockRepair {

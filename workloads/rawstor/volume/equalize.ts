@@ -11,8 +11,8 @@ export type { Piece };
 /**
  * Makes ranges identical on all replicas by copying them from the first replica in `links`. Where
  * that replica is damaged, another one is the source, and a block that no source has becomes
- * known-bad. The caller must prevent concurrent writes to the ranges. Even after a failure, no write
- * of the resync is still running.
+ * known-bad. The caller must prevent concurrent writes to the ranges. Even after a failure, no
+ * write of the resync is still running.
  */
 export async function equalize(
   links: readonly CopyLink[],

@@ -14,7 +14,7 @@ import type { RawstorErrorCode } from "../errors.ts";
 import { RawstorError } from "../errors.ts";
 import type { CopyLink } from "./copy-link.ts";
 import { CopyError } from "./copy-link.ts";
-import type { Piece } from "./equalize.ts";
+import type { Piece } from "./compare-copy.ts";
 import type { Membership } from "./membership.ts";
 
 const REFUSALS: readonly RawstorErrorCode[] = [

@@ -1,6 +1,6 @@
 // A target refuses a change that covers only a part of a damaged block, because the rest of that
-// block is lost. That is no reason to leave the replica out: it gets the other blocks of the change,
-// and the damaged one is repaired afterwards from a replica that has applied all of it.
+// block is lost. That is no reason to leave the replica out: it gets the other blocks of the
+// change, and the damaged one is repaired afterwards from a replica that has applied all of it.
 import { CHECKSUM_BLOCK_BYTES, UNKNOWN_CHECKSUM } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { Piece } from "./compare-copy.ts";

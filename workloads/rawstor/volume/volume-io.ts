@@ -37,8 +37,8 @@ interface PendingRequest {
   /** The data that a read returned, by the name of the target that served it. */
   readonly readResults: Map<string, Uint8Array>;
   /**
-   * The damaged blocks that a write or discard covers in part, by offset, each with the targets that
-   * had to skip it. Undefined until `#changeAroundDamage` has run.
+   * The damaged blocks that a write or discard covers in part, by offset, each with the targets
+   * that had to skip it. Undefined until `#changeAroundDamage` has run.
    */
   skipped?: Map<number, readonly string[]>;
   resolve: (data: Uint8Array) => void;

@@ -144,8 +144,8 @@ export interface TargetObject {
   damagedBlocks(first: number): Promise<readonly number[]>;
   /**
    * Makes the blocks from `offset` on known-bad: each gets its entry of `checksums` and reads as
-   * damaged until it is overwritten. A block whose checksum `standsFor` the entry is left alone,
-   * so an intact one survives.
+   * damaged until it is overwritten. A block whose checksum `standsFor` the entry is left
+   * alone, so an intact one survives.
    * With a token it acts as `fill` does, otherwise as `write`. At most 64 MiB.
    */
   markDamaged(offset: number, checksums: BigUint64Array, token?: FillToken): Promise<void>;

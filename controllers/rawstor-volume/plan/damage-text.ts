@@ -1,7 +1,7 @@
 // Describes the damaged blocks and snapshots of a volume's copies, with offsets in the volume.
 import type { MapCopy, MapStripe, ObjectDamage } from "#api/rawstor/v1alpha1/index.ts";
 
-import type { Place } from "./plan/placement.ts";
+import type { Place } from "./placement.ts";
 
 /** Keeps the message short. The OstTarget lists more. */
 const RANGES_MAX = 8;
