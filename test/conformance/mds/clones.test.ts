@@ -274,16 +274,18 @@ it("a block that is damaged on every copy keeps the clone closed", async () => {
   expect(clone.map.spec).not.toHaveProperty("lease");
 });
 
-it("takes the key from the source's targets if a restored map lacks it", async () => {
-  const encryption = { ...NEW_ENCRYPTION, wrappedKey: "the key" };
+it.each([
+  ["lacks it", NEW_ENCRYPTION],
+  ["has an older one", { ...NEW_ENCRYPTION, wrappedKey: "older.check" }],
+])("takes the key from the source's targets if a restored map %s", async (_name, restored) => {
+  const encryption = { ...NEW_ENCRYPTION, wrappedKey: "newer.check" };
   for (const { port } of osts.slice(0, 2)) {
     const { target } = await openCopy(port);
-    await target.install(2, { encryption });
+    await target.install(2, { encryption: { ...encryption, keyGeneration: 1 } });
     target.close();
   }
-  for (const store of [source, clone]) {
-    store.map = { ...store.map, spec: { ...store.map.spec, encryption: NEW_ENCRYPTION } };
-  }
+  source.map = { ...source.map, spec: { ...source.map.spec, encryption: restored } };
+  clone.map = { ...clone.map, spec: { ...clone.map.spec, encryption: NEW_ENCRYPTION } };
   await instance().run(clone.map);
   expect(clone.map.spec.encryption).toEqual(encryption);
 });

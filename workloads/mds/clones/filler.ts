@@ -157,12 +157,12 @@ export class CloneFiller implements Clones {
 
   /**
    * The key of the snapshot's volume. A map from a backup may lack the key that its targets have,
-   * and a clone without it would get a new key, which cannot read the copied data.
+   * and a clone without it would get a new key, which cannot read the copied data. Or it
+   * may have the key under a passphrase that has been discarded since.
    */
   async #wrappedKeyOf({ volumeId, spec }: ReadySnapshot): Promise<string | undefined> {
     const { encryption } = spec;
-    if (encryption === undefined || encryption.wrappedKey !== undefined)
-      return encryption?.wrappedKey;
+    if (encryption === undefined) return undefined;
     const copies = copiesIn(spec, "Current");
     const witnesses = await askTargets(this.#inquiryOf(volumeId), { ...spec, copies });
     const documents = witnesses.flatMap(({ record }) => record?.map ?? []);

@@ -1,9 +1,12 @@
 // Brings the key of one volume to the present passphrase: first in its map, then on its targets.
 // Every step starts from what the map and the targets hold, so any instance can continue after a
 // crash at any point.
-import { randomUUID } from "node:crypto";
-
-import type { MapCopy, MapEncryption, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
+import type {
+  MapCopy,
+  MapEncryption,
+  RawstorMap,
+  RawstorMapSpec,
+} from "#api/rawstor/v1alpha1/index.ts";
 import type { Wrapping } from "#api/workload/volume-passphrase.ts";
 import { isNewerWrapping } from "#api/workload/volume-passphrase.ts";
 import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
@@ -14,6 +17,7 @@ import { openRedundantVolume } from "#workloads/rawstor/volume/redundant-volume.
 import { storedEncryption, withStoredKey } from "#workloads/rawstor/volume/stored-key.ts";
 
 import type { MapStore } from "../maps.ts";
+import { askTargets, assertNoneAhead } from "../witnesses.ts";
 
 /** The dependencies of a {@link KeyChange}. */
 export interface KeyChangeParts {
@@ -54,7 +58,7 @@ export class KeyChange {
       return "it is a clone that has no key yet";
     }
     if (epoch === 0) return undefined;
-    const stored = await this.#askTargets(id, spec.copies);
+    const stored = await this.#askTargets(id, spec);
     const silent = targetsOf(stored.filter(({ document }) => document === undefined));
     const unanswered = silent === "" ? undefined : `OstTarget ${silent} does not answer`;
     const current = stored.filter(({ copy }) => copy.state === "Current");
@@ -100,24 +104,21 @@ export class KeyChange {
     return dataKey === undefined ? undefined : await wrapDataKey(dataKey, present);
   }
 
-  /** Skips a target whose OstTarget was deleted, because its disk can no longer be reached. */
-  async #askTargets(id: string, all: readonly MapCopy[]): Promise<readonly Stored[]> {
-    const known = new Set(this.#parts.maps.targets().map(({ metadata }) => metadata.name));
-    const copies = all.filter(({ target }) => known.has(target));
-    const { connect, volume } = this.#parts.optionsOf(id);
-    const answers = await Promise.allSettled(
-      copies.map(async ({ address }) => {
-        const target = await connect({ address, volume, client: randomUUID(), epoch: 0 });
-        try {
-          return (await target.record())?.map ?? {};
-        } finally {
-          target.close();
-        }
-      }),
-    );
-    return copies.map((copy, at) => {
-      const answer = answers[at];
-      return { copy, document: answer?.status === "fulfilled" ? answer.value : undefined };
+  /**
+   * Throws if the map is older than a target's record. Skips a target whose OstTarget was deleted,
+   * because its disk can no longer be reached.
+   */
+  async #askTargets(id: string, spec: RawstorMapSpec): Promise<readonly Stored[]> {
+    const { maps, optionsOf } = this.#parts;
+    const known = new Set(maps.targets().map(({ metadata }) => metadata.name));
+    const copies = spec.copies.filter(({ target }) => known.has(target));
+    const { connect, volume } = optionsOf(id);
+    const inquiry = { maps, connect, volume };
+    const witnesses = await askTargets(inquiry, { ...spec, copies });
+    await assertNoneAhead(inquiry, witnesses);
+    return copies.map((copy) => {
+      const { record, failure } = witnesses.find(({ target }) => target === copy.target) ?? {};
+      return { copy, document: failure === undefined ? (record?.map ?? {}) : undefined };
     });
   }
 }
