@@ -64,8 +64,8 @@ export const REBUILD_MUTANTS: readonly Mutant[] = [
     id: "pieces-in-turn",
     breaks: "each scattered block costs a sync of its own",
     file: THROTTLE,
-    find: "Math.min(SLOTS_MAX, this.#slots + step)",
-    replace: "Math.min(1, this.#slots + step)",
+    find: "Math.min(SLOTS_MAX, this.#slots + 1)",
+    replace: "1",
     killers: [
       inSimulation(
         "on a slow disk scattered blocks of the live object and of a layer are copied side by side",
@@ -76,8 +76,8 @@ export const REBUILD_MUTANTS: readonly Mutant[] = [
     id: "rebuild-floods-disk",
     breaks: "the requests of users wait behind a long queue of a rebuild",
     file: THROTTLE,
-    find: "SLOW_MS ? -1 : 1",
-    replace: "SLOW_MS ? 1 : 1",
+    find: "SLOW_MS = 200",
+    replace: "SLOW_MS = Infinity",
     killers: [
       inSimulation("on a slow disk a rebuild keeps the queue of the disk short for its users"),
     ],

@@ -8,6 +8,7 @@ import { pause } from "./ports.ts";
 
 /** The most slots that requests occupy at a time. */
 export const SLOTS_MAX = 64;
+/** Slow answers do not shrink the slots below this, so that busy users cannot starve a rebuild. */
 const SLOTS_AT_START = 4;
 /** A request occupies one slot for each this many bytes, which bounds the memory to 8 MiB. */
 const SLOT_BYTES = 128 << 10;
@@ -70,8 +71,9 @@ export class Throttle {
       const startedAtMs = time.nowMs();
       try {
         const result = await request();
-        const step = time.nowMs() - startedAtMs > SLOW_MS ? -1 : 1;
-        this.#slots = Math.max(1, Math.min(SLOTS_MAX, this.#slots + step));
+        if (time.nowMs() - startedAtMs <= SLOW_MS)
+          this.#slots = Math.min(SLOTS_MAX, this.#slots + 1);
+        else if (this.#slots > SLOTS_AT_START) this.#slots -= 1;
         return result;
       } catch (cause: unknown) {
         if (!(cause instanceof CopyError) || cause.failure !== "gone") throw cause;
