@@ -9,7 +9,6 @@ import { BAD_SECTOR } from "./bad-sectors.ts";
 import type { SimMaps } from "./sim-maps.ts";
 import type { SimClient, SimTarget } from "./sim-target.ts";
 import type { SimTime } from "./sim-time.ts";
-import { SLOW_DISK } from "./slow-disk.ts";
 
 /** What a fault strikes: one map with its targets, and the clients of the volume. */
 export interface FaultWorld {
@@ -149,7 +148,19 @@ export const FAULTS: readonly Fault[] = [
       return true;
     },
   },
-  SLOW_DISK,
+  {
+    name: "slow-disk",
+    weight: 2,
+    strike({ targets, time }, dice) {
+      const slow = dice.chance(0.5) ? targets : [dice.pick(targets)];
+      const accessMs = dice.pick([10, 100, 400, 500]);
+      for (const target of slow) target.accessMs = accessMs;
+      time.after(dice.int(2_000, 18_000), () => {
+        for (const target of slow) target.accessMs = 0;
+      });
+      return true;
+    },
+  },
   {
     name: "partition",
     weight: 2,

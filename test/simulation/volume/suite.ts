@@ -4,8 +4,8 @@ import { sha256Hex } from "#api/meta/index.ts";
 import { utf8Encode } from "#api/base/index.ts";
 
 import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
+import { watchEvictions } from "./evictions.ts";
 import { FAULTS } from "./faults.ts";
-import { watchEvictions } from "./slow-disk.ts";
 import { VolumeWorld } from "./world.ts";
 
 const STEPS = 8;

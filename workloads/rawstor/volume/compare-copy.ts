@@ -1,4 +1,4 @@
-// Makes ranges of one replica equal to those of another, for live objects and layers alike. It skips
+// Makes ranges of one replica equal to those of another, in live objects and layers alike. It skips
 // regions that are holes on both sides, compares the checksums of the rest in small windows, and
 // copies the blocks that differ. Many requests overlap, so that they share the targets' syncs, but
 // each is small enough to be answered in time by a slow disk.

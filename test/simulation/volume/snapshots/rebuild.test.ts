@@ -6,7 +6,7 @@ import { readyLayers } from "#api/workload/volume-snapshots.ts";
 import { Throttle } from "#workloads/rawstor/volume/throttle.ts";
 
 import { SimTime } from "../sim-time.ts";
-import { watchEvictions } from "../slow-disk.ts";
+import { watchEvictions } from "../evictions.ts";
 import { Script } from "./script.ts";
 
 const MIB = 1 << 20;

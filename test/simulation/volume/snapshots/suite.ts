@@ -8,7 +8,7 @@ import type { SeedOptions, SeedReport, Suite } from "../../run/suite.ts";
 import type { Step } from "../sim-chain.ts";
 import { STEPS } from "../sim-chain.ts";
 import type { TargetEvent } from "../sim-target.ts";
-import { watchEvictions } from "../slow-disk.ts";
+import { watchEvictions } from "../evictions.ts";
 import { ControlPlane } from "./control.ts";
 import { SNAPSHOT_FAULTS, strikeAfter } from "./faults.ts";
 import { hasLostBlock, unfinished } from "./outcome.ts";

@@ -82,6 +82,7 @@ export { parseLayerName, parseNewLayer } from "./volumes/layer-bodies.ts";
 export { keepersOf, membersBetween, planLayer } from "./volumes/layer-chain.ts";
 export type { ChainLayer, LayerPlan } from "./volumes/layer-chain.ts";
 export { GRAIN_BYTES, LAYER_NAME_PATTERN, LAYERS_MAX } from "./volumes/layer-port.ts";
+export type { DataRegions } from "./volumes/data-regions.ts";
 export type {
   LayerIdentity,
   LayerInfo,
@@ -102,7 +103,6 @@ export {
   WITH_LAYERS,
 } from "./volumes/port.ts";
 export type {
-  DataRegions,
   FillToken,
   Incarnation,
   TargetHello,

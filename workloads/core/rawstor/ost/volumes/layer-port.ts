@@ -19,7 +19,7 @@
 // Repairing: `list` shows which layers have damage. For each of their `damagedBlocks`, `read` the
 // same layer on another copy and `repair`.
 import type { ByteRange, ObjectId } from "../protocol.ts";
-import type { DataRegions } from "./port.ts";
+import type { DataRegions } from "./data-regions.ts";
 
 /** The unit in which a layer stores data: one checksum block. */
 export const GRAIN_BYTES = 4096;

@@ -3,6 +3,7 @@
 import type { Brand } from "#api/base/index.ts";
 
 import type { ObjectId } from "../protocol.ts";
+import type { DataRegions } from "./data-regions.ts";
 import type { LayerInfo, TargetLayers } from "./layer-port.ts";
 
 /** Id of a volume: a UUID, as that of an object. */
@@ -38,14 +39,6 @@ export const FEATURE_KNOWN_BAD = "known-bad";
 
 /** The entry of {@link TargetHello.features} of a target that can list {@link DataRegions}. */
 export const FEATURE_DATA_REGIONS = "data-regions";
-
-/** Of the regions from the requested one up to `end`, only `regions` may hold data. */
-export interface DataRegions {
-  /** Ascending, and few enough that finding them is quick. */
-  readonly regions: readonly number[];
-  /** The first region that the answer does not cover. It is above the requested one. */
-  readonly end: number;
-}
 
 /** The volume's map as JSON, which the target stores with the epoch. It reads only two flags. */
 export type VolumeMapDocument = Readonly<Record<string, unknown>>;
@@ -136,7 +129,7 @@ export interface TargetObject {
   /** XXH3 of each block of the range, whose borders are multiples of 4 KiB. */
   checksums(offset: number, lengthBytes: number): Promise<BigUint64Array>;
   /**
-   * The next regions from `first` on that may differ from zeros. `first` must lie within the object.
+   * The next regions from `first` on that may differ from zeros. `first` is within the object.
    * Undefined if the target does not name {@link FEATURE_DATA_REGIONS}.
    */
   dataRegions(first: number): Promise<DataRegions | undefined>;
