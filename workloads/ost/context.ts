@@ -4,6 +4,8 @@ import type { LRUCache } from "lru-cache";
 import type { PlatformError } from "#api/base/index.ts";
 import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 
+import type { Continuity } from "./continuity.ts";
+import type { DeferredLog } from "./deferred/log.ts";
 import type { GroupKey, Intents } from "./intents.ts";
 import type { ReadProbe } from "./read-blocks.ts";
 import type { Damage } from "./scrub/damage.ts";
@@ -18,6 +20,8 @@ export interface Closable {
 /** The disk as its objects see it. */
 export interface DiskContext extends ReadProbe {
   readonly intents: Intents;
+  readonly continuity: Continuity;
+  readonly deferredLog: DeferredLog;
   /** Checksum pages by group: what is in memory is also in the page cache, and is the truth. */
   readonly sums: LRUCache<GroupKey, BigUint64Array>;
   /** For what is read; the session gives it back. */
@@ -33,6 +37,8 @@ export interface DiskContext extends ReadProbe {
   inDoubt(group: GroupKey): boolean;
   /** A sync failed; the disk takes no more writes. */
   fail(what: string, cause: unknown): void;
+  /** Reports in the status an error of the disk that no client is told of. */
+  noteFailure(cause: unknown): void;
   /** A block is not what was written. */
   damaged(error: PlatformError): void;
   /** Resolves when some announced groups have been taken back. */

@@ -44,6 +44,11 @@ export class DiskState {
     return this.#suspicion.failedSyncs;
   }
 
+  /** See {@link Suspicion.announceDeferring}. */
+  announceDeferring(isOn: boolean): Promise<void> {
+    return this.#suspicion.announceDeferring(isOn);
+  }
+
   /** Undefined while writes are taken, else why not, in a few words. */
   problem(): string | undefined {
     if (this.#state === "Serving") return undefined;

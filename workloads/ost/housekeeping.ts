@@ -6,6 +6,8 @@ import type { Logger, PlatformError } from "#api/base/index.ts";
 import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 
 import type { Closable, DiskContext } from "./context.ts";
+import type { Continuity } from "./continuity.ts";
+import type { DeferredLog } from "./deferred/log.ts";
 import { probeDisk } from "./disk-probe.ts";
 import type { DiskState } from "./disk-state.ts";
 import type { GroupKey, Intents } from "./intents.ts";
@@ -25,7 +27,7 @@ const SLOTS_PER_SWEEP = 2048;
 
 /** An object as far as it is looked after here. */
 export interface Attended {
-  flush(): undefined | Promise<void>;
+  syncApplied(): undefined | Promise<void>;
 }
 
 /** The folder of the disk, and the parts that housekeeping updates. */
@@ -34,6 +36,8 @@ export interface HousekeepingOptions {
   /** The path of the superblock. */
   readonly superblock: string;
   readonly intents: Intents;
+  readonly continuity: Continuity;
+  readonly deferredLog: DeferredLog;
   readonly buffers: BufferPool;
   readonly state: DiskState;
   readonly metrics: OstMetrics;
@@ -43,6 +47,8 @@ export interface HousekeepingOptions {
 /** Begins to sweep with `start`. */
 export class Housekeeping implements DiskContext {
   readonly intents: Intents;
+  readonly continuity: Continuity;
+  readonly deferredLog: DeferredLog;
   readonly sums = new LRUCache<GroupKey, BigUint64Array>({ max: SUMS_PAGES_MAX });
   readonly buffers: BufferPool;
   readonly damage = new Damage();
@@ -61,6 +67,8 @@ export class Housekeeping implements DiskContext {
   constructor(options: HousekeepingOptions) {
     this.#options = options;
     this.intents = options.intents;
+    this.continuity = options.continuity;
+    this.deferredLog = options.deferredLog;
     this.buffers = options.buffers;
   }
 
@@ -110,6 +118,10 @@ export class Housekeeping implements DiskContext {
     this.#options.state.fail(what, cause);
   }
 
+  noteFailure(cause: unknown): void {
+    this.#options.state.noteFailure(cause);
+  }
+
   damaged({ message }: PlatformError): void {
     const { metrics, state, logger } = this.#options;
     metrics.damaged();
@@ -148,7 +160,7 @@ export class Housekeeping implements DiskContext {
       const keys = groups.map((group) => groupKey(handle, group));
       const before = keys.map((key) => this.intents.touchedAtMs(key));
       try {
-        await this.#find(handle)?.flush();
+        await this.#find(handle)?.syncApplied();
       } catch {
         return; // The disk's state says so from now on; there is no client to answer.
       }

@@ -10,6 +10,8 @@
 //   volumes/<uuid>        epoch and map of a volume, see volumes/records.ts; from version 2 on
 //   volumes/spare         room for storing an epoch on a full disk, see layers/spare.ts; optional
 //   marks/<uuid>          whose object it is and its dirty regions, see volumes/owner.ts
+//   recent/deferred       answered writes that wait for the disk, see deferred/log.ts; optional
+//   recent/<uuid>         checkpoints of a replica, see volumes/checkpoints.ts; optional
 //   objects/<uuid>        one sparse file per Rawstor object
 //   layers/<uuid>.<uuid>  one sparse file per layer, see layers/layer-format.ts; from version 3 on
 //   layers/journal        redo journal of all layers, see layers/journal-format.ts
@@ -19,6 +21,7 @@
 // Object file, all numbers little-endian:
 //
 //   0       header, 4 KiB: magic, format u32, u32 0, id 16 bytes, size u64, XXH3 of those u64
+//   512     within the header: the id of a replica's newest checkpoint, or zeros
 //   4096    group 0: checksum page 4 KiB, then 2 MiB of data
 //   ...     group g at 4096 + g * (4 KiB + 2 MiB); the last one is as long as the object needs
 //
@@ -50,6 +53,8 @@ export const GROUP_BLOCKS = 512;
 export const GROUP_BYTES = BLOCK_BYTES * GROUP_BLOCKS;
 /** In front of every object file. */
 export const HEADER_BYTES = 4096;
+/** Where the header names the newest checkpoint: in a sector of its own, outside the hash. */
+export const CHECKPOINT_POSITION = 512;
 /** A checksum page. */
 export const SUMS_BYTES = GROUP_BLOCKS * 8;
 const STRIDE_BYTES = SUMS_BYTES + GROUP_BYTES;

@@ -9,6 +9,7 @@ import { standsFor, UNKNOWN_CHECKSUM } from "#workloads/core/rawstor/ost/index.t
 import {
   FilesError,
   punchHole,
+  reserveSpace,
   syncData,
   toFilesError,
   writeFullySync,
@@ -244,6 +245,18 @@ export class ObjectBytes {
       const newBytes = this.#newBytes(segments);
       if (newBytes > 0) this.#disk.guard.take(newBytes, this.#disk.nowMs());
     }
+    this.writeReserved(segments, payload, hash);
+  }
+
+  /** Allocates whole blocks and their checksum page ahead of a write. Throws FilesError. */
+  reserve({ group, offset, lengthBytes }: Segment): void {
+    this.#disk.guard?.take(SUMS_BYTES + lengthBytes, this.#disk.nowMs());
+    reserveSpace(this.#open(), sumsPosition(group), SUMS_BYTES);
+    reserveSpace(this.#open(), dataPosition(offset), lengthBytes);
+  }
+
+  /** As `write`, when the disk is known to have room. */
+  writeReserved(segments: readonly Segment[], payload: Uint8Array, hash?: bigint): void {
     const base = segments[0]?.offset ?? 0;
     // The hash on the wire is that of the block at rest only if the payload is one block.
     const known = payload.byteLength === BLOCK_BYTES ? hash : undefined;

@@ -10,6 +10,7 @@ import type { DiskContext } from "./context.ts";
 import { OstError } from "./errors.ts";
 import { groupKey } from "./intents.ts";
 import { groupCount, OBJECT_BYTES_MAX } from "./layout.ts";
+import type { Owned } from "./object.ts";
 import { StoredObject } from "./object.ts";
 import {
   createObjectFile,
@@ -18,6 +19,7 @@ import {
   removeObjectFile,
 } from "./object-files.ts";
 import { SortedObjects } from "./sorted-objects.ts";
+import { Checkpoints } from "./volumes/checkpoints.ts";
 import { DirtyRegions, dirtyBytes } from "./volumes/dirty.ts";
 import type { Owner } from "./volumes/owner.ts";
 import { readOwners, removeOwner, writeOwner } from "./volumes/owner.ts";
@@ -208,6 +210,8 @@ export class ObjectTable {
       if (object.owned !== undefined) this.#ownedCount -= 1;
     }
     this.#options.disk.damage.forget(id);
+    await this.#options.disk.deferredLog.forget(id);
+    await object?.owned?.checkpoints.drop();
     await removeObjectFile(this.#options.folder, id);
     await this.#syncDirectory();
     await this.#options.releaseLayers(id);
@@ -219,16 +223,22 @@ export class ObjectTable {
   }
 
   async #add(id: ObjectId, sizeBytes: number, owner: Owner | undefined): Promise<void> {
-    const { folder, marksFolder, disk } = this.#options;
+    const { folder, disk } = this.#options;
     const handle = this.#nextHandle;
     this.#nextHandle += 1;
     const path = join(folder, id);
-    const marks = owner && (await DirtyRegions.open(join(marksFolder, id), groupCount(sizeBytes)));
-    const ownership = owner && marks && { owner, marks };
+    const ownership = owner && (await this.#openOwned(id, sizeBytes, owner));
     const object = new StoredObject({ id, handle, sizeBytes, path }, disk, ownership);
     if (ownership !== undefined) this.#ownedCount += 1;
     this.#objects.set(handle, object);
     this.#entries.set(id, { kind: "whole", object });
+  }
+
+  async #openOwned(id: ObjectId, sizeBytes: number, owner: Owner): Promise<Owned> {
+    const { folder, marksFolder, disk } = this.#options;
+    const marks = await DirtyRegions.open(join(marksFolder, id), groupCount(sizeBytes));
+    const checkpoints = await Checkpoints.open({ id, objectPath: join(folder, id), marks, disk });
+    return { owner, marks, checkpoints };
   }
 
   #forgetGroups({ handle }: StoredObject): void {

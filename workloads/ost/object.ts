@@ -5,18 +5,23 @@
 //
 // Order of a write: group announced and old blocks kept for snapshots, both durably -> checksums
 // and data to the page cache -> for a sync write, one fdatasync of the file, shared with all others
-// that wait.
+// that wait. A small write without sync may be answered before its group is announced
+// (deferred/writes.ts).
 import type { DataRegions, FillToken, ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { GroupSync } from "#workloads/platform/files/index.ts";
+import { FilesError, GroupSync } from "#workloads/platform/files/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 
 import type { DiskContext } from "./context.ts";
+import type { LoggedWrite } from "./deferred/log.ts";
+import { DEFERRED_BYTES_MAX } from "./deferred/log.ts";
+import { DeferredWrites } from "./deferred/writes.ts";
 import { OstError } from "./errors.ts";
 import { groupKey } from "./intents.ts";
 import type { Segment } from "./layout.ts";
-import { BLOCK_BYTES, groupCount, segmentsOf } from "./layout.ts";
+import { BLOCK_BYTES, GROUP_BYTES, groupCount, segmentsOf } from "./layout.ts";
 import type { ObjectIdentity } from "./object-bytes.ts";
 import { ObjectBytes } from "./object-bytes.ts";
+import type { Checkpoints } from "./volumes/checkpoints.ts";
 import type { DirtyRegions } from "./volumes/dirty.ts";
 import type { Owner } from "./volumes/owner.ts";
 import { FillTracker } from "./volumes/fill-tracker.ts";
@@ -25,6 +30,7 @@ import { FillTracker } from "./volumes/fill-tracker.ts";
 export interface Owned {
   readonly owner: Owner;
   readonly marks: DirtyRegions;
+  readonly checkpoints: Checkpoints;
 }
 
 /** Keeps the blocks that snapshots need before an object changes them. */
@@ -48,6 +54,8 @@ const COLD_READS_MAX = 3;
 const ANNOUNCE_AHEAD = 4;
 /** Groups of a DISCARD that are handled at a time. */
 const DISCARD_GROUPS = 16;
+/** Checksum pages that one request for checksums reads at a time. */
+const LOADS_AT_ONCE = 16;
 
 /** Bounds are the caller's duty; every operation fails with OST_RELEASED after `release`. */
 export class StoredObject {
@@ -62,6 +70,12 @@ export class StoredObject {
   readonly #disk: DiskContext;
   readonly #sync: GroupSync;
   readonly #loads = new Map<number, Promise<void>>();
+  readonly #deferred = new DeferredWrites({
+    apply: (write) => this.#hold(this.#applyDeferred(write)),
+    onFailed: (cause) => this.#noteFailure(cause),
+  });
+  /** Whether a deferred write was cleared in the log since the last sync began. */
+  #needsLogSync = false;
   #users = 0;
   #released = false;
   /** Changes up to this count are durable. */
@@ -102,6 +116,10 @@ export class StoredObject {
     const length = Math.max(0, Math.min(lengthBytes, this.sizeBytes - offset));
     const segments = segmentsOf(offset, length);
     const payload = this.#disk.buffers.take(length);
+    const earlier = this.#deferred.settle(segments);
+    if (earlier !== undefined) {
+      return this.#hold(earlier.then(() => this.#readCold(offset, payload, segments)));
+    }
     const readAll = (segment: Segment) => this.#bytes.readNow(segment, payload, offset) === "read";
     if (segments.every(readAll)) {
       return { payload, hash: this.#bytes.blockHash(segments) ?? xxh3Direct(payload) };
@@ -118,7 +136,11 @@ export class StoredObject {
     this.#assertThere();
     this.#disk.assertWritable();
     const segments = segmentsOf(offset, payload.byteLength);
-    const wait = this.#prepare(segments, "write") ?? this.#bytes.warm(segments);
+    const groups = this.#deferred.settle(segments) ?? this.#prepareGroups(segments, true);
+    const kept = this.changeGuard?.prepare(segments);
+    const mayDefer = groups !== undefined && kept === undefined && !options.sync;
+    if (mayDefer && this.#defer(segments, payload, groups)) return undefined;
+    const wait = bothOf(groups, kept) ?? this.#bytes.warm(segments);
     if (wait !== undefined) {
       return this.#hold(this.#writeLater(wait, segments, { payload, ...options }));
     }
@@ -133,6 +155,35 @@ export class StoredObject {
 
   /** Returns once every change so far is durable. */
   flush(): undefined | Promise<void> {
+    const earlier = this.settle();
+    return earlier === undefined ? this.syncApplied() : earlier.then(() => this.syncApplied());
+  }
+
+  /** Returns once the object's file holds every answered write. */
+  settle(): undefined | Promise<void> {
+    return this.#deferred.settle();
+  }
+
+  /** Takes on a write that an earlier run of the process deferred. */
+  resume(write: LoggedWrite): void {
+    this.#deferred.add(Math.floor(write.offset / GROUP_BYTES), write);
+  }
+
+  /** Clears the dirty marks of distinct regions in ascending order. */
+  async clean(regions: readonly number[]): Promise<void> {
+    if (this.owned === undefined) return;
+    const { marks, checkpoints } = this.owned;
+    const needsMark = (): boolean =>
+      !marks.hasDurableMark(regions) || regions.some((region) => this.#deferred.has(region));
+    await checkpoints.clean(regions, async () => {
+      while (!this.#deferred.isEmpty && needsMark()) await this.settle();
+      this.#assertThere();
+      marks.clean(regions);
+    });
+  }
+
+  /** As `flush`, without the deferred writes, which may be waiting for this sync to make room. */
+  syncApplied(): undefined | Promise<void> {
     this.#assertThere();
     this.#disk.assertWritable();
     return this.unsynced ? this.#hold(this.#sync.wait()) : undefined;
@@ -145,7 +196,8 @@ export class StoredObject {
   }
 
   /** The next groups from `first` on that may differ from zeros. */
-  dataRegions(first: number): Promise<DataRegions> {
+  async dataRegions(first: number): Promise<DataRegions> {
+    await this.settle();
     this.#assertThere();
     return this.#hold(this.#bytes.dataRegions(first));
   }
@@ -169,7 +221,7 @@ export class StoredObject {
 
   /**
    * Writes those bytes of a range of whole blocks that were not written since `startFill`. Regions
-   * need no mark: a copy that is being filled is not equal anyway. Throws OST_FILL_ENDED.
+   * are marked only for the sake of checkpoints. Throws OST_FILL_ENDED.
    */
   fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void> {
     this.#assertThere();
@@ -221,6 +273,49 @@ export class StoredObject {
     this.#bytes.write(segments, payload, hash);
   }
 
+  /** Logs a write and queues it. Returns false if the write has to wait instead. */
+  #defer(segments: readonly Segment[], payload: Uint8Array, preparing: Promise<void>): boolean {
+    const [segment] = segments;
+    if (segment === undefined || segments.length > 1 || this.#deferred.isStuck) return false;
+    const { group, offset, lengthBytes } = segment;
+    const isWhole = offset % BLOCK_BYTES === 0 && lengthBytes % BLOCK_BYTES === 0;
+    if (!isWhole || lengthBytes > DEFERRED_BYTES_MAX) return false;
+    // After a power loss, a client takes a replica without marks to have every answered write.
+    if (this.owned?.marks.hasDurableMark() !== true) return false;
+    const log = this.#disk.deferredLog;
+    if (!log.hasRoom(this.#disk.nowMs())) return false;
+    try {
+      this.#bytes.reserve(segment);
+      this.#deferred.add(group, log.append(this.id, offset, payload), preparing);
+    } catch (cause: unknown) {
+      // The write takes the ordinary way, and fails there if the disk has no room for it either.
+      if (cause instanceof FilesError) return false;
+      throw cause;
+    }
+    this.#fillTracker?.add(offset, lengthBytes);
+    return true;
+  }
+
+  /** The snapshots had their blocks when the write was deferred, and a new one flushes first. */
+  async #applyDeferred(write: LoggedWrite): Promise<void> {
+    const segments = segmentsOf(write.offset, write.payload.byteLength);
+    for (;;) {
+      this.#assertThere();
+      this.#disk.assertWritable();
+      const wait = this.#prepareGroups(segments, true);
+      if (wait === undefined) break;
+      await wait;
+    }
+    this.#bytes.writeReserved(segments, write.payload);
+    this.#disk.deferredLog.clear(write);
+    this.#needsLogSync = true;
+  }
+
+  #noteFailure(cause: unknown): void {
+    if (!(cause instanceof OstError || cause instanceof FilesError)) throw cause;
+    this.#disk.noteFailure(cause);
+  }
+
   async #fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void> {
     const segments = segmentsOf(offset, payload.byteLength);
     await this.#ready(segments, "fill");
@@ -247,7 +342,13 @@ export class StoredObject {
 
   async #checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
     const hashes = new BigUint64Array(lengthBytes / BLOCK_BYTES);
-    for (const segment of segmentsOf(offset, lengthBytes)) {
+    const segments = segmentsOf(offset, lengthBytes);
+    await this.#deferred.settle(segments);
+    for (const [index, segment] of segments.entries()) {
+      if (index % LOADS_AT_ONCE === 0) {
+        await this.#loadAll(segments.slice(index, index + LOADS_AT_ONCE));
+        this.#assertThere();
+      }
       const into = hashes.subarray((segment.offset - offset) / BLOCK_BYTES);
       while (!this.#bytes.hashes(segment, into)) {
         await this.#loadSums(segment.group);
@@ -274,6 +375,7 @@ export class StoredObject {
 
   /** Returns in the turn in which all these groups can be changed. */
   async #ready(segments: readonly Segment[], change: Change): Promise<void> {
+    await this.#deferred.settle(segments);
     await this.#bytes.warm(segments);
     for (;;) {
       this.#assertThere();
@@ -302,8 +404,10 @@ export class StoredObject {
     this.#disk.assertWritable();
     const upTo = this.#bytes.changeCount;
     const startedAtMs = performance.now();
+    const log = this.#needsLogSync ? this.#disk.deferredLog : undefined;
+    this.#needsLogSync = false;
     try {
-      await this.#bytes.sync();
+      await Promise.all([this.#bytes.sync(), log?.sync()]);
     } catch (cause: unknown) {
       this.#disk.fail(`sync of object ${this.id}`, cause);
       throw cause;
@@ -331,15 +435,15 @@ export class StoredObject {
 
   /** Undefined if the segments can be changed in this very turn, else what to wait for. */
   #prepare(segments: readonly Segment[], change: Change): Promise<void> | undefined {
-    const groups = this.#prepareGroups(segments, change !== "fill");
+    const isMarked = change !== "fill" || this.owned?.checkpoints.isEmpty === false;
+    const groups = this.#prepareGroups(segments, isMarked);
     if (this.changeGuard === undefined) return groups;
     // Discarding zeros changes nothing, so trimming free space costs the snapshots nothing.
     const kept =
       change === "discard"
         ? (groups ?? this.changeGuard.prepare(segments.filter((one) => !this.#bytes.isZeros(one))))
         : this.changeGuard.prepare(segments);
-    if (groups === undefined || kept === undefined) return groups ?? kept;
-    return Promise.all([groups, kept]).then(() => undefined);
+    return bothOf(groups, kept);
   }
 
   /** Undefined if the groups are announced, loaded and, if wanted, marked as dirty. */
@@ -354,13 +458,12 @@ export class StoredObject {
       announced = this.#disk.intents.mayWrite(key, nowMs) && announced;
       loaded = this.#bytes.isLoaded(group) && loaded;
     }
-    if (unmarked) {
-      const both = [this.#mark(marks, segments)];
-      if (!announced) both.push(this.#announce(segments, nowMs));
-      return Promise.all(both).then(() => undefined);
-    }
-    if (!announced) return this.#announce(segments, nowMs);
-    return loaded ? undefined : this.#loadAll(segments);
+    if (!unmarked && announced && loaded) return undefined;
+    return allEnded([
+      unmarked ? this.#mark(marks, segments) : undefined,
+      announced ? undefined : this.#announce(segments, nowMs),
+      loaded ? undefined : this.#loadAll(segments),
+    ]);
   }
 
   async #mark(marks: DirtyRegions, segments: readonly Segment[]): Promise<void> {
@@ -395,7 +498,7 @@ export class StoredObject {
   }
 
   async #loadAll(segments: readonly Segment[]): Promise<void> {
-    await Promise.all(segments.map(({ group }) => this.#loadSums(group)));
+    await allEnded(segments.map(({ group }) => this.#loadSums(group)));
   }
 
   /**
@@ -423,4 +526,17 @@ export class StoredObject {
     }
     if (sync) await this.#sync.wait();
   }
+}
+
+function bothOf(
+  one: Promise<void> | undefined,
+  other: Promise<void> | undefined,
+): Promise<void> | undefined {
+  return one === undefined || other === undefined ? (one ?? other) : allEnded([one, other]);
+}
+
+/** Waits for all even if one fails, so that the object's file is not closed under the others. */
+async function allEnded(waits: readonly (Promise<void> | undefined)[]): Promise<void> {
+  const results = await Promise.allSettled(waits.filter((wait) => wait !== undefined));
+  for (const result of results) if (result.status === "rejected") throw result.reason;
 }

@@ -18,6 +18,9 @@ import {
 import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 import { syncDirectory } from "#workloads/platform/files/index.ts";
 
+import { Continuity, RECENT } from "./continuity.ts";
+import { DeferredLog } from "./deferred/log.ts";
+import { readLeftWrites, resumeDeferredWrites, settleAll } from "./deferred/recovery.ts";
 import { DiskState } from "./disk-state.ts";
 import { resultOf } from "./errors.ts";
 import { Housekeeping } from "./housekeeping.ts";
@@ -39,6 +42,9 @@ import type { OpenDisk } from "./superblock.ts";
 import { INTENTS, LAYERS, MARKS, OBJECTS, SUPERBLOCK, VOLUMES } from "./superblock.ts";
 import { Volumes } from "./volumes/volumes.ts";
 import { WriteGuard } from "./write-guard.ts";
+
+/** Groups that are read at a time after a crash. Each takes 2 MiB of memory. */
+const SEALS_AT_ONCE = 16;
 
 /** An open disk and how to serve it. */
 export interface StoreOptions {
@@ -87,12 +93,17 @@ export class OstStore {
     const allocationGate = await AllocationGate.load(disk.dataDir);
     const { closedFor } = allocationGate;
     if (closedFor !== undefined) logger.warn("takes no new objects", { closedFor });
+    const continuity = await Continuity.open(disk.dataDir);
+    const leftWrites = await readLeftWrites(continuity, logger);
     const state = new DiskState(disk.dataDir, logger);
+    const deferredLog = new DeferredLog(continuity, state, leftWrites);
     const folder = join(disk.dataDir, OBJECTS);
     const keeping = new Housekeeping({
       folder,
       superblock: join(disk.dataDir, SUPERBLOCK),
       intents,
+      continuity,
+      deferredLog,
       buffers,
       state,
       metrics,
@@ -147,7 +158,7 @@ export class OstStore {
     const { table, intents, state, keeping, layers } = this.#parts;
     if (state.state !== "Failed") await layers.recover();
     if (state.state === "Failed") {
-      for (const { id, group } of left.values()) {
+      for (const { id, group } of [...left.values(), ...keeping.deferredLog.groups]) {
         const object = table.find(id);
         if (object !== undefined) keeping.doubt(groupKey(object.handle, group));
       }
@@ -156,14 +167,19 @@ export class OstStore {
     const { logger, metrics } = this.#options;
     let blocks = 0;
     const sealed: number[] = [];
-    for (const [slot, { id, group }] of left) {
-      try {
-        blocks += (await table.find(id)?.seal(group)) ?? 0;
-        sealed.push(slot);
-      } catch (cause: unknown) {
-        state.remember("Io", `group ${String(group)} of ${id}: ${errorMessage(cause)}`);
+    const remaining = left.entries();
+    const sealRemaining = async (): Promise<void> => {
+      for (const [slot, { id, group }] of remaining) {
+        try {
+          const count = (await table.find(id)?.seal(group)) ?? 0;
+          blocks += count;
+          sealed.push(slot);
+        } catch (cause: unknown) {
+          state.remember("Io", `group ${String(group)} of ${id}: ${errorMessage(cause)}`);
+        }
       }
-    }
+    };
+    await Promise.all(Array.from({ length: SEALS_AT_ONCE }, sealRemaining));
     for (const object of table.objects) await object.flush();
     await this.#syncFolders();
     for (const slot of sealed) intents.forget(slot);
@@ -173,6 +189,7 @@ export class OstStore {
       logger.info("checked blocks that a crash may have torn", { groups: left.size, blocks });
     state.advance("Serving");
     keeping.start((handle) => table.findByHandle(handle));
+    await resumeDeferredWrites(keeping.deferredLog, table);
     layers.start();
     this.#parts.scrubber.start();
   }
@@ -180,7 +197,7 @@ export class OstStore {
   /** A crashed process may have left a rename unsynced, which a repeated request would rely on. */
   async #syncFolders(): Promise<void> {
     const { dataDir } = this.#options.disk;
-    for (const name of [OBJECTS, MARKS, VOLUMES, "."]) {
+    for (const name of [OBJECTS, MARKS, VOLUMES, RECENT, "."]) {
       const folder = join(dataDir, name);
       if (existsSync(folder)) await syncDirectory(folder);
     }
@@ -244,8 +261,10 @@ export class OstStore {
     await allocationGate.settled();
     if (state.state === "Serving") {
       state.advance("Stopping");
+      await settleAll(table);
       await keeping.takeBackAll();
     }
+    await keeping.deferredLog.close();
     for (const object of table.objects) object.close();
     intents.close();
   }

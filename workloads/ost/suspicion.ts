@@ -2,7 +2,12 @@
 // never reached the disk. So the failure is written down: `SUSPECT` says why the disk takes no
 // changes until a person has checked it and removed the file, and `failed-syncs` counts for ever,
 // so that clients notice.
-import { readFileSync, writeFileSync } from "node:fs";
+//
+// An older release that starts after a crash would not apply the deferred writes (deferred/log.ts).
+// While there may be any, `failed-syncs` holds the count plus one and a second line, which only
+// this release reads. The older one therefore tells its clients that writes may be lost.
+import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import type { Logger } from "#api/base/index.ts";
@@ -11,6 +16,7 @@ import { isNoSuchFile, toFilesError } from "#workloads/platform/files/index.ts";
 
 const SUSPECT = "SUSPECT";
 const COUNT = "failed-syncs";
+const DEFERRING = "one less for a program that applies recent/deferred\n";
 
 /** What earlier runs and this one know of failed syncs of one disk. */
 export class Suspicion {
@@ -24,7 +30,8 @@ export class Suspicion {
     this.#dataDir = dataDir;
     this.#logger = logger;
     this.#reason = readIfThere(join(dataDir, SUSPECT));
-    this.#count = Number.parseInt(readIfThere(join(dataDir, COUNT)) ?? "0", 10);
+    const text = readIfThere(join(dataDir, COUNT)) ?? "0";
+    this.#count = Number.parseInt(text, 10) - (isDeferring(text) ? 1 : 0);
   }
 
   /** Why the disk is suspect, if it is. */
@@ -35,6 +42,20 @@ export class Suspicion {
   /** Syncs that have failed since the disk was formatted. */
   get failedSyncs(): number {
     return this.#count;
+  }
+
+  /** Records whether writes may be deferred from now on. Throws FilesError. */
+  async announceDeferring(isOn: boolean): Promise<void> {
+    const path = join(this.#dataDir, COUNT);
+    const count = this.#count;
+    const text = isOn ? `${String(count + 1)}\n${DEFERRING}` : `${String(count)}\n`;
+    try {
+      await writeFile(`${path}.tmp`, text, { flush: true });
+      // A sync may have failed meanwhile, and `mark` has then stored a newer count.
+      if (this.#count === count) renameSync(`${path}.tmp`, path);
+    } catch (cause: unknown) {
+      throw toFilesError(`replace ${path}`, cause);
+    }
   }
 
   /** Durable when it returns, if the disk still takes it. */
@@ -50,6 +71,24 @@ export class Suspicion {
       });
     }
   }
+}
+
+/** Makes the count that an older release would report the real one. Needs no room on the disk. */
+export async function adoptAnnouncedCount(dataDir: string): Promise<void> {
+  const path = join(dataDir, COUNT);
+  const text = readIfThere(path);
+  if (text === undefined || !isDeferring(text)) return;
+  const file = await open(path, "r+");
+  try {
+    await file.truncate(text.indexOf("\n") + 1);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}
+
+function isDeferring(text: string): boolean {
+  return text.endsWith(DEFERRING.trim());
 }
 
 function readIfThere(path: string): string | undefined {

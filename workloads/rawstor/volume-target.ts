@@ -22,6 +22,7 @@ import {
   decodeRegions,
   encodeBody,
   encodeRegions,
+  FEATURE_CHECKPOINTS,
   FEATURE_DATA_REGIONS,
   FEATURE_LAYERS,
   ID_ZERO,
@@ -254,6 +255,27 @@ class RemoteTargetObject implements TargetObject {
 
   async clean(regions: readonly number[]): Promise<void> {
     await this.#ask({ command: "clean", payload: encodeRegions(regions) });
+  }
+
+  get #hasCheckpoints(): boolean {
+    return this.#hello.features?.includes(FEATURE_CHECKPOINTS) === true;
+  }
+
+  async takeCheckpoint(id: string): Promise<void> {
+    if (!this.#hasCheckpoints) return;
+    await this.#ask({ command: "checkpoint", payload: encodeBody({ id }) });
+  }
+
+  async checkpoints(): Promise<readonly string[]> {
+    const response = await this.#ask({ command: "open", payload: encodeBody({ id: this.id }) });
+    return answerOf<{ readonly checkpoints?: readonly string[] }>(response).checkpoints ?? [];
+  }
+
+  async changedSince(id: string): Promise<readonly number[] | undefined> {
+    if (!this.#hasCheckpoints) return undefined;
+    const payload = encodeBody({ id });
+    const response = await unlessMissing(() => this.#ask({ command: "changed", payload }));
+    return response && decodeRegions(response.payload);
   }
 
   async startFill(): Promise<FillToken> {

@@ -50,7 +50,8 @@ export const STORED_FORMATS: readonly string[] = [
   ...inFolder("workloads/rawstor", "encryption/encrypted-device", "encryption/wrapped-key"),
   ...inFolder("workloads", "platform/xts/index", "rawstor/volume/stored-key"),
   ...inFolder("workloads/ost", "blocks", "intents", "layout", "superblock"),
-  ...inFolder("workloads/ost/volumes", "dirty", "owner", "records", "sealed"),
+  ...inFolder("workloads/ost", "continuity", "deferred/log", "suspicion"),
+  ...inFolder("workloads/ost/volumes", "checkpoints", "dirty", "owner", "records", "sealed"),
   ...inFolder("workloads/ost/layers", "journal-format", "kept-records", "layer-format"),
 ];
 
@@ -61,5 +62,6 @@ export const FORMAT_SUITES: readonly string[] = [
   "test/conformance/odgm/grid-release.test.ts",
   "test/conformance/odgm/other-release.test.ts",
   "test/conformance/odgm/principals-release.test.ts",
+  "test/conformance/ost/other-release.test.ts",
   "test/e2e/upgrade.test.ts",
 ];

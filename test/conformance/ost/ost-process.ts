@@ -15,6 +15,12 @@ const ROOT = join(import.meta.dirname, "..", "..", "..");
 /** The program as `npm run workload -- ost` runs it. */
 export const OST_MAIN = join(ROOT, "workloads", "ost", "main.ts");
 
+/** Gives the program the deliberate bug of a run of hack/mutants. */
+export const MUTANT_NODE_ARGS: readonly string[] =
+  (process.env["OAAS_MUTANT"] ?? "") === ""
+    ? []
+    : ["--import", join(ROOT, "hack/mutants/hook.mjs")];
+
 /** Key of the cluster's targets in tests. */
 export const KEY = Buffer.from("0123456789abcdef0123456789abcdef");
 
@@ -64,7 +70,11 @@ function spawnOst(options: StartOptions): {
   readonly lines: { text: string };
 } {
   const { dataDir, args = [], noFormat = false, wrapper = [], disk } = options;
-  const node = [process.execPath, ...(disk === undefined ? [] : DISK_NODE_ARGS)];
+  const node = [
+    process.execPath,
+    ...MUTANT_NODE_ARGS,
+    ...(disk === undefined ? [] : DISK_NODE_ARGS),
+  ];
   const command = [...wrapper, ...node, options.main ?? OST_MAIN, "--data", dataDir];
   if (!noFormat) command.push("--format");
   command.push("--listen", "127.0.0.1:0", ...args);

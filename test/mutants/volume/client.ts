@@ -87,8 +87,8 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     id: "uneven-copies-opened",
     breaks: "two reads of one block differ after a client died while it wrote",
     file: `${CLIENT}/takeover.ts`,
-    find: "await equalize(ordered, ranges, time);",
-    replace: "await equalize([], ranges, time);",
+    find: "await equalize(ordered, ",
+    replace: "await equalize([], ",
     killers: [inSimulation("makes copies equal after a client that died in the middle of a write")],
   },
   {

@@ -6,6 +6,7 @@ import { testsOf } from "../killer.ts";
 import { BAD_SECTOR_MUTANTS } from "./bad-sectors.ts";
 import { CLIENT_MUTANTS } from "./client.ts";
 import { EXPORT_MUTANTS } from "./export.ts";
+import { MARK_MUTANTS } from "./marks.ts";
 import { OUTAGE_MUTANTS } from "./outages.ts";
 import { PASSPHRASE_MUTANTS } from "./passphrase.ts";
 import { REBUILD_MUTANTS } from "./rebuild.ts";
@@ -27,6 +28,7 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
   ...BAD_SECTOR_MUTANTS,
   ...CLIENT_MUTANTS,
   ...EXPORT_MUTANTS,
+  ...MARK_MUTANTS,
   ...OUTAGE_MUTANTS,
   ...PASSPHRASE_MUTANTS,
   ...REBUILD_MUTANTS,

@@ -12,6 +12,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { Grain } from "./sim-chain.ts";
 import { SimChain } from "./sim-chain.ts";
+import { SimMarks } from "./sim-marks.ts";
 
 const BLOCK = CHECKSUM_BLOCK_BYTES;
 const SECTOR = 512;
@@ -62,7 +63,7 @@ export class SimDisk {
   epoch = -1;
   map: VolumeMapDocument = {};
   failedSyncs = 0;
-  readonly marks = new Set<number>();
+  marks = new SimMarks();
   readonly damaged = new Set<number>();
   /** Counts the events that can make a readable block unreadable. */
   faultCount = 0;
@@ -132,16 +133,41 @@ export class SimDisk {
     return checksumsOf(grains, offset, lengthBytes);
   }
 
+  isUnflushed(block: number): boolean {
+    return this.#durable.has(block);
+  }
+
+  /** Takes an image of a replica without snapshots. Returns the function that restores it. */
+  takeImage(): () => void {
+    const { sizeBytes } = this;
+    const grains = this.blocks.map((block) => ({ block, ...this.grain(block) }));
+    const marks = this.marks.clone();
+    return () => {
+      const { epoch, map } = this;
+      this.wipe();
+      Object.assign(this, { sizeBytes, epoch, map, marks });
+      for (const { block, data = ZEROS, isDamaged, checksum } of grains) {
+        this.#blocks.set(block, data);
+        if (isDamaged) this.breakBlock(block, checksum);
+      }
+    };
+  }
+
   flush(): void {
+    this.marks.settle();
     this.#durable.clear();
   }
 
   /** What was not flushed is there, or not, or in part. */
   losePower(dice: Dice): void {
+    const unmarked = this.marks.losePower(dice);
     for (const [block, before] of this.#durable) {
       const after = this.#blocks.get(block) ?? ZEROS;
       const torn = (before ?? ZEROS).slice();
-      const sectors = dice.pick([0, 0, dice.int(1, BLOCK / SECTOR - 1), BLOCK / SECTOR]);
+      const isLost = unmarked.includes(Math.floor((block * BLOCK) / REGION_BYTES));
+      const sectors = isLost
+        ? 0
+        : dice.pick([0, 0, dice.int(1, BLOCK / SECTOR - 1), BLOCK / SECTOR]);
       torn.set(after.subarray(0, sectors * SECTOR));
       this.#blocks.set(block, torn);
       if (sectors < BLOCK / SECTOR) this.#restoreKnownBad(block, sectors === 0);
@@ -173,7 +199,7 @@ export class SimDisk {
     this.sizeBytes = undefined;
     this.epoch = -1;
     this.map = {};
-    this.marks.clear();
+    this.marks = new SimMarks();
     this.chain.layers.length = 0;
     this.damaged.clear();
     this.faultCount += 1;
@@ -182,10 +208,10 @@ export class SimDisk {
     this.#durable.clear();
   }
 
-  mark(offset: number, lengthBytes: number): void {
+  mark(offset: number, lengthBytes: number, mayDefer = false): void {
     const last = Math.floor((offset + lengthBytes - 1) / REGION_BYTES);
     for (let region = Math.floor(offset / REGION_BYTES); region <= last; region += 1) {
-      this.marks.add(region);
+      this.marks.mark(region, mayDefer && this.chain.layers.length === 0);
     }
   }
 

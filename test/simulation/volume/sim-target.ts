@@ -424,13 +424,23 @@ class SimObject implements TargetObject {
   }
 
   dirtyRegions(): Promise<readonly number[]> {
-    return this.#connection.ask(({ disk }) => [...disk.marks].sort((a, b) => a - b));
+    return this.#connection.ask(({ disk }) => disk.marks.regions);
   }
 
   clean(regions: readonly number[]): Promise<void> {
-    return this.#connection.ask(({ disk }) => {
-      for (const region of regions) disk.marks.delete(region);
-    });
+    return this.#connection.ask(({ disk }) => disk.marks.clean(regions));
+  }
+
+  takeCheckpoint(id: string): Promise<void> {
+    return this.#connection.ask(({ disk }) => disk.marks.takeCheckpoint(id));
+  }
+
+  checkpoints(): Promise<readonly string[]> {
+    return this.#connection.ask(({ disk }) => disk.marks.checkpoints);
+  }
+
+  changedSince(id: string): Promise<readonly number[] | undefined> {
+    return this.#connection.ask(({ disk }) => disk.marks.changedSince(id));
   }
 
   startFill(): Promise<FillToken> {
@@ -448,6 +458,7 @@ class SimObject implements TargetObject {
       ({ disk, fill, failsSync }) => {
         if (fill?.token !== token) throw failure("RAWSTOR_FILL_ENDED");
         if (failsSync && disk.chain.layers.length > 0) throw failure("RAWSTOR_IO");
+        if (disk.marks.checkpoints.length > 0) disk.mark(offset, data.byteLength);
         for (let at = 0; at < data.byteLength; at += CHECKSUM_BLOCK_BYTES) {
           const block = (offset + at) / CHECKSUM_BLOCK_BYTES;
           if (fill.written.has(block)) continue;
@@ -462,7 +473,8 @@ class SimObject implements TargetObject {
     return this.#connection.ask(({ disk, fill, failsSync }) => {
       if (token !== undefined && fill?.token !== token) throw failure("RAWSTOR_FILL_ENDED");
       if (failsSync) throw failure("RAWSTOR_IO");
-      if (token === undefined) disk.mark(offset, checksums.length * CHECKSUM_BLOCK_BYTES);
+      const isMarked = token === undefined || disk.marks.checkpoints.length > 0;
+      if (isMarked) disk.mark(offset, checksums.length * CHECKSUM_BLOCK_BYTES);
       for (const [index, checksum] of checksums.entries()) {
         const block = offset / CHECKSUM_BLOCK_BYTES + index;
         if (token === undefined || fill?.written.has(block) !== true) {
@@ -487,7 +499,7 @@ class SimObject implements TargetObject {
     return this.#connection.ask(
       (target) => {
         if (target.failsSync) throw failure("RAWSTOR_IO");
-        target.disk.mark(offset, lengthBytes);
+        target.disk.mark(offset, lengthBytes, !isSync);
         apply(target);
         for (let at = offset; at < offset + lengthBytes; at += CHECKSUM_BLOCK_BYTES) {
           target.fill?.written.add(at / CHECKSUM_BLOCK_BYTES);

@@ -6,6 +6,7 @@ import { utf8Encode } from "#api/base/index.ts";
 import type { SeedOptions, SeedReport, Suite } from "../run/suite.ts";
 import { watchEvictions } from "./evictions.ts";
 import { FAULTS } from "./faults.ts";
+import { MARK_FAULTS } from "./mark-faults.ts";
 import { VolumeWorld } from "./world.ts";
 
 const STEPS = 8;
@@ -16,7 +17,10 @@ const HEAL_MS = 240_000;
 const REQUEST_TIMEOUTS_MS = [Infinity, 4_000, Infinity, 30_000];
 
 /** Runs one seed with faults drawn from `kinds`. */
-export async function simulate(options: SeedOptions, kinds = FAULTS): Promise<SeedReport> {
+export async function simulate(
+  options: SeedOptions,
+  kinds = [...FAULTS, ...MARK_FAULTS],
+): Promise<SeedReport> {
   const { seed, steps = STEPS } = options;
   if (options.bug !== undefined) throw new Error("this simulation has no bugs; see hack/mutants");
   const dice = new Dice(seed);
@@ -25,6 +29,7 @@ export async function simulate(options: SeedOptions, kinds = FAULTS): Promise<Se
     REQUEST_TIMEOUTS_MS[seed % REQUEST_TIMEOUTS_MS.length],
   );
   for (const target of world.targets) target.installsSlowly = seed % 3 === 2;
+  if (seed % 5 < 2) world.resyncAtOpenMax = 0;
   for (const target of world.targets) target.hasDataRegions = seed % 5 !== 4;
   const evictions = watchEvictions(world);
   const faults: Record<string, number> = {};
@@ -83,6 +88,8 @@ export const suite: Suite = {
     "old-map": 70,
     "lease-ended": 180,
     "planned-stop": 360,
+    "rolled-back": 100,
+    downgrade: 150,
   },
   runSeed: (options) => simulate(options),
 };

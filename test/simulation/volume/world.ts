@@ -21,9 +21,11 @@ import { connectSim, SimTarget } from "./sim-target.ts";
 import { SimTime } from "./sim-time.ts";
 
 const BLOCK = CHECKSUM_BLOCK_BYTES;
-const SIZE_BYTES = 2 * REGION_BYTES;
+const SIZE_BYTES = 4 * REGION_BYTES;
 /** Users write to these only, so that they meet. */
 const BLOCKS = [0, 1, 2, 3, 4, 5, 511, 512, 513, 514, 1022, 1023];
+/** They use these seldom, so that the marks of their regions are cleared in between. */
+const COLD_BLOCKS = [1100, 1600];
 const TIMEOUT_MS = 30_000;
 /** Ends of calls that are late by more than this are hangs. */
 const SLACK_MS = 2_000;
@@ -45,6 +47,8 @@ export class VolumeWorld {
   calmUntilMs = 0;
   /** Until then all copies but one may lack something: no other may lose data. */
   fragileUntilMs = 0;
+  /** With 0, every takeover leaves its resync to the background. */
+  resyncAtOpenMax = 64;
   readonly users: User[] = [];
   readonly #dice: Dice;
   readonly #history = new History();
@@ -102,6 +106,7 @@ export class VolumeWorld {
         isBackground,
         ...(attach === undefined ? {} : { attach }),
         retryForMs: 3_000,
+        resyncAtOpenMax: this.resyncAtOpenMax,
         timeoutMs: TIMEOUT_MS,
         requestTimeoutMs: this.#requestTimeoutMs,
         rebuildBytesPerSecond: 100_000_000,
@@ -157,7 +162,7 @@ export class VolumeWorld {
   }
 
   async #read(volume: RedundantVolume, client: SimClient): Promise<void> {
-    const block = this.#dice.pick(BLOCKS);
+    const block = this.#pickBlock();
     const count = this.#dice.int(1, Math.min(3, SIZE_BYTES / BLOCK - block));
     const beganAtMs = this.time.nowMs;
     const blocks = Array.from({ length: count }, (_, at) => block + at);
@@ -179,7 +184,7 @@ export class VolumeWorld {
   }
 
   async #write(volume: RedundantVolume, kind: "write" | "discard"): Promise<void> {
-    const block = this.#dice.pick(BLOCKS);
+    const block = this.#pickBlock();
     const count = this.#dice.int(1, Math.min(3, SIZE_BYTES / BLOCK - block));
     const value = kind === "write" ? (this.#value += 1) : 0;
     const writes = Array.from({ length: count }, (_, at) =>
@@ -198,6 +203,10 @@ export class VolumeWorld {
     }
     for (const written of writes) written.endedAtMs = this.time.nowMs;
     this.acknowledged += 1;
+  }
+
+  #pickBlock(): number {
+    return this.#dice.pick(this.#dice.chance(0.03) ? COLD_BLOCKS : BLOCKS);
   }
 
   #violate(what: string): void {

@@ -2,7 +2,7 @@
 // the rest any part. Data changes that were not durable are kept, dropped or torn in 512-byte
 // sectors one by one, which also reorders them. Names that were not durable survive as a prefix, in
 // the order in which they were made, as on a journaling file system.
-import { closeSync, constants, ftruncateSync, openSync, writeSync } from "node:fs";
+import { closeSync, constants, fstatSync, ftruncateSync, openSync, writeSync } from "node:fs";
 import { copyFile, mkdir, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
@@ -94,6 +94,9 @@ function applyData(fd: number, change: DataChange, cut: CutOptions): void {
   switch (change.kind) {
     case "truncate":
       if (!torn) ftruncateSync(fd, change.length);
+      return;
+    case "extend":
+      if (!torn && fstatSync(fd).size < change.length) ftruncateSync(fd, change.length);
       return;
     case "punch":
       if (!torn) punchHole(fd, change.position, change.length);

@@ -26,7 +26,7 @@ interface Timed {
 /** A change of a file's content. */
 export type DataChange = Timed & { readonly inode: Inode } & (
     | { readonly kind: "write"; readonly position: number; readonly data: Buffer }
-    | { readonly kind: "truncate"; readonly length: number }
+    | { readonly kind: "truncate" | "extend"; readonly length: number }
     | { readonly kind: "punch"; readonly position: number; readonly length: number }
   );
 
@@ -281,8 +281,8 @@ class JournalReader {
     if (mode.includes(PUNCH)) {
       this.#data.push({ kind: "punch", inode, position, length, ...pending(call) });
     } else if (mode === "0") {
-      const size = Math.max(this.#sizes.get(inode) ?? 0, position + length);
-      if (size > (this.#sizes.get(inode) ?? 0)) this.#truncated(call, inode, size);
+      this.#data.push({ kind: "extend", inode, length: position + length, ...pending(call) });
+      this.#sizes.set(inode, Math.max(this.#sizes.get(inode) ?? 0, position + length));
     } else if (mode !== KEEP_SIZE) throw new Error(`the recorder does not know fallocate ${mode}`);
   }
 

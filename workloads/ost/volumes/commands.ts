@@ -7,6 +7,7 @@ import {
   decodeBody,
   decodeRegions,
   ID_ZERO,
+  parseCheckpoint,
   parseInstall,
   parseObjectBody,
   parseObjectId,
@@ -14,7 +15,6 @@ import {
 
 import { OstError } from "../errors.ts";
 import { serveLayers } from "../layers/commands.ts";
-import { groupCount } from "../layout.ts";
 import type { StoredObject } from "../object.ts";
 import type { Answer } from "./answers.ts";
 import {
@@ -106,7 +106,9 @@ function serveObject(volumes: Volumes, client: VolumeClient, request: VolumeRequ
     case "open": {
       const object = volumes.find(volume, valid(parseObjectBody(request.payload)).id);
       const damaged = object.damagedBlocks(request.offset).slice(0, DAMAGED_LISTED_MAX);
-      return { ...json({ sizeBytes: object.sizeBytes, damaged }), result: object.handle };
+      const body = { sizeBytes: object.sizeBytes, damaged };
+      const checkpoints = object.owned?.checkpoints.ids;
+      return { ...json({ ...body, checkpoints }), result: object.handle };
     }
     default:
       return serveBytes(volumes.byHandle(volume, request.object), request);
@@ -149,14 +151,21 @@ function serveBytes(object: StoredObject, request: VolumeRequest): Answered {
   }
 }
 
-function serveMarks(object: StoredObject, request: VolumeRequest): Answer {
-  const marks = object.owned?.marks;
+function serveMarks(object: StoredObject, request: VolumeRequest): Answered {
+  const { marks, checkpoints } = object.owned ?? {};
   switch (request.command) {
     case "dirty":
-      return bytes(marks?.bitmap(groupCount(object.sizeBytes)) ?? new Uint8Array(0));
+      return bytes(marks?.bitmap() ?? new Uint8Array(0));
     case "clean":
-      marks?.clean(decodeRegions(request.payload));
-      return done;
+      return after(object.clean(decodeRegions(request.payload)));
+    case "checkpoint":
+      return after(checkpoints?.take(valid(parseCheckpoint(request.payload)).id));
+    case "changed": {
+      const { id } = valid(parseCheckpoint(request.payload));
+      const changed = checkpoints?.changedSince(id);
+      if (changed === undefined) throw new OstError("OST_RELEASED", `no checkpoint ${id}`);
+      return bytes(changed);
+    }
     case "fill-start": {
       // Drawn, so that a token of an earlier run of the process does not fit.
       const token = randomInt(1, 2 ** 31);

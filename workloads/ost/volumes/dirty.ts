@@ -4,6 +4,7 @@
 // size, so an fdatasync costs a single disk write.
 import { closeSync, fstatSync } from "node:fs";
 
+import { decodeRegions } from "#workloads/core/rawstor/ost/index.ts";
 import {
   GroupSync,
   openOrCreate,
@@ -38,10 +39,15 @@ export class DirtyRegions {
   readonly #pending = new Map<number, number>();
   readonly #sync: GroupSync;
   #markSequence = 0;
+  #regionCount: number;
+  /** The number of marked regions, including those in `#pending`. */
+  #markCount: number;
 
-  private constructor(fd: number, bits: Uint8Array) {
+  private constructor(fd: number, bits: Uint8Array, regions: number) {
     this.#fd = fd;
     this.#bits = bits;
+    this.#regionCount = regions;
+    this.#markCount = decodeRegions(this.bitmap()).length;
     this.#sync = new GroupSync(() => syncData(fd));
   }
 
@@ -58,12 +64,18 @@ export class DirtyRegions {
     if (found < bits.byteLength) writeFullySync(fd, bits.subarray(found), OWNER_BYTES + found);
     // A previous process may have crashed before syncing its marks, so sync them before any write.
     if (bits.some((byte) => byte !== 0)) await syncData(fd);
-    return new DirtyRegions(fd, bits);
+    return new DirtyRegions(fd, bits, regions);
   }
 
   /** Whether the region's dirty mark is durable, which allows writing to the region. */
   isMarked(region: number): boolean {
     return this.#has(region) && !this.#pending.has(region);
+  }
+
+  /** Whether a mark outside these distinct regions would survive a power loss. */
+  hasDurableMark(except: readonly number[] = []): boolean {
+    const excepted = except.filter((region) => this.isMarked(region)).length;
+    return this.#markCount - this.#pending.size > excepted;
   }
 
   /**
@@ -75,24 +87,36 @@ export class DirtyRegions {
     const sequence = this.#markSequence;
     for (const region of regions) {
       if (this.#has(region)) continue;
-      this.#set(region, true);
+      this.#toggle(region);
+      this.#markCount += 1;
       this.#pending.set(region, sequence);
+      this.#write(region, region);
     }
     await this.#sync.wait();
-    for (const [region, since] of this.#pending)
-      if (since <= sequence) this.#pending.delete(region);
-  }
-
-  /** Clears dirty marks without a sync. A mark that reappears after a crash only costs a resync. */
-  clean(regions: readonly number[]): void {
-    for (const region of regions) {
+    for (const [region, since] of this.#pending) {
+      if (since > sequence) break; // The entries are in the order of their sequence numbers.
       this.#pending.delete(region);
-      if (this.#has(region)) this.#set(region, false);
     }
   }
 
-  /** Returns a copy of the bitmap for the first `regions` regions. */
-  bitmap(regions: number): Uint8Array {
+  /**
+   * Clears the marks of regions in ascending order, without a sync. A mark that reappears after a
+   * crash only costs a resync.
+   */
+  clean(regions: readonly number[]): void {
+    const marked = regions.filter((region) => this.#has(region));
+    for (const region of marked) {
+      this.#pending.delete(region);
+      this.#toggle(region);
+    }
+    this.#markCount -= marked.length;
+    const [first] = marked;
+    if (first !== undefined) this.#write(first, marked.at(-1) ?? first);
+  }
+
+  /** Returns a copy of the bitmap, without its padding. */
+  bitmap(): Uint8Array {
+    const regions = this.#regionCount;
     const bits = this.#bits.slice(0, Math.ceil(regions / 8));
     const last = bits.byteLength - 1;
     if (regions % 8 !== 0) bits[last] = (bits[last] ?? 0) & ((1 << (regions % 8)) - 1);
@@ -101,6 +125,16 @@ export class DirtyRegions {
 
   /** Extends the bitmap after the object has grown. The new regions start clean. */
   grow(regions: number): void {
+    this.#extend(regions);
+    this.#regionCount = regions;
+    this.#markCount = decodeRegions(this.bitmap()).length;
+  }
+
+  close(): void {
+    closeSync(this.#fd);
+  }
+
+  #extend(regions: number): void {
     const bits = new Uint8Array(dirtyBytes(regions));
     if (bits.byteLength <= this.#bits.byteLength) return;
     bits.set(this.#bits);
@@ -109,19 +143,16 @@ export class DirtyRegions {
     this.#bits = bits;
   }
 
-  close(): void {
-    closeSync(this.#fd);
-  }
-
   #has(region: number): boolean {
+    if (region >= this.#regionCount) return false;
     return ((this.#bits[region >> 3] ?? 0) & (1 << (region & 7))) !== 0;
   }
 
-  #set(region: number, marked: boolean): void {
-    const index = region >> 3;
-    const bit = 1 << (region & 7);
-    const before = this.#bits[index] ?? 0;
-    this.#bits[index] = marked ? before | bit : before & ~bit;
-    writePart(this.#fd, { table: this.#bits, position: OWNER_BYTES }, index, index + 1);
+  #toggle(region: number): void {
+    this.#bits[region >> 3] = (this.#bits[region >> 3] ?? 0) ^ (1 << (region & 7));
+  }
+
+  #write(first: number, last: number): void {
+    writePart(this.#fd, { table: this.#bits, position: OWNER_BYTES }, first >> 3, (last >> 3) + 1);
   }
 }

@@ -14,6 +14,9 @@ import { decodeSealed, encodeSealed } from "./sealed.ts";
 /** The page in front of the marks. */
 export const OWNER_BYTES = 4096;
 
+/** Names a file in `marks` that belongs to no object, see ../continuity.ts. */
+export const CONTINUITY_ID = "c0417141-7e00-4000-8000-000000000001";
+
 /** Which volume an object belongs to, and the client that allocated it. */
 export interface Owner {
   readonly volume: VolumeId;
@@ -58,7 +61,8 @@ export async function readOwners(
   const owners = new Map<ObjectId, Owner | undefined>();
   for (const name of await namesIn(folder)) {
     const id = parseObjectId(name);
-    if (id !== undefined) owners.set(id, await readOwner(join(folder, name), id));
+    if (id === undefined || id === CONTINUITY_ID) continue;
+    owners.set(id, await readOwner(join(folder, name), id));
   }
   return owners;
 }

@@ -66,6 +66,7 @@ const CHANGES: ReadonlySet<VolumeCommand> = new Set([
   "fill",
   "mark-damaged",
   "clean",
+  "checkpoint",
   "layer-create",
   "layer-delete",
   "layer-fill",

@@ -14,6 +14,7 @@ import type {
 } from "#workloads/core/rawstor/ost/index.ts";
 import {
   CHECKSUM_BLOCK_BYTES,
+  FEATURE_CHECKPOINTS,
   FEATURE_DATA_REGIONS,
   FEATURE_KNOWN_BAD,
   FEATURE_LAYERS,
@@ -100,7 +101,7 @@ export class Volumes {
       cluster,
       target,
       incarnation: { boot: await bootId(), failedSyncs: state.failedSyncs },
-      features: [FEATURE_LAYERS, FEATURE_DATA_REGIONS, FEATURE_KNOWN_BAD],
+      features: [FEATURE_LAYERS, FEATURE_DATA_REGIONS, FEATURE_KNOWN_BAD, FEATURE_CHECKPOINTS],
     };
   }
 

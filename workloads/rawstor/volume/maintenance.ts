@@ -8,6 +8,7 @@ import { CopyError } from "./copy-link.ts";
 import { DirtyCleaner } from "./dirty-cleaner.ts";
 import type { Membership } from "./membership.ts";
 import { ReplicaRebuild } from "./replica-rebuild.ts";
+import type { Resync } from "./resync.ts";
 import type { StripeLayers } from "./stripe-layers.ts";
 import type { Throttle } from "./throttle.ts";
 import type { VolumeIo } from "./volume-io.ts";
@@ -21,11 +22,7 @@ const REPORT_INTERVAL_MS = 5_000;
 export interface MaintenanceParts {
   readonly membership: Membership;
   readonly io: VolumeIo;
-  /**
-   * The time of the last write to each dirty region, by region number. The volume adds entries
-   * after writes; `clearDirtyRegions` deletes them.
-   */
-  readonly dirtyRegions: Map<number, number>;
+  readonly resync: Resync;
   readonly layers: StripeLayers;
   /** Paces the requests of rebuilds. */
   readonly throttle: Throttle;
@@ -35,11 +32,12 @@ export interface MaintenanceParts {
 
 /**
  * The background work of an open volume. In order of priority, it grows the volume, records
- * restarts of targets, rebuilds out-of-date replicas, retires surplus replicas, and clears dirty
- * marks. The volume calls `step` in a loop, so these tasks run one at a time. Only the copying of
- * one rebuild, which may take hours, runs beside them.
+ * restarts of targets, finishes the takeover's resync, rebuilds out-of-date replicas, retires
+ * surplus replicas, and clears dirty marks. The volume calls `step` in a loop, so these tasks run
+ * one at a time. Only the copying of one rebuild, which may take hours, runs beside them.
  */
 export class Maintenance {
+  readonly cleaner: DirtyCleaner;
   readonly #parts: MaintenanceParts;
   /**
    * The retry state of each failed task, keyed by "grow", "record" or a target name. `#runTask`
@@ -47,14 +45,13 @@ export class Maintenance {
    */
   readonly #failures = new Map<string, { readonly count: number; readonly untilMs: number }>();
   #reportedAtMs = -Infinity;
-  readonly #cleaner: DirtyCleaner;
   readonly #rebuild: ReplicaRebuild;
   /** The rebuild that is copying. `#startRebuild` sets it, and resets it when it has ended. */
   #copying: Promise<unknown> | undefined;
 
   constructor(parts: MaintenanceParts) {
     this.#parts = parts;
-    this.#cleaner = new DirtyCleaner({
+    this.cleaner = new DirtyCleaner({
       ...parts,
       onError: (cause) => {
         this.#handleError(cause);
@@ -79,22 +76,24 @@ export class Maintenance {
     if (!(areIncarnationsStored && isKeyStored) && this.#isDue("record")) {
       return this.#runTask("record", () => this.#storeIncarnations());
     }
+    if (!this.#parts.resync.isDone) return this.#resyncSome();
     const stale = copies.find(
       (copy) => copy.state !== "Current" && copy.retiring !== true && this.#isDue(copy.target),
     );
     if (stale !== undefined && this.#copying === undefined) return this.#startRebuild(stale);
     const retiring = copies.find((copy) => this.#mayRetire(copy));
     if (retiring !== undefined) return this.#runTask(retiring.target, () => this.#retire(retiring));
-    return this.#cleaner.step();
+    await this.cleaner.step();
+    return false;
   }
 
-  /** Whether no growth, rebuild or retirement remains. Dirty marks may still be set. */
+  /** Whether no growth, resync, rebuild or retirement remains. Dirty marks may still be set. */
   get isDone(): boolean {
     const { copies, growToBytes = 0, sizeBytes } = this.#parts.membership.spec;
     const isInPlace = copies.every(({ state, retiring }) =>
       retiring === true ? state === "Out" : state === "Current",
     );
-    return growToBytes <= sizeBytes && isInPlace;
+    return growToBytes <= sizeBytes && isInPlace && this.#parts.resync.isDone;
   }
 
   /** Resolves when no rebuild is copying. A rebuild ends soon once the volume is closing. */
@@ -108,9 +107,13 @@ export class Maintenance {
     return growToBytes > sizeBytes && !this.#failures.has("grow");
   }
 
-  /** See {@link DirtyCleaner.clearDirtyRegions}. */
-  clearDirtyRegions(isIdle: (writtenAtMs: number) => boolean): Promise<boolean> {
-    return this.#cleaner.clearDirtyRegions(isIdle);
+  async #resyncSome(): Promise<boolean> {
+    try {
+      return await this.#parts.resync.step();
+    } catch (cause: unknown) {
+      this.#handleError(cause);
+      return false;
+    }
   }
 
   #isDue(target: string): boolean {

@@ -39,6 +39,8 @@ export interface MembershipOptions {
   readonly attach?: AttachRequest;
   /** How long an unreachable target is retried before its replica counts as failed. */
   readonly retryForMs: number;
+  /** The most dirty regions that are resynced before the volume serves; 64 if absent. */
+  readonly resyncAtOpenMax?: number;
   /** Sees the map before the lease is taken. A RawstorError from it ends the opening. */
   readonly checkMap?: (spec: RawstorMapSpec) => Promise<void>;
 }
@@ -154,6 +156,11 @@ export class Membership {
       return [{ target, state, isLocal: nodes[target] === this.options.node }];
     });
     return { members, minCopies: policy.minCopies };
+  }
+
+  /** The connections to the current replicas. */
+  get currentLinks(): readonly CopyLink[] {
+    return copiesIn(this.spec, "Current").flatMap(({ target }) => this.links.get(target) ?? []);
   }
 
   /**

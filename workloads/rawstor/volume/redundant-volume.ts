@@ -3,7 +3,6 @@
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { ExportClientsChange } from "#api/workload/volume-export.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
-import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import type { VolumeRequest, VolumeState } from "#workloads/core/rawstor/volume/index.ts";
 import { startVolume } from "#workloads/core/rawstor/volume/index.ts";
 
@@ -17,6 +16,8 @@ import { Membership } from "./membership.ts";
 import { BlockRepair } from "./block-repair.ts";
 import type { ChangeAnswer } from "./ports.ts";
 import { pause } from "./ports.ts";
+import type { RegionSet } from "./region-set.ts";
+import { Resync } from "./resync.ts";
 import { unlessOnlySlow } from "./slow-replica.ts";
 import { StripeLayers } from "./stripe-layers.ts";
 import { takeOver } from "./takeover.ts";
@@ -87,8 +88,7 @@ export class RedundantVolume implements RemoteDevice {
   readonly #state: VolumeState;
   readonly #maintenance: Maintenance;
   readonly #blockRepair: BlockRepair;
-  /** The time of the last write to each dirty region, by region number. Maintenance clears it. */
-  readonly #dirtyRegions = new Map<number, number>();
+  readonly #resync: Resync;
   readonly #calls: RunningCalls;
   readonly #unsubscribes: (() => void)[] = [];
   readonly #maintenanceLoop: Promise<void>;
@@ -104,8 +104,8 @@ export class RedundantVolume implements RemoteDevice {
    */
   #isMapStale = false;
 
-  /** `regions` are the regions that the previous client left marked as dirty. */
-  constructor(options: RedundantVolumeOptions, membership: Membership, regions: readonly number[]) {
+  /** `pending` are the regions that the takeover has not resynced. */
+  constructor(options: RedundantVolumeOptions, membership: Membership, pending: RegionSet) {
     const { time } = options;
     this.#options = options;
     this.#membership = membership;
@@ -116,6 +116,7 @@ export class RedundantVolume implements RemoteDevice {
       links: membership.links,
       time,
       timeoutMs: options.timeoutMs,
+      onChange: this.#recordWrite,
       onLeaveOut: ({ target }) => void this.#leaveOut(target),
       onDamaged: (targets, offset, lengthBytes) =>
         void this.#blockRepair.repair(targets, offset, lengthBytes),
@@ -127,6 +128,7 @@ export class RedundantVolume implements RemoteDevice {
       isClosing: () => membership.isClosing,
       attempts: REBUILD_ATTEMPTS,
     });
+    this.#resync = new Resync({ membership, io: this.#io, pending, onFailed });
     this.#blockRepair = new BlockRepair({
       membership,
       io: this.#io,
@@ -137,18 +139,18 @@ export class RedundantVolume implements RemoteDevice {
       throttle,
       membership,
       io: this.#io,
+      resync: this.#resync,
       failure: () => (this.health.kind === "failed" ? this.health.reason : undefined),
       onFailed,
     });
     this.#maintenance = new Maintenance({
       membership,
       io: this.#io,
-      dirtyRegions: this.#dirtyRegions,
+      resync: this.#resync,
       layers: this.layers,
       throttle,
       onFailed,
     });
-    for (const region of regions) this.#dirtyRegions.set(region, -Infinity);
     this.#unsubscribes.push(options.maps.watch(() => (this.#isMapStale = true)));
     this.#tick();
     this.#maintenanceLoop = this.#runMaintenance();
@@ -227,6 +229,11 @@ export class RedundantVolume implements RemoteDevice {
   }
 
   async read(offset: number, lengthBytes: number): Promise<Uint8Array> {
+    if (!this.#resync.isDone) {
+      const { requestTimeoutMs: timeoutMs = Infinity } = this.#options;
+      const resolve = (): Promise<void> => this.#resync.resolve(offset, lengthBytes, timeoutMs);
+      await this.#run(offset, lengthBytes, resolve);
+    }
     // Writes were lost and no flush has reported it yet. A read would silently return old data.
     if (this.#state.isInDoubt) {
       throw new RawstorError("RAWSTOR_IN_DOUBT", "writes since the last flush may be lost");
@@ -255,7 +262,6 @@ export class RedundantVolume implements RemoteDevice {
     await this.#inPieces(offset, data.byteLength, WRITE_BYTES_MAX, async (from, lengthBytes) => {
       const part = data.subarray(from - offset, from - offset + lengthBytes);
       await this.#request({ kind: "write", offset: from, lengthBytes }, { data: part, isSync });
-      this.#recordWrite(from, lengthBytes);
     });
   }
 
@@ -271,7 +277,6 @@ export class RedundantVolume implements RemoteDevice {
           this.spec.snapshots === undefined ? DISCARD_BYTES_MAX : LAYERED_DISCARD_BYTES_MAX;
         const size = Math.min(most, offset + lengthBytes - from);
         await this.#request({ kind: "discard", offset: from, lengthBytes: size });
-        this.#recordWrite(from, size);
         from += size;
       }
     });
@@ -305,17 +310,12 @@ export class RedundantVolume implements RemoteDevice {
     await this.#maintenanceLoop;
     await this.#maintenance.rebuildEnded();
     // Keep the dirty marks after lost writes: the next client may need them to detect the loss.
-    if (!this.isFenced && !this.#hasLostWrites) await this.#clearAllDirtyRegions();
+    if (!this.isFenced && !this.#hasLostWrites) await this.#maintenance.cleaner.clearAll();
     this.abort();
     const { options } = this.#membership;
     // A failure to release the lease is harmless, because the next client takes the lease anyway.
     await options.maps.change({ kind: "close", holder: options.holder }).catch(() => undefined);
     options.maps.close();
-  }
-
-  /** Clears all dirty marks on close, so that the next takeover has no regions to resync. */
-  async #clearAllDirtyRegions(): Promise<void> {
-    while (await this.#maintenance.clearDirtyRegions(() => true));
   }
 
   #run<T>(offset: number, lengthBytes: number, call: () => Promise<T>): Promise<T> {
@@ -347,13 +347,9 @@ export class RedundantVolume implements RemoteDevice {
     });
   }
 
-  #recordWrite(offset: number, lengthBytes: number): void {
-    const nowMs = this.#options.time.nowMs();
-    const last = Math.floor((offset + Math.max(1, lengthBytes) - 1) / REGION_BYTES);
-    for (let region = Math.floor(offset / REGION_BYTES); region <= last; region += 1) {
-      this.#dirtyRegions.set(region, nowMs);
-    }
-  }
+  readonly #recordWrite = (offset: number, lengthBytes: number): void => {
+    this.#maintenance.cleaner.record(offset, lengthBytes);
+  };
 
   readonly #onFailed = (target: string, cause: CopyError): void => {
     const failure = failureOf(cause);

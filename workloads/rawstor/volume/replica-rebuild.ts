@@ -2,6 +2,7 @@ import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
 import type { FillToken } from "#workloads/core/rawstor/ost/index.ts";
 
 import { RawstorError } from "../errors.ts";
+import { changedRanges } from "./changed-ranges.ts";
 import type { Piece } from "./compare-copy.ts";
 import { compareAndCopy, objectOf } from "./compare-copy.ts";
 import type { CopyLink } from "./copy-link.ts";
@@ -73,7 +74,7 @@ export class ReplicaRebuild {
     const layers = new LayerRebuild({ ...this.#parts, link });
     await layers.deleteDropped();
     const token = await this.#addToWriteSet(link, sizeBytes);
-    return { link, token, layers, ranges: [{ offset: 0, lengthBytes: sizeBytes }] };
+    return { link, token, layers, ranges: await changedRanges(membership, link, sizeBytes) };
   }
 
   /** Copies the data and makes the replica current. Other maintenance may run meanwhile. */

@@ -6,6 +6,12 @@ import { CopyError } from "./copy-link.ts";
 
 type OnFailed = (target: string, cause: CopyError) => void;
 
+/** Whether a request failed only because the replica did not answer it. */
+export function isUnanswered(error: unknown): boolean {
+  const isGone = error instanceof CopyError && error.failure === "gone";
+  return isGone && error.cause instanceof RawstorError;
+}
+
 /**
  * Wraps `onFailed` for maintenance. A replica whose request got no answer is reported only if it
  * also fails a request that needs no disk. A disk that hangs is found by the requests of users.
@@ -28,8 +34,7 @@ export function unlessOnlySlow(links: ReadonlyMap<string, CopyLink>, onFailed: O
   };
   return (target, cause) => {
     const link = links.get(target);
-    const isUnanswered = cause.failure === "gone" && cause.cause instanceof RawstorError;
-    if (link === undefined || !isUnanswered) onFailed(target, cause);
+    if (link === undefined || !isUnanswered(cause)) onFailed(target, cause);
     else if (!probing.has(link)) void probe(link, cause);
   };
 }

@@ -15,6 +15,7 @@ import { allEnded, currentLayerLinks, LayerLink, mayHaveLayers, readLayer } from
 import type { Listing } from "./layer-refill.ts";
 import { mayReturn, refillLayers, stateIn } from "./layer-refill.ts";
 import type { Membership } from "./membership.ts";
+import type { Resync } from "./resync.ts";
 import type { Throttle } from "./throttle.ts";
 import type { VolumeIo } from "./volume-io.ts";
 
@@ -28,6 +29,7 @@ export interface StripeLayersParts {
   readonly membership: Membership;
   readonly io: VolumeIo;
   readonly throttle: Throttle;
+  readonly resync: Resync;
   /** Why the stripe has failed for good, such as by a fence or lost writes; else undefined. */
   readonly failure: () => string | undefined;
   /** Reports a replica that failed, so that it is left out of the map. */
@@ -135,6 +137,7 @@ export class StripeLayers {
     const { fullTarget } = this.#parts.io;
     if (fullTarget !== undefined)
       throw new RawstorError("RAWSTOR_NO_SPACE", `${fullTarget} is full`);
+    await this.#parts.resync.finish();
     await this.#onAll(currentLayerLinks(this.#parts.membership), async (copy) => {
       await copy.run(() => Promise.resolve());
       await copy.link.flush();

@@ -1,22 +1,25 @@
 // The takeover, which runs whenever a client opens a volume and has obtained the lease. It fences
 // the previous client by installing a new epoch on the replicas, then resyncs the dirty regions,
-// where an interrupted write may have left the replicas different. See docs/design/takeover.md.
+// where an interrupted write may have left the replicas different. If there are many, it leaves them
+// to resync.ts. See docs/design/takeover.md.
 import { copiesIn } from "#api/workload/volume-map.ts";
 import type { VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
-import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import { TAKEOVER_MS } from "#workloads/core/rawstor/volume/index.ts";
 
 import { RawstorError } from "../errors.ts";
 import type { CopyLink } from "./copy-link.ts";
 import { CopyError } from "./copy-link.ts";
 import { equalize } from "./equalize.ts";
+import { allEnded } from "./layer-link.ts";
 import type { Membership, StoredMap } from "./membership.ts";
-import type { VolumeTime } from "./ports.ts";
 import { pause } from "./ports.ts";
+import { rangesOf, RegionSet } from "./region-set.ts";
 import { mayResume } from "./stored-attachment.ts";
 import { storedEncryption } from "./stored-key.ts";
 import { storedSnapshots } from "./stored-snapshots.ts";
 
+/** The default of `resyncAtOpenMax`. These 128 MiB take a few seconds at worst. */
+const RESYNC_AT_OPEN_MAX = 64;
 const RETRY_MS = 250;
 /**
  * How long the takeover waits for its first probe of all targets. The limit is short because the
@@ -25,26 +28,19 @@ const RETRY_MS = 250;
 const PROBE_TIMEOUT_MS = 1_000;
 
 /**
- * Fences the previous client and resyncs the replicas. On success, all current replicas hold the
- * same data and have this client's epoch; replicas that failed are marked `Out` in the volume map.
- * Returns the numbers of the regions that are still marked dirty. Throws RawstorError if the client
- * is fenced, cannot resume its attachment, or does not finish by `deadlineAtMs`.
+ * Fences the previous client and resyncs the replicas. On success, all current replicas have every
+ * acknowledged write and this client's epoch; the others are marked `Out` in the volume map.
+ * Returns the regions in which the current replicas may still differ. Throws RawstorError if the
+ * client is fenced, cannot resume its attachment, or does not finish by `deadlineAtMs`.
  */
-export async function takeOver(
-  membership: Membership,
-  deadlineAtMs: number,
-): Promise<readonly number[]> {
+export async function takeOver(membership: Membership, deadlineAtMs: number): Promise<RegionSet> {
   await probeAllTargets(membership);
   // A rebuild that the previous client left unfinished cannot be continued; it restarts later.
   for (const { target } of copiesIn(membership.spec, "Syncing")) await leaveOut(membership, target);
   const reached = await fenceCurrentCopies(membership, deadlineAtMs);
   for (let links = reached; ;) {
     if (!links.some((link) => link.isComplete)) await handleLossOnAllCopies(membership);
-    const result = await resyncDirtyRegions(
-      links,
-      membership.spec.sizeBytes,
-      membership.options.time,
-    );
+    const result = await resyncDirtyRegions(membership, links);
     if (!(result instanceof CopyError)) return result;
     links = await leaveOutAndFenceAgain(membership, result, deadlineAtMs);
   }
@@ -238,30 +234,29 @@ async function markCleanAndFindMissing(links: readonly CopyLink[]): Promise<read
 }
 
 /**
- * Makes the replicas identical in every region that is dirty on any of them, and flushes them. The
- * source is a replica with all acknowledged writes, if there is one. Returns the dirty regions, or
- * the error of a replica that failed.
+ * Makes the replicas identical in the regions that are dirty on any of them, if those are few, and
+ * flushes them. The source is a replica with all acknowledged writes, if there is one. Returns the
+ * regions that remain, or the error of a replica that has to be left out.
  */
 async function resyncDirtyRegions(
+  { spec, options }: Membership,
   links: readonly CopyLink[],
-  sizeBytes: number,
-  time: VolumeTime,
-): Promise<readonly number[] | CopyError> {
+): Promise<RegionSet | CopyError> {
   for (const link of links) link.assumeUnflushed();
   const ordered = [...links].sort((a, b) => Number(b.isComplete) - Number(a.isComplete));
   try {
-    const lists = await Promise.all(
-      ordered.map((link) => link.run((object) => object.dirtyRegions())),
-    );
-    const dirty = [...new Set(lists.flat())];
-    const ranges = dirty
-      .map((region) => region * REGION_BYTES)
-      .filter((offset) => offset < sizeBytes)
-      .map((offset) => ({ offset, lengthBytes: Math.min(REGION_BYTES, sizeBytes - offset) }));
-    await equalize(ordered, ranges, time);
+    const lists = await allEnded(ordered.map((link) => link.run((one) => one.dirtyRegions())));
+    const dirty = RegionSet.of(links.length < 2 ? [] : lists);
+    const isPostponed = dirty.size > (options.resyncAtOpenMax ?? RESYNC_AT_OPEN_MAX);
+    const behind = links.find((link) => !link.isComplete);
+    // In the background any replica may become the source, so none may lack what another one has.
+    if (isPostponed && behind !== undefined && links.some((link) => link.isComplete)) {
+      return new CopyError("gone", behind.target, "was restarted and may lack writes");
+    }
+    if (!isPostponed) await equalize(ordered, rangesOf(dirty, spec.sizeBytes), options.time);
     await Promise.all(ordered.map((link) => link.flush()));
     for (const link of ordered) link.markComplete();
-    return dirty;
+    return isPostponed ? dirty : new RegionSet();
   } catch (cause: unknown) {
     if (cause instanceof CopyError) return cause;
     throw cause;

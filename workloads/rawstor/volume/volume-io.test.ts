@@ -18,6 +18,7 @@ function startWrite(data: Uint8Array, answerOfB: Promise<void>) {
     links: new Map([linkOf("a", Promise.resolve()), linkOf("b", answerOfB)]),
     time: { nowMs: () => 0, schedule: () => () => undefined },
     timeoutMs: Infinity,
+    onChange: () => undefined,
     onLeaveOut: () => undefined,
     onDamaged: () => undefined,
   });

@@ -52,6 +52,8 @@ export interface IoParts {
   readonly time: VolumeTime;
   /** The timeout of requests that do not specify their own. */
   readonly timeoutMs: number;
+  /** Called each time a write or discard is about to be sent to a replica. */
+  readonly onChange: (offset: number, lengthBytes: number) => void;
   readonly onLeaveOut: (effect: Extract<VolumeEffect, { kind: "leave-out" }>) => void;
   readonly onDamaged: (targets: readonly string[], offset: number, lengthBytes: number) => void;
 }
@@ -236,6 +238,10 @@ export class VolumeIo {
     try {
       if (pending === undefined || link === undefined) {
         throw new CopyError("gone", target, "not connected");
+      }
+      const { request } = pending;
+      if (request.kind === "write" || request.kind === "discard") {
+        this.#parts.onChange(request.offset, request.lengthBytes);
       }
       pending.sendCount += 1;
       try {

@@ -199,6 +199,8 @@ export class SnapshotWorld {
       node: client.node,
       isBackground,
       retryForMs: 3_000,
+      // Every second client leaves the whole resync to the background.
+      resyncAtOpenMax: /[02468]$/.test(holder) ? 0 : 64,
       timeoutMs: TIMEOUT_MS,
       requestTimeoutMs: this.requestTimeoutMs,
       rebuildBytesPerSecond: this.rebuildBytesPerSecond,

@@ -57,6 +57,7 @@ export {
   encodeBody,
   encodeRegions,
   isRecord,
+  parseCheckpoint,
   parseHello,
   parseInstall,
   parseObjectBody,
@@ -93,8 +94,10 @@ export type {
 } from "./volumes/layer-port.ts";
 export { standsFor, UNKNOWN_CHECKSUM, unverified } from "./volumes/damaged-checksums.ts";
 export {
+  CHECKPOINT_ID_BYTES_MAX,
   CHECKSUM_BLOCK_BYTES,
   CHECKSUMS_RANGE_BYTES_MAX,
+  FEATURE_CHECKPOINTS,
   FEATURE_DATA_REGIONS,
   FEATURE_KNOWN_BAD,
   FEATURE_LAYERS,

@@ -4,6 +4,7 @@ import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { ObjectId } from "../protocol.ts";
 import { parseObjectId } from "../protocol.ts";
 import type { Incarnation, VolumeId, VolumeMapDocument, VolumeRecord } from "./port.ts";
+import { CHECKPOINT_ID_BYTES_MAX } from "./port.ts";
 
 /** Version of the protocol that HELLO names on both sides. */
 export const VOLUME_PROTOCOL_VERSION = 1;
@@ -106,6 +107,15 @@ export function parseObjectBody(payload: Uint8Array): ObjectBody | string {
     return "sizeBytes: not a size";
   }
   return { id: object, sizeBytes };
+}
+
+/** CHECKPOINT or CHANGED as it must be, else what is wrong with it. */
+export function parseCheckpoint(payload: Uint8Array): { readonly id: string } | string {
+  const { id } = decodeBody(payload);
+  if (typeof id === "string" && id.length <= CHECKPOINT_ID_BYTES_MAX && /^[!-~]+$/.test(id)) {
+    return { id };
+  }
+  return `id: 1 to ${String(CHECKPOINT_ID_BYTES_MAX)} printable ASCII characters without spaces`;
 }
 
 /** INSTALL as it must be, else what is wrong with it. */

@@ -66,6 +66,9 @@ export const volumeCommands = {
   stopping: 26,
   /** Only for a target that names the feature "data-regions", as is LAYER_REGIONS. */
   "data-regions": 28,
+  // Only for a target that names the feature "checkpoints". CHANGED answers a bitmap of regions.
+  checkpoint: 27,
+  changed: 29,
   /** Only for a target that names the feature "known-bad", as is LAYER_MARK_DAMAGED. */
   "mark-damaged": 31,
   // Only for a target that names the feature "layers"; an older one would end the connection.

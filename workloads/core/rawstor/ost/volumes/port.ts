@@ -40,6 +40,11 @@ export const FEATURE_KNOWN_BAD = "known-bad";
 /** The entry of {@link TargetHello.features} of a target that can list {@link DataRegions}. */
 export const FEATURE_DATA_REGIONS = "data-regions";
 
+/** The entry of {@link TargetHello.features} of a target that keeps checkpoints. */
+export const FEATURE_CHECKPOINTS = "checkpoints";
+/** The longest id of a checkpoint. */
+export const CHECKPOINT_ID_BYTES_MAX = 512;
+
 /** The volume's map as JSON, which the target stores with the epoch. It reads only two flags. */
 export type VolumeMapDocument = Readonly<Record<string, unknown>>;
 
@@ -146,6 +151,18 @@ export interface TargetObject {
   dirtyRegions(): Promise<readonly number[]>;
   /** Unmarks regions: all copies are equal there. */
   clean(regions: readonly number[]): Promise<void>;
+  /**
+   * Takes a checkpoint with a globally unique id, and forgets all but the one before it. Harmless to
+   * repeat. Does nothing on a target without {@link FEATURE_CHECKPOINTS}.
+   */
+  takeCheckpoint(id: string): Promise<void>;
+  /** The ids of the checkpoints that the replica has, oldest first. */
+  checkpoints(): Promise<readonly string[]>;
+  /**
+   * Numbers of the regions that were marked at any time since a checkpoint, ascending. Undefined if
+   * the replica does not have that checkpoint.
+   */
+  changedSince(id: string): Promise<readonly number[] | undefined>;
   startFill(): Promise<FillToken>;
   /** Writes what was not written since `startFill`. Rejects with RAWSTOR_FILL_ENDED. */
   fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void>;

@@ -1,0 +1,187 @@
+// A write without sync is answered before its region is marked, and is as safe as any other.
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+
+import { afterEach, describe, expect, it, jest } from "@jest/globals";
+
+import { parseOstSettings } from "#api/workload/ost.ts";
+import { SimulatedDisk } from "#test/support/disk/index.ts";
+import { startRecording } from "#test/support/power/index.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import type { TargetObject } from "#workloads/core/rawstor/ost/index.ts";
+import { startOst as serve } from "#workloads/ost/ost.ts";
+import { silentLogger } from "#workloads/platform/log/index.ts";
+
+import { at, block, byteOf, enableDeferring, storedByteOf } from "./deferring.ts";
+import { ID, openCopy, openLayer, startTarget } from "./layer-copy.ts";
+import { keyFile, MUTANT_NODE_ARGS, OST_MAIN, Scratch, startOst, stopOst } from "./ost-process.ts";
+
+jest.setTimeout(300_000);
+
+const SIZE_BYTES = at(512);
+/** Longer than any test, so that an answer proves that it has not waited for the disk. */
+const FOREVER = { syncMs: 600_000 };
+const SLOW = { syncMs: 200, readMs: 200, hasColdHoles: true };
+const scratch = new Scratch();
+
+afterEach(() => scratch.clear());
+
+async function deferring() {
+  const [dataDir, disk] = [scratch.folder(), new SimulatedDisk()];
+  const start = () => startOst({ dataDir, disk, args: ["--key-file", keyFile(scratch.folder())] });
+  const ost = await start();
+  const copy = await openCopy(ost.port, SIZE_BYTES);
+  await enableDeferring(copy.object, dataDir);
+  return { ...copy, dataDir, disk, ost, start };
+}
+
+describe("deferred writes", () => {
+  it("are answered while no sync ends, and survive kill -9 in their order", async () => {
+    const { object, target, dataDir, disk, ost, start } = await deferring();
+    await disk.setSpeed(FOREVER);
+    const regions = Array.from({ length: 40 }, (_, index) => 10 + 10 * index);
+    for (const value of [7, 8]) {
+      for (const region of regions) await object.write(at(region), block(value));
+    }
+    expect(storedByteOf(dataDir, 10)).toBe(0);
+    await disk.setSpeed({ syncMs: 0 });
+    ost.kill("SIGKILL");
+    await ost.ended;
+    const again = await openCopy((await start()).port);
+    expect(again.target.hello.incarnation).toEqual(target.hello.incarnation);
+    for (const region of regions) expect(await byteOf(again.object, region)).toBe(8);
+    expect(await again.object.dirtyRegions()).toEqual(expect.arrayContaining(regions));
+  });
+
+  it("are seen by every later request", async () => {
+    const { object, layers, dataDir, disk } = await deferring();
+    await disk.setSpeed(SLOW);
+    const write = (region: number) => object.write(at(region), block(7));
+    await write(10);
+    expect(await byteOf(object, 10)).toBe(7);
+    await write(20);
+    expect(await object.checksums(at(20), 4096)).toEqual(await object.checksums(at(10), 4096));
+    await write(30);
+    await object.write(at(30), Buffer.from([9]));
+    expect([...(await object.read(at(30), 2))]).toEqual([9, 7]);
+    await write(40);
+    await object.discard(at(40), 4096);
+    expect(await byteOf(object, 40)).toBe(0);
+    await write(50);
+    await object.flush();
+    expect(storedByteOf(dataDir, 50)).toBe(7);
+    const token = await object.startFill();
+    await write(60);
+    await object.fill(token, at(60), block(3));
+    expect(await byteOf(object, 60)).toBe(7);
+    await write(70);
+    await layers.create(ID, { name: "s", sequence: 1, sizeBytes: SIZE_BYTES, state: "complete" });
+    await object.write(at(70), block(8));
+    expect(await byteOf(await openLayer(layers, "s"), 70)).toBe(7);
+  });
+
+  it("always leave the replica a durable mark, which tells of their loss", async () => {
+    const { object, dataDir, disk } = await deferring();
+    await disk.setSpeed(SLOW);
+    await object.write(at(10), block(7));
+    await object.clean([0, 2]);
+    expect(storedByteOf(dataDir, 10)).toBe(7);
+    await object.flush();
+    await object.clean([10]);
+    await object.write(at(20), block(7));
+    expect(storedByteOf(dataDir, 20)).toBe(7);
+  });
+
+  it("do not reach a new object of the same id", async () => {
+    const { object, target, dataDir, disk, ost, start } = await deferring();
+    await disk.setSpeed({ readMs: 600_000, hasColdHoles: true });
+    await object.write(at(10), block(7));
+    await disk.setSpeed({ readMs: 0 });
+    await target.release(ID);
+    await openCopy(ost.port, SIZE_BYTES);
+    ost.kill("SIGKILL");
+    await ost.ended;
+    await start();
+    expect(storedByteOf(dataDir, 10)).toBe(0);
+  });
+
+  it("end in a new incarnation if their log is unreadable", async () => {
+    const { object, target, dataDir, disk, ost, start } = await deferring();
+    await disk.setSpeed(FOREVER);
+    await object.write(at(10), block(7));
+    await disk.breakSector(join(dataDir, "recent", "deferred"), 0);
+    await disk.setSpeed({ syncMs: 0 });
+    ost.kill("SIGKILL");
+    await ost.ended;
+    const again = await openCopy((await start()).port);
+    expect(again.target.hello.incarnation).not.toEqual(target.hello.incarnation);
+  });
+});
+
+describe("after a power loss", () => {
+  const REGIONS = [4, 8, 12];
+  const now = (): number => performance.timeOrigin + performance.now();
+
+  /** Each region gets a deferred write and then a durable one. Returns when the latter ended. */
+  async function work(object: TargetObject): Promise<readonly number[]> {
+    const durableAtMs: number[] = [];
+    for (const region of REGIONS) {
+      await object.write(at(region + 2), block(7));
+      await object.write(at(region), block(7));
+      await object.write(at(region), block(8), { sync: true });
+      durableAtMs.push(now());
+    }
+    return durableAtMs;
+  }
+
+  it("no logged write replaces a durable one, and every change has its mark", async () => {
+    const dataDir = scratch.folder();
+    const first = await startTarget(scratch, dataDir);
+    await openCopy(first.port, at(16));
+    await stopOst(first);
+    const key = keyFile(scratch.folder());
+    const flags = ["--data", dataDir, "--listen", "127.0.0.1:0", "--key-file", key];
+    const running = await startRecording({
+      command: [process.execPath, ...MUTANT_NODE_ARGS, OST_MAIN, ...flags],
+      dataDir,
+    });
+    let log = "";
+    running.child.stderr?.on("data", (chunk: Buffer) => (log += chunk.toString()));
+    let durableAtMs: readonly number[];
+    try {
+      const find = () => /serving host=\S+ port=(\d+)/.exec(log)?.[1];
+      const port = await waitUntil(find, { what: "the port", deadlineMs: 200_000 });
+      const { object } = await openCopy(Number(port));
+      await enableDeferring(object, dataDir);
+      durableAtMs = await work(object);
+    } finally {
+      process.kill(await running.pid(), "SIGKILL");
+    }
+    const recording = await running.finish();
+    const problems: string[] = [];
+    for (let seed = 0; seed < 18; seed += 1) {
+      const durableCount = 1 + (seed % REGIONS.length);
+      const cutAtMs = durableAtMs[durableCount - 1] ?? 0;
+      const { folder } = await recording.imageAt({ cutAtMs, mode: "any", seed });
+      const parsed = parseOstSettings({ dataDir: folder, listen: "127.0.0.1:0", keyFile: key });
+      if (parsed.kind !== "ok") throw new Error("settings");
+      const ost = await serve(parsed.config, silentLogger);
+      const { object, target } = await openCopy(ost.port);
+      const marks = await object.dirtyRegions();
+      try {
+        for (const [index, region] of REGIONS.entries()) {
+          const isLost = index < durableCount && (await byteOf(object, region)) !== 8;
+          const isUnmarked =
+            (await byteOf(object, region + 2)) !== 0 && !marks.includes(region + 2);
+          problems.push(...(isLost || isUnmarked ? [`seed ${seed}, region ${region}`] : []));
+        }
+      } finally {
+        target.close();
+        await ost.close();
+      }
+      await rm(folder, { recursive: true });
+    }
+    await recording.discard();
+    expect(problems).toEqual([]);
+  });
+});
