@@ -110,7 +110,7 @@ export class OperatorTargetPort implements TargetPort {
     volume: string,
   ): Promise<string | undefined> {
     const fieldSelector = `regarding.uid=${uid},reason=FailedMount`;
-    const { items } = await this.#client.list(KINDS.Event, { namespace, fieldSelector });
+    const items = await this.#client.list(KINDS.Event, { namespace, fieldSelector });
     const timeOf = (event: (typeof items)[number]): string =>
       event.series?.lastObservedTime ?? event.deprecatedLastTimestamp ?? event.eventTime ?? "";
     return items

@@ -45,7 +45,11 @@ export function withRefusedLayers(
   for (const { layer } of layers) {
     if (!isRefused(layer)) continue;
     const id = layer.place.object;
-    const known: OstDamage = byObject.get(id) ?? { id, blocks: 0, since: layer.header.refusedSince ?? "" };
+    const known: OstDamage = byObject.get(id) ?? {
+      id,
+      blocks: 0,
+      since: layer.header.refusedSince ?? "",
+    };
     byObject.set(id, { ...known, snapshots: (known.snapshots ?? 0) + 1 });
   }
   return [...byObject.values()].sort((a, b) => a.since.localeCompare(b.since));
