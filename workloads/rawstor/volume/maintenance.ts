@@ -32,8 +32,8 @@ export interface MaintenanceParts {
 
 /**
  * The background work of an open volume. In order of priority, it grows the volume, records
- * restarts of targets, finishes the takeover's resync, rebuilds out-of-date replicas, retires
- * surplus replicas, and clears dirty marks. The volume calls `step` in a loop, so these tasks run
+ * restarts of targets, finishes the takeover's resync, rebuilds out-of-date replicas, and retires
+ * surplus replicas. The volume calls `step` in a loop, and its `cleaner` last, so these tasks run
  * one at a time. Only the copying of one rebuild, which may take hours, runs beside them.
  */
 export class Maintenance {
@@ -83,7 +83,6 @@ export class Maintenance {
     if (stale !== undefined && this.#copying === undefined) return this.#startRebuild(stale);
     const retiring = copies.find((copy) => this.#mayRetire(copy));
     if (retiring !== undefined) return this.#runTask(retiring.target, () => this.#retire(retiring));
-    await this.cleaner.step();
     return false;
   }
 

@@ -482,6 +482,7 @@ export class RedundantVolume implements RemoteDevice {
       await this.#checkMap();
       if (this.#mayRunMaintenance && (await this.#maintenance.step())) continue;
       if (this.#mayRunMaintenance && (await this.#blockRepair.step())) continue;
+      if (this.#mayRunMaintenance && this.#isInUse) await this.#maintenance.cleaner.step();
       if (!this.#isInUse) return;
       await new Promise<void>((resolve) => {
         this.#wakeMaintenance = resolve;
