@@ -165,7 +165,7 @@ export class CloneFiller implements Clones {
     if (encryption === undefined) return undefined;
     const copies = copiesIn(spec, "Current");
     const witnesses = await askTargets(this.#inquiryOf(volumeId), { ...spec, copies });
-    const documents = witnesses.flatMap(({ record }) => record?.map ?? []);
+    const documents = witnesses.flatMap(({ record }) => (record === undefined ? [] : [record.map]));
     if (documents.length > 0) return withStoredKey(encryption, documents)?.wrappedKey;
     throw new CloneError("no copy of the snapshot's volume answers with its key");
   }
