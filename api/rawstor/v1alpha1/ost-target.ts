@@ -4,7 +4,6 @@ import type {
   DnsName,
   Int32,
   Int64,
-  Int64,
   KubeResource,
   LabelValue,
   Quantity,
