@@ -551,7 +551,8 @@ describe("a device", () => {
   }
 
   beforeEach(async () => {
-    world.server.userApply(OST_TARGET, { ...targetWith(), spec: { nodeName: "node-1", device } });
+    const manifest = { ...targetWith(), spec: { nodeName: "node-1", device } };
+    world.server.userApply(OST_TARGET, manifest);
     await world.settled();
     runPod();
   });

@@ -162,7 +162,8 @@ function targetPort(): TargetPort {
   return {
     seen: () => ({ kind: "unreachable", message: NOBODY }),
     start: () => () => undefined,
-    restarted: () => false,
+    mountFailure: () => Promise.resolve(undefined),
+  restarted: () => false,
     restartPod: () => Promise.reject(new Error(NOBODY)),
     protectPod: () => Promise.reject(new Error(NOBODY)),
     turnDisk: () => Promise.reject(new Error(NOBODY)),

@@ -11,7 +11,8 @@ async function withSnapshots(copies: number): Promise<Script> {
   await script.snapshot("old");
   await script.write(0);
   await script.snapshot("new");
-  await script.write(1, 2);
+  // The older layer holds nothing in this region, so it reads it from the newer one.
+  await script.write(600, 2);
   return script;
 }
 
