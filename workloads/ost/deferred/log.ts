@@ -4,7 +4,8 @@
 // A slot is a page with a header, followed by the data. Whole pages are written, so that the kernel
 // never reads one first. Header, little-endian:
 //
-//   0 XXH3 of the rest of the slot u64 | 8 sequence f64 | 16 offset f64 | 24 length u32 | 32 id text
+//   0 XXH3 of the rest of the slot u64 | 8 sequence f64 | 16 offset f64 | 24 length u32
+//   32 the id of the object as text
 //
 // A slot is cleared in the turn in which its write is applied. Every sync of the object covers that
 // clearing, so a slot that reappears after a power loss never overwrites durable data.

@@ -112,7 +112,7 @@ export class Checkpoints {
     return { id, changed };
   }
 
-  /** Stores the checkpoints with all present marks, so that one sync serves many calls of `clean`. */
+  /** Stores the checkpoints with all present marks, so one sync serves many calls of `clean`. */
   async #store(list: readonly Checkpoint[]): Promise<void> {
     const next = list.map((one) => this.#withMarks(one));
     const entries = next.map(({ id, changed }) => [id, Buffer.from(changed).toString("base64")]);

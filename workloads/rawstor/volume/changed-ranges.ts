@@ -21,7 +21,7 @@ export async function changedRanges(
     for (const current of membership.currentLinks) {
       const missed = await current.run((object) => object.changedSince(id));
       if (missed === undefined) continue;
-      // The replica may have writes that never reached the others, such as those of a crashed client.
+      // The replica may have writes that never reached the others, as after a client's crash.
       const own = await link.run((object) => object.changedSince(id));
       if (own !== undefined) return rangesOf(RegionSet.of([missed, own]), sizeBytes);
     }

@@ -95,7 +95,7 @@ export class DirtyCleaner {
     return (await this.#takeCheckpoint(links)) && keptCount === 0;
   }
 
-  /** Clears the marks of the regions that were not written during this pass; returns their count. */
+  /** Clears the marks of regions that were not written during this pass; returns their count. */
   async #clear(links: readonly CopyLink[], batch: readonly number[]): Promise<number> {
     const release = await lockAround(this.#parts.io, batch);
     try {

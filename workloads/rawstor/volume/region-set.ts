@@ -1,3 +1,5 @@
+// Sets of the regions of 2 MiB in which dirty marks and checkpoints count changes, and the byte
+// ranges that they stand for.
 import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { Piece } from "./equalize.ts";

@@ -27,7 +27,7 @@ export interface ResyncParts {
   readonly onFailed: (target: string, cause: CopyError) => void;
 }
 
-/** Methods throw RawstorError if the volume is fenced or closed, or a lock is not granted in time. */
+/** Methods throw RawstorError if the volume is fenced or closed, or if a lock times out. */
 export class Resync {
   readonly #parts: ResyncParts;
   /** The running attempt for each region. `#attempt` adds an entry and deletes it at its end. */

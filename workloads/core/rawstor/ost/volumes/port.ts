@@ -152,8 +152,8 @@ export interface TargetObject {
   /** Unmarks regions: all copies are equal there. */
   clean(regions: readonly number[]): Promise<void>;
   /**
-   * Takes a checkpoint with a globally unique id, and forgets all but the one before it. Harmless to
-   * repeat. Does nothing on a target without {@link FEATURE_CHECKPOINTS}.
+   * Takes a checkpoint with a globally unique id, and forgets all but the one before it. Harmless
+   * to repeat. Does nothing on a target without {@link FEATURE_CHECKPOINTS}.
    */
   takeCheckpoint(id: string): Promise<void>;
   /** The ids of the checkpoints that the replica has, oldest first. */
