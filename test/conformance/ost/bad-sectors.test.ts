@@ -1,5 +1,5 @@
 // One real target on a disk with sectors that cannot be read.
-import { closeSync, openSync, readdirSync, writeSync } from "node:fs";
+import { closeSync, openSync, readdirSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
 
 import { afterEach, expect, it, jest } from "@jest/globals";
@@ -206,4 +206,15 @@ it("a repair rewrites a bad sector of a layer whose index page is still in memor
   await waitUntil(isFound, { what: "the scrub", deadlineMs: 60_000 });
   await layer.repair(0, blocksOf("?"));
   expect([await lettersOf(layer, 4), await disk.badSectorCount()]).toEqual(["abcd", 0]);
+});
+
+it("a bad sector ahead in the journal of layers does not fail the disk", async () => {
+  const { object, layers, disk, dataDir } = await withLayer();
+  const journal = join(dataDir, "layers", "journal");
+  for (const half of [0, statSync(journal).size / 2]) {
+    for (const page of [1, 2]) await disk.breakSector(journal, half + page * BLOCK);
+  }
+  await object.write(0, blocksOf("x"), { sync: true });
+  expect(await lettersOf(await openLayer(layers, "old"), 4)).toBe("abcd");
+  expect(await disk.counts()).toMatchObject({ readErrors: 1 });
 });

@@ -17,6 +17,7 @@ import {
 } from "#workloads/platform/files/index.ts";
 
 import type { DiskContext } from "../context.ts";
+import { isBadSector } from "../read-blocks.ts";
 import { Running } from "../volumes/running.ts";
 import type { HalfHeader, JournalRecord } from "./journal-format.ts";
 import {
@@ -194,7 +195,15 @@ export class Journal {
   #append(half: Half, record: JournalRecord, lengthBytes: number): void {
     const bytes = this.#disk.buffers.take(lengthBytes);
     encodeRecord(record, { salt: half.header.salt, syncedBytes: half.syncedBytes }, bytes);
-    writeFullySync(this.#fd, bytes, half.position + half.usedBytes);
+    try {
+      writeFullySync(this.#fd, bytes, half.position + half.usedBytes);
+    } catch (cause: unknown) {
+      if (!isBadSector(cause)) throw cause;
+      // The record ends within a bad sector, which only a write of the whole page replaces.
+      const endBytes = Math.ceil((half.usedBytes + lengthBytes) / PAGE_BYTES) * PAGE_BYTES;
+      const padded = Buffer.concat([bytes], Math.min(endBytes, this.#halfBytes) - half.usedBytes);
+      writeFullySync(this.#fd, padded, half.position + half.usedBytes);
+    }
     this.#disk.buffers.give(bytes);
     half.usedBytes += lengthBytes;
     this.#timer ??= setTimeout(() => void this.checkpoint(), CHECKPOINT_AFTER_MS).unref();
