@@ -1,6 +1,7 @@
 // Writes of 4 KiB at uniformly random places of the whole volume, without flushes.
 import { setTimeout as delay } from "node:timers/promises";
 
+import { inParallel } from "./in-parallel.ts";
 import type { WriteBlock } from "./ledger.ts";
 import type { Subject } from "./subject.ts";
 
@@ -8,12 +9,6 @@ import type { Subject } from "./subject.ts";
 export const STEADY_WRITES_PER_SECOND = 550;
 /** Enough to keep that rate at a latency of 200 ms. */
 const STEADY_DEPTH = 128;
-
-/** Runs `count` workers and waits for all of them, even if one fails. */
-export async function inParallel(count: number, work: () => Promise<void>): Promise<void> {
-  const results = await Promise.allSettled(Array.from({ length: count }, work));
-  for (const result of results) if (result.status === "rejected") throw result.reason;
-}
 
 /** Writes as fast as `depth` allows until either limit is reached. Returns writes per second. */
 export async function burst(

@@ -7,9 +7,9 @@ import type { TargetObject } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import { connectWith, objectIdOf } from "#workloads/rawstor/volume/open-volume.ts";
 
+import { inParallel } from "./in-parallel.ts";
 import type { Expected } from "./ledger.ts";
 import { acceptedVersionOf, BLOCK_BYTES } from "./ledger.ts";
-import { inParallel } from "./load.ts";
 import type { Subject } from "./subject.ts";
 import { say } from "./subject.ts";
 
