@@ -7,7 +7,7 @@ import { afterEach, expect, it, jest } from "@jest/globals";
 import { SimulatedDisk } from "#test/support/disk/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { TargetLayer } from "#workloads/core/rawstor/ost/index.ts";
-import { unverified } from "#workloads/core/rawstor/ost/index.ts";
+import { UNKNOWN_CHECKSUM, unverified } from "#workloads/core/rawstor/ost/index.ts";
 import { SLOT_COUNT } from "#workloads/ost/intents.ts";
 import { trailerOf } from "#workloads/ost/layers/layer-format.ts";
 import { dataPosition, sumsPosition } from "#workloads/ost/layout.ts";
@@ -217,4 +217,18 @@ it("a bad sector ahead in the journal of layers does not fail the disk", async (
   await object.write(0, blocksOf("x"), { sync: true });
   expect(await lettersOf(await openLayer(layers, "old"), 4)).toBe("abcd");
   expect(await disk.counts()).toMatchObject({ readErrors: 1 });
+});
+
+it("the repair of a layer does not show in an older one that lost the same block", async () => {
+  const { layers } = await started();
+  const loseFirstBlock = async (name: string, sequence: number) => {
+    await layers.create(ID, { name, sequence, sizeBytes: SIZE, state: "filling" });
+    const layer = await openLayer(layers, name);
+    await layer.markDamaged(0, BigUint64Array.of(UNKNOWN_CHECKSUM));
+    await layer.complete();
+    return layer;
+  };
+  const [newer, older] = [await loseFirstBlock("newer", 2), await loseFirstBlock("older", 1)];
+  await newer.repair(0, blocksOf("n"));
+  expect([await lettersOf(newer, 2), await lettersOf(older, 2)]).toEqual(["nb", "!b"]);
 });

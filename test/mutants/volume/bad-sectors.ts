@@ -120,6 +120,16 @@ export const BAD_SECTOR_MUTANTS: readonly Mutant[] = [
     killers: [inReseal("a crash seals torn blocks, and no damaged ones")],
   },
   {
+    id: "older-layer-stays-damaged",
+    breaks: "a snapshot stays damaged on one copy although another copy has its block",
+    file: `${CLIENT}/stripe-layers.ts`,
+    find: "complete.slice(0, index + 1)",
+    replace: "complete.slice(index, index + 1)",
+    killers: [
+      inScripts("a block that a layer has lost on all copies is repaired from an older layer"),
+    ],
+  },
+  {
     id: "full-repair-evicts",
     breaks: "a copy is left out because it has no room for a repair",
     file: `${CLIENT}/block-repair.ts`,

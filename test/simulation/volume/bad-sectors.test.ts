@@ -204,6 +204,22 @@ describe("a takeover", () => {
   });
 });
 
+it("a block that a layer has lost on all copies is repaired from an older layer", async () => {
+  const script = new Script(1, 2);
+  await script.open();
+  await script.write(0);
+  await script.snapshot("older");
+  await script.snapshot("newer");
+  await script.write(0);
+  for (const name of ["a0", "b0"]) {
+    const [older, newer] = script.first.target(name).disk.chain.layers;
+    const data = newer?.grains.get(0)?.data;
+    if (name === "b0") older?.grains.set(0, { data, isDamaged: false });
+    newer?.grains.set(0, { data, isDamaged: true });
+  }
+  expect(await script.faults()).toEqual([]);
+});
+
 it("a repair that finds no room leaves the copy current", async () => {
   const { world, a } = await written(2);
   const { epoch } = world.maps.spec;

@@ -13,6 +13,7 @@ import {
   LAYER_NAME_PATTERN,
   membersBetween,
   standsFor,
+  UNKNOWN_CHECKSUM,
 } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
@@ -189,7 +190,8 @@ class SimLayer implements TargetLayer {
       for (const [index, checksum] of checksums.entries()) {
         const block = offset / BLOCK + index;
         const stored = chain.resolve(this.#layer).get(block);
-        if (stored === undefined || !standsFor(checksumOf(stored), checksum)) {
+        const mayDiffer = checksum === UNKNOWN_CHECKSUM && !this.#layer.grains.has(block);
+        if (stored === undefined || mayDiffer || !standsFor(checksumOf(stored), checksum)) {
           chain.fill(this.#layer, block, knownBad(checksum));
         }
       }

@@ -6,7 +6,12 @@
 // the live object cannot be written before it is copied, and copying needs the lock.
 import { assert } from "#api/base/index.ts";
 import type { DataRegions } from "#workloads/core/rawstor/ost/index.ts";
-import { keepersOf, membersBetween, standsFor } from "#workloads/core/rawstor/ost/index.ts";
+import {
+  keepersOf,
+  membersBetween,
+  standsFor,
+  UNKNOWN_CHECKSUM,
+} from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3Blocks } from "#workloads/platform/hash/blocks.ts";
 
 import type { DiskContext } from "../context.ts";
@@ -146,8 +151,12 @@ export class Chain implements ChangeGuard {
       this.#assertState(layer, "filling");
       for (const source of await this.#resolve(index, span)) {
         const stored = await this.#hashesOf(source);
-        const differs = (block: number): boolean =>
-          !standsFor(stored[block - source.span.first] ?? 0n, wanted[block - first] ?? 0n);
+        const differs = (block: number): boolean => {
+          const hash = wanted[block - first] ?? UNKNOWN_CHECKSUM;
+          // Two unknown blocks may differ, and a repair of a newer layer must not show in this one.
+          if (hash === UNKNOWN_CHECKSUM && source.holder !== layer) return true;
+          return !standsFor(stored[block - source.span.first] ?? UNKNOWN_CHECKSUM, hash);
+        };
         for (const run of runsOf(source.span, differs)) {
           await this.#putKnownBad(layer, run, hashesOf(wanted, first, run));
         }
@@ -294,8 +303,10 @@ export class Chain implements ChangeGuard {
 
   #spoilDamaged({ holder, span }: Source, hashes: BigUint64Array): BigUint64Array {
     const [{ damage }, { id }] = [this.#context.disk, holder ?? this.live];
-    if (damage.countOf(id) === 0) return hashes;
-    return hashes.map((hash, at) => (damage.has(id, span.first + at) ? hash ^ 1n : hash));
+    if (damage.countOf(id) === 0 && !hashes.includes(UNKNOWN_CHECKSUM)) return hashes;
+    return hashes.map((hash, at) =>
+      hash === UNKNOWN_CHECKSUM || damage.has(id, span.first + at) ? hash ^ 1n : hash,
+    );
   }
 
   #hashesOf({ holder, span }: Source): Promise<BigUint64Array> {

@@ -254,23 +254,36 @@ export class StripeLayers {
 
   /** Rewrites the damaged blocks of a replica's layers from the other current replicas. */
   async #repair({ copy, layers }: Listing): Promise<void> {
-    for (const { name } of layers.filter(
-      (one) => one.damagedBlocks > 0 && one.state === "complete",
-    )) {
-      for (let first = 0; !this.isStopped;) {
+    const complete = layers.filter(({ state }) => state === "complete");
+    for (const [index, { name, damagedBlocks }] of complete.entries()) {
+      // Older layers may read the block from this one, while another replica stores it in them.
+      const readers = damagedBlocks > 0 ? complete.slice(0, index + 1).reverse() : [];
+      for (let first = 0; readers.length > 0 && !this.isStopped;) {
         const from = first;
         const blocks = await this.#on(copy, () =>
           copy.runOn(name, (one) => one.damagedBlocks(from)),
         );
         const last = blocks.at(-1);
         if (last === undefined) break;
-        for (const block of blocks) await this.#repairBlock(copy, name, block);
+        for (const block of blocks) await this.#repairFromAny(copy, readers, block);
         first = last + 1;
       }
     }
   }
 
-  async #repairBlock(copy: LayerLink, name: string, block: number): Promise<void> {
+  async #repairFromAny(
+    copy: LayerLink,
+    layers: readonly LayerInfo[],
+    block: number,
+  ): Promise<void> {
+    for (const { name, sizeBytes } of layers) {
+      if (block * CHECKSUM_BLOCK_BYTES >= sizeBytes) return;
+      if (await this.#repairBlock(copy, name, block)) return;
+    }
+  }
+
+  /** Returns false if no other replica can read the block in this layer. */
+  async #repairBlock(copy: LayerLink, name: string, block: number): Promise<boolean> {
     const offset = block * CHECKSUM_BLOCK_BYTES;
     const sources = currentLayerLinks(this.#parts.membership).filter(
       ({ target }) => target !== copy.target,
@@ -280,9 +293,11 @@ export class StripeLayers {
         const data = await readLayer(sources, name, { offset, lengthBytes: CHECKSUM_BLOCK_BYTES });
         await copy.runOn(name, (layer) => layer.repair(offset, data));
       });
+      return true;
     } catch (cause: unknown) {
       // A block that no replica has intact stays in the target's report of damage.
       if (!(cause instanceof RawstorError) || cause.code !== "RAWSTOR_DAMAGED") throw cause;
+      return false;
     }
   }
 
