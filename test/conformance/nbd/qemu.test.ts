@@ -11,12 +11,16 @@ import { promisify } from "node:util";
 
 import { afterEach, beforeAll, beforeEach, expect, it, jest } from "@jest/globals";
 
+import { copiesIn } from "#api/workload/volume-map.ts";
 import type { VolumeBed } from "#test/conformance/mds/volume-bed.ts";
-import { ID, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";
+import { ID, keyOf, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { ensureQemu, exportImage, keyArguments } from "#test/support/qemu.ts";
 import { waitUntil } from "#test/support/wait.ts";
+import { askTargets } from "#workloads/mds/witnesses.ts";
 import { Volumes } from "#workloads/ost/volumes/volumes.ts";
 import { NodeAttachments, openVolume } from "#workloads/rawstor/index.ts";
+import type { StoredMap } from "#workloads/rawstor/volume/membership.ts";
+import { connectWith, objectIdOf } from "#workloads/rawstor/volume/open-volume.ts";
 
 import { nameData, RawClient } from "./raw-client.ts";
 
@@ -99,6 +103,18 @@ function losePower(): void {
   });
   const ports = bed.targets.map((target) => target.port);
   for (const socket of accepted) if (ports.includes(socket.localPort ?? 0)) socket.destroy();
+}
+
+/** Whether the records of all current copies name the boot that {@link losePower} began. */
+async function isBootStored(): Promise<boolean> {
+  const connect = connectWith(() => keyOf(ID));
+  const inquiry = { maps: bed.store, connect, volume: objectIdOf(ID) };
+  const copies = copiesIn(bed.spec(), "Current");
+  const witnesses = await askTargets(inquiry, { ...bed.spec(), copies });
+  return witnesses.every(({ target, record }) => {
+    const { incarnations } = (record?.map ?? {}) as Partial<StoredMap>;
+    return incarnations?.[target]?.boot === "next";
+  });
 }
 
 beforeAll(ensureQemu, 300_000);
@@ -228,6 +244,8 @@ it.each([
     await between();
   }
   await restart();
+  // Until the targets have stored their new boot, each takeover would find the loss anew.
+  await until("the new boot to be stored", isBootStored);
   const loss = bed.spec().export?.lostWritesEpoch ?? 0;
   await restart();
   await expect(qemuAs("vm-1", "read 0 512")).rejects.toThrow(`acknowledge-lost-writes=${loss}`);
