@@ -28,6 +28,10 @@ const REQUESTS: readonly string[] = [
   ...Object.keys(commandNumbers).flatMap((name) => [`${name} ok`, `${name} error`, `${name} busy`]),
   ...Object.keys(volumeCommands).flatMap((name) => [`volume-${name} ok`, `volume-${name} error`]),
 ];
+/** Made once, because a new string for each request would have to be hashed each time. */
+const VOLUME_OK_KEYS = new Map(
+  Object.keys(volumeCommands).map((name) => [name, `volume-${name} ok`]),
+);
 
 /** Counts cheaply on the path of a request; names begin with `rawstor_ost_`. */
 export class OstMetrics {
@@ -155,7 +159,8 @@ export class OstMetrics {
     result: number,
     moved: { readonly readBytes: number; readonly writeBytes: number },
   ): void {
-    const key = `volume-${command} ${result >= 0 ? "ok" : "error"}`;
+    const key =
+      (result >= 0 ? VOLUME_OK_KEYS.get(command) : undefined) ?? `volume-${command} error`;
     this.#requests.set(key, (this.#requests.get(key) ?? 0) + 1);
     if (result < 0) return;
     this.#readBytes += moved.readBytes;

@@ -225,6 +225,7 @@ export class ObjectBytes {
 
   /** Undefined if the partly covered blocks can be read without waiting, else what to wait for. */
   warm(segments: readonly Segment[]): Promise<void> | undefined {
+    if (segments.every(isWholeBlocks)) return undefined;
     const cold = edgesOf(segments).filter(
       (start) => !isReadFromCache(this.#open(), scratch, dataPosition(start)),
     );
@@ -322,13 +323,13 @@ export class ObjectBytes {
   /** The checksums of a segment's blocks once `data` is written to it. */
   #freshSums(segment: Segment, data: Uint8Array, hash: bigint | undefined): BigUint64Array {
     const { start, end, count } = cover(segment);
-    const fresh = new BigUint64Array(count);
     const head = segment.offset - start;
     const whole = head === 0 && end === segment.offset + segment.lengthBytes;
     if (whole && count === 1 && hash !== undefined) {
-      fresh[0] = hash ^ zeroSum;
-      return fresh;
+      singleSum[0] = hash ^ zeroSum;
+      return singleSum;
     }
+    const fresh = new BigUint64Array(count);
     if (whole) {
       sumBlocks(data, fresh, 0);
       return fresh;
@@ -510,6 +511,10 @@ export class ObjectBytes {
   }
 }
 
+function isWholeBlocks({ offset, lengthBytes }: Segment): boolean {
+  return offset % BLOCK_BYTES === 0 && lengthBytes % BLOCK_BYTES === 0;
+}
+
 /** Starts of the blocks that are only partly covered. */
 function edgesOf(segments: readonly Segment[]): readonly number[] {
   const starts = new Set<number>();
@@ -522,4 +527,6 @@ function edgesOf(segments: readonly Segment[]): readonly number[] {
 }
 
 const scratch = Buffer.allocUnsafe(BLOCK_BYTES);
+/** Holds the checksum of a write of one block, which ends within its turn. */
+const singleSum = new BigUint64Array(1);
 const zeroSum = xxh3(zeroBlock);

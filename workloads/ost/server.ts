@@ -9,7 +9,7 @@ import type { OstEndpoint } from "#api/workload/ost.ts";
 import type { ServerLimits } from "#workloads/core/rawstor/ost/index.ts";
 import { VOLUME_MAGIC } from "#workloads/core/rawstor/ost/index.ts";
 import type { BufferPool } from "#workloads/platform/bytes/index.ts";
-import { onBytes } from "#workloads/platform/sockets/index.ts";
+import { onBytes, onLentBytes } from "#workloads/platform/sockets/index.ts";
 
 import type { OstMetrics } from "./metrics.ts";
 import { PendingConnections } from "./pending-connections.ts";
@@ -124,7 +124,8 @@ export class OstServer {
           ? new VolumeSession({ ...shared, store, keys, grants: this.#grants })
           : new Session({ ...shared, store, limits, isServed: this.#options.publishedProtocol });
       this.#sessions.set(socket, session);
-      onBytes(socket, session, (next) => {
+      const listen = session instanceof VolumeSession ? onLentBytes : onBytes;
+      listen(socket, session, (next) => {
         session.receive(next);
       });
       session.receive(chunk);

@@ -1,6 +1,7 @@
 // A volume as its user sees it: a range of bytes that is read, written, flushed and discarded. The
 // user does not see whether one target or copies on several answer; the CSI driver, an NBD export
 // and tests take any of them.
+import type { BlockRequest } from "#workloads/core/rawstor/ost/index.ts";
 
 /**
  * An open volume. Calls run side by side, as many as the user likes to have in flight; those whose
@@ -40,6 +41,12 @@ export interface BlockDevice {
    * Blocks of 4 KiB that it covers in part are written as zeros.
    */
   discard(offset: number, lengthBytes: number): Promise<void>;
+
+  /**
+   * The callback form of the four methods above, with the same guarantees and errors. Callers use
+   * `submitTo`, which also serves a device without it.
+   */
+  submit?(request: BlockRequest): void;
 
   /**
    * Asks for the size again, waits for growth that is under way, and returns it; it never shrinks.

@@ -1,5 +1,6 @@
 // Public face: a client of one Rawstor target, volumes as block devices, and immutable volumes.
 export type { BlockDevice, DeviceHealth, RemoteDevice } from "./block-device.ts";
+export { NO_DATA, submitTo } from "./block-request.ts";
 export { OstClient } from "./client.ts";
 export type { OstClientOptions } from "./client.ts";
 export type { ConnectionTimeouts, TargetAddress } from "./connection.ts";

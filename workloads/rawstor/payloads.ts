@@ -1,4 +1,4 @@
-// The memory of large reads and writes, shared by all volumes of a process. New buffers count as
+// The memory of reads and writes, shared by all volumes of a process. New buffers count as
 // external memory, and V8 runs a full garbage collection for every 64 MiB of that.
 import { BufferPool } from "#workloads/platform/bytes/index.ts";
 

@@ -4,18 +4,22 @@
 import type { Socket } from "node:net";
 
 import type {
+  BlockRequest,
   VolumeRequest,
   VolumeResponse,
   VolumeTarget,
 } from "#workloads/core/rawstor/ost/index.ts";
 import {
   decodeBody,
-  encodeVolumeRequest,
+  volumeRequestFormat,
   VolumeResponseDecoder,
 } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
-import { corkTurn, onBytes, openSocket } from "#workloads/platform/sockets/index.ts";
+import { FrameWriter, onLentBytes, openSocket } from "#workloads/platform/sockets/index.ts";
 
+import { NO_DATA } from "./block-request.ts";
+import type { Receiver } from "./call-slots.ts";
+import { CallSlots } from "./call-slots.ts";
 import type { ConnectionTimeouts, TargetAddress } from "./connection.ts";
 import type { RawstorErrorCode } from "./errors.ts";
 import { errorOfResult, RawstorError } from "./errors.ts";
@@ -28,18 +32,10 @@ export type VolumeCall = Pick<VolumeRequest, "command"> &
 /** Sends a call and resolves with its answer; see {@link VolumeConnection.call}. */
 export type Ask = (call: VolumeCall) => Promise<VolumeResponse>;
 
-interface Waiting {
-  readonly command: VolumeCall["command"];
-  readonly deadlineAtMs: number;
-  readonly resolve: (response: VolumeResponse) => void;
-  readonly reject: (error: RawstorError) => void;
-}
-
 /** How often deadlines are looked at; they are late by this at most. */
 const TICK_MS = 50;
 /** How long a stopping target may take to report its last flush. */
 const STOP_LINGER_MS = 60_000;
-const empty = new Uint8Array(0);
 
 /** Opened with {@link VolumeConnection.open}; useless once `broken`. */
 export class VolumeConnection {
@@ -47,9 +43,9 @@ export class VolumeConnection {
   readonly #timeouts: ConnectionTimeouts;
   readonly #where: string;
   readonly #decoder = new VolumeResponseDecoder((lengthBytes) => payloads.take(lengthBytes));
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #writer: FrameWriter<VolumeRequest>;
+  readonly #slots = new CallSlots();
   readonly #ticker: NodeJS.Timeout;
-  #nextCid = 0;
   #broken: RawstorError | undefined;
   #stop: VolumeTarget["stop"];
 
@@ -57,7 +53,8 @@ export class VolumeConnection {
     this.#socket = socket;
     this.#where = where;
     this.#timeouts = timeouts;
-    onBytes(socket, this.#decoder, (chunk) => {
+    this.#writer = new FrameWriter(socket, volumeRequestFormat);
+    onLentBytes(socket, this.#decoder, (chunk) => {
       const { frames, reject } = this.#decoder.push(chunk);
       for (const response of frames) this.#take(response);
       if (reject !== undefined) this.#break("RAWSTOR_PROTOCOL", reject);
@@ -94,13 +91,52 @@ export class VolumeConnection {
   }
 
   /** Asks and waits for the answer. Rejects with RawstorError, also for a refusal. */
-  async call(call: VolumeCall): Promise<VolumeResponse> {
-    const response = await this.#send(call);
-    if (response.result >= 0) return response;
-    const { message, epoch } = decodeBody(response.payload);
-    const error = errorOfResult(`${call.command} at ${this.#where}`, response.result);
-    const text = typeof message === "string" ? `${error.message}: ${message}` : error.message;
-    throw new RawstorError(error.code, text, typeof epoch === "number" ? { epoch } : {});
+  call(call: VolumeCall): Promise<VolumeResponse> {
+    return new Promise((resolve, reject) => {
+      const { command, payload = NO_DATA } = call;
+      const cid = this.#occupy(command, {
+        complete: (error, _payload, response) => {
+          if (response !== undefined) resolve(response);
+          else if (error !== undefined) reject(error);
+        },
+      });
+      if (cid === undefined) return;
+      const { sync = false, object = 0, epoch = 0, offset = 0, lengthBytes = 0, token = 0 } = call;
+      const hash = xxh3Direct(payload);
+      this.#writer.write({
+        command,
+        cid,
+        sync,
+        object,
+        epoch,
+        offset,
+        lengthBytes,
+        token,
+        hash,
+        payload,
+      });
+    });
+  }
+
+  /** The callback form of {@link call}, for I/O on the object with the handle `object`. */
+  submit(request: BlockRequest, object: number, epoch: number): void {
+    const { kind: command, offset, data: payload, isSync: sync } = request;
+    const cid = this.#occupy(command, request);
+    if (cid === undefined) return;
+    const lengthBytes = command === "write" ? 0 : request.lengthBytes;
+    const hash = xxh3Direct(payload);
+    this.#writer.write({
+      command,
+      cid,
+      sync,
+      object,
+      epoch,
+      offset,
+      lengthBytes,
+      token: 0,
+      hash,
+      payload,
+    });
   }
 
   /** Ends the connection; calls still running fail. */
@@ -108,30 +144,13 @@ export class VolumeConnection {
     this.#break("RAWSTOR_CLOSED", "the connection is closed");
   }
 
-  #send(call: VolumeCall): Promise<VolumeResponse> {
-    if (this.#broken !== undefined) return Promise.reject(this.#broken);
-    const payload = call.payload ?? empty;
-    const cid = this.#nextCid;
-    this.#nextCid = (cid + 1) % 2 ** 32;
-    const head = encodeVolumeRequest({
-      command: call.command,
-      sync: call.sync ?? false,
-      object: call.object ?? 0,
-      epoch: call.epoch ?? 0,
-      offset: call.offset ?? 0,
-      lengthBytes: call.lengthBytes ?? 0,
-      token: call.token ?? 0,
-      payload,
-      cid,
-      hash: xxh3Direct(payload),
-    });
-    return new Promise((resolve, reject) => {
-      const deadlineAtMs = performance.now() + this.#timeouts.requestMs;
-      this.#waiting.set(cid, { command: call.command, deadlineAtMs, resolve, reject });
-      corkTurn(this.#socket);
-      this.#socket.write(head);
-      if (payload.byteLength > 0) this.#socket.write(payload);
-    });
+  /** Returns the id of a new call. On a broken connection it fails the call instead. */
+  #occupy(command: VolumeCall["command"], receiver: Receiver): number | undefined {
+    if (this.#broken === undefined) {
+      return this.#slots.occupy(command, performance.now() + this.#timeouts.requestMs, receiver);
+    }
+    receiver.complete(this.#broken, NO_DATA);
+    return undefined;
   }
 
   #take(response: VolumeResponse): void {
@@ -140,8 +159,7 @@ export class VolumeConnection {
       this.#break("RAWSTOR_UNREACHABLE", "the target is stopping");
       return;
     }
-    const waiting = this.#waiting.get(response.cid);
-    if (waiting?.command !== response.command) {
+    if (this.#slots.commandOf(response.cid) !== response.command) {
       this.#break("RAWSTOR_PROTOCOL", "unexpected response");
       return;
     }
@@ -149,31 +167,36 @@ export class VolumeConnection {
       this.#break("RAWSTOR_PROTOCOL", "an answer does not match its hash");
       return;
     }
-    this.#waiting.delete(response.cid);
-    waiting.resolve(response);
+    const receiver = this.#slots.vacate(response.cid);
+    if (response.result >= 0) receiver.complete(undefined, response.payload, response);
+    else receiver.complete(this.#refusalOf(response), NO_DATA);
+  }
+
+  #refusalOf({ command, result, payload }: VolumeResponse): RawstorError {
+    const { message, epoch } = decodeBody(payload);
+    const error = errorOfResult(`${command} at ${this.#where}`, result);
+    const text = typeof message === "string" ? `${error.message}: ${message}` : error.message;
+    return new RawstorError(error.code, text, typeof epoch === "number" ? { epoch } : {});
   }
 
   #expire(nowMs: number): void {
-    for (const { command, deadlineAtMs } of this.#waiting.values()) {
-      if (deadlineAtMs > nowMs) continue;
-      this.#break("RAWSTOR_TIMEOUT", `${command} was not answered in time`);
-      return;
-    }
+    const command = this.#slots.overdueAt(nowMs);
+    if (command === undefined) return;
+    this.#break("RAWSTOR_TIMEOUT", `${command} was not answered in time`);
   }
 
   #break(code: RawstorErrorCode, why: string): void {
     if (this.#broken !== undefined) return;
     this.#broken = new RawstorError("RAWSTOR_UNREACHABLE", `${this.#where}: ${why}`);
     clearInterval(this.#ticker);
-    const error = new RawstorError(code, `${this.#where}: ${why}`);
-    for (const { reject } of this.#waiting.values()) reject(error);
-    this.#waiting.clear();
     const socket = this.#socket;
     // Not by FIN: the kernel would go on to send writes that are repeated on the next connection.
     const reset = (): void => void socket.resetAndDestroy();
     // A stopping target takes no more writes, and its second notice is still to come.
     if (this.#stop === undefined) reset();
     else socket.unref().setTimeout(STOP_LINGER_MS, () => socket.destroy());
+    const error = new RawstorError(code, `${this.#where}: ${why}`);
+    for (const receiver of this.#slots.vacateAll()) receiver.complete(error, NO_DATA);
   }
 }
 

@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 
 import type {
+  BlockRequest,
   DataRegions,
   FillToken,
   HelloAnswer,
@@ -30,6 +31,7 @@ import {
 } from "#workloads/core/rawstor/ost/index.ts";
 import { isSameProof, volumeProof } from "#workloads/platform/hash/index.ts";
 
+import { completeWith, SubmittedBlocks } from "./block-request.ts";
 import type { ConnectionTimeouts, TargetAddress } from "./connection.ts";
 import { RawstorError } from "./errors.ts";
 import type { Ask, VolumeCall } from "./volume-connection.ts";
@@ -169,8 +171,11 @@ class RemoteVolumeTarget implements VolumeTarget {
     return unlessMissing(async () => {
       const response = await this.#call({ command: "open", payload: encodeBody({ id }) });
       const { sizeBytes } = answerOf<{ readonly sizeBytes: number }>(response);
-      return new RemoteTargetObject({ id, sizeBytes, hello: this.hello }, (call) =>
-        this.#call({ ...call, object: response.result }),
+      const object = response.result;
+      return new RemoteTargetObject(
+        { id, sizeBytes, hello: this.hello },
+        (call) => this.#call({ ...call, object }),
+        (request) => this.#connection.submit(request, object, this.#epoch),
       );
     });
   }
@@ -184,35 +189,32 @@ class RemoteVolumeTarget implements VolumeTarget {
   }
 }
 
-class RemoteTargetObject implements TargetObject {
+class RemoteTargetObject extends SubmittedBlocks implements TargetObject {
   readonly id: ObjectId;
   readonly sizeBytes: number;
   readonly #ask: Ask;
   readonly #hello: TargetHello;
+  readonly #send: (request: BlockRequest) => void;
 
   constructor(
     object: { readonly id: ObjectId; readonly sizeBytes: number; readonly hello: TargetHello },
     ask: Ask,
+    send: (request: BlockRequest) => void,
   ) {
+    super();
     this.#hello = object.hello;
     this.id = object.id;
     this.sizeBytes = object.sizeBytes;
     this.#ask = ask;
+    this.#send = send;
   }
 
-  async read(offset: number, lengthBytes: number): Promise<Uint8Array> {
-    return (await this.#ask({ command: "read", offset, lengthBytes })).payload;
+  submit(request: BlockRequest): void {
+    if (request.kind !== "discard") this.#send(request);
+    else completeWith(request, this.discard(request.offset, request.lengthBytes));
   }
 
-  async write(
-    offset: number,
-    payload: Uint8Array,
-    options?: { readonly sync?: boolean },
-  ): Promise<void> {
-    await this.#ask({ command: "write", offset, payload, sync: options?.sync ?? false });
-  }
-
-  async discard(
+  override async discard(
     offset: number,
     lengthBytes: number,
     options?: { readonly sync?: boolean },
@@ -222,10 +224,6 @@ class RemoteTargetObject implements TargetObject {
       const part = Math.min(DISCARD_BYTES_MAX, lengthBytes - done);
       await this.#ask({ command: "discard", offset: offset + done, lengthBytes: part, sync });
     }
-  }
-
-  async flush(): Promise<void> {
-    await this.#ask({ command: "flush" });
   }
 
   async checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {

@@ -1,6 +1,8 @@
 // How fast mounted volumes are, in turns with a file, a plain loop device and a mirror by QEMU on the
 // same disk. As root, with fio:
-//   npm run bench -- volume [--seconds 2] [--rounds 5] [--data DIR] [--only qemu,twoCopies]
+//   npm run bench -- volume [--seconds 2] [--rounds 5] [--warm-up 3] [--data DIR]
+//     [--only qemu,twoCopies]
+// Each load first runs unmeasured on every device, so that code is compiled and caches are warm.
 // One JSON line per load: operations per second, medians of all rounds, and medians of the ratios
 // within a round. Client, targets and load share the cores, so a ratio says what a volume costs on
 // one machine, not what a network of them can do.
@@ -73,6 +75,8 @@ const RATIOS: Readonly<Record<string, readonly [PlaceName, PlaceName]>> = {
 /** Operations per second. */
 async function measure({ path, name }: Place, load: Load, seconds: string): Promise<number> {
   const { rw, bs, depth, sync = false } = load;
+  // Writes that an earlier device left in the page cache must not be written back during this run.
+  await run("sync", ["--file-system", folder]);
   const { stdout } = await run("fio", [
     ...["--name=load", `--filename=${path}`, `--size=${SIZE_BYTES}`, "--output-format=json"],
     ...["--time_based", `--runtime=${seconds}`, "--thread", "--group_reporting"],
@@ -152,6 +156,7 @@ const { values } = parseArgs({
   options: {
     seconds: { type: "string", default: "2" },
     rounds: { type: "string", default: "5" },
+    "warm-up": { type: "string", default: "3" },
     data: { type: "string" },
     only: { type: "string", default: Object.keys(PLACES).join() },
   },
@@ -177,7 +182,12 @@ try {
     const what = ["if=/dev/urandom", `of=${path}`, "bs=1M", `count=${SIZE_MIB}`];
     await run("dd", [...what, "conv=notrunc,fsync"]);
   }
-  for (const load of LOADS) await compare(places, load, Number(values.rounds), values.seconds);
+  for (const load of LOADS) {
+    if (Number(values["warm-up"]) > 0) {
+      for (const place of places) await measure(place, load, values["warm-up"]);
+    }
+    await compare(places, load, Number(values.rounds), values.seconds);
+  }
 } finally {
   for (const end of ends.reverse()) await end();
   await rm(folder, { recursive: true, force: true });

@@ -63,7 +63,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     id: "lost-writes-read",
     breaks: "a read returns what was there before writes that were answered",
     file: `${CLIENT}/redundant-volume.ts`,
-    find: "if (this.#state.isInDoubt) {",
+    find: 'if (this.#state.isInDoubt && request.kind === "read") {',
     replace: "if (this.#isClosed) {",
     killers: [inDoubt],
   },

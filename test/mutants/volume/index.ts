@@ -11,6 +11,7 @@ import { OUTAGE_MUTANTS } from "./outages.ts";
 import { PASSPHRASE_MUTANTS } from "./passphrase.ts";
 import { REBUILD_MUTANTS } from "./rebuild.ts";
 import { REFUSED_LAYER_MUTANTS } from "./refused-layers.ts";
+import { REQUEST_PATH_MUTANTS } from "./request-path.ts";
 import { SNAPSHOT_MUTANTS } from "./snapshots.ts";
 
 const MAP = "api/workload/volume-map.ts";
@@ -33,6 +34,7 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
   ...PASSPHRASE_MUTANTS,
   ...REBUILD_MUTANTS,
   ...REFUSED_LAYER_MUTANTS,
+  ...REQUEST_PATH_MUTANTS,
   ...SNAPSHOT_MUTANTS,
   {
     id: "last-copy-left-out",
@@ -102,7 +104,7 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
     id: "reads-without-lease",
     breaks: "a client that was cut off reads what another one has overwritten",
     file: MACHINE,
-    find: "return expired.length === 0;",
+    find: "return isValid;",
     replace: "return true;",
     killers: [inMachine("a read waits until every other copy has answered lately")],
   },
@@ -110,8 +112,8 @@ export const VOLUME_MUTANTS: readonly Mutant[] = [
     id: "reads-a-filling-copy",
     breaks: "a read returns what a copy had before it was left out",
     file: MACHINE,
-    find: '.filter(({ state }) => state === "Current");\n    const undamaged',
-    replace: ".filter(({ target }) => target !== undefined);\n    const undamaged",
+    find: 'member.state !== "Current" || op.damagedOn.has(member.target)',
+    replace: "op.damagedOn.has(member.target)",
     killers: [inMachine("a read never goes to a copy that is being filled")],
   },
   {

@@ -38,8 +38,8 @@ export const OUTAGE_MUTANTS: readonly Mutant[] = [
     id: "flush-ignores-loss",
     breaks: "a flush succeeds on a copy that has lost the writes before it",
     file: `${CLIENT}/copy-link.ts`,
-    find: "await this.#failIfWritesLost(() => this.sync());",
-    replace: "await this.sync();",
+    find: "if (this.hasLostWrites && needsAllWrites(request)) {",
+    replace: 'if (this.hasLostWrites && request.kind === "read") {',
     killers: [
       inOutages("lost writes fail a flush that waited for 900 ms"),
       inOutages("lost writes hold up a flush while the map counts the copy that lost them"),

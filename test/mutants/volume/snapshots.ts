@@ -175,8 +175,8 @@ export const SNAPSHOT_MUTANTS: readonly Mutant[] = [
     id: "flush-reaches-one-stripe",
     breaks: "flushed writes to later stripes are lost with the power",
     file: STRIPED,
-    find: "this.#stripes.map((stripe) => stripe.flush())",
-    replace: "this.#stripes.slice(0, 1).map((stripe) => stripe.flush())",
+    find: 'if (kind === "flush") return [',
+    replace: 'if (kind === "flush" && index === 0) return [',
     killers: [inSimulation("a flush makes the writes to all stripes survive a loss of power")],
   },
   {

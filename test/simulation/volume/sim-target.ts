@@ -2,6 +2,7 @@
 // disk and a network that loses, delays and cuts.
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type {
+  BlockRequest,
   DataRegions,
   FillToken,
   ObjectId,
@@ -15,6 +16,7 @@ import {
   FEATURE_LAYERS,
 } from "#workloads/core/rawstor/ost/index.ts";
 import type { RawstorErrorCode } from "#workloads/rawstor/index.ts";
+import { submitByPromise } from "#workloads/rawstor/block-request.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
 import type { Step } from "./sim-chain.ts";
@@ -364,6 +366,10 @@ class SimObject implements TargetObject {
     this.#connection = connection;
     this.id = id;
     this.sizeBytes = sizeBytes;
+  }
+
+  submit(request: BlockRequest): void {
+    submitByPromise(this, request);
   }
 
   read(offset: number, lengthBytes: number): Promise<Uint8Array> {

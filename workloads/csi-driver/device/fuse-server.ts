@@ -7,21 +7,23 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import type { FuseRequest, KernelFeatures } from "#workloads/core/rawstor/fuse/index.ts";
 import {
-  decodeRequest,
-  encodeHead,
+  decodeRequestIn,
   encodeResend,
   encodeSizeNotice,
-  encodeWritten,
   featuresOf,
   fuseErrno,
   replyAtOnce,
 } from "#workloads/core/rawstor/fuse/index.ts";
 import type { Readiness } from "#workloads/platform/kernel/index.ts";
 import { readFuse } from "#workloads/platform/kernel/index.ts";
+import { beginBatch, endBatch } from "#workloads/platform/sockets/index.ts";
 import type { BlockDevice } from "#workloads/rawstor/index.ts";
-import { RawstorError } from "#workloads/rawstor/index.ts";
+import { NO_DATA, RawstorError, submitTo } from "#workloads/rawstor/index.ts";
 
+import { replyData, replyEncoded, replyError, replyWritten } from "./fuse-replies.ts";
 import { RequestMemory } from "./request-memory.ts";
+import type { OnResult, Slot } from "./request-slots.ts";
+import { OPERATION_NAMES, RequestSlots } from "./request-slots.ts";
 
 /** Requests that the device works on at a time; the kernel keeps the rest. */
 const RUNNING_MAX = 64;
@@ -60,6 +62,7 @@ export function resendRequests(fuse: number): boolean {
 export class FuseServer {
   readonly #options: FuseServerOptions;
   readonly #memory: RequestMemory;
+  readonly #slots: RequestSlots;
   readonly #waiting: (() => void)[] = [];
   #running = 0;
   #runningBytes = 0;
@@ -72,6 +75,7 @@ export class FuseServer {
   constructor(options: FuseServerOptions) {
     this.#options = options;
     this.#memory = options.memory ?? memoryOfProcess;
+    this.#slots = new RequestSlots(options.requestMs, this.#onResult);
     this.#onEnd = new Promise((resolve) => (this.#end = resolve));
     options.readiness.watch(options.fuse, () => this.#pump());
     this.#pump();
@@ -102,21 +106,37 @@ export class FuseServer {
     if (!this.#stopped) this.#options.readiness.unwatch(this.#options.fuse);
     this.#stopped = true;
     if (this.#running > 0) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    this.#slots.close();
   }
 
-  /** Reads all that there is, as far as the limits allow. */
+  /** The requests of one call leave for each target in one system call. */
   #pump(): void {
+    beginBatch();
+    try {
+      this.#readRequests();
+    } finally {
+      endBatch();
+    }
+  }
+
+  /**
+   * Reads all that there is, as far as the limits allow. An idle device gets only one request: a
+   * second read would usually find none, and otherwise the event loop calls again at once.
+   */
+  #readRequests(): void {
     const { fuse, readiness } = this.#options;
+    const wasIdle = this.#running === 0;
     while (!this.#stopped) {
       if (!this.#hasRoom()) {
         readiness.pause(fuse);
         return;
       }
+      if (wasIdle && this.#running > 0) return;
       const buffer = this.#memory.readBuffer;
-      const length = readFuse(fuse, buffer);
+      const length = readFuse(fuse, buffer.bytes);
       if (length === undefined) this.#finish();
       if (length === undefined || length === 0) return;
-      const request = decodeRequest(buffer.subarray(0, length));
+      const request = decodeRequestIn(buffer, length);
       if (request !== undefined) this.#begin(request);
     }
   }
@@ -140,116 +160,104 @@ export class FuseServer {
   }
 
   #begin(request: FuseRequest): void {
-    if (request.kind === "init") this.#features = featuresOf(request);
-    const { unique } = request;
-    const reply = replyAtOnce(request, this.#options.device);
-    if (reply !== undefined) {
-      this.#reply(reply);
+    const { fuse, device } = this.#options;
+    switch (request.kind) {
+      case "read": {
+        // Past the end there is nothing, as in any file.
+        const lengthBytes = Math.min(request.lengthBytes, device.sizeBytes - request.offset);
+        if (lengthBytes <= 0) return replyData(fuse, request.unique, NO_DATA);
+        return this.#submit(request.unique, "read", request.offset, lengthBytes, NO_DATA);
+      }
+      case "write": {
+        const { unique, offset, data } = request;
+        return this.#submit(unique, "write", offset, data.byteLength, this.#memory.keep(data));
+      }
+      case "zero":
+        return this.#submit(
+          request.unique,
+          "discard",
+          request.offset,
+          request.lengthBytes,
+          NO_DATA,
+        );
+      case "sync":
+        return this.#submit(request.unique, "flush", 0, 0, NO_DATA);
+      default: {
+        if (request.kind === "init") this.#features = featuresOf(request);
+        const reply = replyAtOnce(request, device);
+        if (reply !== undefined) replyEncoded(fuse, reply);
+      }
+    }
+  }
+
+  #submit(
+    unique: bigint,
+    kind: Slot["kind"],
+    offset: number,
+    lengthBytes: number,
+    data: Uint8Array,
+  ): void {
+    if (this.#failure !== undefined && kind !== "read") {
+      replyError(this.#options.fuse, unique, fuseErrno.EIO);
       return;
     }
-    if (this.#failure !== undefined && request.kind !== "read" && request.kind !== "silent") {
-      this.#reply(encodeHead(unique, fuseErrno.EIO, 0));
-      return;
-    }
-    const call = this.#perform(request);
-    if (call === undefined) return;
-    const bytes = payloadBytes(request);
+    const slot = this.#slots.take();
+    slot.unique = unique;
+    slot.kind = kind;
+    slot.offset = offset;
+    slot.lengthBytes = lengthBytes;
+    slot.data = data;
+    const bytes = payloadBytes(slot);
     this.#running += 1;
     this.#runningBytes += bytes;
     this.#memory.hold(bytes);
-    this.#answer(unique, request, call)
-      .catch((cause: unknown) =>
-        this.#options.log.error("lost a reply", { error: errorMessage(cause) }),
-      )
-      .finally(() => this.#done(bytes));
+    submitTo(this.#options.device, slot);
   }
 
-  #done(bytes: number): void {
+  readonly #onResult: OnResult = (slot, error, data) => {
+    try {
+      this.#answer(slot, error, data);
+    } catch (cause: unknown) {
+      this.#options.log.error("lost a reply", { error: errorMessage(cause) });
+    }
+    const bytes = payloadBytes(slot);
     this.#running -= 1;
     this.#runningBytes -= bytes;
     this.#memory.release(bytes);
-    if (this.#running === 0) for (const resolve of this.#waiting.splice(0)) resolve();
     if (!this.#stopped && this.#hasRoom()) this.#options.readiness.resume(this.#options.fuse);
-  }
+    if (this.#stopped && this.#running === 0)
+      for (const resolve of this.#waiting.splice(0)) resolve();
+  };
 
-  /** Resolves to the payload of a read or a write. */
-  #perform(request: FuseRequest): Promise<Uint8Array | undefined> | undefined {
-    const { device } = this.#options;
-    switch (request.kind) {
-      case "read":
-        return this.#read(request.offset, request.lengthBytes);
-      case "write": {
-        const data = this.#memory.keep(request.data);
-        return device.write(request.offset, data).then(() => data);
-      }
-      case "zero":
-        return device.discard(request.offset, request.lengthBytes).then(() => undefined);
-      case "sync":
-        return device.flush().then(() => undefined);
-      default:
-        return undefined;
-    }
-  }
-
-  /** Past the end there is nothing, as in any file. */
-  #read(offset: number, lengthBytes: number): Promise<Uint8Array> {
-    const { device } = this.#options;
-    const length = Math.max(0, Math.min(lengthBytes, device.sizeBytes - offset));
-    return length === 0 ? Promise.resolve(new Uint8Array(0)) : device.read(offset, length);
-  }
-
-  async #answer(
-    unique: bigint,
-    request: FuseRequest,
-    call: Promise<Uint8Array | undefined>,
-  ): Promise<void> {
+  #answer(slot: Slot, error: Error | undefined, data: Uint8Array): void {
+    const { fuse } = this.#options;
+    const { kind, unique } = slot;
+    if (error !== undefined) return this.#refuse(slot, error);
+    if (this.#failure !== undefined && kind !== "read")
+      return this.#refuse(slot, new Error(this.#failure));
     try {
-      const data = await this.#limited(request, call);
-      if (this.#failure !== undefined && request.kind !== "read") throw new Error(this.#failure);
-      if (request.kind === "write") this.#reply(encodeWritten(unique, request.data.byteLength));
-      else if (data === undefined) this.#reply(encodeHead(unique, 0, 0));
-      else this.#reply(encodeHead(unique, 0, data.byteLength), data);
-      if (data !== undefined) this.#memory.reuse(data);
+      if (kind === "write") replyWritten(fuse, unique, slot.lengthBytes);
+      else replyData(fuse, unique, data);
     } catch (cause: unknown) {
-      this.#options.log.error(`${request.kind} failed`, { error: errorMessage(cause) });
-      if (isFatal(request, cause)) this.#fail(`${request.kind} failed: ${errorMessage(cause)}`);
-      this.#reply(encodeHead(unique, errnoOf(cause), 0));
+      return this.#refuse(slot, cause);
     }
+    this.#memory.reuse(kind === "write" ? slot.data : data);
   }
 
-  async #limited<T>(request: FuseRequest, call: Promise<T>): Promise<T> {
-    const { requestMs } = this.#options;
-    if (requestMs === undefined) return await call;
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<never>((_, reject) => {
-      const message = `${request.kind} took longer than ${String(requestMs)} ms`;
-      timer = setTimeout(() => reject(new Error(message)), requestMs);
-    });
-    try {
-      return await Promise.race([call, late]);
-    } finally {
-      clearTimeout(timer);
-    }
-  }
-
-  #reply(...parts: readonly Uint8Array[]): void {
-    try {
-      writevSync(this.#options.fuse, parts);
-    } catch (cause: unknown) {
-      // ENOENT: the request was taken back; ENODEV: the file system has ended.
-      const code = (cause as NodeJS.ErrnoException).code ?? "";
-      if (code !== "ENOENT" && code !== "ENODEV") throw cause;
-    }
+  #refuse(slot: Slot, cause: unknown): void {
+    const what = `${OPERATION_NAMES[slot.kind]} failed`;
+    this.#options.log.error(what, { error: errorMessage(cause) });
+    if (isFatal(slot, cause)) this.#fail(`${what}: ${errorMessage(cause)}`);
+    replyError(this.#options.fuse, slot.unique, errnoOf(cause));
   }
 }
 
-function payloadBytes(request: FuseRequest): number {
-  if (request.kind === "write") return request.data.byteLength;
-  return request.kind === "read" ? request.lengthBytes : 0;
+function payloadBytes({ kind, lengthBytes }: Slot): number {
+  return kind === "discard" ? 0 : lengthBytes;
 }
 
 /** A full disk can get room again, and one unreadable block says nothing about the others. */
-function isFatal(request: FuseRequest, cause: unknown): boolean {
+function isFatal(request: Slot, cause: unknown): boolean {
   const code = cause instanceof RawstorError ? cause.code : undefined;
   if (request.kind === "read") return code === "RAWSTOR_FENCED" || code === "RAWSTOR_CLOSED";
   return code !== "RAWSTOR_NO_SPACE";

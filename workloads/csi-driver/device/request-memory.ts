@@ -1,5 +1,6 @@
 // The memory of FUSE requests, shared by all volumes of a node. The payload of a failed write is
 // never written to again, so it stays valid while a socket or a retry refers to it.
+import type { RequestBuffer } from "#workloads/core/rawstor/fuse/index.ts";
 import { REQUEST_BYTES_MAX, TRANSFER_BYTES_MAX } from "#workloads/core/rawstor/fuse/index.ts";
 import { payloads } from "#workloads/rawstor/index.ts";
 
@@ -11,15 +12,20 @@ const OWN_BYTES = 2 << 20;
 export class RequestMemory {
   readonly #sharedBytes: number;
   #heldBytes = 0;
-  #readBuffer: Buffer | undefined;
+  #readBuffer: RequestBuffer | undefined;
 
   constructor(sharedBytes: number = SHARED_BYTES) {
     this.#sharedBytes = sharedBytes;
   }
 
   /** Takes the next request. The request after it overwrites whatever was not kept. */
-  get readBuffer(): Buffer {
-    return (this.#readBuffer ??= payloads.take(REQUEST_BYTES_MAX));
+  get readBuffer(): RequestBuffer {
+    if (this.#readBuffer !== undefined) return this.#readBuffer;
+    const { buffer, byteOffset } = payloads.take(REQUEST_BYTES_MAX);
+    // A plain array, because `subarray` of a Buffer is slower.
+    const bytes = new Uint8Array(buffer, byteOffset, REQUEST_BYTES_MAX);
+    this.#readBuffer = { bytes, view: new DataView(buffer, byteOffset, REQUEST_BYTES_MAX) };
+    return this.#readBuffer;
   }
 
   /** Returns the bytes of `payload`, a part of the read buffer, unchanged until {@link reuse}. */

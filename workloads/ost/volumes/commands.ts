@@ -181,7 +181,7 @@ function serveMarks(object: StoredObject, request: VolumeRequest): Answered {
 }
 
 function bytesRead(read: { readonly payload: Uint8Array; readonly hash: bigint }): Answer {
-  return { result: read.payload.byteLength, ...read };
+  return { result: read.payload.byteLength, payload: read.payload, hash: read.hash };
 }
 
 function after(change: undefined | Promise<void>): Answered {

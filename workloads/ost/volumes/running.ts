@@ -22,6 +22,7 @@ export class Running {
 
   #leave(): void {
     this.#count -= 1;
-    if (this.#count === 0) for (const wake of this.#waiting.splice(0)) wake();
+    if (this.#count > 0 || this.#waiting.length === 0) return;
+    for (const wake of this.#waiting.splice(0)) wake();
   }
 }

@@ -6,20 +6,25 @@ import type { Socket } from "node:net";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import type { HelloBody, VolumeCommand, VolumeRequest } from "#workloads/core/rawstor/ost/index.ts";
+import type {
+  HelloBody,
+  VolumeCommand,
+  VolumeRequest,
+  VolumeResponse,
+} from "#workloads/core/rawstor/ost/index.ts";
 import {
   decodeBody,
   encodeBody,
-  encodeVolumeResponse,
   errno,
   parseHello,
   VOLUME_PROTOCOL_VERSION,
   VolumeRequestDecoder,
+  volumeResponseFormat,
 } from "#workloads/core/rawstor/ost/index.ts";
 import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 import { isSameProof, volumeKeyOf, volumeProof } from "#workloads/platform/hash/index.ts";
-import { corkTurn } from "#workloads/platform/sockets/index.ts";
+import { FrameWriter } from "#workloads/platform/sockets/index.ts";
 
 import { OstError, resultOf } from "../errors.ts";
 import { endSoon, OUTPUT_BYTES_MAX } from "../socket-output.ts";
@@ -27,7 +32,6 @@ import type { OstMetrics } from "../metrics.ts";
 import type { PendingConnections } from "../pending-connections.ts";
 import { PENDING_BYTES_MAX } from "../pending-connections.ts";
 import { StallWatch } from "../stall-watch.ts";
-import { giveBack } from "../session.ts";
 import type { OstStore } from "../store.ts";
 import type { Answer } from "./answers.ts";
 import { serveVolume } from "./commands.ts";
@@ -81,6 +85,7 @@ const WRITES: ReadonlySet<VolumeCommand> = new Set(["write", "fill", "layer-fill
 export class VolumeSession {
   readonly #options: VolumeSessionOptions;
   readonly #decoder: VolumeRequestDecoder;
+  readonly #writer: FrameWriter<VolumeResponse>;
   #stage: Stage = { kind: "greeting" };
   readonly #stall: StallWatch;
   #running = 0;
@@ -93,6 +98,9 @@ export class VolumeSession {
     this.#options = options;
     this.#stall = new StallWatch(options.socket, options.logger);
     this.#decoder = new VolumeRequestDecoder((lengthBytes) => options.buffers.take(lengthBytes));
+    this.#writer = new FrameWriter(options.socket, volumeResponseFormat, (payload) => {
+      options.buffers.give(payload);
+    });
     options.socket.on("drain", () => {
       this.#readOrWait();
     });
@@ -103,7 +111,7 @@ export class VolumeSession {
     return this.#decoder.rest;
   }
 
-  /** Takes what the peer has sent. */
+  /** Takes what the peer has sent. The memory of `chunk` may be reused afterwards. */
   receive(chunk: Uint8Array): void {
     if (this.#ending) return;
     this.#stall.heard();
@@ -143,28 +151,35 @@ export class VolumeSession {
     return true;
   }
 
+  /** A request that need not wait for the disk is answered before this returns. */
   #start(request: VolumeRequest): void {
-    const bytes =
-      request.payload.byteLength + (READS.has(request.command) ? request.lengthBytes : 0);
-    this.#running += 1;
-    this.#runningBytes += bytes;
-    const finish = (answer: Answer) => {
-      this.#running -= 1;
-      this.#runningBytes -= bytes;
-      this.#options.buffers.give(request.payload);
-      this.#answer(request, answer);
-      this.#readOrWait();
-      this.#endIfIdle();
-    };
     let answer: Answer | Promise<Answer>;
     try {
       answer = this.#serve(request);
     } catch (cause: unknown) {
       answer = this.#refusal(cause);
     }
-    if (!(answer instanceof Promise)) finish(answer);
     // A rejection of this is a bug (known failures become refusals) and ends the process.
-    else void answer.catch((cause: unknown) => this.#refusal(cause)).then(finish);
+    if (answer instanceof Promise) void this.#answerLater(request, answer);
+    else this.#answer(request, answer);
+  }
+
+  async #answerLater(request: VolumeRequest, pending: Promise<Answer>): Promise<void> {
+    const bytes =
+      request.payload.byteLength + (READS.has(request.command) ? request.lengthBytes : 0);
+    this.#running += 1;
+    this.#runningBytes += bytes;
+    let answer: Answer;
+    try {
+      answer = await pending;
+    } catch (cause: unknown) {
+      answer = this.#refusal(cause);
+    }
+    this.#running -= 1;
+    this.#runningBytes -= bytes;
+    this.#answer(request, answer);
+    this.#readOrWait();
+    this.#endIfIdle();
   }
 
   #serve(request: VolumeRequest): Answer | Promise<Answer> {
@@ -234,17 +249,15 @@ export class VolumeSession {
   }
 
   #answer({ command, cid, payload: sent }: VolumeRequest, answer: Answer): void {
-    const { socket, metrics, buffers, answered } = this.#options;
+    const { metrics, buffers, answered } = this.#options;
     const { result, payload = empty, hash = xxh3Direct(payload) } = answer;
     metrics.answeredVolume(command, result, {
       readBytes: READS.has(command) ? payload.byteLength : 0,
       writeBytes: WRITES.has(command) ? sent.byteLength : 0,
     });
     answered();
-    if (!socket.writable) return;
-    corkTurn(socket);
-    socket.write(encodeVolumeResponse({ command, cid, result, hash, payload }));
-    if (payload.byteLength > 0) socket.write(payload, giveBack(buffers, payload));
+    this.#writer.write({ command, cid, result, hash, payload });
+    buffers.give(sent);
   }
 
   #readOrWait(): void {
@@ -258,7 +271,10 @@ export class VolumeSession {
 
   #endIfIdle(): void {
     if (!this.#ending || this.#running > 0) return;
-    void this.#flushForStop().then(() => endSoon(this.#options.socket));
+    void this.#flushForStop().then(() => {
+      this.#writer.flush();
+      endSoon(this.#options.socket);
+    });
   }
 
   /** Without this, the client would suspect lost writes after an orderly reboot of the node. */
@@ -278,12 +294,9 @@ export class VolumeSession {
 
   #announceStop(body: { readonly isFlushed: boolean }): void {
     const stage = this.#stage;
-    const { socket } = this.#options;
-    if (stage.kind !== "open" || stage.hello.wantsStopNotice !== true || !socket.writable) return;
+    if (stage.kind !== "open" || stage.hello.wantsStopNotice !== true) return;
     const payload = encodeBody(body);
     const hash = xxh3Direct(payload);
-    corkTurn(socket);
-    socket.write(encodeVolumeResponse({ command: "stopping", cid: 0, result: 0, hash, payload }));
-    socket.write(payload);
+    this.#writer.write({ command: "stopping", cid: 0, result: 0, hash, payload });
   }
 }

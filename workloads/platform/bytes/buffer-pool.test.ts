@@ -20,11 +20,19 @@ describe("BufferPool", () => {
   it("ignores buffers of others, and small ones, which share memory", () => {
     const pool = new BufferPool();
     const foreign = Buffer.alloc(MIB);
-    const small = pool.take(4096);
+    const small = pool.take(512);
     pool.give(foreign);
     pool.give(small);
     expect(pool.take(MIB).buffer).not.toBe(foreign.buffer);
-    expect(pool.take(4096).byteLength).toBe(4096);
+    expect(pool.take(512).byteLength).toBe(512);
+  });
+
+  it.each([4096, 4097, 6144, 6145, 8192])("lends %i bytes again", (lengthBytes) => {
+    const pool = new BufferPool();
+    const first = pool.take(lengthBytes);
+    pool.give(first);
+    const again = pool.take(lengthBytes);
+    expect([again.buffer === first.buffer, again.byteLength]).toEqual([true, lengthBytes]);
   });
 
   it("does not lend a buffer again after a part of it was forgotten", () => {

@@ -1,49 +1,63 @@
-// Large buffers that are used again. New memory costs a page fault for every 4 KiB: a MiB that is
+// Buffers that are used again. New memory costs a page fault for every 4 KiB: a MiB that is
 // written to for the first time takes longer than copying it.
 
 /** Below this, new memory comes from a slab that is warm anyway. */
-const LARGE_BYTES = 32 << 10;
+const POOLED_BYTES_MIN = 4 << 10;
 /** Kept for later at most. */
 const FREE_BYTES_MAX = 64 << 20;
 
+interface Entry {
+  readonly whole: Buffer;
+  /** Set by `take`; reset by `give` and `forget`. */
+  isLent: boolean;
+}
+
 /** Lends buffers. A buffer that does not come back is left to the garbage collector. */
 export class BufferPool {
-  readonly #free = new Map<number, Buffer[]>();
-  readonly #lent = new WeakSet<ArrayBufferLike>();
+  /** By capacity. */
+  readonly #free = new Map<number, Entry[]>();
+  readonly #entries = new WeakMap<ArrayBufferLike, Entry>();
   #freeBytes = 0;
 
   /** A buffer with anything in it. */
   take(lengthBytes: number): Buffer {
-    if (lengthBytes < LARGE_BYTES) return Buffer.allocUnsafe(lengthBytes);
+    if (lengthBytes < POOLED_BYTES_MIN) return Buffer.allocUnsafe(lengthBytes);
     const capacity = capacityFor(lengthBytes);
     const kept = this.#free.get(capacity)?.pop();
     if (kept !== undefined) this.#freeBytes -= capacity;
-    const whole = kept ?? Buffer.allocUnsafeSlow(capacity);
-    this.#lent.add(whole.buffer);
-    return whole.subarray(0, lengthBytes);
+    const entry = kept ?? this.#allocate(capacity);
+    entry.isLent = true;
+    return lengthBytes === capacity ? entry.whole : entry.whole.subarray(0, lengthBytes);
   }
 
   /** Makes {@link give} ignore a buffer that may still be read after its owner is done with it. */
   forget(bytes: Uint8Array): void {
-    this.#lent.delete(bytes.buffer);
+    const entry = this.#entries.get(bytes.buffer);
+    if (entry !== undefined) entry.isLent = false;
   }
 
   /** Takes back a buffer that nothing reads or writes any more; ignores those it has not lent. */
   give(bytes: Uint8Array): void {
-    const { buffer } = bytes;
-    if (!this.#lent.delete(buffer)) return;
-    const capacity = buffer.byteLength;
+    const entry = this.#entries.get(bytes.buffer);
+    if (entry?.isLent !== true) return;
+    entry.isLent = false;
+    const capacity = entry.whole.byteLength;
     if (this.#freeBytes + capacity > FREE_BYTES_MAX) return;
     this.#freeBytes += capacity;
     const free = this.#free.get(capacity);
-    const whole = Buffer.from(buffer as ArrayBuffer);
-    if (free === undefined) this.#free.set(capacity, [whole]);
-    else free.push(whole);
+    if (free === undefined) this.#free.set(capacity, [entry]);
+    else free.push(entry);
+  }
+
+  #allocate(capacity: number): Entry {
+    const entry = { whole: Buffer.allocUnsafeSlow(capacity), isLent: false };
+    this.#entries.set(entry.whole.buffer, entry);
+    return entry;
   }
 }
 
 /** Few sizes, so that buffers fit again: powers of two and the middles between them. */
 function capacityFor(lengthBytes: number): number {
-  const power = 2 ** Math.ceil(Math.log2(lengthBytes));
-  return lengthBytes <= power * 0.75 ? power * 0.75 : power;
+  const half = 1 << (31 - Math.clz32(lengthBytes - 1));
+  return lengthBytes <= half * 1.5 ? half * 1.5 : half * 2;
 }

@@ -10,25 +10,30 @@ import { xxh3 } from "./index.ts";
 /** koffi answers a number where the value fits one. */
 type HashAt = (address: number, lengthBytes: number) => number | bigint;
 
+type HashOf = (data: Uint8Array, lengthBytes: number) => number | bigint;
+
 /** Undefined on other systems than Linux, where the addon's functions are used. */
-function bind(): HashAt | undefined {
+function bind(): { readonly hashAt: HashAt; readonly hashOf: HashOf } | undefined {
   if (process.platform !== "linux") return undefined;
   const maps = readFileSync("/proc/self/maps", "utf8");
   const library = / (\/.*\/xxhash-addon\/.*\.node)$/m.exec(maps)?.[1];
   if (library === undefined) return undefined;
   // On x86 the dispatching form chooses the widest vector instructions of the processor.
   const name = process.arch === "x64" ? "XXH3_64bits_dispatch" : "XXH3_64bits";
-  return koffi.load(library).func(`uint64_t ${name}(uintptr_t data, size_t length)`);
+  const loaded = koffi.load(library);
+  return {
+    hashAt: loaded.func(`uint64_t ${name}(uintptr_t data, size_t length)`),
+    hashOf: loaded.func(`uint64_t ${name}(const void *data, size_t length)`),
+  };
 }
 
-const hashAt = bind();
+const { hashAt, hashOf } = bind() ?? {};
 const EMPTY_HASH = xxh3(new Uint8Array(0));
 
 /** {@link xxh3}, with the widest vector instructions and without an allocation. */
 export function xxh3Direct(data: Uint8Array): bigint {
   if (data.byteLength === 0) return EMPTY_HASH;
-  if (hashAt === undefined) return xxh3(data);
-  return BigInt(hashAt(Number(koffi.address(data)), data.byteLength));
+  return hashOf === undefined ? xxh3(data) : BigInt(hashOf(data, data.byteLength));
 }
 
 /** Calls `take` with {@link xxh3} of each block of `data`, in order; the last may be short. */
@@ -37,6 +42,10 @@ export function xxh3Blocks(
   blockBytes: number,
   take: (hash: bigint, index: number) => void,
 ): void {
+  if (data.byteLength === blockBytes) {
+    take(xxh3Direct(data), 0);
+    return;
+  }
   const address = Number(koffi.address(data));
   for (let at = 0, index = 0; at < data.byteLength; at += blockBytes, index++) {
     const lengthBytes = Math.min(blockBytes, data.byteLength - at);

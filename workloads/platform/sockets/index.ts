@@ -2,7 +2,8 @@
 import type { Socket } from "node:net";
 import { connect } from "node:net";
 
-export { onBytes } from "./receive.ts";
+export { beginBatch, corkTurn, endBatch, FrameWriter } from "./frame-writer.ts";
+export { onBytes, onLentBytes } from "./receive.ts";
 
 /** Connects within `connectMs`; else answers why not. Host names and IPv6 are fine. */
 export async function openSocket(
@@ -23,11 +24,4 @@ export async function openSocket(
   socket.on("error", () => undefined);
   socket.destroy();
   return { problem };
-}
-
-/** All that is written in this turn of the event loop leaves in one system call. */
-export function corkTurn(socket: Socket): void {
-  if (socket.writableCorked > 0) return;
-  socket.cork();
-  process.nextTick(() => socket.uncork());
 }

@@ -3,6 +3,16 @@
 import { readSync } from "node:fs";
 import type { Socket } from "node:net";
 
+import { descriptorOf, readInto } from "./descriptor.ts";
+import { beginBatch, endBatch } from "./frame-writer.ts";
+
+/** Knows the memory that the receiver wants filled next. */
+interface Decoder {
+  readonly rest: Uint8Array | undefined;
+}
+
+/** All sockets of {@link onLentBytes} read into this memory, one after another. */
+const lentBytes = new Uint8Array(64 << 10);
 /** Less is left to Node: one of its reads takes it, and the next frames with it. */
 const DIRECT_BYTES_MIN = 64 << 10;
 
@@ -12,24 +22,53 @@ const DIRECT_BYTES_MIN = 64 << 10;
  */
 export function onBytes(
   socket: Socket,
-  decoder: { readonly rest: Uint8Array | undefined },
+  decoder: Decoder,
   receive: (chunk: Uint8Array) => void,
 ): void {
-  socket.on("data", (chunk: Buffer) => {
+  socket.on("data", (chunk: Buffer) => deliver(socket, decoder, receive, chunk));
+}
+
+/**
+ * Like {@link onBytes}, without an allocation for each read: a chunk is valid only until `receive`
+ * returns. The socket must not have been paused before.
+ */
+export function onLentBytes(
+  socket: Socket,
+  decoder: Decoder,
+  receive: (chunk: Uint8Array) => void,
+): void {
+  onBytes(socket, decoder, receive);
+  // Bytes that the stream holds come before those of the descriptor.
+  if (socket.readableLength > 0) return;
+  readInto(socket, lentBytes, (count) => {
+    deliver(socket, decoder, receive, lentBytes.subarray(0, count));
+  });
+}
+
+/** The frames that `receive` writes leave together. */
+function deliver(
+  socket: Socket,
+  decoder: Decoder,
+  receive: (chunk: Uint8Array) => void,
+  chunk: Uint8Array,
+): void {
+  beginBatch();
+  try {
     receive(chunk);
     const { rest } = decoder;
     if (rest === undefined || rest.byteLength < DIRECT_BYTES_MIN) return;
     const count = readNow(socket, rest);
     if (count > 0) receive(rest.subarray(0, count));
-  });
+  } finally {
+    endBatch();
+  }
 }
 
 /** Bytes read without waiting. The end of the stream is left for Node to find. */
 function readNow(socket: Socket, into: Uint8Array): number {
   // Bytes that the stream holds come before those of the descriptor.
   if (socket.destroyed || socket.isPaused() || socket.readableLength > 0) return 0;
-  // @NOTE Node has no public name for the descriptor; without one, all bytes go through the stream.
-  const fd = (socket as { readonly _handle?: { readonly fd?: number } | null })._handle?.fd ?? -1;
+  const fd = descriptorOf(socket);
   if (fd < 0) return 0;
   try {
     return readSync(fd, into, 0, into.byteLength, null);

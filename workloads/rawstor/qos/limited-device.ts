@@ -2,8 +2,10 @@
 // arrival. A read, write or discard is one operation, and only reads and writes count as bytes.
 // Flushes are free, and rebuilds run below this device.
 import type { MapQos } from "#api/rawstor/v1alpha1/index.ts";
+import type { BlockRequest } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { DeviceHealth, RemoteDevice } from "../block-device.ts";
+import { NO_DATA, SubmittedBlocks, submitTo } from "../block-request.ts";
 import { RawstorError } from "../errors.ts";
 import type { VolumeTime } from "../volume/ports.ts";
 import { TokenBucket } from "./token-bucket.ts";
@@ -14,20 +16,21 @@ const RECHECK_MS = 100;
 export const WAITING_MAX = 4096;
 
 /** Applies the limits that `limits` returns at each moment. Closing it closes `device`. */
-export class LimitedDevice implements RemoteDevice {
+export class LimitedDevice extends SubmittedBlocks implements RemoteDevice {
   readonly #device: RemoteDevice;
   readonly #limits: () => MapQos | undefined;
   readonly #time: VolumeTime;
   readonly #operations = new TokenBucket();
   readonly #bytes = new TokenBucket();
   /** Oldest first. A timer for `#drain` runs whenever it is not empty. */
-  readonly #waiting: { readonly bytes: number; readonly start: () => void }[] = [];
+  readonly #waiting: BlockRequest[] = [];
   /** Set by `close` and `abort`. The device below then answers or refuses all requests. */
   #isEnding = false;
   /** The calls of `suspendLimits` that have not been ended. */
   #suspensions = 0;
 
   constructor(device: RemoteDevice, limits: () => MapQos | undefined, time: VolumeTime) {
+    super();
     this.#device = device;
     this.#limits = () => (this.#suspensions > 0 ? undefined : limits());
     this.#time = time;
@@ -41,20 +44,16 @@ export class LimitedDevice implements RemoteDevice {
     return this.#device.health;
   }
 
-  read(offset: number, lengthBytes: number): Promise<Uint8Array> {
-    return this.#admit(lengthBytes, () => this.#device.read(offset, lengthBytes));
-  }
-
-  write(offset: number, data: Uint8Array, options?: { readonly sync?: boolean }): Promise<void> {
-    return this.#admit(data.byteLength, () => this.#device.write(offset, data, options));
-  }
-
-  discard(offset: number, lengthBytes: number): Promise<void> {
-    return this.#admit(0, () => this.#device.discard(offset, lengthBytes));
-  }
-
-  flush(): Promise<void> {
-    return this.#device.flush();
+  submit(request: BlockRequest): void {
+    const waiting = this.#waiting.length;
+    if (request.kind === "flush" || (waiting === 0 && this.#admitsFirst(request))) {
+      submitTo(this.#device, request);
+    } else if (waiting < WAITING_MAX) {
+      this.#waiting.push(request);
+    } else {
+      const message = `${String(waiting)} requests already wait for the limits in spec.qos`;
+      request.complete(new RawstorError("RAWSTOR_BUSY", message), NO_DATA);
+    }
   }
 
   resized(): Promise<number> {
@@ -77,22 +76,16 @@ export class LimitedDevice implements RemoteDevice {
     return this.#device.close();
   }
 
-  #admit<T>(bytes: number, call: () => Promise<T>): Promise<T> {
-    const waiting = this.#waiting.length;
-    if (waiting === 0) {
-      if (this.#isEnding || this.#limits() === undefined) return call();
-      const waitMs = this.#tryTake(bytes);
-      if (waitMs === 0) return call();
-      this.#drainAfter(waitMs);
-    } else if (waiting >= WAITING_MAX) {
-      const message = `${String(waiting)} requests already wait for the limits in spec.qos`;
-      return Promise.reject(new RawstorError("RAWSTOR_BUSY", message));
-    }
-    return new Promise((resolve) => this.#waiting.push({ bytes, start: () => resolve(call()) }));
+  /** Whether a request may pass while none waits. If not, this starts the timer for `#drain`. */
+  #admitsFirst(request: BlockRequest): boolean {
+    if (this.#isEnding || this.#limits() === undefined) return true;
+    const waitMs = this.#tryTake(request);
+    if (waitMs > 0) this.#drainAfter(waitMs);
+    return waitMs === 0;
   }
 
   /** Takes the tokens of a request and returns 0, or returns how long it must wait. */
-  #tryTake(bytes: number): number {
+  #tryTake({ kind, lengthBytes }: BlockRequest): number {
     const { iops, bytesPerSecond } = this.#limits() ?? {};
     const nowMs = this.#time.nowMs();
     const waitMs = Math.max(
@@ -101,7 +94,7 @@ export class LimitedDevice implements RemoteDevice {
     );
     if (waitMs > 0) return waitMs;
     this.#operations.take(1);
-    this.#bytes.take(bytes);
+    this.#bytes.take(kind === "discard" ? 0 : lengthBytes);
     return 0;
   }
 
@@ -111,18 +104,18 @@ export class LimitedDevice implements RemoteDevice {
 
   #drain(): void {
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
-      const waitMs = this.#tryTake(next.bytes);
+      const waitMs = this.#tryTake(next);
       if (waitMs > 0) {
         this.#drainAfter(waitMs);
         return;
       }
       this.#waiting.shift();
-      next.start();
+      submitTo(this.#device, next);
     }
   }
 
   #startAll(): void {
     this.#isEnding = true;
-    for (const { start } of this.#waiting.splice(0)) start();
+    for (const request of this.#waiting.splice(0)) submitTo(this.#device, request);
   }
 }

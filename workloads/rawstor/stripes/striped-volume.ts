@@ -3,10 +3,14 @@
 import { assert } from "#api/base/index.ts";
 import type { StripeLayout, StripePiece } from "#api/workload/volume-stripes.ts";
 import { piecesOf, stripeBytesOf, volumeBytesOf } from "#api/workload/volume-stripes.ts";
+import type { BlockRequest } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { DeviceHealth, RemoteDevice } from "../block-device.ts";
+import { NO_DATA, SubmittedBlocks, submitTo } from "../block-request.ts";
 import { RawstorError } from "../errors.ts";
+import { rangeErrorOf } from "../running-calls.ts";
 import type { VolumeTime } from "../volume/ports.ts";
+import { SplitRequest } from "./split-request.ts";
 
 /** What the volume needs of one stripe. */
 export interface Stripe extends RemoteDevice {
@@ -21,7 +25,7 @@ const FENCE_CHECK_MS = 500;
  * A volume of several open stripes. Once one stripe is fenced, another client has the volume: all
  * stripes are aborted, and every waiting or later call fails with RAWSTOR_FENCED.
  */
-export class StripedVolume implements RemoteDevice {
+export class StripedVolume extends SubmittedBlocks implements RemoteDevice {
   readonly #layout: StripeLayout;
   readonly #stripes: readonly Stripe[];
   readonly #time: VolumeTime;
@@ -33,6 +37,7 @@ export class StripedVolume implements RemoteDevice {
   #closing: Promise<void> | undefined;
 
   constructor(layout: StripeLayout, stripes: readonly Stripe[], time: VolumeTime) {
+    super();
     this.#layout = layout;
     this.#stripes = stripes;
     this.#time = time;
@@ -61,45 +66,20 @@ export class StripedVolume implements RemoteDevice {
     return worst;
   }
 
-  async read(offset: number, lengthBytes: number): Promise<Uint8Array> {
-    const pieces = this.#split(offset, lengthBytes);
-    const parts = await this.#all(
-      pieces.map((piece) => this.#stripeOf(piece).read(piece.offset, piece.lengthBytes)),
-    );
-    if (parts.length === 1 && parts[0] !== undefined) return parts[0];
-    const data = new Uint8Array(lengthBytes);
-    for (const [at, part] of parts.entries()) data.set(part, pieces[at]?.start);
-    return data;
-  }
-
-  async write(
-    offset: number,
-    data: Uint8Array,
-    options?: { readonly sync?: boolean },
-  ): Promise<void> {
-    await this.#all(
-      this.#split(offset, data.byteLength).map((piece) => {
-        const part = data.subarray(piece.start, piece.start + piece.lengthBytes);
-        return this.#stripeOf(piece).write(piece.offset, part, options);
-      }),
-    );
-  }
-
-  async flush(): Promise<void> {
-    this.#assertNotFenced();
-    await this.#all(this.#stripes.map((stripe) => stripe.flush()));
-  }
-
-  /** The chunks of a range are adjacent within each stripe, so each stripe gets one request. */
-  async discard(offset: number, lengthBytes: number): Promise<void> {
-    this.#assertUsable(offset, lengthBytes);
-    await this.#all(
-      this.#stripes.flatMap((stripe, index) => {
-        const from = stripeBytesOf(this.#layout, offset, index);
-        const to = stripeBytesOf(this.#layout, offset + lengthBytes, index);
-        return to > from ? [stripe.discard(from, to - from)] : [];
-      }),
-    );
+  submit(request: BlockRequest): void {
+    const { offset, lengthBytes } = request;
+    const refusal = this.#fenceError() ?? rangeErrorOf(offset, lengthBytes, this.#sizeBytes);
+    if (refusal !== undefined) {
+      request.complete(refusal, NO_DATA);
+      return;
+    }
+    const pieces = this.#piecesOf(request);
+    if (pieces.length === 0) {
+      request.complete(undefined, NO_DATA);
+      return;
+    }
+    const split = new SplitRequest(request, pieces.length, this.#fenceError);
+    for (const piece of pieces) submitTo(this.#stripeOf(piece), split.partOf(piece));
   }
 
   async resized(): Promise<number> {
@@ -115,13 +95,19 @@ export class StripedVolume implements RemoteDevice {
 
   close(): Promise<void> {
     this.#cancelCheck();
-    this.#closing ??= settle(this.#stripes.map((stripe) => stripe.close())).then(() => undefined);
+    this.#closing ??= closeAll(this.#stripes);
     return this.#closing;
   }
 
-  #split(offset: number, lengthBytes: number): readonly StripePiece[] {
-    this.#assertUsable(offset, lengthBytes);
-    return piecesOf(this.#layout, offset, lengthBytes);
+  #piecesOf({ kind, offset, lengthBytes }: BlockRequest): readonly StripePiece[] {
+    if (kind === "read" || kind === "write") return piecesOf(this.#layout, offset, lengthBytes);
+    // The chunks of a range are adjacent within each stripe, so each stripe gets one discard.
+    return this.#stripes.flatMap((_, index) => {
+      if (kind === "flush") return [{ stripe: index, offset: 0, lengthBytes: 0, start: 0 }];
+      const from = stripeBytesOf(this.#layout, offset, index);
+      const to = stripeBytesOf(this.#layout, offset + lengthBytes, index);
+      return to > from ? [{ stripe: index, offset: from, lengthBytes: to - from, start: 0 }] : [];
+    });
   }
 
   #stripeOf({ stripe: index }: StripePiece): Stripe {
@@ -131,27 +117,11 @@ export class StripedVolume implements RemoteDevice {
   }
 
   /** A result counts only if no stripe is known to be fenced by the time that it arrives. */
-  async #all<T>(calls: readonly Promise<T>[]): Promise<readonly T[]> {
-    try {
-      return await settle(calls);
-    } finally {
-      this.#assertNotFenced();
-    }
-  }
-
-  #assertUsable(offset: number, lengthBytes: number): void {
-    this.#assertNotFenced();
-    if (offset >= 0 && offset + lengthBytes <= this.#sizeBytes) return;
-    const what = `${String(lengthBytes)} bytes at ${String(offset)}`;
-    const message = `${what} reach beyond the end at ${String(this.#sizeBytes)}`;
-    throw new RawstorError("RAWSTOR_NO_SPACE", message);
-  }
-
-  #assertNotFenced(): void {
-    if (!this.#stopIfFenced()) return;
+  readonly #fenceError = (): RawstorError | undefined => {
+    if (!this.#stopIfFenced()) return undefined;
     const message = `stripe ${String(this.#fencedIndex)}: another client has opened the volume`;
-    throw new RawstorError("RAWSTOR_FENCED", message);
-  }
+    return new RawstorError("RAWSTOR_FENCED", message);
+  };
 
   /** Aborts all stripes when the first one is found fenced. Returns whether one is fenced. */
   #stopIfFenced(): boolean {
@@ -176,19 +146,9 @@ function severityOf(health: DeviceHealth): number {
   return health.code === "RAWSTOR_FENCED" ? Infinity : Number.MAX_VALUE;
 }
 
-/**
- * Waits for every call, so that the caller may reuse its buffer, and then throws the first error.
- * Lost writes take precedence, because a stripe reports them only once.
- */
-async function settle<T>(calls: readonly Promise<T>[]): Promise<readonly T[]> {
-  const values: T[] = [];
-  const errors: unknown[] = [];
-  for (const result of await Promise.allSettled(calls)) {
-    if (result.status === "fulfilled") values.push(result.value);
-    else errors.push(result.reason);
-  }
-  if (errors.length === 0) return values;
-  const isInDoubt = (cause: unknown): boolean =>
-    cause instanceof RawstorError && cause.code === "RAWSTOR_IN_DOUBT";
-  throw errors.find(isInDoubt) ?? errors[0];
+/** Waits until every stripe is closed, and then throws the first error. */
+async function closeAll(stripes: readonly Stripe[]): Promise<void> {
+  const results = await Promise.allSettled(stripes.map((stripe) => stripe.close()));
+  const failed = results.find((one) => one.status === "rejected");
+  if (failed !== undefined) throw failed.reason;
 }

@@ -5,6 +5,7 @@
 import { backoffMs, PlatformError } from "#api/base/index.ts";
 import type { CopyFailure } from "#workloads/core/rawstor/volume/index.ts";
 import type {
+  BlockRequest,
   Incarnation,
   ObjectId,
   TargetObject,
@@ -13,7 +14,10 @@ import type {
   VolumeTarget,
 } from "#workloads/core/rawstor/ost/index.ts";
 
+import { completeWith, FLUSH, NO_DATA, perform } from "../block-request.ts";
 import { RawstorError } from "../errors.ts";
+import type { OnAttempt } from "./copy-attempt.ts";
+import { CopyAttempt } from "./copy-attempt.ts";
 import type { Connect, VolumeTime } from "./ports.ts";
 import { pause } from "./ports.ts";
 
@@ -201,11 +205,22 @@ export class CopyLink {
   }
 
   /**
-   * Reads from the replica. Fails if the replica may have lost writes, even if another request
-   * detected the loss while this read was waiting for the reconnect.
+   * Sends a request to the replica, with the retries and errors of {@link run}. A change without
+   * sync counts as unflushed. A read or flush fails if the replica may have lost writes, even if
+   * another request detected the loss while this one was waiting for the reconnect. Each retry
+   * takes `request.data` anew.
    */
+  submit(request: BlockRequest): void {
+    const sinceMs = this.#options.time.nowMs();
+    const attempt = new CopyAttempt(request, sinceMs, this.#changeCount, this.#onAttempt);
+    const object = this.#readyObject;
+    if (object === undefined) this.#retryAttempt(attempt, undefined);
+    else object.submit(attempt);
+  }
+
+  /** Reads from the replica; see {@link submit}. */
   read(offset: number, lengthBytes: number): Promise<Uint8Array> {
-    return this.#failIfWritesLost(() => this.run((object) => object.read(offset, lengthBytes)));
+    return perform(this, { kind: "read", offset, lengthBytes, data: NO_DATA, isSync: false });
   }
 
   /** Reads the replica's block checksums. Fails if the replica may have lost writes. */
@@ -229,7 +244,7 @@ export class CopyLink {
 
   /** Makes all completed writes durable. Fails if the replica may have lost some of them. */
   async flush(): Promise<void> {
-    await this.#failIfWritesLost(() => this.sync());
+    await perform(this, FLUSH);
   }
 
   /**
@@ -253,18 +268,51 @@ export class CopyLink {
     this.#connection?.close();
   }
 
+  readonly #onAttempt: OnAttempt = (attempt, error, data) => {
+    if (error === undefined) this.#onSuccess(attempt, data);
+    else this.#retryAttempt(attempt, error);
+  };
+
+  /** Takes over a request that found no open object, or whose first attempt failed with `error`. */
+  #retryAttempt(attempt: CopyAttempt, error: Error | undefined): void {
+    const { request, sinceMs } = attempt;
+    const again = async (): Promise<Uint8Array> => perform(await this.#ensureOpen(), request);
+    this.#retry(again, sinceMs, error).then(
+      (data) => this.#onSuccess(attempt, data),
+      (cause: unknown) => completeWith(request, this.#failSlowly(cause, needsAllWrites(request))),
+    );
+  }
+
+  #onSuccess({ request, changeCount }: CopyAttempt, data: Uint8Array): void {
+    // Count a change only after it completes: a flush that started earlier does not cover it.
+    if (!needsAllWrites(request) && !request.isSync) this.#changeCount += 1;
+    if (request.kind === "flush") this.#flushedCount = Math.max(this.#flushedCount, changeCount);
+    if (this.hasLostWrites && needsAllWrites(request)) {
+      const error = new CopyError("gone", this.target, LOST_WRITES_MESSAGE);
+      completeWith(request, this.#failSlowly(error));
+    } else {
+      request.complete(undefined, data);
+    }
+  }
+
   async #failIfWritesLost<T>(request: () => Promise<T>): Promise<T> {
     try {
       const result = await request();
       if (this.hasLostWrites) throw new CopyError("gone", this.target, LOST_WRITES_MESSAGE);
       return result;
     } catch (cause: unknown) {
-      // These failures involve no timeout, and the state machine retries the last replica at once.
-      // The pause prevents a busy loop.
-      const isImmediate = this.hasLostWrites || (cause instanceof CopyError && cause.isMissing);
-      if (isImmediate) await pause(this.#options.time, BACKOFF.baseMs);
-      throw cause;
+      return await this.#failSlowly(cause);
     }
+  }
+
+  /**
+   * Lost writes and a missing object involve no timeout, and the state machine retries the last
+   * replica at once. A pause before these failures prevents a busy loop.
+   */
+  async #failSlowly(cause: unknown, mayPause = true): Promise<never> {
+    const isImmediate = this.hasLostWrites || (cause instanceof CopyError && cause.isMissing);
+    if (isImmediate && mayPause) await pause(this.#options.time, BACKOFF.baseMs);
+    throw cause;
   }
 
   /**
@@ -275,13 +323,22 @@ export class CopyLink {
     return this.#lastConnection?.stop !== undefined && !this.#isRequired;
   }
 
-  async #retry<T>(run: () => Promise<T>): Promise<T> {
+  /** `firstError` is the failure of an attempt that was made at `sinceMs`, before this call. */
+  async #retry<T>(
+    run: () => Promise<T>,
+    sinceMs: number = this.#options.time.nowMs(),
+    firstError?: Error,
+  ): Promise<T> {
     const { time, retryForMs, target } = this.#options;
-    const untilMs = time.nowMs() + retryForMs;
+    const untilMs = sinceMs + retryForMs;
     for (let attempt = 0; ; attempt += 1) {
-      if (this.#isClosed) throw new CopyError("gone", target, "the volume is closed");
+      const failed = attempt === 0 ? firstError : undefined;
+      if (this.#isClosed && failed === undefined) {
+        throw new CopyError("gone", target, "the volume is closed");
+      }
       try {
-        return await run();
+        // The error is handled a moment later, because `#disconnect` may be what has caused it.
+        return await (failed === undefined ? run() : Promise.reject(failed));
       } catch (cause: unknown) {
         const failure = this.#classifyError(cause);
         if (failure !== undefined) throw failure;
@@ -333,9 +390,15 @@ export class CopyLink {
     this.#installedEpoch = -1;
   }
 
-  #ensureOpen(): Promise<TargetObject> {
+  /** The object, if a request can be sent to it without a connect, an install or an open. */
+  get #readyObject(): TargetObject | undefined {
     const isOpen = this.#connection?.broken === false && this.#installedEpoch === this.#epoch;
-    if (this.#object !== undefined && isOpen) return Promise.resolve(this.#object);
+    return isOpen && !this.#isClosed ? this.#object : undefined;
+  }
+
+  #ensureOpen(): Promise<TargetObject> {
+    const object = this.#readyObject;
+    if (object !== undefined) return Promise.resolve(object);
     this.#opening ??= this.#open().finally(() => (this.#opening = undefined));
     return this.#opening;
   }
@@ -420,6 +483,11 @@ export class CopyLink {
     this.completeIncarnation ??= incarnation;
     return connection;
   }
+}
+
+/** Whether a success of the request would hide that the replica has lost writes. */
+function needsAllWrites({ kind }: BlockRequest): boolean {
+  return kind === "read" || kind === "flush";
 }
 
 /** Whether two incarnations of a target are known and equal, so no write was lost between them. */

@@ -3,13 +3,17 @@
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { ExportClientsChange } from "#api/workload/volume-export.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
-import type { VolumeRequest, VolumeState } from "#workloads/core/rawstor/volume/index.ts";
+import type { BlockRequest } from "#workloads/core/rawstor/ost/index.ts";
+import type { VolumeState } from "#workloads/core/rawstor/volume/index.ts";
 import { startVolume } from "#workloads/core/rawstor/volume/index.ts";
 
 import type { DeviceHealth, RemoteDevice } from "../block-device.ts";
+import type { BlockOperation } from "../block-request.ts";
+import { completeWith, NO_DATA, SubmittedBlocks } from "../block-request.ts";
 import { RawstorError } from "../errors.ts";
 import { RunningCalls } from "../running-calls.ts";
 import { CopyError } from "./copy-link.ts";
+import { isOnePiece, performInPieces } from "./large-requests.ts";
 import { takeLease } from "./lease.ts";
 import type { MembershipOptions } from "./membership.ts";
 import { Membership } from "./membership.ts";
@@ -45,12 +49,6 @@ const RECOVERY_POLL_MS = 500;
 const GROWTH_POLL_MS = 100;
 /** How often a rebuild makes a request that gets no answer, before it has to start again. */
 const REBUILD_ATTEMPTS = 3;
-/** The largest read sent to one replica. Longer reads are split into concurrent requests. */
-const READ_BYTES_MAX = 1 << 20;
-const WRITE_BYTES_MAX = 16 << 20;
-const DISCARD_BYTES_MAX = 1 << 30;
-/** With snapshots a target copies what it discards, and must do so within a request's timeout. */
-const LAYERED_DISCARD_BYTES_MAX = 16 << 20;
 
 /**
  * Opens a volume: acquires its lease, fences the previous client and resyncs the replicas. Throws
@@ -79,7 +77,7 @@ export async function openRedundantVolume(
  * - `failed`: another client has fenced this one, or acknowledged writes may have been lost. The
  *   state is permanent; the volume must be opened again.
  */
-export class RedundantVolume implements RemoteDevice {
+export class RedundantVolume extends SubmittedBlocks implements RemoteDevice {
   /** The layers that hold the volume's snapshots. `openStripes` gives them to a `SnapshotTaker`. */
   readonly layers: StripeLayers;
   readonly #options: RedundantVolumeOptions;
@@ -106,6 +104,7 @@ export class RedundantVolume implements RemoteDevice {
 
   /** `pending` are the regions that the takeover has not resynced. */
   constructor(options: RedundantVolumeOptions, membership: Membership, pending: RegionSet) {
+    super();
     const { time } = options;
     this.#options = options;
     this.#membership = membership;
@@ -228,58 +227,32 @@ export class RedundantVolume implements RemoteDevice {
     return { kind: "waiting", forMs, reason };
   }
 
-  async read(offset: number, lengthBytes: number): Promise<Uint8Array> {
-    if (!this.#resync.isDone) {
-      const { requestTimeoutMs: timeoutMs = Infinity } = this.#options;
-      const resolve = (): Promise<void> => this.#resync.resolve(offset, lengthBytes, timeoutMs);
-      await this.#run(offset, lengthBytes, resolve);
-    }
+  /** All reads, writes, discards and flushes of the volume's user enter here. */
+  submit(request: BlockRequest): void {
+    if (request.kind !== "read" || this.#resync.isDone) return this.#start(request);
+    const { offset, lengthBytes } = request;
+    const resolve = (): Promise<void> =>
+      this.#resync.resolve(offset, lengthBytes, this.#requestTimeoutMs);
+    completeWith(
+      {
+        complete: (error) =>
+          error === undefined ? this.#start(request) : request.complete(error, NO_DATA),
+      },
+      this.#calls.run({ offset, lengthBytes, sizeBytes: this.sizeBytes }, resolve),
+    );
+  }
+
+  #start(request: BlockRequest): void {
     // Writes were lost and no flush has reported it yet. A read would silently return old data.
-    if (this.#state.isInDoubt) {
-      throw new RawstorError("RAWSTOR_IN_DOUBT", "writes since the last flush may be lost");
+    if (this.#state.isInDoubt && request.kind === "read") {
+      const error = new RawstorError("RAWSTOR_IN_DOUBT", "writes since the last flush may be lost");
+      request.complete(error, NO_DATA);
+      return;
     }
-    if (lengthBytes <= READ_BYTES_MAX) {
-      return this.#run(offset, lengthBytes, () =>
-        this.#request({ kind: "read", offset, lengthBytes }),
-      );
-    }
-    const data = new Uint8Array(lengthBytes);
-    await this.#inPieces(offset, lengthBytes, READ_BYTES_MAX, async (from, size) => {
-      data.set(
-        await this.#request({ kind: "read", offset: from, lengthBytes: size }),
-        from - offset,
-      );
-    });
-    return data;
-  }
-
-  async write(
-    offset: number,
-    data: Uint8Array,
-    options: { readonly sync?: boolean } = {},
-  ): Promise<void> {
-    const isSync = options.sync ?? false;
-    await this.#inPieces(offset, data.byteLength, WRITE_BYTES_MAX, async (from, lengthBytes) => {
-      const part = data.subarray(from - offset, from - offset + lengthBytes);
-      await this.#request({ kind: "write", offset: from, lengthBytes }, { data: part, isSync });
-    });
-  }
-
-  async flush(): Promise<void> {
-    await this.#run(0, 0, () => this.#request({ kind: "flush" }));
-  }
-
-  async discard(offset: number, lengthBytes: number): Promise<void> {
-    await this.#run(offset, lengthBytes, async () => {
-      // Discard the pieces sequentially, so that each piece gets the full request timeout.
-      for (let from = offset; from < offset + lengthBytes;) {
-        const most =
-          this.spec.snapshots === undefined ? DISCARD_BYTES_MAX : LAYERED_DISCARD_BYTES_MAX;
-        const size = Math.min(most, offset + lengthBytes - from);
-        await this.#request({ kind: "discard", offset: from, lengthBytes: size });
-        from += size;
-      }
-    });
+    const call = this.#calls.accept(request, this.sizeBytes);
+    if (call === undefined) return;
+    if (isOnePiece(request)) this.#io.submit(request, this.#requestTimeoutMs, call);
+    else completeWith(call, this.#performInPieces(request));
   }
 
   async resized(): Promise<number> {
@@ -318,33 +291,14 @@ export class RedundantVolume implements RemoteDevice {
     options.maps.close();
   }
 
-  #run<T>(offset: number, lengthBytes: number, call: () => Promise<T>): Promise<T> {
-    return this.#calls.run({ offset, lengthBytes, sizeBytes: this.sizeBytes }, call);
+  get #requestTimeoutMs(): number {
+    return this.#options.requestTimeoutMs ?? Infinity;
   }
 
-  #request(
-    request: VolumeRequest,
-    options: { readonly data?: Uint8Array; readonly isSync?: boolean } = {},
-  ): Promise<Uint8Array> {
-    const { requestTimeoutMs: timeoutMs = Infinity } = this.#options;
-    return this.#io.request(request, { ...options, timeoutMs });
-  }
-
-  #inPieces(
-    offset: number,
-    lengthBytes: number,
-    pieceBytes: number,
-    run: (offset: number, lengthBytes: number) => Promise<void>,
-  ): Promise<void> {
-    return this.#run(offset, lengthBytes, async () => {
-      const pieces: Promise<void>[] = [];
-      for (let from = offset; from < offset + lengthBytes; from += pieceBytes) {
-        pieces.push(run(from, Math.min(pieceBytes, offset + lengthBytes - from)));
-      }
-      // Every piece must have ended before the caller may reuse its buffer.
-      const failed = (await Promise.allSettled(pieces)).find((one) => one.status === "rejected");
-      if (failed !== undefined) throw failed.reason;
-    });
+  #performInPieces(operation: BlockOperation): Promise<Uint8Array> {
+    const submit = (piece: BlockRequest): void =>
+      this.#io.submit(piece, this.#requestTimeoutMs, piece);
+    return performInPieces({ submit }, operation, () => this.spec.snapshots !== undefined);
   }
 
   readonly #recordWrite = (offset: number, lengthBytes: number): void => {

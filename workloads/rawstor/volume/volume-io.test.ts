@@ -1,7 +1,9 @@
 import { expect, it } from "@jest/globals";
 
+import type { BlockRequest } from "#workloads/core/rawstor/ost/index.ts";
 import { startVolume } from "#workloads/core/rawstor/volume/index.ts";
 
+import { completeWith, NO_DATA } from "../block-request.ts";
 import { payloads } from "../payloads.ts";
 import type { CopyLink } from "./copy-link.ts";
 import { VolumeIo } from "./volume-io.ts";
@@ -12,7 +14,13 @@ const memberOf = (target: string) => ({ target, state: "Current", isLocal: false
 /** Starts a write to the replicas `a`, which answers at once, and `b`, which does as it is told. */
 function startWrite(data: Uint8Array, answerOfB: Promise<void>) {
   const linkOf = (target: string, answer: Promise<void>) =>
-    [target, { target, runChange: () => answer } as unknown as CopyLink] as const;
+    [
+      target,
+      {
+        target,
+        submit: (request: BlockRequest) => completeWith(request, answer),
+      } as unknown as CopyLink,
+    ] as const;
   const io = new VolumeIo({
     state: startVolume({ members: [memberOf("a"), memberOf("b")], minCopies: 1 }, 0),
     links: new Map([linkOf("a", Promise.resolve()), linkOf("b", answerOfB)]),
@@ -42,4 +50,33 @@ it("keeps the payload out of the pool while a replica that was left out may stil
   io.handle({ kind: "members", members: [memberOf("a")], minCopies: 1 });
   await written;
   expect(isLentAgain(data)).toBe(false);
+});
+
+it("performs the effects of one input before those that a callback causes", () => {
+  const events: string[] = [];
+  const sent: BlockRequest[] = [];
+  const link = { target: "a", submit: (request: BlockRequest) => void sent.push(request) };
+  const io = new VolumeIo({
+    state: startVolume({ members: [memberOf("a")], minCopies: 1 }, 0),
+    links: new Map([["a", link as unknown as CopyLink]]),
+    time: { nowMs: () => 0, schedule: () => () => undefined },
+    timeoutMs: Infinity,
+    onChange: () => undefined,
+    onLeaveOut: ({ target }) => void events.push(`leave out ${target}`),
+    onDamaged: () => undefined,
+  });
+  const write = {
+    kind: "write",
+    offset: 0,
+    lengthBytes: 1,
+    data: Uint8Array.of(1),
+    isSync: false,
+  } as const;
+  io.submit(write, Infinity, { complete: () => io.handle({ kind: "abort" }) });
+  io.submit(write, Infinity, {
+    complete: (error) =>
+      void events.push(`${String(error?.message)} after ${String(sent.length)} sends`),
+  });
+  sent[0]?.complete(undefined, NO_DATA);
+  expect(events).toEqual(["the volume is closed after 2 sends"]);
 });

@@ -1,6 +1,5 @@
 // The I/O side of the volume state machine (workloads/core/rawstor/volume). It feeds requests to
-// the machine, sends them to the replicas that the machine chooses, and settles the callers'
-// promises.
+// the machine, sends them to the replicas that the machine chooses, and calls the callers back.
 import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import type {
   OpId,
@@ -10,40 +9,21 @@ import type {
   VolumeRequest,
   VolumeState,
 } from "#workloads/core/rawstor/volume/index.ts";
-import { stepVolume } from "#workloads/core/rawstor/volume/index.ts";
+import { ShortMap, stepVolume } from "#workloads/core/rawstor/volume/index.ts";
 
+import type { BlockOperation } from "../block-request.ts";
+import { completeWith, NO_DATA } from "../block-request.ts";
 import type { RawstorErrorCode } from "../errors.ts";
 import { RawstorError } from "../errors.ts";
 import { payloads } from "../payloads.ts";
+import type { Completion } from "../running-calls.ts";
 import { CopyError } from "./copy-link.ts";
 import type { CopyLink } from "./copy-link.ts";
 import { changeAroundDamage } from "./partial-write.ts";
+import type { OnSent, PendingRequest } from "./pending-request.ts";
+import { ReplicaSend } from "./pending-request.ts";
 import type { VolumeTime } from "./ports.ts";
-import { pause } from "./ports.ts";
 import { readInHalves } from "./split-read.ts";
-
-/** The buffers and promise callbacks of a request, which the state machine knows only by its id. */
-interface PendingRequest {
-  readonly request: VolumeRequest;
-  /**
-   * The payload of a write. It is the caller's buffer until the caller gets a result. If a replica
-   * may still be sent the write after that, `#releaseBuffer` replaces it with a private copy.
-   */
-  data: Uint8Array;
-  /** The number of replicas to which this request is in flight. Each may resend `data` on retry. */
-  sendCount: number;
-  readonly isSync: boolean;
-  readonly deadlineAtMs: number;
-  /** The data that a read returned, by the name of the target that served it. */
-  readonly readResults: Map<string, Uint8Array>;
-  /**
-   * The damaged blocks that a write or discard covers in part, by offset, each with the targets
-   * that had to skip it. Undefined until `#changeAroundDamage` has run.
-   */
-  skipped?: Map<number, readonly string[]>;
-  resolve: (data: Uint8Array) => void;
-  reject: (cause: RawstorError) => void;
-}
 
 /** The dependencies of {@link VolumeIo}. */
 export interface IoParts {
@@ -58,18 +38,22 @@ export interface IoParts {
   readonly onDamaged: (targets: readonly string[], offset: number, lengthBytes: number) => void;
 }
 
-const EMPTY = new Uint8Array(0);
 const FULL_RETRY_MS = 500;
 
 /** Runs user I/O and maintenance requests concurrently through one volume state machine. */
 export class VolumeIo {
   readonly #parts: IoParts;
-  readonly #pending = new Map<OpId, PendingRequest>();
+  readonly #pending = new ShortMap<OpId, PendingRequest>();
   /**
    * The requests that are being retried because a target is full, with the name of that target. An
    * entry is added on the first refusal and deleted when the retries end.
    */
   readonly #waitingForSpace = new Map<OpId, string>();
+  /**
+   * The effects that `handle` is performing, or undefined outside it. A callback may cause further
+   * inputs; their effects are appended, so that all are performed in the state machine's order.
+   */
+  #effects: VolumeEffect[] | undefined;
   #nextId: OpId = 1;
 
   constructor(parts: IoParts) {
@@ -87,6 +71,14 @@ export class VolumeIo {
     return target;
   }
 
+  /** Starts a request. `caller` gets the data of a read, or a RawstorError. */
+  submit(operation: BlockOperation, timeoutMs: number, caller: Completion): void {
+    const { kind, offset, lengthBytes } = operation;
+    // A write may outlive its answer, after which the caller reuses `operation`.
+    const request: VolumeRequest = kind === "flush" ? { kind } : { kind, offset, lengthBytes };
+    this.#start(request, operation, timeoutMs, caller);
+  }
+
   /**
    * Submits a request. Resolves to the data of a read, and to an empty array for other requests.
    * Rejects with RawstorError.
@@ -99,22 +91,11 @@ export class VolumeIo {
       readonly timeoutMs?: number;
     } = {},
   ): Promise<Uint8Array> {
-    const id = this.#nextId;
-    this.#nextId += 1;
-    const { data = EMPTY, isSync = false, timeoutMs = this.#parts.timeoutMs } = options;
-    const deadlineAtMs = this.#parts.time.nowMs() + timeoutMs;
+    const { data = NO_DATA, isSync = false, timeoutMs = this.#parts.timeoutMs } = options;
     return new Promise((resolve, reject) => {
-      this.#pending.set(id, {
-        request,
-        data,
-        isSync,
-        deadlineAtMs,
-        sendCount: 0,
-        readResults: new Map(),
-        resolve,
-        reject,
+      this.#start(request, { data, isSync }, timeoutMs, {
+        complete: (error, result) => (error === undefined ? resolve(result) : reject(error)),
       });
-      this.handle({ kind: "request", id, request, deadlineAtMs });
     });
   }
 
@@ -132,15 +113,49 @@ export class VolumeIo {
   /** Feeds one input to the state machine and performs the resulting effects. */
   handle(input: VolumeInput): void {
     const { state, time } = this.#parts;
-    for (const effect of stepVolume(state, input, time.nowMs()).effects) this.#perform(effect);
+    const { effects } = stepVolume(state, input, time.nowMs());
+    if (this.#effects !== undefined) {
+      this.#effects.push(...effects);
+      return;
+    }
+    const queue = effects.slice();
+    this.#effects = queue;
+    try {
+      for (const effect of queue) this.#perform(effect);
+    } finally {
+      this.#effects = undefined;
+    }
     if (input.kind !== "tick") return;
     for (const id of this.#pending.keys()) if (!isUnfinished(state, id)) this.#pending.delete(id);
+  }
+
+  #start(
+    request: VolumeRequest,
+    { data, isSync }: Pick<BlockOperation, "data" | "isSync">,
+    timeoutMs: number,
+    caller: Completion,
+  ): void {
+    const id = this.#nextId;
+    this.#nextId += 1;
+    const deadlineAtMs = this.#parts.time.nowMs() + timeoutMs;
+    this.#pending.set(id, {
+      id,
+      request,
+      data,
+      isSync,
+      deadlineAtMs,
+      sendCount: 0,
+      result: NO_DATA,
+      skipped: undefined,
+      caller,
+    });
+    this.handle({ kind: "request", id, request, deadlineAtMs });
   }
 
   #perform(effect: VolumeEffect): void {
     switch (effect.kind) {
       case "send":
-        void this.#send(effect.id, effect.target);
+        this.#send(effect.id, effect.target);
         return;
       case "confirm":
         void this.#probe(effect.target);
@@ -155,7 +170,7 @@ export class VolumeIo {
         const pending = this.#pending.get(effect.id);
         this.#releaseBuffer(effect.id);
         if (effect.failure === "damaged" && this.#retryInHalves(pending)) return;
-        pending?.reject(errorOf(effect.failure));
+        pending?.caller.complete(errorOf(effect.failure), NO_DATA);
       }
     }
   }
@@ -167,20 +182,20 @@ export class VolumeIo {
     const halves = readInHalves(pending.request, (half) =>
       this.request({ kind: "read", ...half }, { timeoutMs }),
     );
-    halves?.then(pending.resolve, pending.reject);
+    if (halves !== undefined) completeWith(pending.caller, halves);
     return halves !== undefined;
   }
 
-  #answer({ id, target, damaged }: Extract<VolumeEffect, { kind: "answer" }>): void {
+  #answer({ id, damaged }: Extract<VolumeEffect, { kind: "answer" }>): void {
     const pending = this.#pending.get(id);
     if (pending === undefined) return;
     this.#releaseBuffer(id);
-    if (pending.skipped !== undefined) return this.#answerAfterSkips(pending, pending.skipped);
-    pending.resolve(pending.readResults.get(target ?? "") ?? EMPTY);
     const { request } = pending;
+    if (pending.skipped !== undefined) return this.#answerAfterSkips(pending, pending.skipped);
     if (damaged !== undefined && request.kind === "read") {
       this.#parts.onDamaged(damaged, request.offset, request.lengthBytes);
     }
+    pending.caller.complete(undefined, pending.result);
   }
 
   /** Fails a change if every current replica has skipped a block. Otherwise starts the repairs. */
@@ -194,24 +209,22 @@ export class VolumeIo {
     const isLost = [...skipped.values()].some((targets) =>
       current.every(({ target }) => targets.includes(target)),
     );
-    if (isLost) pending.reject(errorOf("damaged"));
-    else pending.resolve(EMPTY);
     for (const [at, targets] of skipped) this.#parts.onDamaged(targets, at, CHECKSUM_BLOCK_BYTES);
+    pending.caller.complete(isLost ? errorOf("damaged") : undefined, NO_DATA);
   }
 
-  /** Repeats a write or discard that a replica has refused for damage. Rethrows other failures. */
-  async #changeAroundDamage(
-    link: CopyLink,
-    pending: PendingRequest,
-    cause: unknown,
-  ): Promise<void> {
-    const { request, isSync } = pending;
-    const isChange = request.kind === "write" || request.kind === "discard";
-    if (!isChange || failureOf(cause) !== "damaged") throw cause;
-    const data = (): Uint8Array | undefined =>
-      request.kind === "write" ? pending.data : undefined;
+  /** Repeats a write or discard that a replica has refused for damage. */
+  async #changeAroundDamage({
+    link,
+    pending,
+    kind,
+    offset,
+    lengthBytes,
+    isSync,
+  }: ReplicaSend): Promise<void> {
+    const data = (): Uint8Array | undefined => (kind === "write" ? pending.data : undefined);
     const isShared = this.#parts.state.members.size > 1;
-    const blocks = await changeAroundDamage(link, { ...request, data, isSync, isShared });
+    const blocks = await changeAroundDamage(link, { offset, lengthBytes, data, isSync, isShared });
     const skipped = (pending.skipped ??= new Map<number, readonly string[]>());
     for (const at of blocks) skipped.set(at, [...(skipped.get(at) ?? []), link.target]);
   }
@@ -231,54 +244,75 @@ export class VolumeIo {
     if (!isNeeded) this.#pending.delete(id);
   }
 
-  async #send(id: OpId, target: string): Promise<void> {
-    const sentAtMs = this.#parts.time.nowMs();
+  #send(id: OpId, target: string): void {
     const pending = this.#pending.get(id);
     const link = this.#parts.links.get(target);
-    try {
-      if (pending === undefined || link === undefined) {
-        throw new CopyError("gone", target, "not connected");
-      }
-      const { request } = pending;
-      if (request.kind === "write" || request.kind === "discard") {
-        this.#parts.onChange(request.offset, request.lengthBytes);
-      }
-      pending.sendCount += 1;
-      try {
-        await this.#sendRetryingWhileFull(id, link, pending);
-      } catch (cause: unknown) {
-        await this.#changeAroundDamage(link, pending, cause);
-      } finally {
-        pending.sendCount -= 1;
-        if (this.#waitingForSpace.get(id) === target) this.#waitingForSpace.delete(id);
-      }
-      this.handle({ kind: "done", id, target, sentAtMs });
-    } catch (cause: unknown) {
-      const failure = failureOf(cause);
-      if (failure === "fenced") this.handle({ kind: "fenced" });
-      else this.handle({ kind: "failed", id, target, failure });
+    if (pending === undefined || link === undefined) {
+      this.handle({ kind: "failed", id, target, failure: "gone" });
+      return;
     }
+    const { request } = pending;
+    if (request.kind === "write" || request.kind === "discard") {
+      this.#parts.onChange(request.offset, request.lengthBytes);
+    }
+    pending.sendCount += 1;
+    link.submit(new ReplicaSend(pending, link, this.#parts.time.nowMs(), this.#onSent));
   }
 
-  /**
-   * Sends a request to a replica, and retries while that replica is the only current one and is
-   * full. Reporting the failure to the state machine instead would mark the replica as failed and
-   * stall discards and overwrites, which need no free space.
-   */
-  async #sendRetryingWhileFull(id: OpId, link: CopyLink, pending: PendingRequest): Promise<void> {
-    const { state, time } = this.#parts;
-    const { target } = link;
-    for (;;) {
-      try {
-        await sendToCopy(link, pending);
-        return;
-      } catch (cause: unknown) {
-        if (failureOf(cause) !== "full" || !waitsForSpace(state, id, target)) throw cause;
-        this.#waitingForSpace.set(id, target);
-        await pause(time, FULL_RETRY_MS);
-        if (!waitsForSpace(state, id, target)) throw cause;
-      }
+  readonly #onSent: OnSent = (send, error, data) => {
+    const { pending, link } = send;
+    if (error !== undefined) return this.#onRefused(send, failureOf(error));
+    if (send.kind === "read") {
+      // The replica's object ends before the volume does.
+      if (data.byteLength < send.lengthBytes) return this.#onRefused(send, "broken");
+      if (this.#parts.state.ops.get(pending.id)?.pendingOn.has(link.target) === true)
+        pending.result = data;
     }
+    this.#reportDone(send);
+  };
+
+  /**
+   * Retries while the replica is the only current one and is full. Reporting that failure to the
+   * state machine would mark the replica as failed and stall discards and overwrites, which need no
+   * free space.
+   */
+  #onRefused(send: ReplicaSend, failure: CopyError["failure"]): void {
+    const { state, time } = this.#parts;
+    const { pending, link } = send;
+    if (failure === "damaged" && (send.kind === "write" || send.kind === "discard")) {
+      this.#changeAroundDamage(send).then(
+        () => this.#reportDone(send),
+        (cause: unknown) => this.#reportFailure(send, failureOf(cause)),
+      );
+      return;
+    }
+    if (failure !== "full" || !waitsForSpace(state, pending.id, link.target)) {
+      this.#reportFailure(send, failure);
+      return;
+    }
+    this.#waitingForSpace.set(pending.id, link.target);
+    time.schedule(FULL_RETRY_MS, () => {
+      if (waitsForSpace(state, pending.id, link.target)) link.submit(send);
+      else this.#reportFailure(send, failure);
+    });
+  }
+
+  #reportDone(send: ReplicaSend): void {
+    const { pending, link, sentAtMs } = send;
+    this.#endSend(send);
+    this.handle({ kind: "done", id: pending.id, target: link.target, sentAtMs });
+  }
+
+  #reportFailure(send: ReplicaSend, failure: CopyError["failure"]): void {
+    this.#endSend(send);
+    if (failure === "fenced") this.handle({ kind: "fenced" });
+    else this.handle({ kind: "failed", id: send.pending.id, target: send.link.target, failure });
+  }
+
+  #endSend({ pending, link }: ReplicaSend): void {
+    pending.sendCount -= 1;
+    if (this.#waitingForSpace.get(pending.id) === link.target)
+      this.#waitingForSpace.delete(pending.id);
   }
 
   /** Renews the read lease with a small read, which succeeds only if the replica is not fenced. */
@@ -310,31 +344,6 @@ function waitsForSpace({ ops, members }: VolumeState, id: OpId, target: string):
   const op = ops.get(id);
   if (op?.deadlineAtMs !== Infinity || !op.pendingOn.has(target)) return false;
   return [...members.values()].every((one) => one.target === target || one.state !== "Current");
-}
-
-async function sendToCopy(link: CopyLink, pending: PendingRequest): Promise<void> {
-  const { request, isSync: sync } = pending;
-  switch (request.kind) {
-    case "read": {
-      const data = await link.read(request.offset, request.lengthBytes);
-      if (data.byteLength < request.lengthBytes) {
-        throw new CopyError("broken", link.target, "its object ends before the volume");
-      }
-      pending.readResults.set(link.target, data);
-      return;
-    }
-    case "write":
-      if (sync) await link.run((one) => one.write(request.offset, pending.data, { sync }));
-      else await link.runChange((one) => one.write(request.offset, pending.data));
-      return;
-    case "discard":
-      await link.runChange((one) => one.discard(request.offset, request.lengthBytes));
-      return;
-    case "flush":
-      await link.flush();
-      return;
-    case "lock":
-  }
 }
 
 /** Returns the failure kind of a {@link CopyError}. Any other error is a bug and is rethrown. */

@@ -1,5 +1,5 @@
 // Public face: the FUSE protocol of one regular file, without I/O.
-export { fuseErrno, REQUEST_BYTES_MAX, TRANSFER_BYTES_MAX } from "./protocol.ts";
+export { fuseErrno, REPLY_HEAD_BYTES, REQUEST_BYTES_MAX, TRANSFER_BYTES_MAX } from "./protocol.ts";
 export type { FuseRequest } from "./protocol.ts";
 export {
   encodeHead,
@@ -8,6 +8,10 @@ export {
   encodeWritten,
   featuresOf,
   replyAtOnce,
+  writeHead,
+  writeWritten,
+  WRITTEN_BYTES,
 } from "./reply.ts";
 export type { KernelFeatures, ServedFile } from "./reply.ts";
-export { decodeRequest } from "./request.ts";
+export { decodeRequest, decodeRequestIn } from "./request.ts";
+export type { RequestBuffer } from "./request.ts";

@@ -50,10 +50,19 @@ export function encodeHead(unique: bigint, errno: number, payloadBytes: number):
 
 /** The reply to a WRITE that took `lengthBytes`. */
 export function encodeWritten(unique: bigint, lengthBytes: number): Uint8Array {
-  const { bytes, view } = blank(REPLY_HEAD_BYTES + 8);
+  const { bytes, view } = blank(WRITTEN_BYTES);
+  writeWritten(view, unique, lengthBytes);
+  return bytes;
+}
+
+/** The length of the reply to a WRITE. */
+export const WRITTEN_BYTES = REPLY_HEAD_BYTES + 8;
+
+/** {@link encodeWritten} in place, at the start of `view`. */
+export function writeWritten(view: DataView, unique: bigint, lengthBytes: number): void {
   writeHead(view, unique, 0, 8);
   view.setUint32(REPLY_HEAD_BYTES, lengthBytes, true);
-  return bytes;
+  view.setUint32(REPLY_HEAD_BYTES + 4, 0, true);
 }
 
 /** Asks the kernel to send every request again that was read and not answered. */
@@ -159,7 +168,13 @@ function blank(lengthBytes: number): { readonly bytes: Uint8Array; readonly view
   return { bytes, view: new DataView(bytes.buffer) };
 }
 
-function writeHead(view: DataView, unique: bigint, errno: number, payloadBytes: number): void {
+/** {@link encodeHead} in place, at the start of `view`. */
+export function writeHead(
+  view: DataView,
+  unique: bigint,
+  errno: number,
+  payloadBytes: number,
+): void {
   view.setUint32(0, REPLY_HEAD_BYTES + payloadBytes, true);
   view.setInt32(4, -errno, true);
   view.setBigUint64(8, unique, true);

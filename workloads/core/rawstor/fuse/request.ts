@@ -9,15 +9,29 @@ const WRITE_HEAD_BYTES = 40;
 
 /** The request in `bytes`, one whole read of the device; undefined if they are none. */
 export function decodeRequest(bytes: Uint8Array): FuseRequest | undefined {
-  if (bytes.byteLength < REQUEST_HEAD_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (view.getUint32(0, true) !== bytes.byteLength) return undefined;
+  return decodeRequestIn({ bytes, view }, bytes.byteLength);
+}
+
+/** Memory that requests are read into, with a view of all of it. */
+export interface RequestBuffer {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+}
+
+/** Like {@link decodeRequest}, for the first `totalBytes` of a buffer that is reused. */
+export function decodeRequestIn(
+  buffer: RequestBuffer,
+  totalBytes: number,
+): FuseRequest | undefined {
+  const { view } = buffer;
+  if (totalBytes < REQUEST_HEAD_BYTES || view.getUint32(0, true) !== totalBytes) return undefined;
   const unique = view.getBigUint64(8, true);
   const least = bodyBytes(view.getUint32(4, true));
-  if (bytes.byteLength < REQUEST_HEAD_BYTES + least) {
+  if (totalBytes < REQUEST_HEAD_BYTES + least) {
     return { unique, kind: "refused", errno: fuseErrno.EINVAL };
   }
-  return decodeBody(view, unique, bytes);
+  return decodeBody(buffer, unique, totalBytes);
 }
 
 function bodyBytes(opcode: number): number {
@@ -34,12 +48,13 @@ function bodyBytes(opcode: number): number {
   }
 }
 
-function decodeBody(view: DataView, unique: bigint, bytes: Uint8Array): FuseRequest {
+function decodeBody(buffer: RequestBuffer, unique: bigint, totalBytes: number): FuseRequest {
+  const { view } = buffer;
   switch (view.getUint32(4, true)) {
     case opcodes.read:
-      return { unique, kind: "read", ...rangeAt(view, REQUEST_HEAD_BYTES) };
+      return { unique, kind: "read", offset: offsetOf(view), lengthBytes: lengthOf(view) };
     case opcodes.write:
-      return decodeWrite(view, unique, bytes);
+      return decodeWrite(buffer, unique, totalBytes);
     case opcodes.fsync:
     case opcodes.flush:
       return { unique, kind: "sync" };
@@ -61,23 +76,27 @@ function decodeBody(view: DataView, unique: bigint, bytes: Uint8Array): FuseRequ
     case opcodes.setattr:
       return { unique, kind: "refused", errno: fuseErrno.EPERM };
     case opcodes.init:
-      return decodeInit(view, unique);
+      return decodeInit(view, unique, totalBytes);
     default:
       return { unique, kind: "refused", errno: fuseErrno.ENOSYS };
   }
 }
 
-function decodeInit(view: DataView, unique: bigint): FuseRequest {
-  const high = view.byteLength >= REQUEST_HEAD_BYTES + 20 ? view.getUint32(56, true) : 0;
+function decodeInit(view: DataView, unique: bigint, totalBytes: number): FuseRequest {
+  const high = totalBytes >= REQUEST_HEAD_BYTES + 20 ? view.getUint32(56, true) : 0;
   const flags = (BigInt(high) << 32n) | BigInt(view.getUint32(52, true));
   const [major, minor] = [view.getUint32(40, true), view.getUint32(44, true)];
   return { unique, kind: "init", major, minor, flags };
 }
 
-function decodeWrite(view: DataView, unique: bigint, bytes: Uint8Array): FuseRequest {
-  const { offset, lengthBytes } = rangeAt(view, REQUEST_HEAD_BYTES);
-  const data = bytes.subarray(REQUEST_HEAD_BYTES + WRITE_HEAD_BYTES);
-  if (data.byteLength === lengthBytes) return { unique, kind: "write", offset, data };
+function decodeWrite(
+  { bytes, view }: RequestBuffer,
+  unique: bigint,
+  totalBytes: number,
+): FuseRequest {
+  const data = bytes.subarray(REQUEST_HEAD_BYTES + WRITE_HEAD_BYTES, totalBytes);
+  if (data.byteLength === lengthOf(view))
+    return { unique, kind: "write", offset: offsetOf(view), data };
   return { unique, kind: "refused", errno: fuseErrno.EINVAL };
 }
 
@@ -90,13 +109,12 @@ function decodeFallocate(view: DataView, unique: bigint): FuseRequest {
   return { unique, kind: "refused", errno: fuseErrno.EOPNOTSUPP };
 }
 
-/** Of READ and WRITE: a file handle, the offset, the length. */
-function rangeAt(
-  view: DataView,
-  at: number,
-): { readonly offset: number; readonly lengthBytes: number } {
-  return {
-    offset: Number(view.getBigUint64(at + 8, true)),
-    lengthBytes: view.getUint32(at + 16, true),
-  };
+/** The body of READ and WRITE begins with a file handle, the offset and the length. */
+function offsetOf(view: DataView): number {
+  const at = REQUEST_HEAD_BYTES + 8;
+  return view.getUint32(at, true) + view.getUint32(at + 4, true) * 2 ** 32;
+}
+
+function lengthOf(view: DataView): number {
+  return view.getUint32(REQUEST_HEAD_BYTES + 16, true);
 }

@@ -56,6 +56,24 @@ export function writeSize(bytes: Uint8Array, at: number, value: number): void {
   writeU32(bytes, at + 4, negative ? 0x8000_0000 : Math.floor(value / WORD));
 }
 
+/** {@link readSize} for a view. */
+export function getSize(view: DataView, at: number): number {
+  const value = view.getUint32(at, true) + view.getUint32(at + 4, true) * WORD;
+  return Math.min(value, Number.MAX_SAFE_INTEGER);
+}
+
+/** {@link readOffset} for a view. */
+export function getOffset(view: DataView, at: number): number {
+  return view.getInt8(at + 7) < 0 ? OFFSET_NEGATIVE : getSize(view, at);
+}
+
+/** {@link writeSize} for a view. */
+export function setSize(view: DataView, at: number, value: number): void {
+  const negative = value < 0;
+  view.setUint32(at, negative ? 0 : value >>> 0, true);
+  view.setUint32(at + 4, negative ? 0x8000_0000 : Math.floor(value / WORD), true);
+}
+
 /** Writes the low 64 bits. */
 export function writeU64(bytes: Uint8Array, at: number, value: bigint): void {
   writeU32(bytes, at, Number(value & 0xffff_ffffn));

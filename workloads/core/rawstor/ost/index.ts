@@ -76,7 +76,9 @@ export {
   VOLUME_MAGIC,
   volumeCommands,
   VolumeRequestDecoder,
+  volumeRequestFormat,
   VolumeResponseDecoder,
+  volumeResponseFormat,
 } from "./volumes/frames.ts";
 export type { VolumeCommand, VolumeRequest, VolumeResponse } from "./volumes/frames.ts";
 export { parseLayerName, parseNewLayer } from "./volumes/layer-bodies.ts";
@@ -106,6 +108,7 @@ export {
   WITH_LAYERS,
 } from "./volumes/port.ts";
 export type {
+  BlockRequest,
   FillToken,
   Incarnation,
   TargetHello,

@@ -20,6 +20,7 @@ import type {
   VolumeInput,
   VolumeRequest,
 } from "./model.ts";
+import { ShortMap, ShortSet } from "./short-lists.ts";
 import type { Member, Op, VolumeState } from "./state.ts";
 import { setMembers } from "./state.ts";
 
@@ -60,6 +61,14 @@ function isReadOrLock({ request }: Op): boolean {
 function overlaps(a: VolumeRequest, b: VolumeRequest): boolean {
   if (a.kind === "flush" || b.kind === "flush") return false;
   return a.offset < b.offset + b.lengthBytes && b.offset < a.offset + a.lengthBytes;
+}
+
+/** A failed replica that is kept as the last current one is read only if none is healthy. */
+function isBetterToRead(a: Member, b: Member): boolean {
+  if (a.isKept !== b.isKept) return b.isKept;
+  if (a.isLocal !== b.isLocal) return a.isLocal;
+  if (a.inFlightCount !== b.inFlightCount) return a.inFlightCount < b.inFlightCount;
+  return a.target < b.target;
 }
 
 /** Handles a single input and collects the resulting effects. */
@@ -111,20 +120,22 @@ class Step {
       this.effects.push({ kind: "reject", id, failure: isFenced ? "fenced" : "aborted" });
       return;
     }
-    const conflicts = [...this.#state.ops.values()].filter(
-      (op) => (isExclusive(op) || request.kind === "lock") && overlaps(op.request, request),
-    );
+    const blockedBy = new ShortSet<OpId>();
+    for (const op of this.#state.ops.values()) {
+      const isOrdered = isExclusive(op) || request.kind === "lock";
+      if (isOrdered && overlaps(op.request, request)) blockedBy.add(op.id);
+    }
     const op: Op = {
       id,
       request,
       deadlineAtMs,
-      blockedBy: new Set(conflicts.map((one) => one.id)),
+      blockedBy,
       isStarted: false,
       isAnswered: false,
-      pendingOn: new Set(),
-      failedOn: new Map(),
-      doneOn: new Set(),
-      damagedOn: new Set(),
+      pendingOn: new ShortSet(),
+      failedOn: new ShortMap(),
+      doneOn: new ShortSet(),
+      damagedOn: new ShortSet(),
     };
     this.#state.ops.set(id, op);
     if (!this.#hasMinCopies) this.#prioritize(op);
@@ -185,19 +196,16 @@ class Step {
    * the read if no replica is usable or the read lease has expired.
    */
   #dispatchRead(op: Op): void {
-    const current = [...this.#state.members.values()].filter(({ state }) => state === "Current");
-    const undamaged = current.filter(({ target }) => !op.damagedOn.has(target));
-    if (undamaged.length === 0 && current.length > 0) return this.#rejectAndRemove(op, "damaged");
-    const healthy = undamaged.filter(({ failure }) => failure === undefined);
-    // A failed replica that is kept as the last current one is read only if none is healthy.
-    const usable = healthy.length > 0 ? healthy : undamaged.filter((one) => one.isKept);
-    const [best] = usable.sort(
-      (a, b) =>
-        Number(b.isLocal) - Number(a.isLocal) ||
-        a.inFlightCount - b.inFlightCount ||
-        (a.target < b.target ? -1 : 1),
-    );
-    if (best !== undefined && this.#checkReadLease(best, current)) {
+    let best: Member | undefined;
+    let hasUndamaged = false;
+    for (const member of this.#state.members.values()) {
+      if (member.state !== "Current" || op.damagedOn.has(member.target)) continue;
+      hasUndamaged = true;
+      if (member.failure !== undefined && !member.isKept) continue;
+      if (best === undefined || isBetterToRead(member, best)) best = member;
+    }
+    if (!hasUndamaged && this.#currentCount > 0) return this.#rejectAndRemove(op, "damaged");
+    if (best !== undefined && this.#checkReadLease(best)) {
       this.#state.parked.delete(op.id);
       this.#send(op, best);
       return;
@@ -209,16 +217,17 @@ class Step {
    * Returns whether the read lease allows reading from `best`, and probes each replica whose lease
    * has expired. `best` needs no lease itself: if it is fenced, it rejects the read.
    */
-  #checkReadLease(best: Member, current: readonly Member[]): boolean {
-    const expired = current.filter(
-      (one) => one !== best && this.#nowMs >= one.confirmedAtMs + READ_LEASE_MS,
-    );
-    for (const member of expired) {
+  #checkReadLease(best: Member): boolean {
+    let isValid = true;
+    for (const member of this.#state.members.values()) {
+      if (member === best || member.state !== "Current") continue;
+      if (this.#nowMs < member.confirmedAtMs + READ_LEASE_MS) continue;
+      isValid = false;
       if (member.isProbePending || member.failure !== undefined) continue;
       member.isProbePending = true;
       this.effects.push({ kind: "confirm", target: member.target });
     }
-    return expired.length === 0;
+    return isValid;
   }
 
   #onDone({ id, target, sentAtMs }: Extract<VolumeInput, { kind: "done" }>): void {
@@ -227,8 +236,8 @@ class Step {
     const op = this.#state.ops.get(id);
     if (op === undefined || !op.pendingOn.delete(target)) return;
     if (op.request.kind === "read") {
-      const damaged = [...op.damagedOn];
-      this.effects.push({ kind: "answer", id, target, ...(damaged.length > 0 ? { damaged } : {}) });
+      if (op.damagedOn.size === 0) this.effects.push({ kind: "answer", id, target });
+      else this.effects.push({ kind: "answer", id, target, damaged: op.damagedOn.values() });
       return this.#remove(op);
     }
     op.doneOn.add(target);
@@ -276,7 +285,7 @@ class Step {
   }
 
   #retryParked(): void {
-    for (const id of [...this.#state.parked]) {
+    for (const id of this.#state.parked.values()) {
       const op = this.#state.ops.get(id);
       if (op === undefined) this.#state.parked.delete(id);
       else if (op.request.kind === "read") this.#dispatchRead(op);
@@ -315,20 +324,21 @@ class Step {
       for (const id of unacknowledged.keys()) this.effects.push({ kind: "answer", id });
       unacknowledged.clear();
     } else {
-      for (const op of [...ops.values()]) {
+      for (const op of ops.values()) {
         this.#prioritize(op);
         if (!op.isStarted && op.blockedBy.size === 0 && isReadOrLock(op)) this.#start(op);
       }
     }
-    for (const op of [...ops.values()]) {
+    for (const op of ops.values()) {
       if (op.request.kind === "read") {
-        const removed = [...op.pendingOn].filter((target) => !members.has(target));
+        const removed = op.pendingOn.values().filter((target) => !members.has(target));
         for (const target of removed) op.pendingOn.delete(target);
         if (removed.length > 0) this.#dispatchRead(op);
         continue;
       }
-      for (const target of [...op.pendingOn]) if (!members.has(target)) op.pendingOn.delete(target);
-      for (const target of [...op.failedOn.keys()]) {
+      for (const target of op.pendingOn.values())
+        if (!members.has(target)) op.pendingOn.delete(target);
+      for (const target of op.failedOn.keys()) {
         if (!members.has(target)) op.failedOn.delete(target);
       }
       this.#finishIfReplicated(op);
@@ -340,7 +350,7 @@ class Step {
     const member = this.#state.members.get(target);
     if (member?.failure === undefined) return;
     member.isKept = true;
-    for (const op of [...this.#state.ops.values()]) {
+    for (const op of this.#state.ops.values()) {
       if (op.failedOn.has(target)) this.#failIfRefused(op, member);
     }
     this.#retryParked();
@@ -369,7 +379,7 @@ class Step {
     if (member === undefined) return;
     member.failure = undefined;
     member.isKept = false;
-    const toResend = [...this.#state.ops.values()].filter(
+    const toResend = this.#state.ops.values().filter(
       // A replica that lost writes must also repeat the unfinished requests that it had completed.
       (op) => op.failedOn.delete(target) || (hasLostWrites && op.doneOn.delete(target)),
     );
@@ -383,7 +393,7 @@ class Step {
    * write that only awaits its acknowledgement, because their success would hide the loss.
    */
   #reportLostWrites(): void {
-    const ops = [...this.#state.ops.values()];
+    const ops = this.#state.ops.values();
     this.#rejectUnacknowledged("in-doubt");
     for (const op of ops) if (!isExclusive(op)) this.#rejectAndRemove(op, "in-doubt");
     // A flush must report the loss. If none was pending, the next flush fails.
@@ -426,11 +436,11 @@ class Step {
   #remove(op: Op | undefined): void {
     if (op === undefined || !this.#state.ops.delete(op.id)) return;
     this.#state.parked.delete(op.id);
-    for (const target of op.pendingOn) {
+    for (const target of op.pendingOn.values()) {
       const member = this.#state.members.get(target);
       if (member !== undefined) member.inFlightCount -= 1;
     }
-    for (const next of [...this.#state.ops.values()]) {
+    for (const next of this.#state.ops.values()) {
       if (next.blockedBy.delete(op.id) && next.blockedBy.size === 0 && !next.isStarted)
         this.#start(next);
     }
@@ -463,7 +473,7 @@ class Step {
       this.#state.unacknowledged.delete(id);
       this.effects.push({ kind: "reject", id, failure: "timeout" });
     }
-    for (const op of [...this.#state.ops.values()]) {
+    for (const op of this.#state.ops.values()) {
       if (op.isAnswered || this.#nowMs < op.deadlineAtMs) continue;
       const isSafeToDrop =
         !op.isStarted || op.request.kind === "read" || op.request.kind === "flush";

@@ -1,5 +1,6 @@
 // The state of an open volume: its replicas and its unfinished requests. machine.ts changes it.
 import type { CopyFailure, MembersView, MemberView, OpId, VolumeRequest } from "./model.ts";
+import { ShortMap, ShortSet } from "./short-lists.ts";
 
 /**
  * The client's view of one replica that receives writes. The replica is in one of three states:
@@ -54,7 +55,7 @@ export interface Op {
    * The overlapping requests that must finish before this request starts. Filled on submission;
    * each entry is deleted when that request finishes.
    */
-  readonly blockedBy: Set<OpId>;
+  readonly blockedBy: ShortSet<OpId>;
   /** Set once the request has passed the ordering and `minCopies` checks. Never reset. */
   isStarted: boolean;
   /**
@@ -63,30 +64,30 @@ export interface Op {
    */
   isAnswered: boolean;
   /** The replicas that were sent this request and have not answered it yet. */
-  readonly pendingOn: Set<string>;
+  readonly pendingOn: ShortSet<string>;
   /**
    * The replicas that failed or missed this request and are still in the volume map. The request
    * cannot be acknowledged until this is empty. An entry is deleted when its replica leaves the
    * map, or recovers and is sent the request again.
    */
-  readonly failedOn: Map<string, CopyFailure>;
+  readonly failedOn: ShortMap<string, CopyFailure>;
   /** The replicas that have completed this write, discard or flush. */
-  readonly doneOn: Set<string>;
+  readonly doneOn: ShortSet<string>;
   /** The replicas that answered this read with a checksum error. The read skips them on retry. */
-  readonly damagedOn: Set<string>;
+  readonly damagedOn: ShortSet<string>;
 }
 
 /** The state of one open volume. Created by {@link startVolume}; only `stepVolume` changes it. */
 export interface VolumeState {
   readonly members: Map<string, Member>;
-  readonly ops: Map<OpId, Op>;
+  readonly ops: ShortMap<OpId, Op>;
   minCopies: number;
   /**
    * Requests that cannot be sent yet: reads without a readable replica or a valid read lease, and
    * writes, discards and flushes while fewer than `minCopies` replicas are current. They are
    * retried on each tick and whenever a replica answers or the membership changes.
    */
-  readonly parked: Set<OpId>;
+  readonly parked: ShortSet<OpId>;
   /**
    * Writes, discards and flushes that completed on all remaining replicas while fewer than
    * `minCopies` were current. They are acknowledged once enough replicas are current again, unless
@@ -111,9 +112,9 @@ export interface VolumeState {
 export function startVolume(view: MembersView, nowMs: number): VolumeState {
   const state: VolumeState = {
     members: new Map(),
-    ops: new Map(),
+    ops: new ShortMap(),
     minCopies: view.minCopies,
-    parked: new Set(),
+    parked: new ShortSet(),
     unacknowledged: new Map(),
     isInDoubt: false,
     isFenced: false,

@@ -19,18 +19,7 @@
 // u64 checksum for each block.
 import { assert } from "#api/base/index.ts";
 
-import {
-  readI32,
-  readOffset,
-  readSize,
-  readU16,
-  readU32,
-  readU64,
-  writeSize,
-  writeU16,
-  writeU32,
-  writeU64,
-} from "../bytes.ts";
+import { getOffset, getSize, setSize } from "../bytes.ts";
 import { PAYLOAD_BYTES_MAX } from "../protocol.ts";
 
 /** First four bytes of every frame, `76 72 73 74`. */
@@ -119,32 +108,50 @@ export interface VolumeResponse {
   readonly payload: Uint8Array;
 }
 
+/** Encodes the fixed part of a request in place. */
+export const volumeRequestFormat = {
+  headBytes: VOLUME_REQUEST_BYTES,
+  writeHead: (request: VolumeRequest, view: DataView, at: number): void => {
+    view.setUint32(at, VOLUME_MAGIC, true);
+    view.setUint16(at + 4, volumeCommands[request.command], true);
+    view.setUint16(at + 6, request.sync ? 1 : 0, true);
+    view.setUint32(at + 8, request.cid, true);
+    view.setUint32(at + 12, request.object, true);
+    setSize(view, at + 16, request.epoch);
+    setSize(view, at + 24, request.offset);
+    view.setUint32(at + 32, request.lengthBytes, true);
+    view.setUint32(at + 36, request.token, true);
+    view.setBigUint64(at + 40, request.hash, true);
+    view.setUint32(at + 48, request.payload.byteLength, true);
+    view.setUint32(at + 52, 0, true);
+  },
+} as const;
+
+/** Encodes the fixed part of a response in place. */
+export const volumeResponseFormat = {
+  headBytes: VOLUME_RESPONSE_BYTES,
+  writeHead: (response: VolumeResponse, view: DataView, at: number): void => {
+    view.setUint32(at, VOLUME_MAGIC, true);
+    view.setUint32(at + 4, volumeCommands[response.command], true);
+    view.setUint32(at + 8, response.cid, true);
+    view.setInt32(at + 12, response.result, true);
+    view.setBigUint64(at + 16, response.hash, true);
+    view.setUint32(at + 24, response.payload.byteLength, true);
+    view.setUint32(at + 28, 0, true);
+  },
+} as const;
+
 /** The fixed part of a request; the payload follows it. */
 export function encodeVolumeRequest(request: VolumeRequest): Uint8Array {
   const head = new Uint8Array(VOLUME_REQUEST_BYTES);
-  writeU32(head, 0, VOLUME_MAGIC);
-  writeU16(head, 4, volumeCommands[request.command]);
-  writeU16(head, 6, request.sync ? 1 : 0);
-  writeU32(head, 8, request.cid);
-  writeU32(head, 12, request.object);
-  writeSize(head, 16, request.epoch);
-  writeSize(head, 24, request.offset);
-  writeU32(head, 32, request.lengthBytes);
-  writeU32(head, 36, request.token);
-  writeU64(head, 40, request.hash);
-  writeU32(head, 48, request.payload.byteLength);
+  volumeRequestFormat.writeHead(request, new DataView(head.buffer), 0);
   return head;
 }
 
 /** The fixed part of a response; the payload follows it. */
 export function encodeVolumeResponse(response: VolumeResponse): Uint8Array {
   const head = new Uint8Array(VOLUME_RESPONSE_BYTES);
-  writeU32(head, 0, VOLUME_MAGIC);
-  writeU16(head, 4, volumeCommands[response.command]);
-  writeU32(head, 8, response.cid);
-  writeU32(head, 12, response.result);
-  writeU64(head, 16, response.hash);
-  writeU32(head, 24, response.payload.byteLength);
+  volumeResponseFormat.writeHead(response, new DataView(head.buffer), 0);
   return head;
 }
 
@@ -157,7 +164,7 @@ export interface DecodedVolumeFrames<Frame> {
   readonly reject?: VolumeReject;
 }
 
-/** Lends the memory for a payload that comes in several chunks; it need not be zeros. */
+/** Lends the memory for a payload; it need not be zeros. */
 type Take = (lengthBytes: number) => Uint8Array;
 
 const takeNew: Take = (lengthBytes) => new Uint8Array(lengthBytes);
@@ -166,17 +173,18 @@ interface Shape<Frame extends { readonly payload: Uint8Array }> {
   readonly headBytes: number;
   /** Where the payload's length stands. */
   readonly lengthAt: number;
-  readonly parse: (head: Uint8Array, command: VolumeCommand, payload: Uint8Array) => Frame;
+  readonly parse: (head: DataView, command: VolumeCommand, payload: Uint8Array) => Frame;
 }
 
 /**
- * Cuts a byte stream into frames, wherever the chunks are split. Takes ownership of the chunks: a
- * payload within one chunk is a view of it.
+ * Cuts a byte stream into frames, wherever the chunks are split. Payloads are copied, so the
+ * memory of a chunk may be reused after `push`.
  */
 class FrameDecoder<Frame extends { readonly payload: Uint8Array }> {
   readonly #shape: Shape<Frame>;
   readonly #take: Take;
   readonly #head: Uint8Array;
+  readonly #headView: DataView;
   #headFill = 0;
   #frame: Frame | undefined;
   #payloadFill = 0;
@@ -188,6 +196,7 @@ class FrameDecoder<Frame extends { readonly payload: Uint8Array }> {
     this.#shape = shape;
     this.#take = take;
     this.#head = new Uint8Array(shape.headBytes);
+    this.#headView = new DataView(this.#head.buffer);
   }
 
   /** Whether a frame has begun that is not complete. */
@@ -214,25 +223,22 @@ class FrameDecoder<Frame extends { readonly payload: Uint8Array }> {
   }
 
   #takeHead(): Frame | undefined {
-    const missing = this.#shape.headBytes - this.#headFill;
-    const part = this.#chunk.subarray(this.#at, this.#at + missing);
-    this.#head.set(part, this.#headFill);
-    this.#headFill += part.byteLength;
-    this.#at += part.byteLength;
-    if (part.byteLength < missing) return undefined;
+    const chunk = this.#chunk;
+    const count = Math.min(this.#shape.headBytes - this.#headFill, chunk.byteLength - this.#at);
+    for (let i = 0; i < count; i += 1) this.#head[this.#headFill + i] = chunk[this.#at + i] ?? 0;
+    this.#headFill += count;
+    this.#at += count;
+    if (this.#headFill < this.#shape.headBytes) return undefined;
     this.#headFill = 0;
-    const command = names.get(readU16(this.#head, 4));
-    const due = readU32(this.#head, this.#shape.lengthAt);
-    if (readU32(this.#head, 0) !== VOLUME_MAGIC) this.#reject = "bad-magic";
+    const head = this.#headView;
+    const command = names.get(head.getUint16(4, true));
+    const due = head.getUint32(this.#shape.lengthAt, true);
+    if (head.getUint32(0, true) !== VOLUME_MAGIC) this.#reject = "bad-magic";
     else if (command === undefined) this.#reject = "unknown-command";
     else if (due > PAYLOAD_BYTES_MAX) this.#reject = "frame-too-large";
     if (command === undefined || this.#reject !== undefined) return undefined;
-    if (this.#chunk.byteLength - this.#at >= due) {
-      const payload = this.#chunk.subarray(this.#at, this.#at + due);
-      this.#at += due;
-      return this.#shape.parse(this.#head, command, payload);
-    }
-    this.#frame = this.#shape.parse(this.#head, command, this.#take(due));
+    if (due === 0) return this.#shape.parse(head, command, empty);
+    this.#frame = this.#shape.parse(head, command, this.#take(due));
     this.#payloadFill = 0;
     return undefined;
   }
@@ -261,14 +267,14 @@ export class VolumeRequestDecoder extends FrameDecoder<VolumeRequest> {
       lengthAt: 48,
       parse: (head, command, payload) => ({
         command,
-        cid: readU32(head, 8),
-        sync: readU16(head, 6) !== 0,
-        object: readU32(head, 12),
-        epoch: readSize(head, 16),
-        offset: readOffset(head, 24),
-        lengthBytes: readU32(head, 32),
-        token: readU32(head, 36),
-        hash: readU64(head, 40),
+        cid: head.getUint32(8, true),
+        sync: head.getUint16(6, true) !== 0,
+        object: head.getUint32(12, true),
+        epoch: getSize(head, 16),
+        offset: getOffset(head, 24),
+        lengthBytes: head.getUint32(32, true),
+        token: head.getUint32(36, true),
+        hash: head.getBigUint64(40, true),
         payload,
       }),
     };
@@ -284,9 +290,9 @@ export class VolumeResponseDecoder extends FrameDecoder<VolumeResponse> {
       lengthAt: 24,
       parse: (head, command, payload) => ({
         command,
-        cid: readU32(head, 8),
-        result: readI32(head, 12),
-        hash: readU64(head, 16),
+        cid: head.getUint32(8, true),
+        result: head.getInt32(12, true),
+        hash: head.getBigUint64(16, true),
         payload,
       }),
     };

@@ -116,10 +116,30 @@ export interface VolumeTarget {
   close(): void;
 }
 
+/**
+ * A read, write, discard or flush that is answered by a callback, which costs less than a promise.
+ * Its receiver calls `complete` exactly once, possibly before `submit` returns, and does not use
+ * the request afterwards. The submitter may then fill the same object with its next request.
+ */
+export interface BlockRequest {
+  readonly kind: "read" | "write" | "discard" | "flush";
+  /** 0 for a flush, like `lengthBytes`. */
+  readonly offset: number;
+  readonly lengthBytes: number;
+  /** The `lengthBytes` bytes of a write; empty otherwise. */
+  readonly data: Uint8Array;
+  /** Whether a write must be durable when it completes. */
+  readonly isSync: boolean;
+  /** `data` is the result of a successful read, and belongs to the submitter; empty otherwise. */
+  complete(error: Error | undefined, data: Uint8Array): void;
+}
+
 /** An object opened on a {@link VolumeTarget}; it needs no closing. */
 export interface TargetObject {
   readonly id: ObjectId;
   readonly sizeBytes: number;
+  /** The callback form of `read`, `write`, `discard` and `flush`. */
+  submit(request: BlockRequest): void;
   /** Fewer bytes than asked only at the end of the object. At most 64 MiB at a time. */
   read(offset: number, lengthBytes: number): Promise<Uint8Array>;
   /** All or nothing, at most 64 MiB; `payload` must not change until it resolves. */
