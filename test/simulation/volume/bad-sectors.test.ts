@@ -125,23 +125,18 @@ describe("a rebuild", () => {
   it("keeps a write that overtakes the copy of a lost block", async () => {
     const { world, volume, a, b } = await written(1);
     a.disk.breakBlock(1);
-    const read = a.disk.read.bind(a.disk);
+    const checksums = a.disk.checksums.bind(a.disk);
     const writes: Promise<void>[] = [];
-    a.disk.read = (offset, lengthBytes) => {
-      const isOfLostBlock = offset === 4096 && lengthBytes === 4096 && writes.length === 0;
-      if (!isOfLostBlock) return read(offset, lengthBytes);
-      // The write reaches the new copy at once, and the source only after its checksum was read.
-      a.stalledUntilMs = world.time.nowMs + 100;
-      writes.push(world.time.sleep(50).then(() => overwrite()));
-      return "damaged";
-    };
-    const overwrite = (): Promise<void> => {
-      a.stalledUntilMs = world.time.nowMs + 500;
-      return volume.write(4096, page(9));
+    // The write starts when the source answers with the checksum of the lost block.
+    a.disk.checksums = (offset, lengthBytes) => {
+      if (offset === 4096 && writes.length === 0) writes.push(volume.write(4096, page(9)));
+      return checksums(offset, lengthBytes);
     };
     await addCopy(world, b);
     await soon(world, Promise.all(writes));
     expect(valuesOn(b)).toEqual([1, 9, 3, 4, 5]);
+    // A later repair would hide that the block was destroyed.
+    expect([writes.length, b.disk.faultCount]).toEqual([1, 0]);
   });
 
   it("names the target that is too old for a known-bad block", async () => {
