@@ -5,8 +5,10 @@ import { nextData } from "#workloads/platform/files/index.ts";
 
 import { groupAt, sumsPosition } from "./layout.ts";
 
-/** The most groups that one answer lists. Finding each may read a block of the file's extents. */
-const LISTED_MAX = 64;
+/** The most groups that one answer lists. */
+const LISTED_MAX = 256;
+/** A search ends after this time, because it blocks while the kernel reads the file's extents. */
+const SEARCH_MS = 5;
 /** The most groups that one answer covers, which bounds its time on the event loop. */
 const COVERED_MAX = 16_384;
 
@@ -27,18 +29,20 @@ export function listRegions(
  * Lists the next groups from `first` on that are not holes in an object's file. Groups that
  * `isBeingWritten` count too, because some file systems have reported unsynced data as holes.
  */
-export async function findDataRegions(
+export function findDataRegions(
   fd: number,
   { first, count }: { readonly first: number; readonly count: number },
   isBeingWritten: (group: number) => boolean,
-): Promise<DataRegions> {
+): DataRegions {
   const written = listRegions(first, count, isBeingWritten);
   const found = new Set<number>();
+  const untilMs = performance.now() + SEARCH_MS;
   let end = first;
   while (end < written.end && found.size < LISTED_MAX) {
-    const group = groupAt(await nextData(fd, sumsPosition(end)));
+    const group = groupAt(nextData(fd, sumsPosition(end)));
     if (group < written.end) found.add(group);
     end = Math.min(written.end, group + 1);
+    if (performance.now() >= untilMs) break;
   }
   for (const group of written.regions) found.add(group);
   return listRegions(first, end, (group) => found.has(group));

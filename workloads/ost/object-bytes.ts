@@ -206,7 +206,7 @@ export class ObjectBytes {
   }
 
   /** The next groups from `first` on that are not holes. */
-  dataRegions(first: number): Promise<DataRegions> {
+  dataRegions(first: number): DataRegions {
     const groups = { first, count: groupCount(this.#object.sizeBytes) };
     return findDataRegions(this.#open(), groups, (one) => this.#disk.intents.has(this.#key(one)));
   }

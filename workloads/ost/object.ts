@@ -199,7 +199,7 @@ export class StoredObject {
   async dataRegions(first: number): Promise<DataRegions> {
     await this.settle();
     this.#assertThere();
-    return this.#hold(this.#bytes.dataRegions(first));
+    return this.#bytes.dataRegions(first);
   }
 
   /** Reads whole blocks of one group without checking them. They must not change meanwhile. */

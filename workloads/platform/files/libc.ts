@@ -8,21 +8,10 @@ import koffi from "koffi";
 import type { FilesErrorCode } from "./errors.ts";
 import { FilesError } from "./errors.ts";
 
-/** With `async`, the call runs on a thread of the pool. */
-interface Lseek {
-  (fd: number, offset: number, whence: number): number;
-  async(
-    fd: number,
-    offset: number,
-    whence: number,
-    done: (error: unknown, at: number) => void,
-  ): void;
-}
-
 interface Libc {
   readonly fallocate: (fd: number, mode: number, offset: number, length: number) => number;
   readonly preadv2: (fd: number, iov: Buffer, count: number, at: number, flags: number) => number;
-  readonly lseek: Lseek;
+  readonly lseek: (fd: number, offset: number, whence: number) => number;
   readonly madvise: (start: number, length: number, advice: number) => number;
 }
 
@@ -110,13 +99,8 @@ export function reserveSpace(fd: number, offset: number, length: number): void {
  * The first position from `position` on that is not in a hole, or Infinity if there is none. A file
  * system without holes answers `position`. It moves the file's offset. Throws FILES_IO.
  */
-export async function nextData(fd: number, position: number): Promise<number> {
-  const { lseek } = libc();
-  let found = await new Promise<number>((resolve) => {
-    lseek.async(fd, position, SEEK_DATA, (error, at) => resolve(error === null ? at : -1));
-  });
-  // The errno of another thread is lost. The repeated call finds the file's extents in memory.
-  if (found < 0) found = lseek(fd, position, SEEK_DATA);
+export function nextData(fd: number, position: number): number {
+  const found = libc().lseek(fd, position, SEEK_DATA);
   if (found >= 0) return found;
   if (koffi.errno() === koffi.os.errno["ENXIO"]) return Infinity;
   if (koffi.errno() === koffi.os.errno["EINVAL"]) return position;

@@ -58,8 +58,8 @@ export function readCached(fd: number, buffer: Uint8Array, position: number): nu
 }
 
 /** The first position from `position` on that may hold data, or Infinity. Off Linux: `position`. */
-export function nextData(fd: number, position: number): Promise<number> {
-  return isLinux() ? libc.nextData(fd, position) : Promise.resolve(position);
+export function nextData(fd: number, position: number): number {
+  return isLinux() ? libc.nextData(fd, position) : position;
 }
 
 /** On Linux, takes the pages of a file out of this process's read-only maps of it. */

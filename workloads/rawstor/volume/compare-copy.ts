@@ -67,8 +67,6 @@ class CopyRun {
   readonly #errors: unknown[] = [];
   /** The last answer of each side about its regions, with the region at which it starts. */
   readonly #known = new Map<Comparable, { first: number; found: DataRegions | undefined }>();
-  /** The windows that are being compared or copied. */
-  readonly #running = new Set<Promise<void>>();
   readonly #checkpoints = new SerialQueue();
   #bytesSinceCheckpoint = 0;
   #reachedOffset = 0;
@@ -78,9 +76,9 @@ class CopyRun {
   }
 
   async run(): Promise<void> {
-    const running = this.#running;
+    const running = new Set<Promise<void>>();
     const startAll = async (): Promise<void> => {
-      for await (const window of this.#windows()) {
+      for (const window of this.#windows(await this.#findSpans())) {
         const work = this.#noteError(this.#equalize(window)).finally(() => running.delete(work));
         running.add(work);
         if (running.size >= SLOTS_MAX) await Promise.race(running);
@@ -91,27 +89,44 @@ class CopyRun {
     if (!this.#isWanted()) throw this.#errors[0];
   }
 
-  /** The parts of the ranges that have to be compared. */
-  async *#windows(): AsyncGenerator<Piece> {
-    const { ranges, throttle, windowRegions = WINDOW_REGIONS } = this.#job;
+  /**
+   * The parts of the ranges that are not holes on both sides. They are all found at the start,
+   * so that the work does not grow by the regions which users write meanwhile to both replicas.
+   */
+  async #findSpans(): Promise<readonly Piece[]> {
+    const { ranges, windowRegions = WINDOW_REGIONS } = this.#job;
+    const spans: { offset: number; lengthBytes: number }[] = [];
+    const add = (offset: number, end: number): void => {
+      const last = spans.at(-1);
+      if (last !== undefined && last.offset + last.lengthBytes === offset)
+        last.lengthBytes += end - offset;
+      else spans.push({ offset, lengthBytes: end - offset });
+    };
     for (const { offset, lengthBytes } of ranges) {
       const end = offset + lengthBytes;
       // Comparing a short range costs no more than asking for its holes.
       const isShort = lengthBytes <= windowRegions * REGION_BYTES;
-      for (let from = offset; from < end;) {
-        if (!this.#isWanted()) return;
+      for (let from = offset; from < end && this.#isWanted();) {
         const region = Math.floor(from / REGION_BYTES);
         if (!isShort) await this.#learnRegions(region);
         const next = isShort ? region : this.#nextRegion(region);
-        if (next > region) {
-          from = next * REGION_BYTES;
-          continue;
-        }
+        const to = Math.min(end, Math.max(next, region + 1) * REGION_BYTES);
+        if (next === region) add(from, to);
+        from = to;
+      }
+    }
+    return spans;
+  }
+
+  /** Cuts the spans into what one request compares. */
+  *#windows(spans: readonly Piece[]): Generator<Piece> {
+    const { throttle, windowRegions = WINDOW_REGIONS } = this.#job;
+    for (const { offset, lengthBytes } of spans) {
+      const end = offset + lengthBytes;
+      for (let from = offset; from < end && this.#isWanted();) {
         // A disk may be too slow to read several checksum pages within the time of a request.
-        const most = throttle.failureCount > 0 ? 1 : windowRegions;
-        let after = region + 1;
-        while (after < region + most && (isShort || this.#isListed(after))) after += 1;
-        const to = Math.min(end, after * REGION_BYTES);
+        const count = throttle.failureCount > 0 ? 1 : windowRegions;
+        const to = Math.min(end, (Math.floor(from / REGION_BYTES) + count) * REGION_BYTES);
         yield { offset: from, lengthBytes: to - from };
         from = to;
       }
@@ -133,7 +148,6 @@ class CopyRun {
       });
     };
     await Promise.all(unknown.map((side) => this.#noteError(learn(side))));
-    if (this.#running.size === 0) this.#reachedOffset = first * REGION_BYTES;
     await this.#job.onProgress?.(this.#reachedOffset);
   }
 
@@ -145,10 +159,6 @@ class CopyRun {
       return found.regions.find((region) => region >= first) ?? Math.max(first, found.end);
     });
     return Math.min(...nexts);
-  }
-
-  #isListed(region: number): boolean {
-    return [...this.#known.values()].some(({ found }) => found?.regions.includes(region) ?? true);
   }
 
   async #equalize(window: Piece): Promise<void> {

@@ -213,7 +213,7 @@ export class Maintenance {
 
   async #reportProgress(doneBytes: number, totalBytes: number): Promise<void> {
     const nowMs = this.#parts.membership.options.time.nowMs();
-    if (doneBytes === 0 || nowMs < this.#reportedAtMs + REPORT_INTERVAL_MS) return;
+    if (nowMs < this.#reportedAtMs + REPORT_INTERVAL_MS) return;
     this.#reportedAtMs = nowMs;
     await this.#report({ totalBytes, doneBytes });
   }

@@ -1,5 +1,5 @@
 // Rebuilds on slow disks and large volumes. All times are virtual.
-import { describe, expect, it } from "@jest/globals";
+import { describe, expect, it, jest } from "@jest/globals";
 
 import { copiesIn } from "#api/workload/volume-map.ts";
 import { readyLayers } from "#api/workload/volume-snapshots.ts";
@@ -144,6 +144,19 @@ describe("a rebuild", () => {
     },
     LONG_MS,
   );
+
+  it("does not compare the regions that users first write while it runs", async () => {
+    const { script, a, c, scatter, setRate, isRebuilt } = await start(1024 * MIB);
+    await scatter(100, 2 * REGION_BLOCKS);
+    setRate(16_384);
+    script.addCopy();
+    await script.until(() => c.disk.blocks.length > 0);
+    const asked = jest.spyOn(a.disk, "checksums");
+    await script.write(400 * REGION_BLOCKS);
+    await script.until(isRebuilt);
+    expect(asked.mock.calls.filter(([offset]) => offset >= 800 * MIB)).toEqual([]);
+    expect(c.disk.blocks).toHaveLength(101);
+  });
 
   it("clears old data where the source has a hole", async () => {
     const { script, c, rebuild } = await start(64 * MIB);
