@@ -1,6 +1,6 @@
-// A paused RawstorMap is left alone by mds and the operator, because it may come from a backup of
-// etcd and be older than the targets (docs/runbooks/lost-maps.md). The pause is an annotation of
-// the map, so the compare-and-swap of every change also checks it.
+// A paused RawstorMap is left alone by mds, the operator and the CSI controller, because it may
+// come from a backup of etcd and be older than the targets (docs/runbooks/lost-maps.md). The pause
+// is an annotation of the map, so the compare-and-swap of every change also checks it.
 import { ANNOTATIONS } from "../meta/index.ts";
 
 /** A RawstorMap as the API server returns it. */

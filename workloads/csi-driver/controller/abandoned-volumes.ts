@@ -3,15 +3,17 @@
 // forgets a deleted claim when it restarts.
 //
 // Retained data also has neither claim nor PersistentVolume. So a volume is deleted only with proof
-// that no pod has had it: it is incomplete, or its claim was still unbound in the previous sweep.
+// that no pod has had it: it is incomplete, or its map still has an epoch at which its claim was
+// unbound. Every mount raises the epoch.
 import { conditions, LABELS } from "#api/meta/index.ts";
 import type { RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { isIncomplete } from "#api/workload/claim-volume.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
+import { attemptAll } from "./attempt-all.ts";
 import type { Claim, Stored } from "./kube-objects.ts";
-import { GROUP, listAll } from "./kube-objects.ts";
+import { GROUP, listAll, listClaims } from "./kube-objects.ts";
 import { discardUnbound } from "./removal.ts";
 import { readMap } from "./snapshot-entries.ts";
 
@@ -21,13 +23,19 @@ const PROVISIONED_NAME = /^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 /** A RawstorVolume that CreateVolume has made for a claim. */
 export type ProvisionedVolume = Stored<RawstorVolume>;
 
+/** A volume whose claim was unbound after its map had reached `epoch`. */
+export interface UnboundVolume {
+  readonly volume: ProvisionedVolume;
+  readonly epoch: number;
+}
+
 /** What one sweep works on. */
 export interface VolumeSweep {
   /** Listed before `claims`, so that a claim that is missing has been deleted. */
   readonly volumes: readonly ProvisionedVolume[];
   readonly claims: readonly Claim[];
-  /** The result of the previous sweep; empty if that has failed. */
-  readonly unbound: readonly ProvisionedVolume[];
+  /** As the previous sweep saw them; empty if that has failed. */
+  readonly unbound: readonly UnboundVolume[];
 }
 
 /** Leaves out the volumes that have adopted existing data. Rejects with GrpcFailure. */
@@ -39,21 +47,45 @@ export async function listProvisioned(kube: KubeClient): Promise<readonly Provis
   );
 }
 
-/** One sweep. Resolves with the volumes whose claims are unbound. Rejects with GrpcFailure. */
+/** The volumes whose claims are unbound, for the next sweep. Rejects with GrpcFailure. */
+export async function observeUnbound(
+  kube: KubeClient,
+  { volumes, claims }: VolumeSweep,
+): Promise<readonly UnboundVolume[]> {
+  const before = unboundNamesOf(claims);
+  const found: UnboundVolume[] = [];
+  for (const volume of volumes.filter(({ metadata }) => before.has(metadata.name))) {
+    const map = await readMap(kube, volume.metadata.uid);
+    found.push({ volume, epoch: map?.spec.epoch ?? 0 });
+  }
+  if (found.length === 0) return [];
+  // A claim may have been bound and mounted before its map was read.
+  const after = unboundNamesOf(await listClaims(kube));
+  return found.filter(({ volume }) => after.has(volume.metadata.name));
+}
+
+/** One sweep. Rejects with GrpcFailure. */
 export async function removeAbandonedVolumes(
   kube: KubeClient,
   { volumes, claims, unbound }: VolumeSweep,
-): Promise<readonly ProvisionedVolume[]> {
-  const claimsByVolume = new Map(claims.map((claim) => [`pvc-${claim.metadata.uid}`, claim]));
-  const hasNoClaim = ({ metadata }: ProvisionedVolume) => !claimsByVolume.has(metadata.name);
-  for (const volume of unbound.filter(hasNoClaim)) await discardUnbound(kube, volume);
-  for (const volume of volumes.filter(hasNoClaim)) {
-    if (await wasNeverComplete(kube, volume)) await discardUnbound(kube, volume);
-  }
-  return volumes.filter(({ metadata }) => {
-    const claim = claimsByVolume.get(metadata.name);
-    return claim !== undefined && claim.spec.volumeName === undefined;
+): Promise<void> {
+  const claimed = new Set(claims.map(volumeNameOf));
+  const hasNoClaim = ({ metadata }: ProvisionedVolume) => !claimed.has(metadata.name);
+  const ofUnbound = unbound
+    .filter(({ volume }) => hasNoClaim(volume))
+    .map((one) => () => discardUnbound(kube, one.volume, one.epoch));
+  const ofIncomplete = volumes.filter(hasNoClaim).map((volume) => async () => {
+    if (await wasNeverComplete(kube, volume)) await discardUnbound(kube, volume, 0);
   });
+  await attemptAll([...ofUnbound, ...ofIncomplete]);
+}
+
+function volumeNameOf({ metadata }: Claim): string {
+  return `pvc-${metadata.uid}`;
+}
+
+function unboundNamesOf(claims: readonly Claim[]): ReadonlySet<string> {
+  return new Set(claims.filter(({ spec }) => spec.volumeName === undefined).map(volumeNameOf));
 }
 
 async function wasNeverComplete(

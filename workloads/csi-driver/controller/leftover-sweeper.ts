@@ -4,8 +4,9 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
-import type { ProvisionedVolume } from "./abandoned-volumes.ts";
-import { listProvisioned, removeAbandonedVolumes } from "./abandoned-volumes.ts";
+import type { UnboundVolume } from "./abandoned-volumes.ts";
+import { listProvisioned, observeUnbound, removeAbandonedVolumes } from "./abandoned-volumes.ts";
+import { attemptAll } from "./attempt-all.ts";
 import { listClaims } from "./kube-objects.ts";
 import { removeOrphanedFinalizers } from "./orphaned-finalizers.ts";
 
@@ -15,7 +16,7 @@ const SWEEP_MS = 20_000;
 export class LeftoverSweeper {
   readonly #kube: KubeClient;
   /** The volumes whose claims the previous sweep saw unbound; empty if that sweep has failed. */
-  #unbound: readonly ProvisionedVolume[] = [];
+  #unbound: readonly UnboundVolume[] = [];
 
   constructor(kube: KubeClient) {
     this.#kube = kube;
@@ -44,7 +45,11 @@ export class LeftoverSweeper {
     this.#unbound = [];
     const volumes = await listProvisioned(this.#kube);
     const claims = await listClaims(this.#kube);
-    this.#unbound = await removeAbandonedVolumes(this.#kube, { volumes, claims, unbound });
-    await removeOrphanedFinalizers(this.#kube, claims);
+    const sweep = { volumes, claims, unbound };
+    this.#unbound = await observeUnbound(this.#kube, sweep);
+    await attemptAll([
+      () => removeAbandonedVolumes(this.#kube, sweep),
+      () => removeOrphanedFinalizers(this.#kube, claims),
+    ]);
   }
 }

@@ -5,11 +5,16 @@
 //
 // The snapshot controller protects a claim while a snapshot of it is not ready. If several such
 // snapshots are deleted at once, each can leave the release to another.
+//
+// The finalizers stay on the objects of other drivers, which may depend on them.
+import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";
 
+import { attemptAll } from "./attempt-all.ts";
 import type { Claim, ObjectMetadata } from "./kube-objects.ts";
-import { failureOf, listAll, listClaims, SNAPSHOT_GROUP } from "./kube-objects.ts";
+import { failureOf, listAll, listClaims, orMissing, SNAPSHOT_GROUP } from "./kube-objects.ts";
+import type { PersistentVolume } from "./locate.ts";
 
 const OF_RESTORE = "provisioner.storage.kubernetes.io/volumesnapshot-as-source-protection";
 const OF_SNAPSHOT = "snapshot.storage.kubernetes.io/pvc-as-source-protection";
@@ -17,6 +22,7 @@ const OF_SNAPSHOT = "snapshot.storage.kubernetes.io/pvc-as-source-protection";
 interface VolumeSnapshot {
   readonly metadata: ObjectMetadata;
   readonly spec: { readonly source: { readonly persistentVolumeClaimName?: string } };
+  readonly status?: { readonly boundVolumeSnapshotContentName?: string };
 }
 
 /**
@@ -31,18 +37,40 @@ export async function removeOrphanedFinalizers(
   const sources = new Set(
     snapshots.map(({ metadata, spec }) => keyOf(metadata, spec.source.persistentVolumeClaimName)),
   );
-  for (const claim of claims.filter(({ metadata }) => isHeldBy(metadata, OF_SNAPSHOT))) {
-    if (sources.has(keyOf(claim.metadata, claim.metadata.name))) continue;
-    await release(kube, ["/api/v1", "persistentvolumeclaims"], claim, OF_SNAPSHOT);
-  }
   const held = snapshots.filter(({ metadata }) => isHeldBy(metadata, OF_RESTORE));
-  if (held.length === 0) return;
   // A restore may have begun between the two lists, so the claims are read again.
-  const restored = new Set((await listClaims(kube)).flatMap(restoredSnapshotOf));
-  for (const snapshot of held) {
-    if (restored.has(keyOf(snapshot.metadata, snapshot.metadata.name))) continue;
-    await release(kube, [SNAPSHOT_GROUP, "volumesnapshots"], snapshot, OF_RESTORE);
-  }
+  const restored = new Set(
+    held.length === 0 ? [] : (await listClaims(kube)).flatMap(restoredSnapshotOf),
+  );
+  const ofClaims = claims
+    .filter(({ metadata }) => isHeldBy(metadata, OF_SNAPSHOT))
+    .filter(({ metadata }) => !sources.has(keyOf(metadata, metadata.name)))
+    .map((claim) => () => releaseClaim(kube, claim));
+  const ofSnapshots = held
+    .filter(({ metadata }) => !restored.has(keyOf(metadata, metadata.name)))
+    .map((snapshot) => () => releaseSnapshot(kube, snapshot));
+  await attemptAll([...ofClaims, ...ofSnapshots]);
+}
+
+async function releaseClaim(kube: KubeClient, claim: Claim): Promise<void> {
+  const found = await readNamed(kube, "/api/v1/persistentvolumes", claim.spec.volumeName);
+  const volume = found as PersistentVolume | undefined;
+  if (volume !== undefined && volume.spec.csi?.driver !== CSI_DRIVER_NAME) return;
+  await release(kube, ["/api/v1", "persistentvolumeclaims"], claim, OF_SNAPSHOT);
+}
+
+/** The content may have gone first. The finalizer then protects no data of any driver. */
+async function releaseSnapshot(kube: KubeClient, snapshot: VolumeSnapshot): Promise<void> {
+  const name = snapshot.status?.boundVolumeSnapshotContentName;
+  const found = await readNamed(kube, `${SNAPSHOT_GROUP}/volumesnapshotcontents`, name);
+  const content = found as { readonly spec: { readonly driver: string } } | undefined;
+  if (content !== undefined && content.spec.driver !== CSI_DRIVER_NAME) return;
+  await release(kube, [SNAPSHOT_GROUP, "volumesnapshots"], snapshot, OF_RESTORE);
+}
+
+async function readNamed(kube: KubeClient, path: string, name = ""): Promise<unknown> {
+  if (name === "") return undefined;
+  return await orMissing(kube({ method: "GET", path: `${path}/${encodeURIComponent(name)}` }));
 }
 
 function keyOf({ namespace }: Pick<ObjectMetadata, "namespace">, name = ""): string {

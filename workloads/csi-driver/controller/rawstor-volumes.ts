@@ -159,7 +159,7 @@ async function allocated(
     const volume = await findVolume(kube, volumeId);
     if (volume === undefined) {
       // The operator retains the map if it was complete when the RawstorVolume was deleted.
-      if (allocation(made)?.status !== "True") await discardUnbound(kube, made);
+      if (allocation(made)?.status !== "True") await discardUnbound(kube, made, Infinity);
       return undefined;
     }
     const { reason, message = "" } = allocation(volume) ?? {};

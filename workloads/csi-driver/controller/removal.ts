@@ -4,9 +4,10 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import { ANNOTATIONS, conditions } from "#api/meta/index.ts";
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { isClaimVolume, parseVolumeHandle } from "#api/workload/claim-volume.ts";
+import { isClaimVolume, isIncomplete, parseVolumeHandle } from "#api/workload/claim-volume.ts";
 import { attachmentOf } from "#api/workload/volume-attachment.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
+import { isPaused } from "#api/workload/volume-pause.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";
 
@@ -14,7 +15,7 @@ import { notNow } from "../refusals.ts";
 import type { Stored } from "./kube-objects.ts";
 import { listTargets, mapPath, orMissing, volumePath } from "./kube-objects.ts";
 import { findPersistentVolume, findVolume, locate } from "./locate.ts";
-import { readMap } from "./snapshot-entries.ts";
+import { assertNotPaused, readMap } from "./snapshot-entries.ts";
 
 /** A map changes several times in a row while mds deletes its snapshots. */
 const ATTEMPTS_MAX = 40;
@@ -22,7 +23,8 @@ const AGAIN_MS = 100;
 
 /**
  * Deletes the volume with its data; one that is gone is fine. Rejects with FAILED_PRECONDITION
- * while a node has it or another RawstorVolume has adopted it.
+ * while a node has it or another RawstorVolume has adopted it, and with UNAVAILABLE while its map
+ * is paused.
  */
 export async function removeVolume(kube: KubeClient, volumeId: string): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {
@@ -40,6 +42,7 @@ export async function removeVolume(kube: KubeClient, volumeId: string): Promise<
 
 async function removeOnce(kube: KubeClient, volumeId: string): Promise<void> {
   const { volume, map } = await locate(kube, volumeId);
+  assertNotPaused(map);
   const named = volume?.metadata;
   const isByHand = named !== undefined && !isClaimVolume(named) && handleOf(named) === volumeId;
   if (isByHand && volume?.spec.deletionPolicy !== "Delete") {
@@ -60,28 +63,42 @@ async function removeOnce(kube: KubeClient, volumeId: string): Promise<void> {
   if (volume !== undefined) await remove(kube, volume);
 }
 
-/** Deletes a RawstorVolume that was never handed out, with any data that it may get meanwhile. */
+/**
+ * Deletes a RawstorVolume that was never handed out, with any data that it may get meanwhile.
+ * Rejects while its map is paused: the volume may have been handed out after a backup of etcd.
+ */
 export async function discard(kube: KubeClient, volume: Stored<RawstorVolume>): Promise<void> {
+  assertNotPaused(await readMap(kube, volume.metadata.uid));
   await mark(kube, volume);
   await remove(kube, volume);
 }
 
 /**
- * Deletes a volume that no pod has had, unless it has got a PersistentVolume since it was read. If
- * its RawstorVolume has gone, as with its namespace, the map that it has left is deleted.
+ * Deletes a volume that no pod had up to `unusedEpoch`. It stays if it has a PersistentVolume, may
+ * have been mounted since, or is paused. If its RawstorVolume has gone, as with its namespace, the
+ * map that it has left is deleted.
  */
 export async function discardUnbound(
   kube: KubeClient,
   { metadata }: Stored<RawstorVolume>,
+  unusedEpoch: number,
 ): Promise<void> {
   const volumeId = handleOf(metadata);
   if ((await findPersistentVolume(kube, volumeId)) !== undefined) return;
+  const before = await readMap(kube, metadata.uid);
+  if (before !== undefined && mayHoldData(before, unusedEpoch)) return;
   const volume = await findVolume(kube, volumeId);
   if (volume?.metadata.uid === metadata.uid) await discard(kube, volume);
   const map = await readMap(kube, metadata.uid);
   if (map === undefined || map.metadata.deletionTimestamp !== undefined) return;
   if (map.spec.volume !== undefined && map.spec.volume.uid !== metadata.uid) return;
   await orMissing(kube({ method: "DELETE", path: mapPath(metadata.uid) }));
+}
+
+/** A volume gets epoch 1 when its objects are created, and a higher one with each mount. */
+function mayHoldData(map: Stored<RawstorMap>, unusedEpoch: number): boolean {
+  if (isPaused(map)) return true;
+  return !isIncomplete(map.spec) && map.spec.epoch > Math.max(1, unusedEpoch);
 }
 
 function handleOf(key: { readonly namespace?: string; readonly name: string }): string {

@@ -5,6 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import type { MapRefusal } from "#api/workload/volume-map.ts";
 import { changeMap } from "#api/workload/volume-map.ts";
+import { isPaused, PAUSED_MESSAGE } from "#api/workload/volume-pause.ts";
 import type { SnapshotChange } from "#api/workload/volume-snapshots.ts";
 import { snapshotOf } from "#api/workload/volume-snapshots.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
@@ -59,6 +60,12 @@ export async function readMap(
   return found as Stored<RawstorMap> | undefined;
 }
 
+/** Throws UNAVAILABLE for a paused map, so that the sidecar calls again. */
+export function assertNotPaused(map: Stored<RawstorMap> | undefined): void {
+  if (map === undefined || !isPaused(map)) return;
+  throw unavailable(`volume ${map.metadata.name}: ${PAUSED_MESSAGE}`);
+}
+
 /** The maps that have snapshots, or only those with a label. Rejects with GrpcFailure. */
 export async function listMaps(
   kube: KubeClient,
@@ -85,6 +92,7 @@ export async function changeEntry(
     if (map === undefined || change === undefined) return false;
     const outcome = changeMap(map.spec, change);
     if (outcome.kind === "same") return false;
+    assertNotPaused(map);
     if (outcome.kind === "refused") throw refusalOf(outcome.reason, outcome.message);
     const { [snapshotLabelOf(id)]: _, ...labels } = map.metadata.labels ?? {};
     const isKept = change.kind !== "delete-snapshot";

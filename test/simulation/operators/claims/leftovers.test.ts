@@ -2,11 +2,12 @@
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
 import { claimVolumeMetadata } from "#api/workload/claim-volume.ts";
-import { VOLUME } from "#controllers/rawstor-volume/observe.ts";
+import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { LeftoverSweeper } from "#workloads/csi-driver/controller/leftover-sweeper.ts";
+import { status } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { ClaimWorld, GIB, SHOP } from "./world.ts";
@@ -20,6 +21,11 @@ let listed: Record<string, readonly object[] | undefined>;
 let updates: unknown[];
 
 const kube: KubeClient = (request) => {
+  if (request.path.endsWith("/foreign")) {
+    const driver = "csi.example.com";
+    return Promise.resolve({ spec: { driver, csi: { driver } } });
+  }
+  if (request.path.endsWith("/denied")) return Promise.reject(new Error("denied by a webhook"));
   const plural = /\/(persistentvolumeclaims|volumesnapshots)\b/.exec(request.path)?.[1];
   if (plural === undefined) return world.kube(request);
   if (request.method === "PUT") return Promise.resolve(updates.push(request.body));
@@ -119,6 +125,49 @@ describe("the volume of a claim", () => {
     expect(isDeleted(id)).toBe(false);
   });
 
+  it("stays if a pod has used it between two sweeps", async () => {
+    const id = await provision("complete");
+    await sweep("unbound");
+    await world.attach(id);
+    await world.change(id, { kind: "close", holder: "h" });
+    await sweep("deleted");
+    expect(isDeleted(id)).toBe(false);
+    expect(world.volume(UID)?.metadata.deletionTimestamp).toBeUndefined();
+  });
+
+  it("stays if it is bound and used while a sweep reads its map", async () => {
+    const id = await provision("complete");
+    let isUsed = false;
+    sweeper = new LeftoverSweeper(async (request) => {
+      if (!isUsed && request.path.includes("/rawstormaps/")) {
+        isUsed = true;
+        await world.attach(id);
+        await world.change(id, { kind: "close", holder: "h" });
+        listed["persistentvolumeclaims"] = [];
+      }
+      return await kube(request);
+    });
+    await sweep("unbound");
+    await sweep("deleted");
+    expect([isUsed, isDeleted(id)]).toEqual([true, false]);
+  });
+
+  it("is neither deleted nor changed while its map is paused", async () => {
+    const id = await provision("incomplete");
+    const annotations = { "rawstor.io/paused": "true" };
+    world.server.userPatch(MAP, { namespace: "", name: id }, { metadata: { annotations } });
+    await sweep("unbound");
+    await sweep("deleted");
+    expect(isDeleted(id)).toBe(false);
+    await world.change(id, { kind: "made" });
+    const volumeId = `${SHOP}/${KEY.name}`;
+    const later = { status: status.UNAVAILABLE, message: expect.stringContaining("is paused") };
+    await expect(world.csi.remove(volumeId)).rejects.toMatchObject(later);
+    await expect(world.csi.snapshots?.create({ name: "s", volumeId })).rejects.toMatchObject(later);
+    expect(isDeleted(id)).toBe(false);
+    expect(world.volume(UID)?.metadata.deletionTimestamp).toBeUndefined();
+  });
+
   it("stays if its claim was bound, or may have been while sweeps failed", async () => {
     const id = await provision("complete");
     await sweep("bound");
@@ -171,5 +220,30 @@ describe("a finalizer", () => {
     };
     await sweeper.sweep();
     expect(updates).toMatchObject([released("forgotten")]);
+  });
+
+  it("stays on the claims and snapshots of other drivers", async () => {
+    const ofClaim = "snapshot.storage.kubernetes.io/pvc-as-source-protection";
+    const ofSnapshot = "provisioner.storage.kubernetes.io/volumesnapshot-as-source-protection";
+    const bound = { boundVolumeSnapshotContentName: "foreign" };
+    listed = {
+      volumesnapshots: [
+        { metadata: deleted("s", ofSnapshot), spec: { source: {} }, status: bound },
+      ],
+      persistentvolumeclaims: [
+        { metadata: deleted("c", ofClaim), spec: { volumeName: "foreign" } },
+      ],
+    };
+    await sweeper.sweep();
+    expect(updates).toEqual([]);
+  });
+
+  it("is removed although the update of another object is denied", async () => {
+    const finalizer = "snapshot.storage.kubernetes.io/pvc-as-source-protection";
+    listed["persistentvolumeclaims"] = ["denied", "next"].map((name) => {
+      return { metadata: deleted(name, finalizer), spec: {} };
+    });
+    await expect(sweeper.sweep()).rejects.toThrow("denied by a webhook");
+    expect(updates).toMatchObject([released("next")]);
   });
 });
