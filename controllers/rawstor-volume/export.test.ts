@@ -139,19 +139,23 @@ it("a plain volume has no passphrase to change", async () => {
   expect(condition("Stalled")).toContain("spec.passphraseChange");
 });
 
-it("the map has the namespace of the Secret that the PersistentVolume names", async () => {
+it.each([
+  ["a provisioned", "keys", { "pv.kubernetes.io/provisioned-by": "csi.rawstor.io" }],
+  ["a provisioned", "shop", { "pv.kubernetes.io/provisioned-by": "csi.rawstor.io" }],
+  ["a hand-written", "keys", {}],
+])("the map has the Secret's namespace from %s volume: %s", async (_, namespace, annotations) => {
   await apply({ policy: ENCRYPTION });
   const csi = {
     driver: "csi.rawstor.io",
     volumeHandle: "shop/disk",
     volumeAttributes: { volumeId: volume()?.metadata.uid },
-    nodeStageSecretRef: { namespace: "keys", name: "vault" },
+    nodeStageSecretRef: { namespace, name: "vault" },
   };
-  const metadata = { name: "disk", annotations: { "pv.kubernetes.io/provisioned-by": csi.driver } };
+  const metadata = { name: "disk", annotations };
   const object = { apiVersion: "v1", kind: "PersistentVolume", metadata, spec: { csi } };
   server.userApply(KINDS.PersistentVolume, object);
   await settle();
-  expect(map()?.encryption?.secretNamespace).toBe("keys");
+  expect(map()?.encryption?.secretNamespace).toBe(namespace);
 });
 
 it("the map follows the healing rate, and keeps it when a new one is invalid", async () => {

@@ -10,7 +10,7 @@ import { keyOf, KINDS } from "#controllers/runtime/index.ts";
 import { lookUp, MAP, MAPS_BY_NODE, TARGET, VOLUME, VOLUMES_BY_ID } from "./indexes.ts";
 import { isMdsAway } from "./mds.ts";
 import { observedMapOf } from "./observed-map.ts";
-import { mapIdOf, provisionedVolumeOf } from "./persistent-volumes.ts";
+import { mapIdOf, provisionedVolumeOf, stageSecretsOf } from "./persistent-volumes.ts";
 import { placesOf } from "./places.ts";
 import { nodeStateOf } from "./plan/handover.ts";
 import type { Observed } from "./plan/plan.ts";
@@ -32,12 +32,14 @@ export function observe(key: ObjectKey, reader: Reader): Observed | undefined {
     .map((one) => one && observedMapOf(one));
   const name = map && attachmentOf(map.spec)?.node;
   const provisioned = map && provisionedVolumeOf(map.metadata.name, reader);
+  const stageSecrets = map === undefined ? [] : stageSecretsOf(map.metadata.name, reader);
   const source = observeSource(volume, map, reader);
   return {
     volume,
     places: placesOf(reader),
     isMdsAway: isMdsAway(reader),
     ...(provisioned === undefined ? {} : { provisioned }),
+    ...(stageSecrets.length === 0 ? {} : { stageSecrets }),
     ...(map === undefined ? {} : { map: observedMapOf(map) }),
     ...(source === undefined ? {} : { source }),
     ...(laterStripes.length === 0 ? {} : { laterStripes }),

@@ -1,5 +1,5 @@
 // Which claim uses which map, read from the PersistentVolumes of the CSI driver.
-import type { PersistentVolume } from "kubernetes-types/core/v1.js";
+import type { PersistentVolume, SecretReference } from "kubernetes-types/core/v1.js";
 
 import { MAP_ATTRIBUTE, parseVolumeHandle } from "#api/workload/claim-volume.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
@@ -42,24 +42,31 @@ function isProvisioned({ metadata }: PersistentVolume): boolean {
   return metadata?.annotations?.[PROVISIONED_BY] === CSI_DRIVER_NAME;
 }
 
-/** Provisioned PersistentVolumes by the map that they name. */
+/** PersistentVolumes by the map that they name. */
 export const VOLUMES_BY_MAP: Index<PersistentVolume> = {
   kind: KINDS.PersistentVolume,
-  name: "provisioned-map",
+  name: "map",
   values: (volume) => {
     const mapId = mapIdOf(volume);
-    return mapId !== undefined && isProvisioned(volume) ? [mapId] : [];
+    return mapId === undefined ? [] : [mapId];
   },
 };
 
 /** The provisioned PersistentVolume that names the map, in any phase. */
 export function provisionedVolumeOf(mapId: string, reader: Reader): ProvisionedVolume | undefined {
   const index = { name: VOLUMES_BY_MAP.name, value: mapId };
-  const [found] = reader.list(KINDS.PersistentVolume, { index });
+  const found = reader.list(KINDS.PersistentVolume, { index }).find(isProvisioned);
   if (found === undefined) return undefined;
   const { claimRef, csi } = found.spec ?? {};
   const namespace = claimRef?.namespace ?? parseVolumeHandle(csi?.volumeHandle ?? "")?.namespace;
-  return { name: found.metadata.name, namespace, stageSecret: csi?.nodeStageSecretRef };
+  return { name: found.metadata.name, namespace };
+}
+
+/** The node-stage Secrets of the PersistentVolumes that name the map, also of hand-written ones. */
+export function stageSecretsOf(mapId: string, reader: Reader): readonly SecretReference[] {
+  const index = { name: VOLUMES_BY_MAP.name, value: mapId };
+  const volumes = reader.list(KINDS.PersistentVolume, { index });
+  return volumes.flatMap(({ spec }) => spec?.csi?.nodeStageSecretRef ?? []);
 }
 
 /** All bindings. */

@@ -13,15 +13,16 @@ import { present } from "#controllers/objects/index.ts";
  */
 export function passphraseChanges(
   volume: RawstorVolume,
-  stageSecret: SecretReference | undefined,
+  stageSecrets: readonly SecretReference[],
   spec: RawstorMapSpec,
 ): readonly PassphraseRequest[] {
   const { encryption, passphraseChange } = spec;
   if (encryption === undefined || isLaterStripe(spec)) return [];
   const changes: PassphraseRequest[] = [];
-  const { name, namespace } = stageSecret ?? {};
-  const recorded = encryption.secretNamespace ?? volume.metadata.namespace;
-  if (name === encryption.secretRef?.name && namespace !== undefined && namespace !== recorded) {
+  const named = stageSecrets.filter(({ name }) => name === encryption.secretRef?.name);
+  const namespace = named[0]?.namespace;
+  const isRecorded = named.some((one) => one.namespace === encryption.secretNamespace);
+  if (namespace !== undefined && !isRecorded) {
     changes.push({ kind: "secret-namespace", namespace });
   }
   const id = volume.spec.passphraseChange;

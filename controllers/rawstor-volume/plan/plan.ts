@@ -67,8 +67,6 @@ export interface ProvisionedVolume {
   readonly name: string;
   /** Of its present or last claim. */
   readonly namespace: string | undefined;
-  /** Its nodeStageSecretRef. */
-  readonly stageSecret?: { readonly name?: string; readonly namespace?: string } | undefined;
 }
 
 /** The map that lists, or will list, the snapshot of a clone. */
@@ -94,6 +92,8 @@ export interface Observed {
   readonly node?: NodeState;
   /** The PersistentVolume that names its map, if the driver provisioned one. */
   readonly provisioned?: ProvisionedVolume;
+  /** The nodeStageSecretRef of each PersistentVolume that names its map. */
+  readonly stageSecrets?: readonly { readonly name?: string; readonly namespace?: string }[];
   /** No pod of mds is Ready. */
   readonly isMdsAway?: boolean;
   /** The objects of its NBD export. */
@@ -324,7 +324,7 @@ export function createMap(
 }
 
 function changesOf(
-  { volume, provisioned }: Observed,
+  { volume, stageSecrets = [] }: Observed,
   { spec }: ObservedMap,
   effective: EffectiveRawstorVolume,
 ): readonly WantedChange[] {
@@ -342,7 +342,7 @@ function changesOf(
   if (toBytes >= spec.sizeBytes && toBytes !== (spec.growToBytes ?? spec.sizeBytes)) {
     wanted.push({ kind: "grow", toBytes });
   }
-  const ofPassphrase = passphraseChanges(volume, provisioned?.stageSecret, spec);
+  const ofPassphrase = passphraseChanges(volume, stageSecrets, spec);
   return [...wanted, ...accessChanges(volume, spec), ...ofPassphrase];
 }
 

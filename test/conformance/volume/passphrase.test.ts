@@ -247,6 +247,19 @@ it("the answer names a clone that keeps the old passphrase in another Secret", a
   expect(other.map.spec.encryption).toEqual(elsewhere);
 });
 
+it("the change is not done while a volume may use the Secret from another namespace", async () => {
+  const volume = { namespace: "office", name: "disk", uid: OTHER };
+  const stranger = new OneMapStore(OTHER, { ...bed.spec(), volume }, {});
+  other = stranger;
+  startWorker();
+  await request();
+  const report = () => bed.spec().passphraseChange;
+  await until("a report", () => report()?.done === true || report()?.message?.includes(OTHER));
+  expect(report()?.done).toBeUndefined();
+  await stranger.change(OTHER, { kind: "secret-namespace", namespace: "office" });
+  await done();
+});
+
 it("an unusable Secret or an older client changes no key, and the report says why", async () => {
   const { encryption } = bed.spec();
   startWorker();

@@ -36,6 +36,18 @@ export function secretPlaceOf({ metadata, spec }: RawstorMap): SecretPlace | und
   return { namespace, name: encryption.secretRef.name, entry: entryOf(encryption) };
 }
 
+/**
+ * Whether the map may use the Secret although {@link secretPlaceOf} does not say so. The namespace
+ * of a Secret is a guess until the operator has recorded it from a PersistentVolume. An incomplete
+ * clone has none yet, and a map from `reconstruct` or an earlier release may lack the record.
+ */
+export function mayUseSecret({ spec }: RawstorMap, { name, entry }: SecretPlace): boolean {
+  const { encryption, source } = spec;
+  if (encryption === undefined || encryption.secretNamespace !== undefined) return false;
+  if (isLaterStripe(spec) || (encryption.wrappedKey ?? source) === undefined) return false;
+  return (encryption.secretRef?.name ?? name) === name && entryOf(encryption) === entry;
+}
+
 /** Reads Secrets from the API server. */
 export function secretsOf(cluster: KubeConfig): ReadSecret {
   const api = sharedApiOf(cluster, CoreV1Api, READ_MS);

@@ -16,7 +16,7 @@ import {
 import type { KeyChangeParts } from "./key-change.ts";
 import { KeyChange } from "./key-change.ts";
 import type { ReadSecret, SecretPlace } from "./secrets.ts";
-import { secretPlaceOf } from "./secrets.ts";
+import { mayUseSecret, secretPlaceOf } from "./secrets.ts";
 
 const LOOK_MS = 500;
 const RETRY = { baseMs: 500, maxMs: 30_000 };
@@ -120,6 +120,17 @@ export class PassphraseWorker {
     if (waits.length > 0 || keysOf(this.#usersOf(place)) !== keysOf(users)) {
       const left = `${String(waits.length)} of ${count} volumes of ${secret} are left`;
       return { done: false, message: [left, ...waits].join("; ") };
+    }
+    const unsure = this.#parts.maps
+      .list()
+      .filter((map) => !isReleasing(map) && mayUseSecret(map, place))
+      .map(nameOf)
+      .filter((name) => !users.some((map) => nameOf(map) === name));
+    if (unsure.length > 0) {
+      const message =
+        `these volumes may use ${secret} too; give each a RawstorVolume and a PersistentVolume ` +
+        `that name its Secret, or delete it: ${unsure.join(", ")}`;
+      return { done: false, message };
     }
     const message =
       `every volume of ${secret} (${count}) opens with entry "${place.entry}" only: entry ` +
