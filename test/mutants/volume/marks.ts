@@ -36,7 +36,7 @@ export const MARK_MUTANTS: readonly Mutant[] = [
     id: "any-checkpoint-counts",
     breaks: "a replica that was rolled back is compared only where the others changed lately",
     file: `${CLIENT}/changed-ranges.ts`,
-    find: "await current.run((object) => object.changedSince(id));",
+    find: "await current.query((object) => object.changedSince(id));",
     replace:
       "await current.run(async (one) => one.changedSince((await one.checkpoints()).at(-1) ?? id));",
     killers: [inSimulation("is compared as a whole after its disk was rolled back")],

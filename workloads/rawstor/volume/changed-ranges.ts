@@ -19,7 +19,7 @@ export async function changedRanges(
   const ids = await link.run((object) => object.checkpoints());
   for (const id of ids.toReversed()) {
     for (const current of membership.currentLinks) {
-      const missed = await current.run((object) => object.changedSince(id));
+      const missed = await current.query((object) => object.changedSince(id));
       if (missed === undefined) continue;
       // The replica may have writes that never reached the others, as after a client's crash.
       const own = await link.run((object) => object.changedSince(id));

@@ -52,7 +52,7 @@ export interface CopyJob {
 export function objectOf(linkOf: () => CopyLink): Comparable {
   return {
     checksums: (offset, lengthBytes) => linkOf().checksums(offset, lengthBytes),
-    dataRegions: (first) => linkOf().run((object) => object.dataRegions(first)),
+    dataRegions: (first) => linkOf().query((object) => object.dataRegions(first)),
   };
 }
 

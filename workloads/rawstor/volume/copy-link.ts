@@ -223,11 +223,17 @@ export class CopyLink {
     return perform(this, { kind: "read", offset, lengthBytes, data: NO_DATA, isSync: false });
   }
 
+  /**
+   * Like {@link run}, for a request whose answer depends on the replica's data. Fails if the
+   * replica may have lost writes, even if another request detected the loss.
+   */
+  query<T>(use: (object: TargetObject) => Promise<T>): Promise<T> {
+    return this.#failIfWritesLost(() => this.run(use));
+  }
+
   /** Reads the replica's block checksums. Fails if the replica may have lost writes. */
   checksums(offset: number, lengthBytes: number): Promise<BigUint64Array> {
-    return this.#failIfWritesLost(() =>
-      this.run((object) => object.checksums(offset, lengthBytes)),
-    );
+    return this.query((object) => object.checksums(offset, lengthBytes));
   }
 
   /** Like {@link run}, for requests that need no open object, such as allocate and resize. */

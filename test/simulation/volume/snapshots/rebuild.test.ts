@@ -210,6 +210,37 @@ describe("a rebuild", () => {
     expect(await script.faults()).toEqual([]);
   });
 
+  it.each([
+    ["holes", false],
+    ["changed regions", true],
+  ])("does not take the %s of a source that has lost writes", async (_answer, isReturning) => {
+    const { script, first, a, c, isRebuilt } = await start(64 * MIB, isReturning ? 3 : 2);
+    const { time } = script.world;
+    const offset = 40 * MIB;
+    await script.write(0);
+    if (isReturning) {
+      await script.until(() => c.disk.marks.checkpoints.length > 0);
+      c.crash(20_000, false);
+      await script.write(0);
+    } else script.addCopy();
+    await script.until(() => script.copyStateOf("c0") === "Syncing");
+    c.stalledUntilMs = time.nowMs + 500;
+    await script.write(1);
+    const marks = a.disk.marks.clone();
+    await script.write(offset / 4096);
+    await script.until(() => c.fill !== undefined);
+    // The write and its mark are lost, and a0 stays in the map while the rebuild asks it.
+    c.stalledUntilMs = time.nowMs + 1_000;
+    first.maps.awayUntilMs = time.nowMs + 5_000;
+    a.disk.discard(offset, 4096);
+    a.disk.flush();
+    a.disk.marks = marks;
+    a.crash(10, true);
+    await script.write(2);
+    await script.until(isRebuilt);
+    expect(c.disk.checksums(offset, 4096)).toEqual(first.target("b0").disk.checksums(offset, 4096));
+  });
+
   it("starts again when the only source has lost writes that the new copy has", async () => {
     const { script, first, a, c, scatter, setRate, isRebuilt } = await start(4 * MIB, 1);
     await scatter(30, 2);
