@@ -17,6 +17,7 @@ import { Session } from "./session.ts";
 import type { OstStore } from "./store.ts";
 import type { KeyRing } from "./volumes/keys.ts";
 import { BusyPollPolicy } from "./busy-poll.ts";
+import { Running } from "./volumes/running.ts";
 import { VolumeSession } from "./volumes/session.ts";
 import { WriteGrants } from "./volumes/write-grants.ts";
 
@@ -48,6 +49,7 @@ export class OstServer {
   readonly #sessions = new Map<Socket, Session | VolumeSession | undefined>();
   readonly #pending = new PendingConnections<Socket>();
   readonly #grants = new WriteGrants();
+  readonly #requests = new Running();
   #awakeUntilMs = 0;
   #spinning = false;
   #answers = 0;
@@ -85,8 +87,8 @@ export class OstServer {
   }
 
   /**
-   * Accepts no more, answers what was started, ends the connections; those whose peer does not take
-   * its answers within `graceMs` are cut.
+   * Stops accepting, answers the running requests, and ends the connections. A peer that does not
+   * read its answers within `graceMs` is cut off. When it resolves, no request uses the store.
    */
   async close(graceMs: number): Promise<void> {
     const closed = new Promise<void>((resolve) => {
@@ -104,6 +106,7 @@ export class OstServer {
     await closed;
     clearTimeout(timer);
     clearInterval(this.#watch);
+    await this.#requests.ended();
   }
 
   #accept(socket: Socket): void {
@@ -118,7 +121,8 @@ export class OstServer {
     pending.add(socket);
     metrics.connections = this.#sessions.size;
     socket.once("data", (chunk: Buffer) => {
-      const shared = { socket, pending, buffers, metrics, logger, answered };
+      const requests = this.#requests;
+      const shared = { socket, pending, requests, buffers, metrics, logger, answered };
       const session =
         chunk[0] === (VOLUME_MAGIC & 0xff)
           ? new VolumeSession({ ...shared, store, keys, grants: this.#grants })

@@ -12,6 +12,7 @@ import { OstMetrics } from "./metrics.ts";
 import { PendingConnections } from "./pending-connections.ts";
 import { Session } from "./session.ts";
 import type { OstStore } from "./store.ts";
+import { Running } from "./volumes/running.ts";
 
 /** A session whose peer never reads. */
 function sessionWith(execute: OstStore["execute"]) {
@@ -21,6 +22,7 @@ function sessionWith(execute: OstStore["execute"]) {
   const session = new Session({
     socket,
     pending,
+    requests: new Running(),
     store: { execute } as OstStore,
     isServed: true,
     buffers: new BufferPool(),

@@ -34,6 +34,7 @@ import type { PendingConnections } from "./pending-connections.ts";
 import { PENDING_BYTES_MAX } from "./pending-connections.ts";
 import { StallWatch } from "./stall-watch.ts";
 import type { OstStore } from "./store.ts";
+import type { Running } from "./volumes/running.ts";
 
 /** A connection and what serves it. */
 export interface SessionOptions {
@@ -42,6 +43,8 @@ export interface SessionOptions {
   readonly pending: PendingConnections;
   /** False: the target has the published protocol turned off, and refuses the first request. */
   readonly isServed: boolean;
+  /** Counts the work of all sessions on the store, which may outlast their connections. */
+  readonly requests: Running;
   readonly store: OstStore;
   readonly buffers: BufferPool;
   readonly limits: ServerLimits;
@@ -175,7 +178,7 @@ export class Session {
   }
 
   #execute({ ticket, operation }: Extract<ServerEffect, { kind: "execute" }>): void {
-    const { store, buffers } = this.#options;
+    const { store, buffers, requests } = this.#options;
     const outcome = store.execute(operation);
     if (!(outcome instanceof Promise)) {
       if (operation.kind === "write") buffers.give(operation.payload);
@@ -184,12 +187,13 @@ export class Session {
     }
     this.#running += 1;
     // A rejection is a bug (the store turns failures into outcomes) and ends the process.
-    void outcome.then((value) => {
+    const finished = outcome.then((value) => {
       this.#running -= 1;
       if (operation.kind === "write") buffers.give(operation.payload);
       this.#step({ kind: "finished", ticket, outcome: value });
       this.#endIfIdle();
     });
+    void requests.run(() => finished);
   }
 
   #respond(response: OstResponse): void {

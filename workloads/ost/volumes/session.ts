@@ -37,6 +37,7 @@ import type { Answer } from "./answers.ts";
 import { serveVolume } from "./commands.ts";
 import { FencedError } from "./gate.ts";
 import type { KeyRing } from "./keys.ts";
+import type { Running } from "./running.ts";
 import type { WriteGrant, WriteGrants } from "./write-grants.ts";
 
 /** A connection and what serves it. */
@@ -44,6 +45,8 @@ export interface VolumeSessionOptions {
   readonly socket: Socket;
   /** Has the socket until the client has proved its key. */
   readonly pending: PendingConnections;
+  /** Counts the work of all sessions on the store, which may outlast their connections. */
+  readonly requests: Running;
   readonly store: OstStore;
   readonly buffers: BufferPool;
   readonly keys: KeyRing;
@@ -159,9 +162,10 @@ export class VolumeSession {
     } catch (cause: unknown) {
       answer = this.#refusal(cause);
     }
+    if (!(answer instanceof Promise)) return this.#answer(request, answer);
     // A rejection of this is a bug (known failures become refusals) and ends the process.
-    if (answer instanceof Promise) void this.#answerLater(request, answer);
-    else this.#answer(request, answer);
+    const answered = this.#answerLater(request, answer);
+    void this.#options.requests.run(() => answered);
   }
 
   async #answerLater(request: VolumeRequest, pending: Promise<Answer>): Promise<void> {
@@ -271,7 +275,8 @@ export class VolumeSession {
 
   #endIfIdle(): void {
     if (!this.#ending || this.#running > 0) return;
-    void this.#flushForStop().then(() => {
+    const flushed = this.#options.requests.run(() => this.#flushForStop());
+    void Promise.resolve(flushed).then(() => {
       this.#writer.flush();
       endSoon(this.#options.socket);
     });
