@@ -5,17 +5,19 @@ import { randomUUID } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
 import { backoffMs, errorMessage } from "#api/base/index.ts";
-import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapSnapshot, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import { copiesIn } from "#api/workload/volume-map.ts";
 import { isPaused } from "#api/workload/volume-pause.ts";
 import { isReleasing } from "#api/workload/volume-release.ts";
 import { hasSnapshotWork } from "#api/workload/volume-snapshots.ts";
-import { isLaterStripe } from "#api/workload/volume-stripes.ts";
+import { isLaterStripe, stripeIdOf } from "#api/workload/volume-stripes.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import type { OpenedStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
 import { openStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
 import { systemTime } from "#workloads/rawstor/volume/open-volume.ts";
 import { pause } from "#workloads/rawstor/volume/ports.ts";
 import type { RedundantVolumeOptions } from "#workloads/rawstor/volume/redundant-volume.ts";
+import { waitsForRoom } from "#workloads/rawstor/volume/room-wait.ts";
 
 import { Lane } from "./lane.ts";
 import type { MapStore } from "./maps.ts";
@@ -48,6 +50,8 @@ interface Waiting {
   readonly sinceMs: number;
   failureCount: number;
   retryAtMs: number;
+  /** When this instance last opened the volume for this work. */
+  openedAtMs?: number;
   /** The lease of another instance's snapshot worker, and when it was first seen. */
   peer?: { readonly holder: string; readonly sinceMs: number };
 }
@@ -122,7 +126,56 @@ export class SnapshotWorker {
   }
 
   async #run(id: string): Promise<void> {
+    if (!(await this.#lacksRoom(id))) await this.#work(id);
+    // If the same work is still there, this attempt has failed.
+    const waiting = this.#waiting.get(id);
+    if (waiting !== undefined) {
+      waiting.retryAtMs = performance.now() + backoffMs(BACKOFF, waiting.failureCount);
+      waiting.failureCount += 1;
+    }
+    this.#running.delete(id);
+    this.#lane.finish(id);
+    this.#reconcile(id);
+  }
+
+  /** Whether all the work waits for room. Opening the volume would then only raise its epoch. */
+  async #lacksRoom(id: string): Promise<boolean> {
+    const [spec, waiting] = [this.#parts.maps.get(id)?.spec, this.#waiting.get(id)];
+    // A background lease may be that of a crashed instance, which only opening the volume ends.
+    if (spec === undefined || waiting === undefined || spec.lease !== undefined) return false;
+    const sinceMs = performance.now() - (waiting.openedAtMs ?? waiting.sinceMs);
+    for (const entry of openEntries(spec)) {
+      const freeBytesOf = (target: string) => this.#freeBytesOn(id, spec, target);
+      if (!(await waitsForRoom(entry, sinceMs, freeBytesOf))) return false;
+    }
+    return true;
+  }
+
+  async #freeBytesOn(
+    id: string,
+    { stripe }: RawstorMapSpec,
+    target: string,
+  ): Promise<number | undefined> {
+    const { maps, optionsOf } = this.#parts;
+    const copy = Array.from({ length: stripe?.count ?? 1 }, (_, at) => maps.get(stripeIdOf(id, at)))
+      .flatMap((map) => (map === undefined ? [] : copiesIn(map.spec, "Current")))
+      .find((one) => one.target === target);
+    if (copy === undefined) return undefined;
+    try {
+      const { connect, volume, holder: client } = optionsOf(id);
+      const connection = await connect({ address: copy.address, volume, client, epoch: 0 });
+      return (await connection.space().finally(() => connection.close())).freeBytes;
+    } catch (cause: unknown) {
+      // The attempt that follows leaves this target out, or reports its failure.
+      if (cause instanceof RawstorError) return undefined;
+      throw cause;
+    }
+  }
+
+  async #work(id: string): Promise<void> {
     const { log, optionsOf } = this.#parts;
+    const waiting = this.#waiting.get(id);
+    if (waiting !== undefined) waiting.openedAtMs = performance.now();
     const holder = `${randomUUID()}${HOLDER_SUFFIX}`;
     try {
       const opened = await openStripes({
@@ -142,15 +195,6 @@ export class SnapshotWorker {
       const isTaken = cause instanceof RawstorError && cause.code === "RAWSTOR_BUSY";
       if (!isTaken) await this.#reportFailure(id, errorMessage(cause));
     }
-    // If the same work is still there, this attempt has failed.
-    const waiting = this.#waiting.get(id);
-    if (waiting !== undefined) {
-      waiting.retryAtMs = performance.now() + backoffMs(BACKOFF, waiting.failureCount);
-      waiting.failureCount += 1;
-    }
-    this.#running.delete(id);
-    this.#lane.finish(id);
-    this.#reconcile(id);
   }
 
   async #reportFailure(id: string, error: string): Promise<void> {
@@ -178,7 +222,12 @@ export class SnapshotWorker {
   }
 }
 
-function workOf({ snapshots = [] }: RawstorMapSpec): string {
-  const open = snapshots.filter(({ state }) => state === "Pending" || state === "Deleting");
-  return open.map(({ id, state }) => `${id}=${state}`).join();
+function openEntries({ snapshots = [] }: RawstorMapSpec): readonly MapSnapshot[] {
+  return snapshots.filter(({ state }) => state === "Pending" || state === "Deleting");
+}
+
+function workOf(spec: RawstorMapSpec): string {
+  return openEntries(spec)
+    .map(({ id, state }) => `${id}=${state}`)
+    .join();
 }

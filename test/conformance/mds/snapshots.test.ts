@@ -5,6 +5,7 @@ import { join } from "node:path";
 
 import { afterEach, expect, it, jest } from "@jest/globals";
 
+import { Volumes } from "#workloads/ost/volumes/volumes.ts";
 import { MdsClient } from "#workloads/rawstor/volume/mds-client.ts";
 
 import type { SnapshotBed, Stripe } from "./snapshot-bed.ts";
@@ -127,6 +128,25 @@ it.each(["its old disk", "an empty disk"])("rebuilds every snapshot on %s", asyn
   await stripe.targets[1]?.start();
   await until("the rebuild", () => stripe.isWhole);
   await expectOnBoth(stripe, { a, b, c });
+});
+
+it("mds does not open an unused volume again until its target has room", async () => {
+  bed = await startSnapshotBed(MIB, 1, { capacityBytes: 2 * MIB });
+  const [stripe] = bed.stripes;
+  await bed.request("a");
+  await until("the refusal", () => bed.entry("a")?.failure !== undefined);
+  await until("mds to close the volume", () => stripe.spec.lease === undefined);
+  const { epoch } = stripe.spec;
+  const space = jest.spyOn(Volumes.prototype, "space");
+  await until("two retries", () => space.mock.calls.length >= 2 || stripe.spec.epoch > epoch);
+  space.mockRestore();
+  expect(stripe.spec.epoch).toBe(epoch);
+  for (const target of stripe.targets) {
+    await target.stop();
+    target.capacityBytes = undefined;
+    await target.start();
+  }
+  await until("the snapshot", () => bed.entry("a")?.state === "Ready");
 });
 
 it("takes a snapshot during a rebuild, and the rebuilt copy has it", async () => {

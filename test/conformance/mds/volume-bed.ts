@@ -42,11 +42,15 @@ export interface TargetOptions {
   readonly hasSimulatedDisks?: boolean;
   /** More flags for those processes. */
   readonly args?: readonly string[];
+  /** The capacity of a target that runs in this process; that of the file system if absent. */
+  readonly capacityBytes?: number;
 }
 
 /** A target that can be stopped and started again at the same address. */
 export class Target {
   port = 0;
+  /** Takes effect at the next start. */
+  capacityBytes: number | undefined;
   readonly dataDir: string;
   readonly #keyFile: string;
   readonly #args: readonly string[];
@@ -57,6 +61,7 @@ export class Target {
   constructor(folder: string, options: TargetOptions = {}) {
     this.dataDir = join(folder, "data");
     this.#keyFile = join(folder, "key");
+    this.capacityBytes = options.capacityBytes;
     this.#args = options.args ?? [];
     this.#disk = options.hasSimulatedDisks === true ? new SimulatedDisk() : undefined;
   }
@@ -90,7 +95,12 @@ export class Target {
     }
     const settings = parseOstSettings({ listen, dataDir, keyFile, format: "IfBlank" });
     if (settings.kind !== "ok") throw new Error(JSON.stringify(settings));
-    this.#running ??= await startOst(settings.config, silentLogger);
+    const { capacityBytes } = this;
+    const config = {
+      ...settings.config,
+      ...(capacityBytes === undefined ? {} : { capacityBytes }),
+    };
+    this.#running ??= await startOst(config, silentLogger);
     this.port = this.#running.port;
   }
 

@@ -19,6 +19,36 @@ const keepsRate = inSimulation(
 /** All of them. */
 export const REBUILD_MUTANTS: readonly Mutant[] = [
   {
+    id: "holes-after-lost-writes",
+    breaks: "a rebuild skips a write that its source has lost and another copy has",
+    file: COPY,
+    find: "linkOf().query(",
+    replace: "linkOf().run(",
+    killers: [inSimulation("a rebuild does not take the holes of a source that has lost writes")],
+  },
+  {
+    id: "changes-after-lost-writes",
+    breaks: "a returning copy misses a write whose mark one current copy has lost",
+    file: `${CLIENT}/changed-ranges.ts`,
+    find: "current.query(",
+    replace: "current.run(",
+    killers: [
+      inSimulation("a rebuild does not take the changed regions of a source that has lost writes"),
+    ],
+  },
+  {
+    id: "snapshot-retried-without-room",
+    breaks: "a snapshot without room pauses I/O and raises the epoch at every retry",
+    file: `${CLIENT}/room-wait.ts`,
+    find: "< Number(neededBytes)",
+    replace: "< 0",
+    killers: [
+      testsOf("test/simulation/volume/snapshots/limits.test.ts")(
+        "keeps the epoch while a target lacks room, and takes the snapshot once it has",
+      ),
+    ],
+  },
+  {
     id: "slow-source-evicted",
     breaks: "a maintenance request that times out costs the volume a healthy copy",
     file: `${CLIENT}/slow-replica.ts`,

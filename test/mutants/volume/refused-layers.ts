@@ -35,6 +35,24 @@ export const REFUSED_LAYER_MUTANTS: readonly Mutant[] = [
     killers: [inSimulation("refused layers wait for the copy that is away")],
   },
   {
+    id: "refused-layer-judged-by-later-map",
+    breaks: "a snapshot is given up just as the copy that has it becomes current",
+    file: LAYERS,
+    find: "mayReturn(listed, ",
+    replace: "mayReturn(this.spec, ",
+    killers: [
+      inSimulation("refused layers are kept if their copy becomes current during a review"),
+    ],
+  },
+  {
+    id: "refused-layer-trusts-map",
+    breaks: "a returning copy waits for ever for a snapshot that it has lost too",
+    file: LAYERS,
+    find: "snapshot, syncing)",
+    replace: "snapshot, [])",
+    killers: [inSimulation("refused layers are Lost if the other copy returns without them")],
+  },
+  {
     id: "refused-layer-blocks-rebuild",
     breaks: "a new copy waits for ever for a snapshot that no copy has",
     file: REFILL,

@@ -66,7 +66,7 @@ export class SimLayers implements TargetLayers {
       const plan = chain.plan(layer);
       if (plan.kind === "refused") throw refusal(plan.message);
       if (plan.kind === "exists") return;
-      if (target.isFull) throw new RawstorError("RAWSTOR_NO_SPACE", "no room for the layer");
+      if (target.isFull) throw new RawstorError("RAWSTOR_NO_SPACE", "4096 bytes must be reserved");
       chain.insert(plan.index, layer);
     });
   }

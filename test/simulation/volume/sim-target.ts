@@ -326,7 +326,9 @@ class SimConnection implements VolumeTarget {
   }
 
   space() {
-    return this.ask(() => ({ capacityBytes: 1 << 30, freeBytes: 1 << 30 }));
+    return this.ask(({ isFull }) => ({ capacityBytes: 1 << 30, freeBytes: isFull ? 0 : 1 << 30 }), {
+      isFree: true,
+    });
   }
 
   async allocate(_id: ObjectId, sizeBytes: number): Promise<void> {

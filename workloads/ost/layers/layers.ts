@@ -344,6 +344,7 @@ export class Layers {
       const setupBytes = isFirst ? journalBytesOf(await budget.capacityBytes()) + SPARE_BYTES : 0;
       const freeBytes = Math.max(0, (await budget.freeBytes()) - table.comingBytes);
       if (grantedBytes + setupBytes > freeBytes) {
+        // Clients read the needed bytes from this text (workloads/rawstor/volume/room-wait.ts).
         const need = `${grantedBytes + setupBytes} bytes must be reserved, ${freeBytes} are free`;
         throw new OstError("OST_NO_ROOM", `layer ${name}: ${need}; delete snapshots or add a disk`);
       }

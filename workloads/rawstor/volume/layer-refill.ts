@@ -1,6 +1,6 @@
 // Fills the layers of a current replica again after its target has refused them, because their
 // journal was damaged (docs/design/layers.md). The replica stays current: its live object is right.
-import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
+import type { MapSnapshot, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { readyLayers, snapshotsMissingOn } from "#api/workload/volume-snapshots.ts";
 import type { LayerInfo } from "#workloads/core/rawstor/ost/index.ts";
 
@@ -22,14 +22,20 @@ export function stateIn({ layers }: Listing, name: string): LayerInfo["state"] |
 
 /**
  * Whether a snapshot that no current replica serves is kept for the return of another replica. It
- * is not if some replica lacks it, because that one's rebuild would wait for the snapshot too.
+ * is not if some replica lacks it, because that one's rebuild would wait for the snapshot too. The
+ * listing of a syncing replica overrules the map, since its disk may be new or damaged as well.
  */
-export function mayReturn(spec: RawstorMapSpec, id: string): boolean {
+export function mayReturn(
+  spec: RawstorMapSpec,
+  { id, layer = "" }: MapSnapshot,
+  syncing: readonly Listing[],
+): boolean {
   const away = spec.copies.filter(
     ({ state, retiring }) => state !== "Current" && retiring !== true,
   );
   const lacks = (target: string): boolean =>
-    snapshotsMissingOn(spec, target).some((one) => one.id === id);
+    snapshotsMissingOn(spec, target).some((one) => one.id === id) ||
+    syncing.some((one) => one.copy.target === target && stateIn(one, layer) !== "complete");
   return away.length > 0 && !away.some(({ target }) => lacks(target));
 }
 

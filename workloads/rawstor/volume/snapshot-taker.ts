@@ -10,6 +10,7 @@ import { volumeBytesOf } from "#api/workload/volume-stripes.ts";
 import { RawstorError } from "../errors.ts";
 import { allEnded } from "./layer-link.ts";
 import type { VolumeTime } from "./ports.ts";
+import { waitsForRoom } from "./room-wait.ts";
 import type { Cut, StripeLayers } from "./stripe-layers.ts";
 
 const BACKOFF = { baseMs: 1_000, maxMs: 60_000 };
@@ -30,6 +31,13 @@ export interface SnapshotTakerOptions {
   readonly beforeSnapshot?: (() => Promise<void>) | undefined;
 }
 
+interface Retry {
+  readonly count: number;
+  readonly untilMs: number;
+  /** When the last attempt failed. */
+  readonly failedAtMs: number;
+}
+
 /** Works from its construction until a stripe is closed or fenced. */
 export class SnapshotTaker {
   readonly #options: SnapshotTakerOptions;
@@ -39,7 +47,7 @@ export class SnapshotTaker {
    * The retry state of each failed task, by the id of a Pending snapshot or by "" for deletions.
    * `#run` sets an entry on a failure, and deletes it on a success or once the snapshot is gone.
    */
-  readonly #failures = new Map<string, { readonly count: number; readonly untilMs: number }>();
+  readonly #failures = new Map<string, Retry>();
   #isRunning = false;
 
   constructor(options: SnapshotTakerOptions) {
@@ -106,13 +114,13 @@ export class SnapshotTaker {
     this.#isRunning = true;
     for (const stripe of stripes) stripe.isReserved = true;
     try {
+      if (await this.#postponeWithoutRoom(key)) return;
       await this.#tidy();
       if (key !== "") await this.#take(key);
       this.#failures.delete(key);
     } catch (cause: unknown) {
       if (!(cause instanceof RawstorError)) throw cause;
-      const count = (this.#failures.get(key)?.count ?? 0) + 1;
-      this.#failures.set(key, { count, untilMs: time.nowMs() + backoffMs(BACKOFF, count - 1) });
+      this.#retryLater(key, time.nowMs());
       if (key !== "") await this.#recordFailure(key, cause);
     } finally {
       for (const stripe of stripes) {
@@ -122,6 +130,25 @@ export class SnapshotTaker {
       }
       this.#isRunning = false;
     }
+  }
+
+  #retryLater(key: string, failedAtMs: number): void {
+    const count = (this.#failures.get(key)?.count ?? 0) + 1;
+    const untilMs = this.#options.time.nowMs() + backoffMs(BACKOFF, count - 1);
+    this.#failures.set(key, { count, untilMs, failedAtMs });
+  }
+
+  /** Returns true if it has postponed the retry of a snapshot whose target still lacks room. */
+  async #postponeWithoutRoom(id: string): Promise<boolean> {
+    const { stripes, time } = this.#options;
+    const [last, entry] = [this.#failures.get(id), this.#pending.find((one) => one.id === id)];
+    if (last === undefined || entry === undefined) return false;
+    const isWaiting = await waitsForRoom(entry, time.nowMs() - last.failedAtMs, async (target) => {
+      const answers = await allEnded(stripes.map((stripe) => stripe.freeBytesOn(target)));
+      return answers.find((freeBytes) => freeBytes !== undefined);
+    });
+    if (isWaiting) this.#retryLater(id, last.failedAtMs);
+    return isWaiting;
   }
 
   async #recordFailure(id: string, { code, message: text }: RawstorError): Promise<void> {

@@ -144,6 +144,14 @@ export class StripeLayers {
     });
   }
 
+  /** The free space of a current replica's target; undefined if there is none or it has failed. */
+  async freeBytesOn(target: string): Promise<number | undefined> {
+    const copy = currentLayerLinks(this.#parts.membership).find((one) => one.target === target);
+    if (copy === undefined) return undefined;
+    const asked = this.#on(copy, () => copy.link.runOnTarget((one) => one.space()));
+    return (await unlessFailed(asked))[0]?.freeBytes;
+  }
+
   /** Waits for the requests in flight and holds back later ones, also in space added by growth. */
   lock(): Promise<() => void> {
     return this.#parts.io.lock(0, Number.MAX_SAFE_INTEGER, LOCK_TIMEOUT_MS);
@@ -194,11 +202,13 @@ export class StripeLayers {
   }
 
   async #prune(): Promise<readonly Listing[]> {
-    const required = readyLayers(this.spec);
+    // A replica may become current while the others answer, so their lists go with this map.
+    const { spec } = this;
     const current = currentLayerLinks(this.#parts.membership);
     const found = await this.#onAll(current, async (copy) => ({ copy, layers: await copy.list() }));
     const listings = found.filter(({ copy }) => current.includes(copy));
-    await this.#handleMissing(required, listings);
+    const syncing = found.filter((one) => !listings.includes(one));
+    await this.#handleMissing(spec, listings, syncing);
     const isDropped = ({ name }: LayerInfo): boolean => !readyLayers(this.spec).includes(name);
     if (!found.some(({ layers }) => layers.some(isDropped))) return listings;
     // The new epoch proves that the map is the present one, keeps a late request from committing
@@ -221,8 +231,14 @@ export class StripeLayers {
    * rebuilt if another replica has the snapshot; otherwise the snapshot is Lost. A replica that has
    * refused its layer stays current, and `#refill` fills that layer again.
    */
-  async #handleMissing(required: readonly string[], listings: readonly Listing[]): Promise<void> {
-    for (const { id, layer = "", state } of this.spec.snapshots ?? []) {
+  async #handleMissing(
+    listed: RawstorMapSpec,
+    listings: readonly Listing[],
+    syncing: readonly Listing[],
+  ): Promise<void> {
+    const required = readyLayers(listed);
+    for (const snapshot of this.spec.snapshots ?? []) {
+      const { id, layer = "", state } = snapshot;
       if (state !== "Ready" || !required.includes(layer)) continue;
       const states = listings.map((one) => stateIn(one, layer));
       if (states.includes("complete")) {
@@ -233,7 +249,7 @@ export class StripeLayers {
         throw new RawstorError("RAWSTOR_IO", error.message);
       }
       const isRefused = states.includes("filling");
-      if (listings.length === 0 || (isRefused && mayReturn(this.spec, id))) continue;
+      if (listings.length === 0 || (isRefused && mayReturn(listed, snapshot, syncing))) continue;
       const message = isRefused
         ? "a damaged journal has left no copy with its exact content"
         : "no current copy has this snapshot";
@@ -353,7 +369,7 @@ export class StripeLayers {
   }
 }
 
-/** The result of a request to a syncing replica, or no result if the replica failed or refused. */
+/** The result of a request, or no result if the replica failed or refused. */
 async function unlessFailed<T>(request: Promise<T>): Promise<readonly T[]> {
   try {
     return [await request];

@@ -50,6 +50,20 @@ it("a copy on an older target does not become current without the snapshots", as
   expect(world.violations).toEqual([]);
 });
 
+it("keeps the epoch while a target lacks room, and takes the snapshot once it has", async () => {
+  const { world, stripe, pass, open, entry } = start();
+  await open();
+  stripe.target("b0").isFull = true;
+  world.requestSnapshot("s");
+  await pass(10_000);
+  const { epoch } = stripe.maps.spec;
+  await pass(600_000);
+  expect([entry()?.state, stripe.maps.spec.epoch]).toEqual(["Pending", epoch]);
+  stripe.target("b0").isFull = false;
+  await pass(70_000);
+  expect(entry()?.state).toBe("Ready");
+});
+
 it("stops waiting for a write-back that never ends", async () => {
   const { world, pass, open, entry } = start();
   const layers = (await open())?.stripes[0].layers;

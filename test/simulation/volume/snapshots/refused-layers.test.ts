@@ -54,3 +54,30 @@ it("refused layers are Lost if the only other copy is a new one, which is then r
   await script.until(() => script.copyStateOf("c0") === "Current");
   expect([script.stateOf("old"), script.stateOf("new")]).toEqual(["Lost", "Lost"]);
 });
+
+it("refused layers are Lost if the other copy returns without them", async () => {
+  const script = await withSnapshots(2);
+  script.first.target("b0").crash(20_000, false);
+  await script.write(5);
+  damageJournal(script, "a0");
+  damageJournal(script, "b0");
+  await script.until(() => script.copyStateOf("b0") === "Current");
+  expect([script.stateOf("old"), script.stateOf("new")]).toEqual(["Lost", "Lost"]);
+});
+
+it("refused layers are kept if their copy becomes current during a review", async () => {
+  const script = await withSnapshots(2);
+  const [a, b] = [script.first.target("a0"), script.first.target("b0")];
+  b.crash(20_000, false);
+  await script.write(5);
+  damageJournal(script, "a0");
+  // The review starts after the rebuild has copied the live object, and a0 answers it late.
+  await script.until(() => b.fill !== undefined && b.disk.blocks.includes(5));
+  a.stalledUntilMs = script.world.time.nowMs + 1_000;
+  const layers = script.world.users[0]?.opened?.stripes[0].layers;
+  layers?.reviewSoon();
+  layers?.tick();
+  await script.until(() => isRefilled(script, "a0"));
+  await script.pass(10_000);
+  expect([script.stateOf("old"), script.stateOf("new")]).toEqual(["Ready", "Ready"]);
+});
