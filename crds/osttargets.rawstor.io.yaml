@@ -325,7 +325,8 @@ spec:
                         type: string
                         maxLength: 36
                       ranges:
-                        description: The first damaged ranges of the object, in ascending order. Damage in snapshots is not listed.
+                        description: The first damaged ranges of the object, in ascending order. Damage in snapshots is not
+                          listed.
                         type: array
                         items:
                           description: Consecutive damaged blocks.
