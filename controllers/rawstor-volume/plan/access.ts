@@ -1,4 +1,5 @@
 // What the map of a volume must say about encryption, limits and the export. Pure.
+import type { Quantity } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import type { MapQos, RawstorMapSpec, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import type { AccessChange } from "#api/workload/volume-access.ts";
@@ -83,7 +84,7 @@ function qosOf({ spec }: RawstorVolume): MapQos | undefined {
 }
 
 /** Whole bytes per second; 0 for a text that is no quantity. */
-function rateOf(rate: string | undefined): number | undefined {
+function rateOf(rate: Quantity | undefined): number | undefined {
   if (rate === undefined) return undefined;
   return Number((parseQuantity(rate)?.nano ?? 0n) / 1_000_000_000n);
 }

@@ -16,7 +16,8 @@ const SLEEPERS_MAX = 4096;
 koffi.config({ max_async_calls: SLEEPERS_MAX });
 const libc = koffi.load(null);
 const usleep = libc.func("int usleep(unsigned int microseconds)");
-const usleepInPool: (microseconds: number) => Promise<unknown> = promisify(usleep.async);
+const usleepAsync: (microseconds: number, done: (cause: unknown) => void) => unknown = usleep.async;
+const usleepInPool = promisify(usleepAsync);
 const lseek: (fd: number, offset: number, whence: number) => number = libc.func(
   "int64_t lseek(int fd, int64_t offset, int whence)",
 );
