@@ -12,14 +12,20 @@ const inDeferred = testsOf("test/conformance/ost/deferred.test.ts");
 const inCheckpoints = testsOf("test/conformance/ost/checkpoints.test.ts");
 const inOtherRelease = testsOf("test/conformance/ost/other-release.test.ts");
 const partial = inSimulation(
-  "is compared only where it missed writes, after a power loss and by another client",
+  "a returning replica is compared only where it missed writes, after a power loss and by another client",
 );
-const busy = inSimulation("stay on every region with an unflushed write, whenever it meets a pass");
-const seen = inDeferred("are seen by every later request");
-const anchored = inDeferred("always leave the replica a durable mark, which tells of their loss");
-const listed = inCheckpoints("list cleared, marked, filled and new regions, also after kill -9");
+const busy = inSimulation(
+  "dirty marks stay on every region with an unflushed write, whenever it meets a pass",
+);
+const seen = inDeferred("deferred writes are seen by every later request");
+const anchored = inDeferred(
+  "deferred writes always leave the replica a durable mark, which tells of their loss",
+);
+const listed = inCheckpoints(
+  "checkpoints list cleared, marked, filled and new regions, also after kill -9",
+);
 const downgraded = inOtherRelease(
-  "tells of the deferred writes that a crash left, and never applies them later",
+  "a disk that release 28b0dd5a serves in between tells of the deferred writes that a crash left, and never applies them later",
 );
 
 /** All of them. */
@@ -30,7 +36,7 @@ export const MARK_MUTANTS: readonly Mutant[] = [
     file: `${CLIENT}/changed-ranges.ts`,
     find: "RegionSet.of([missed, own])",
     replace: "RegionSet.of([missed])",
-    killers: [inSimulation("loses a write that only it has")],
+    killers: [inSimulation("a returning replica loses a write that only it has")],
   },
   {
     id: "any-checkpoint-counts",
@@ -39,7 +45,9 @@ export const MARK_MUTANTS: readonly Mutant[] = [
     find: "await current.query((object) => object.changedSince(id));",
     replace:
       "await current.run(async (one) => one.changedSince((await one.checkpoints()).at(-1) ?? id));",
-    killers: [inSimulation("is compared as a whole after its disk was rolled back")],
+    killers: [
+      inSimulation("a returning replica is compared as a whole after its disk was rolled back"),
+    ],
   },
   {
     id: "checkpoint-displaced",
@@ -71,7 +79,15 @@ export const MARK_MUTANTS: readonly Mutant[] = [
     file: `${CLIENT}/dirty-cleaner.ts`,
     find: "if (!isUnanswered(cause)) onError(cause);",
     replace: "onError(cause);",
-    killers: [inSimulation("wait for a target that restarts while the volume is idle")],
+    killers: [inSimulation("dirty marks wait for a target that restarts while the volume is idle")],
+  },
+  {
+    id: "returning-target-waits",
+    breaks: "the rebuild of a restarted target begins up to a minute after its return",
+    file: `${CLIENT}/maintenance.ts`,
+    find: "isUnanswered(cause) && count <= PROMPT_RETRIES",
+    replace: "false",
+    killers: [inSimulation("a returning replica is rebuilt soon after a reboot of any length")],
   },
   {
     id: "pending-region-cleaned",
@@ -80,7 +96,9 @@ export const MARK_MUTANTS: readonly Mutant[] = [
     find: " && !resync.isPending(region)",
     replace: "",
     killers: [
-      inSimulation("keeps the marks of the regions that it has not resynced when it closes"),
+      inSimulation(
+        "a takeover with many dirty regions keeps the marks of the regions that it has not resynced when it closes",
+      ),
     ],
   },
   {
@@ -89,7 +107,11 @@ export const MARK_MUTANTS: readonly Mutant[] = [
     file: `${CLIENT}/resync.ts`,
     find: "while (this.isPending(region)) await this.#attemptUntil(region, deadlineAtMs);",
     replace: "",
-    killers: [inSimulation("serves before it compares, and reads the same from either replica")],
+    killers: [
+      inSimulation(
+        "a takeover with many dirty regions serves before it compares, and reads the same from either replica",
+      ),
+    ],
   },
   {
     id: "snapshot-before-resync",
@@ -97,7 +119,11 @@ export const MARK_MUTANTS: readonly Mutant[] = [
     file: `${CLIENT}/stripe-layers.ts`,
     find: "await this.#parts.resync.finish();",
     replace: "",
-    killers: [inSimulation("finishes the resync before a snapshot is cut")],
+    killers: [
+      inSimulation(
+        "a takeover with many dirty regions finishes the resync before a snapshot is cut",
+      ),
+    ],
   },
   {
     id: "rebuild-before-resync",
@@ -105,7 +131,11 @@ export const MARK_MUTANTS: readonly Mutant[] = [
     file: `${CLIENT}/maintenance.ts`,
     find: "if (!this.#parts.resync.isDone) return",
     replace: 'if (!this.#parts.resync.isDone && copies.every((one) => one.state !== "Out")) return',
-    killers: [inSimulation("finishes the resync before a replica is rebuilt")],
+    killers: [
+      inSimulation(
+        "a takeover with many dirty regions finishes the resync before a replica is rebuilt",
+      ),
+    ],
   },
   {
     id: "lossy-replica-stays",
@@ -113,7 +143,11 @@ export const MARK_MUTANTS: readonly Mutant[] = [
     file: `${CLIENT}/takeover.ts`,
     find: "isPostponed && behind !== undefined &&",
     replace: "false && behind !== undefined &&",
-    killers: [inSimulation("does not copy from a replica that lost writes")],
+    killers: [
+      inSimulation(
+        "a takeover with many dirty regions does not copy from a replica that lost writes",
+      ),
+    ],
   },
   {
     id: "deferred-not-resumed",
@@ -121,7 +155,11 @@ export const MARK_MUTANTS: readonly Mutant[] = [
     file: "workloads/ost/deferred/recovery.ts",
     find: "table.find(write.id)?.resume(write);",
     replace: "log.clear(write);",
-    killers: [inDeferred("are answered while no sync ends, and survive kill -9 in their order")],
+    killers: [
+      inDeferred(
+        "deferred writes are answered while no sync ends, and survive kill -9 in their order",
+      ),
+    ],
   },
   {
     id: "deferred-not-flushed",
@@ -161,7 +199,11 @@ export const MARK_MUTANTS: readonly Mutant[] = [
     file: OBJECT,
     find: "this.#needsLogSync = true;",
     replace: "",
-    killers: [inDeferred("no logged write replaces a durable one, and every change has its mark")],
+    killers: [
+      inDeferred(
+        "after a power loss no logged write replaces a durable one, and every change has its mark",
+      ),
+    ],
   },
   {
     id: "fill-not-listed",
@@ -185,7 +227,7 @@ export const MARK_MUTANTS: readonly Mutant[] = [
     file: CHECKPOINTS,
     find: "list.slice(0, list.findIndex(({ id }) => id === named) + 1);",
     replace: "list;",
-    killers: [inCheckpoints("end when the object's file is replaced by an older one")],
+    killers: [inCheckpoints("checkpoints end when the object's file is replaced by an older one")],
   },
   {
     id: "older-release-unnoticed",

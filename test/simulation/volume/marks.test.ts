@@ -90,6 +90,17 @@ describe("a returning replica", () => {
     expect(world.wholeness()).toEqual([]);
   });
 
+  it("is rebuilt soon after a reboot of any length", async () => {
+    const { world, volume, a } = await start(SMALL_BYTES);
+    for (const downMs of [10_000, 45_000, 90_000, 200_000]) {
+      const backAtMs = world.time.nowMs + downMs;
+      a.stop(downMs, true);
+      await write(world, volume, 1, 1);
+      await world.time.run(backAtMs + 5_000);
+      expect(states(world)).toEqual(["Current", "Current"]);
+    }
+  });
+
   it("loses a write that only it has", async () => {
     const { world, a } = await start(SMALL_BYTES);
     killClient(world);

@@ -9,6 +9,7 @@ import { DirtyCleaner } from "./dirty-cleaner.ts";
 import type { Membership } from "./membership.ts";
 import { ReplicaRebuild } from "./replica-rebuild.ts";
 import type { Resync } from "./resync.ts";
+import { isUnanswered } from "./slow-replica.ts";
 import type { StripeLayers } from "./stripe-layers.ts";
 import type { Throttle } from "./throttle.ts";
 import type { VolumeIo } from "./volume-io.ts";
@@ -16,6 +17,8 @@ import type { VolumeIo } from "./volume-io.ts";
 /** The first delay before a failed maintenance task is retried. It doubles with each failure. */
 const RETRY_MIN_MS = 1_000;
 const RETRY_MAX_MS = 60_000;
+/** A target that does not answer may be restarting, so it is first retried every 2 s. */
+const PROMPT_RETRIES = 60;
 const REPORT_INTERVAL_MS = 5_000;
 
 /** The dependencies of {@link Maintenance}. */
@@ -77,9 +80,12 @@ export class Maintenance {
       return this.#runTask("record", () => this.#storeIncarnations());
     }
     if (!this.#parts.resync.isDone) return this.#resyncSome();
-    const stale = copies.find(
-      (copy) => copy.state !== "Current" && copy.retiring !== true && this.#isDue(copy.target),
-    );
+    // The longest wait goes first, so that a target which is down does not hold up another one.
+    const dueAtMs = ({ target }: MapCopy): number => this.#failures.get(target)?.untilMs ?? 0;
+    const [stale] = copies
+      .filter((copy) => copy.state !== "Current" && copy.retiring !== true)
+      .filter(({ target }) => this.#isDue(target))
+      .sort((a, b) => dueAtMs(a) - dueAtMs(b));
     if (stale !== undefined && this.#copying === undefined) return this.#startRebuild(stale);
     const retiring = copies.find((copy) => this.#mayRetire(copy));
     if (retiring !== undefined) return this.#runTask(retiring.target, () => this.#retire(retiring));
@@ -115,6 +121,10 @@ export class Maintenance {
     }
   }
 
+  #isOut(target: string): boolean {
+    return copiesIn(this.#parts.membership.spec, "Out").some((copy) => copy.target === target);
+  }
+
   #isDue(target: string): boolean {
     const { time } = this.#parts.membership.options;
     return time.nowMs() >= (this.#failures.get(target)?.untilMs ?? -Infinity);
@@ -144,7 +154,11 @@ export class Maintenance {
       return true;
     } catch (cause: unknown) {
       const count = (this.#failures.get(task)?.count ?? 0) + 1;
-      const delayMs = backoffMs({ baseMs: RETRY_MIN_MS, maxMs: RETRY_MAX_MS }, count - 1);
+      const isPrompt = isUnanswered(cause) && count <= PROMPT_RETRIES && this.#isOut(task);
+      const delayMs = backoffMs(
+        { baseMs: RETRY_MIN_MS, maxMs: RETRY_MAX_MS },
+        isPrompt ? Math.min(1, count - 1) : count - 1,
+      );
       this.#failures.set(task, { count, untilMs: membership.options.time.nowMs() + delayMs });
       this.#handleError(cause);
       if (!membership.isClosing) {
