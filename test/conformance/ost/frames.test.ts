@@ -15,11 +15,12 @@ import {
   onLentBytes,
 } from "#workloads/platform/sockets/index.ts";
 
-const SOON = { deadlineMs: 60_000, intervalMs: 5 };
+const SOON = { deadlineMs: 20_000, intervalMs: 5 };
 
 let sender: Socket;
 let receiver: Socket;
 let found: VolumeResponse[];
+let rejection: string | undefined;
 let chunks: Set<ArrayBufferLike>;
 let writer: FrameWriter<VolumeResponse>;
 
@@ -31,10 +32,13 @@ beforeEach(async () => {
   server.close();
   const decoder = new VolumeResponseDecoder();
   found = [];
+  rejection = undefined;
   chunks = new Set();
   onLentBytes(receiver, decoder, (chunk) => {
     chunks.add(chunk.buffer);
-    found.push(...decoder.push(chunk).frames);
+    const { frames, reject } = decoder.push(chunk);
+    found.push(...frames);
+    rejection = reject;
   });
   // Like a pool that lends the memory again at once.
   writer = new FrameWriter(sender, volumeResponseFormat, (payload) => payload.fill(0xee));
@@ -51,7 +55,9 @@ function frameOf(cid: number, lengthBytes: number): VolumeResponse {
 }
 
 async function expectFrames(lengths: readonly number[]): Promise<void> {
-  await waitUntil(() => found.length >= lengths.length, { ...SOON, what: "all frames" });
+  const isOver = (): boolean => found.length >= lengths.length || rejection !== undefined;
+  await waitUntil(isOver, { ...SOON, what: "all frames" });
+  expect(rejection).toBeUndefined();
   const wrong = lengths.findIndex((lengthBytes, cid) => {
     const want = frameOf(cid, lengthBytes);
     const { cid: foundCid, hash, payload = new Uint8Array() } = found[cid] ?? {};
