@@ -114,6 +114,28 @@ export const MARK_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    id: "read-waits-for-hung-disk",
+    breaks: "a read after a takeover waits for ever for a replica whose disk hangs",
+    file: `${CLIENT}/resync.ts`,
+    find: "this.#attempt(region, this.#parts.onReadFailed)",
+    replace: "this.#attempt(region, this.#parts.onFailed)",
+    killers: [
+      inSimulation("leaves out a replica whose disk hangs while a read waits for its region"),
+    ],
+  },
+  {
+    id: "lossy-replica-cleaned",
+    breaks: "a replica that has lost writes loses its marks and counts as complete",
+    file: `${CLIENT}/dirty-cleaner.ts`,
+    find: "(hasLoss() ? Promise.resolve() : object.clean(regions))",
+    replace: "object.clean(regions)",
+    killers: [
+      inCleaner(
+        "keeps the marks of a replica that loses writes while the request waits to be sent",
+      ),
+    ],
+  },
+  {
     id: "snapshot-before-resync",
     breaks: "a snapshot differs between the replicas",
     file: `${CLIENT}/stripe-layers.ts`,

@@ -151,6 +151,14 @@ describe("a takeover with many dirty regions", () => {
     expect(second).toBe(first);
   });
 
+  it("leaves out a replica whose disk hangs while a read waits for its region", async () => {
+    const { world, b } = await crashed();
+    const volume = await opened(world);
+    b.accessMs = 3_600_000;
+    await soon(world, volume.read(at(LAST), 4096));
+    expect(states(world).map((state) => state === "Current")).toEqual([true, false]);
+  });
+
   it("makes the replicas equal in the background, and then clears the marks", async () => {
     const { world, a, b } = await crashed();
     const volume = await opened(world);

@@ -99,13 +99,14 @@ export class DirtyCleaner {
   async #clear(links: readonly CopyLink[], batch: readonly number[]): Promise<number> {
     const release = await lockAround(this.#parts.io, batch);
     try {
-      // Keep the marks if a replica has lost writes: the map may still list it as current.
-      if (links.some((link) => link.hasLostWrites)) return 0;
       const regions = batch.filter((region) => !this.#written.has(region));
       if (regions.length === 0) return 0;
       this.#checkpointedLinks = [];
-      await onEach(links, (object) => object.clean(regions));
-      return regions.length;
+      // Without marks, a replica that has lost writes would look complete to the next client. Each
+      // retry checks again, because another request may have found the loss meanwhile.
+      const hasLoss = (): boolean => links.some((link) => link.hasLostWrites);
+      await onEach(links, (object) => (hasLoss() ? Promise.resolve() : object.clean(regions)));
+      return hasLoss() ? 0 : regions.length;
     } finally {
       release();
     }

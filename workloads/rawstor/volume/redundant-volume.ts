@@ -127,7 +127,8 @@ export class RedundantVolume extends SubmittedBlocks implements RemoteDevice {
       isClosing: () => membership.isClosing,
       attempts: REBUILD_ATTEMPTS,
     });
-    this.#resync = new Resync({ membership, io: this.#io, pending, onFailed });
+    const onReadFailed = this.#onFailed;
+    this.#resync = new Resync({ membership, io: this.#io, pending, onFailed, onReadFailed });
     this.#blockRepair = new BlockRepair({
       membership,
       io: this.#io,
@@ -205,6 +206,11 @@ export class RedundantVolume extends SubmittedBlocks implements RemoteDevice {
   /** True once another client has taken the volume over. All requests fail from then on. */
   get isFenced(): boolean {
     return this.#state.isFenced;
+  }
+
+  /** Whether the takeover's resync has ended. Closing before that leaves dirty marks behind. */
+  get isResynced(): boolean {
+    return this.#resync.isDone;
   }
 
   /** Whether no rebuild, growth, retirement or block repair remains to be done. */

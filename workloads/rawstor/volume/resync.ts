@@ -23,15 +23,17 @@ export interface ResyncParts {
   readonly io: VolumeIo;
   /** The regions in which the current replicas may differ. The resync deletes them one by one. */
   readonly pending: RegionSet;
-  /** Reports a replica that failed, so that it is left out of the map. */
+  /** Reports a replica that failed in the background. One that is only slow stays in the map. */
   readonly onFailed: (target: string, cause: CopyError) => void;
+  /** Reports a replica that failed while a read waited for it, so that it is left out. */
+  readonly onReadFailed: (target: string, cause: CopyError) => void;
 }
 
 /** Methods throw RawstorError if the volume is fenced or closed, or if a lock times out. */
 export class Resync {
   readonly #parts: ResyncParts;
   /** The running attempt for each region. `#attempt` adds an entry and deletes it at its end. */
-  readonly #attempts = new Map<number, Promise<boolean>>();
+  readonly #attempts = new Map<number, Promise<CopyError | undefined>>();
   /** Where the background work continues; replaced when it reaches the end. */
   #cursor: Generator<number, void>;
 
@@ -51,14 +53,15 @@ export class Resync {
 
   /** Resyncs the next few regions. Returns false if a replica failed. */
   async step(): Promise<boolean> {
-    const { membership, pending } = this.#parts;
+    const { membership, pending, onFailed } = this.#parts;
     if (membership.currentLinks.length < 2) for (const region of pending) pending.delete(region);
     const batch: number[] = [];
     for (let next = this.#cursor.next(); next.done !== true; next = this.#cursor.next()) {
       if (batch.push(next.value) === BATCH_REGIONS) break;
     }
     if (batch.length < BATCH_REGIONS) this.#cursor = pending[Symbol.iterator]();
-    return (await allEnded(batch.map((region) => this.#attempt(region)))).every(Boolean);
+    const results = await allEnded(batch.map((region) => this.#attempt(region, onFailed)));
+    return results.every(Boolean);
   }
 
   /** Resyncs all remaining regions. */
@@ -86,7 +89,7 @@ export class Resync {
     if (time.nowMs() >= deadlineAtMs) {
       throw new RawstorError("RAWSTOR_TIMEOUT", "not enough copies have answered in time");
     }
-    const attempt = this.#attempt(region).catch((cause: unknown) => {
+    const attempt = this.#attempt(region, this.#parts.onReadFailed).catch((cause: unknown) => {
       if (cause instanceof RawstorError && cause.code === "RAWSTOR_TIMEOUT") return false;
       throw cause;
     });
@@ -94,30 +97,32 @@ export class Resync {
     if ((await Promise.race([attempt, later])) === false) await later;
   }
 
-  #attempt(region: number): Promise<boolean> {
+  /** Starts or joins an attempt. If a replica fails, it calls `report` and returns false. */
+  async #attempt(region: number, report: ResyncParts["onFailed"]): Promise<boolean> {
     const attempt =
       this.#attempts.get(region) ??
       this.#equalize(region).finally(() => this.#attempts.delete(region));
     this.#attempts.set(region, attempt);
-    return attempt;
+    const failure = await attempt;
+    if (failure !== undefined) report(failure.target, failure);
+    return failure === undefined;
   }
 
-  async #equalize(region: number): Promise<boolean> {
-    const { membership, io, pending, onFailed } = this.#parts;
+  async #equalize(region: number): Promise<CopyError | undefined> {
+    const { membership, io, pending } = this.#parts;
     const [range] = rangesOf([region], membership.spec.sizeBytes);
     if (range !== undefined && membership.currentLinks.length > 1) {
       const release = await io.lock(range.offset, range.lengthBytes);
       try {
         await equalize(membership.currentLinks, [range], membership.options.time);
       } catch (cause: unknown) {
-        if (!(cause instanceof CopyError)) throw cause;
-        onFailed(cause.target, cause);
-        return false;
+        if (cause instanceof CopyError) return cause;
+        throw cause;
       } finally {
         release();
       }
     }
     pending.delete(region);
-    return true;
+    return undefined;
   }
 }
