@@ -11,7 +11,10 @@ import { RawstorError } from "#workloads/rawstor/index.ts";
 import { connectWith, RETRY_FOR_MS, systemTime } from "#workloads/rawstor/volume/open-volume.ts";
 import type { Connect, MapService, VolumeView } from "#workloads/rawstor/volume/ports.ts";
 import { pause } from "#workloads/rawstor/volume/ports.ts";
-import type { RedundantVolumeOptions } from "#workloads/rawstor/volume/redundant-volume.ts";
+import type {
+  RedundantVolume,
+  RedundantVolumeOptions,
+} from "#workloads/rawstor/volume/redundant-volume.ts";
 import { openRedundantVolume } from "#workloads/rawstor/volume/redundant-volume.ts";
 
 import type { MapStore } from "./maps.ts";
@@ -57,6 +60,11 @@ export class Repair {
    * `run` sets an entry, and `needs` deletes it once no repairable damage is reported.
    */
   readonly #attemptedDamage = new Map<string, string>();
+  /**
+   * The volumes that this instance closed before the takeover's resync had ended. Their replicas
+   * keep dirty marks, and would count as incomplete after any reboot. `#close` updates the set.
+   */
+  readonly #unresynced = new Set<string>();
   isStopped = false;
 
   constructor(
@@ -75,6 +83,11 @@ export class Repair {
 
   /** Whether {@link run} has work to do. */
   needs(spec: RawstorMapSpec, volumeId: string): boolean {
+    return this.#hasVisibleWork(spec, volumeId) || this.#unresynced.has(volumeId);
+  }
+
+  /** Whether the map or the targets' reports show work. */
+  #hasVisibleWork(spec: RawstorMapSpec, volumeId: string): boolean {
     const damage = this.#damageFingerprint(spec, volumeId);
     if (damage === undefined) this.#attemptedDamage.delete(volumeId);
     const isDown = (target: string): boolean => downForMs(this.#maps, target) !== undefined;
@@ -111,14 +124,22 @@ export class Repair {
     );
     this.#log.info("repairing a volume that is not in use", { volume: volumeId });
     const isDone = (): boolean =>
-      opened.isFullyRepaired || (maps.spec !== undefined && !this.needs(maps.spec, volumeId));
+      opened.isFullyRepaired ||
+      (opened.isResynced && maps.spec !== undefined && !this.#hasVisibleWork(maps.spec, volumeId));
     while (!opened.isFenced && !isDone() && !this.isStopped) {
       if (maps.isPaused || mustYield?.(maps.isBlocked) === true) break;
       await pause(systemTime, POLL_INTERVAL_MS);
     }
     if (opened.isFullyRepaired && damage !== undefined) this.#attemptedDamage.set(volumeId, damage);
     this.#log.info("repair ended", { volume: volumeId, isWhole: opened.isFullyRepaired });
-    await opened.close();
+    await this.#close(volumeId, opened);
+  }
+
+  /** A client that has fenced this one takes over its resync too. */
+  #close(volumeId: string, opened: RedundantVolume): Promise<void> {
+    if (opened.isResynced || opened.isFenced) this.#unresynced.delete(volumeId);
+    else this.#unresynced.add(volumeId);
+    return opened.close();
   }
 
   /**
@@ -144,7 +165,7 @@ export class Repair {
     try {
       await then();
     } finally {
-      await opened.close();
+      await this.#close(volumeId, opened);
     }
   }
 

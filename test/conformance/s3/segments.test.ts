@@ -13,6 +13,7 @@ import type { Segments } from "#workloads/s3/segments/port.ts";
 import { openVolumeSegments } from "#workloads/s3/segments/volume-segments.ts";
 import { isSame, newName, segmentsContract } from "#workloads/s3/testing/segments-contract.ts";
 
+import { interruptWrites, marksOf } from "../mds/dirty-copy.ts";
 import { SegmentBed } from "./segment-bed.ts";
 
 const MIB = 2 ** 20;
@@ -62,6 +63,15 @@ it("a segment retains its data and has no owner until its own store removes it",
 it("a segment is no block device", async () => {
   const { id } = await (await open()).create(newName(), MIB);
   await expect(openVolume({ mds: bed.mds, volumeId: id, node: "n" })).rejects.toThrow("Immutable");
+});
+
+it("sealing makes the copies equal and clears their marks, however many there are", async () => {
+  const name = newName();
+  const { id } = await (await open()).create(name, 256 * MIB);
+  const [first] = bed.targets;
+  await interruptWrites(first, id, bed.specOf(id).epoch);
+  await (await open()).seal(name);
+  expect(await marksOf(first, id, bed.specOf(id).epoch)).toEqual([]);
 });
 
 it("work goes on without a target, and its stale copy is never returned", async () => {

@@ -171,6 +171,8 @@ export class ImmutableClient {
       timeoutMs,
       requestTimeoutMs: timeoutMs,
       rebuildBytesPerSecond: REBUILD_BYTES_PER_SECOND,
+      // A sealer closes the volume at once, and no client would finish a resync in the background.
+      resyncAtOpenMax: Infinity,
     };
     try {
       return await openRedundantVolume(options, deadlineAtMs);
