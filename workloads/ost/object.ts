@@ -286,7 +286,10 @@ export class StoredObject {
     if (!log.hasRoom(this.#disk.nowMs())) return false;
     try {
       this.#bytes.reserve(segment);
-      this.#deferred.add(group, log.append(this.id, offset, payload), preparing);
+      const write = log.append(this.id, offset, payload);
+      // The preparation may be reading the file, which must not be closed under it.
+      const held = this.#deferred.has(group) ? undefined : this.#hold(preparing);
+      this.#deferred.add(group, write, held);
     } catch (cause: unknown) {
       // The write takes the ordinary way, and fails there if the disk has no room for it either.
       if (cause instanceof FilesError) return false;

@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it, jest } from "@jest/globals";
 
 import { at, block } from "./deferring.ts";
 import { ID, openCopy, startTarget } from "./layer-copy.ts";
-import { Scratch, stopOst } from "./ost-process.ts";
+import { failing, keyFile, Scratch, startOst, stopOst } from "./ost-process.ts";
 
 jest.setTimeout(120_000);
 
@@ -48,6 +48,18 @@ describe("checkpoints", () => {
     expect(await again.changedSince("older")).toEqual([10, 20, 30, 40, 100]);
     expect(await again.changedSince("newer")).toEqual([20, 30, 40, 100]);
     await expect(again.takeCheckpoint("")).rejects.toThrow("id: 1 to 512 printable");
+  });
+
+  it("need no sync of the object, for which a new epoch or connection would wait", async () => {
+    const dataDir = scratch.folder();
+    const ost = await startOst({
+      dataDir,
+      args: ["--key-file", keyFile(scratch.folder())],
+      wrapper: failing(join(dataDir, "objects", ID), "fdatasync:error=EIO"),
+    });
+    const { object } = await openCopy(ost.port, at(64));
+    await object.takeCheckpoint("first");
+    expect(await object.checkpoints()).toEqual(["first"]);
   });
 
   it("end when the object's file is replaced by an older one", async () => {

@@ -1,4 +1,5 @@
 // A write without sync is answered before its region is marked, and is as safe as any other.
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -9,12 +10,24 @@ import { SimulatedDisk } from "#test/support/disk/index.ts";
 import { startRecording } from "#test/support/power/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { TargetObject } from "#workloads/core/rawstor/ost/index.ts";
+import { OstMetrics } from "#workloads/ost/metrics.ts";
 import { startOst as serve } from "#workloads/ost/ost.ts";
+import { OstStore } from "#workloads/ost/store.ts";
+import { openDisk } from "#workloads/ost/superblock.ts";
+import { BufferPool } from "#workloads/platform/bytes/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { at, block, byteOf, enableDeferring, storedByteOf } from "./deferring.ts";
 import { ID, openCopy, openLayer, startTarget } from "./layer-copy.ts";
-import { keyFile, MUTANT_NODE_ARGS, OST_MAIN, Scratch, startOst, stopOst } from "./ost-process.ts";
+import {
+  failing,
+  keyFile,
+  MUTANT_NODE_ARGS,
+  OST_MAIN,
+  Scratch,
+  startOst,
+  stopOst,
+} from "./ost-process.ts";
 
 jest.setTimeout(300_000);
 
@@ -103,6 +116,64 @@ describe("deferred writes", () => {
     await ost.ended;
     await start();
     expect(storedByteOf(dataDir, 10)).toBe(0);
+  });
+
+  it("make the disk suspect if their log cannot be synced for a release", async () => {
+    const dataDir = scratch.folder();
+    const log = join(dataDir, "recent", "deferred");
+    const ost = await startOst({
+      dataDir,
+      args: ["--key-file", keyFile(scratch.folder())],
+      wrapper: failing(log, "fdatasync:error=EIO"),
+    });
+    const { object, target } = await openCopy(ost.port, SIZE_BYTES);
+    await enableDeferring(object, dataDir);
+    await expect(target.release(ID)).rejects.toThrow("EIO");
+    expect(existsSync(join(dataDir, "SUSPECT"))).toBe(true);
+  });
+
+  it("have their cleared slots written again after a failed sync", async () => {
+    const { object, dataDir, ost, start } = await deferring();
+    await object.write(at(10), block(7));
+    await object.flush();
+    ost.kill("SIGKILL");
+    await ost.ended;
+    // The kernel keeps a page that it could not write as if the disk had it. The byte stands for
+    // what the disk still has.
+    const log = join(dataDir, "recent", "deferred");
+    writeFileSync(log, Buffer.from([1]), { flag: "r+" });
+    writeFileSync(join(dataDir, "failed-syncs"), "1\n");
+    await start();
+    expect(readFileSync(log)[0]).toBe(0);
+  });
+
+  it("keep their object's file open while they wait for the disk", async () => {
+    const config = parseOstSettings({ dataDir: scratch.folder(), format: "IfBlank" });
+    if (config.kind !== "ok") throw new Error("settings");
+    const disk = await openDisk(config.config);
+    const { store, left } = await OstStore.open({
+      disk,
+      listLimit: 1,
+      scrub: { intervalSeconds: 0, bytesPerSecond: 1 },
+      buffers: new BufferPool(),
+      logger: silentLogger,
+      metrics: new OstMetrics(),
+    });
+    await store.recover(left);
+    await store.volumes.install(ID, 1, {});
+    await store.volumes.allocate({ volume: ID, client: "c" }, ID, SIZE_BYTES);
+    const object = store.volumes.find(ID, ID);
+    // The first writes wait, until the log has been created.
+    for (let region = 0; ; region += 2) {
+      const waiting = object.write(at(region), block(7), { sync: false });
+      if (waiting === undefined) break;
+      await waiting;
+      await object.flush();
+    }
+    const isClosed = object.close();
+    await store.close();
+    disk.release();
+    expect(isClosed).toBe(false);
   });
 
   it("end in a new incarnation if their log is unreadable", async () => {

@@ -8,18 +8,13 @@ import type { OstStatus } from "#api/workload/ost.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { OstProcess } from "./ost-process.ts";
-import { Scratch, startOst, stopOst } from "./ost-process.ts";
+import { failing, Scratch, startOst, stopOst } from "./ost-process.ts";
 import { RawPeer } from "./raw-peer.ts";
 
 const scratch = new Scratch();
 const id = "0190aaaa-bbbb-7ccc-8ddd-000000000001" as ObjectId;
 
 afterEach(() => scratch.clear());
-
-/** strace in front, that makes a call on one file fail. */
-function failing(path: string, fault: string): readonly string[] {
-  return ["strace", "-f", "-qq", "-o", "/dev/null", "-P", path, "-e", `inject=${fault}`];
-}
 
 function urlOf(ost: OstProcess): string {
   return `http://127.0.0.1:${String(ost.healthPort)}`;

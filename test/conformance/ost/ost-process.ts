@@ -100,6 +100,11 @@ function spawnOst(options: StartOptions): {
   return { child, ended, lines };
 }
 
+/** A wrapper that makes a system call on one file fail. */
+export function failing(path: string, fault: string): readonly string[] {
+  return ["strace", "-f", "-qq", "-o", "/dev/null", "-P", path, "-e", `inject=${fault}`];
+}
+
 /** The program itself, also behind a wrapper: a killed strace lets go of it and it lives on. */
 function signalProgram(child: ChildProcess, signal: NodeJS.Signals): void {
   const wrapper = child.spawnfile !== process.execPath;

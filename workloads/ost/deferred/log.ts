@@ -85,10 +85,11 @@ async function readSlot(fd: number, slot: number): Promise<LoggedWrite | undefin
 export class DeferredLog {
   readonly #continuity: Continuity;
   readonly #state: DiskState;
+  readonly #path: string;
   /** The writes in the log by slot. `append` adds an entry and `clear` deletes it. */
   readonly #writes = new Map<number, LoggedWrite>();
   readonly #free: number[] = [];
-  readonly #sync = new GroupSync(() => syncData(this.#open()));
+  readonly #sync = new GroupSync(() => this.#syncNow());
   #fd: number | undefined;
   #sequence: number;
   /** Set by `#enable`, once an older release would no longer claim to have the logged writes. */
@@ -100,6 +101,7 @@ export class DeferredLog {
   constructor(continuity: Continuity, state: DiskState, left: readonly LoggedWrite[]) {
     this.#continuity = continuity;
     this.#state = state;
+    this.#path = join(continuity.folder, FILE);
     this.#sequence = left.at(-1)?.sequence ?? 0;
     for (const write of left) this.#writes.set(write.slot, write);
     for (let slot = DEFERRED_COUNT_MAX - 1; slot >= 0; slot--) {
@@ -162,8 +164,25 @@ export class DeferredLog {
     if (this.#fd !== undefined) await this.sync();
   }
 
+  /** A failure marks the disk as suspect, because a later sync would not repeat the writes. */
   sync(): Promise<void> {
     return this.#sync.wait();
+  }
+
+  /**
+   * Clears the free slots again if a sync has ever failed. The page cache may show a slot as clear
+   * while the disk still has its write, which a later start would apply over newer data.
+   */
+  async clearFreeSlots(): Promise<void> {
+    if (this.#state.failedSyncs === 0 || !existsSync(this.#path)) return;
+    try {
+      const { size } = fstatSync(this.#open());
+      for (const slot of this.#free) if (slot * SLOT_BYTES < size) this.#erase(slot);
+      await this.sync();
+    } catch (cause: unknown) {
+      if (!(cause instanceof FilesError)) throw cause;
+      this.#state.fail("clearing of the log of deferred writes", cause);
+    }
   }
 
   /** Call it once all applied writes are durable. Writes that remain wait for the next start. */
@@ -191,6 +210,15 @@ export class DeferredLog {
     }
   }
 
+  async #syncNow(): Promise<void> {
+    try {
+      await syncData(this.#open());
+    } catch (cause: unknown) {
+      this.#state.fail("sync of the log of deferred writes", cause);
+      throw cause;
+    }
+  }
+
   #noteFailure(cause: unknown): void {
     if (!(cause instanceof FilesError)) throw cause;
     this.#state.noteFailure(cause);
@@ -201,6 +229,6 @@ export class DeferredLog {
   }
 
   #open(): number {
-    return (this.#fd ??= openOrCreate(join(this.#continuity.folder, FILE)));
+    return (this.#fd ??= openOrCreate(this.#path));
   }
 }

@@ -28,6 +28,7 @@ export async function readLeftWrites(
 
 /** Applies the writes that the last run left. Those of an unreadable object stay in the log. */
 export async function resumeDeferredWrites(log: DeferredLog, table: ObjectTable): Promise<void> {
+  await log.clearFreeSlots();
   for (const { id, offset, payload } of log.writes) {
     // The object is gone, or its file was replaced by a smaller one.
     const sizeBytes = table.has(id) ? (table.find(id)?.sizeBytes ?? Infinity) : 0;

@@ -14,12 +14,7 @@ import { join } from "node:path";
 
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { CHECKPOINT_ID_BYTES_MAX } from "#workloads/core/rawstor/ost/index.ts";
-import {
-  replaceFile,
-  syncData,
-  syncDirectory,
-  toFilesError,
-} from "#workloads/platform/files/index.ts";
+import { replaceFile, syncDirectory, toFilesError } from "#workloads/platform/files/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import type { DiskContext } from "../context.ts";
@@ -38,7 +33,7 @@ export interface CheckpointParts {
   readonly id: ObjectId;
   readonly objectPath: string;
   readonly marks: DirtyRegions;
-  readonly disk: Pick<DiskContext, "continuity" | "fail" | "noteFailure">;
+  readonly disk: Pick<DiskContext, "continuity" | "noteFailure">;
 }
 
 /** Methods that change something run one at a time, and throw FilesError. */
@@ -75,7 +70,7 @@ export class Checkpoints {
     return found && this.#withMarks(found).changed;
   }
 
-  /** Takes a checkpoint, durably, and forgets all but the one before it. Harmless to repeat. */
+  /** Takes a checkpoint and forgets all but the one before it. Harmless to repeat. */
   take(id: string): Promise<void> {
     return this.#changes.run(async () => {
       if (!this.ids.includes(id)) {
@@ -152,6 +147,10 @@ export class Checkpoints {
     return field.toString("latin1").replaceAll("\0", "");
   }
 
+  /**
+   * Does not sync, which would also write all of the object's unflushed data. If a power loss takes
+   * the name, the checkpoint before it counts.
+   */
   async #nameInObject(id: string): Promise<void> {
     const { objectPath, disk } = this.#parts;
     const field = Buffer.alloc(CHECKPOINT_ID_BYTES_MAX);
@@ -160,10 +159,6 @@ export class Checkpoints {
       const file = await open(objectPath, "r+");
       try {
         await file.write(field, 0, field.byteLength, CHECKPOINT_POSITION);
-        await syncData(file.fd).catch((cause: unknown) => {
-          disk.fail(`sync of object ${this.#parts.id}`, cause);
-          throw cause;
-        });
       } finally {
         await file.close();
       }
