@@ -164,11 +164,11 @@ export const SNAPSHOT_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    id: "rebuild-reads-behind-writes",
+    id: "rebuild-locks-behind-writes",
     breaks: "a rebuild waits for a write that waits for the rebuild",
     file: "workloads/core/rawstor/volume/machine.ts",
     find: "if (!isReadOrLock(first) || first.isStarted) return;",
-    replace: 'if (first.request.kind !== "lock" || first.isStarted) return;',
+    replace: 'if (first.request.kind !== "read" || first.isStarted) return;',
     killers: [inSimulation("a new copy is filled while a write waits for it")],
   },
   {

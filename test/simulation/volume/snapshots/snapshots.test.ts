@@ -191,8 +191,10 @@ describe("a new copy", () => {
     world.rebuildBytesPerSecond = 2_000;
     await script.open();
     await script.write(0);
+    await script.write(2);
     script.addCopy();
     await script.until(() => first.target("c0").disk.blocks.length > 0);
+    // The snapshot is cut before the second block is copied, so the new copy takes no part in it.
     // The rebuild ends while the commit of the snapshot waits for mds.
     first.target("a0").onEvent = () => (first.maps.awayUntilMs = world.time.nowMs + 5_000);
     await script.snapshot("s");
