@@ -110,6 +110,26 @@ describe("volumes on a target", () => {
     expect(older.stop).toBeUndefined();
   });
 
+  it("start no more requests of a batch while many answers are unsent", async () => {
+    const { ost, target, object } = await withObject(MIB);
+    await object.write(0, Buffer.alloc(MIB, 7));
+    // All of these reach the target in one chunk.
+    const reads = Array.from({ length: 200 }, () => object.read(0, MIB));
+    const ended = Promise.allSettled([...reads, object.write(0, Buffer.alloc(4096, 8))]);
+    await Promise.race(reads);
+    target.close();
+    await ended;
+    const again = await (await connect(ost.port, { epoch: 1 })).open(id);
+    expect((await again?.read(0, 1))?.[0]).toBe(7);
+  });
+
+  it("answer all requests of a batch whose answers exceed the output limit", async () => {
+    const { object } = await withObject(MIB);
+    await object.write(0, Buffer.alloc(MIB, 7));
+    const reads = Array.from({ length: 80 }, async () => (await object.read(0, MIB)).at(-1));
+    expect(new Set(await Promise.all(reads))).toEqual(new Set([7]));
+  });
+
   it("are opened with their key alone", async () => {
     const { ost } = await withObject(MIB);
     const key = volumeKeyOf(Buffer.from("another"), volume);

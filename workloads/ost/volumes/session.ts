@@ -57,7 +57,7 @@ export interface VolumeSessionOptions {
   readonly answered: () => void;
 }
 
-/** Bytes of requests under way before no more are read. */
+/** Bytes of requests under way before no more are started. */
 const RUNNING_BYTES_MAX = 64 << 20;
 const empty = new Uint8Array(0);
 
@@ -91,6 +91,8 @@ export class VolumeSession {
   readonly #writer: FrameWriter<VolumeResponse>;
   #stage: Stage = { kind: "greeting" };
   readonly #stall: StallWatch;
+  /** Received and not yet started, oldest first. The socket is paused while there are any. */
+  readonly #waiting: VolumeRequest[] = [];
   #running = 0;
   #runningBytes = 0;
   /** Bytes received before the stage `open`. */
@@ -120,12 +122,12 @@ export class VolumeSession {
     this.#stall.heard();
     const { frames, reject } = this.#decoder.push(chunk);
     if (this.#stage.kind !== "open" && this.#closeIfOverBudget(chunk)) return;
-    for (const request of frames) this.#start(request);
+    for (const request of frames) this.#waiting.push(request);
+    this.#readOrWait();
     if (reject !== undefined) {
       this.#options.logger.warn("connection is not Rawstor's volume protocol", { reject });
       this.#options.socket.destroy();
     }
-    this.#readOrWait();
   }
 
   /**
@@ -264,11 +266,21 @@ export class VolumeSession {
     buffers.give(sent);
   }
 
+  get #isBusy(): boolean {
+    const unsentBytes = this.#options.socket.writableLength;
+    return this.#runningBytes > RUNNING_BYTES_MAX || unsentBytes > OUTPUT_BYTES_MAX;
+  }
+
+  /** Checks the limits before each request, because one chunk can hold a thousand large reads. */
   #readOrWait(): void {
-    if (this.#ending) return;
     const { socket } = this.#options;
-    const isBusy =
-      this.#runningBytes > RUNNING_BYTES_MAX || socket.writableLength > OUTPUT_BYTES_MAX;
+    if (this.#ending || socket.destroyed) return;
+    while (!this.#isBusy) {
+      const request = this.#waiting.shift();
+      if (request === undefined) break;
+      this.#start(request);
+    }
+    const isBusy = this.#isBusy;
     if (isBusy && !socket.isPaused()) socket.pause();
     if (!isBusy && socket.isPaused()) socket.resume();
   }
