@@ -43,6 +43,14 @@ describe("BufferPool", () => {
     expect(pool.take(MIB).buffer).not.toBe(first.buffer);
   });
 
+  it("makes room for a new size when it is full of another one", () => {
+    const pool = new BufferPool();
+    for (const buffer of Array.from({ length: 64 }, () => pool.take(MIB))) pool.give(buffer);
+    const small = pool.take(4096);
+    pool.give(small);
+    expect(pool.take(4096).buffer === small.buffer).toBe(true);
+  });
+
   it("keeps a bounded amount", () => {
     const pool = new BufferPool();
     const lent = Array.from({ length: 80 }, () => pool.take(MIB));

@@ -42,11 +42,23 @@ export class BufferPool {
     if (entry?.isLent !== true) return;
     entry.isLent = false;
     const capacity = entry.whole.byteLength;
-    if (this.#freeBytes + capacity > FREE_BYTES_MAX) return;
+    if (this.#freeBytes + capacity > FREE_BYTES_MAX && !this.#makeRoom(capacity)) return;
     this.#freeBytes += capacity;
     const free = this.#free.get(capacity);
     if (free === undefined) this.#free.set(capacity, [entry]);
     else free.push(entry);
+  }
+
+  /** Drops free buffers of other sizes, which an earlier load has left. False if too few exist. */
+  #makeRoom(capacity: number): boolean {
+    if (capacity > FREE_BYTES_MAX) return false;
+    for (const [other, free] of this.#free) {
+      while (other !== capacity && free.pop() !== undefined) {
+        this.#freeBytes -= other;
+        if (this.#freeBytes + capacity <= FREE_BYTES_MAX) return true;
+      }
+    }
+    return false;
   }
 
   #allocate(capacity: number): Entry {

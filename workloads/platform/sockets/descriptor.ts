@@ -7,7 +7,10 @@ interface Internals {
   [key: symbol]: unknown;
 }
 
-/** The socket's descriptor. It is negative on Windows and after the socket was destroyed. */
+/**
+ * The descriptor of a plain TCP socket; I/O on that of a TLS socket would bypass the encryption. It
+ * is negative on Windows and after the socket was destroyed.
+ */
 export function descriptorOf(socket: Socket): number {
   return (socket as unknown as Internals)._handle?.fd ?? -1;
 }
