@@ -27,6 +27,8 @@ export interface DiskContext extends ReadProbe {
   /** For what is read; the session gives it back. */
   readonly buffers: BufferPool;
   readonly damage: Damage;
+  /** Syncs that have failed since the disk was formatted. */
+  readonly failedSyncs: number;
   /** Monotonic. */
   nowMs(): number;
   /** Throws OST_FAILED once a sync has failed: what is on the disk is unknown since. */

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { syncDirectory, toFilesError } from "#workloads/platform/files/index.ts";
 
 import { MARKS } from "./superblock.ts";
-import { adoptAnnouncedCount } from "./suspicion.ts";
+import { adoptAnnouncedCount, replaceLostCount } from "./suspicion.ts";
 import { CONTINUITY_ID } from "./volumes/owner.ts";
 
 /** Name of the folder whose content an older release would make invalid. */
@@ -32,6 +32,7 @@ export class Continuity {
 
   /** Discards the folder if an older release has served the disk. */
   static async open(dataDir: string): Promise<Continuity> {
+    await replaceLostCount(dataDir);
     const continuity = new Continuity(dataDir);
     if (!existsSync(continuity.#proofPath)) await continuity.discard();
     return continuity;

@@ -72,6 +72,10 @@ export class Housekeeping implements DiskContext {
     this.buffers = options.buffers;
   }
 
+  get failedSyncs(): number {
+    return this.#options.state.failedSyncs;
+  }
+
   /** Starts to sweep; `find` knows the objects. */
   start(find: (handle: number) => Attended | undefined): void {
     this.#find = find;

@@ -20,6 +20,7 @@ import { mismatches, sumBlocks } from "./blocks.ts";
 import type { DiskContext } from "./context.ts";
 import { findDataRegions } from "./data-regions.ts";
 import { OstError } from "./errors.ts";
+import { FailedReads } from "./failed-reads.ts";
 import type { GroupKey } from "./intents.ts";
 import { groupKey } from "./intents.ts";
 import { checksumOfDamaged, fillerOf, reseal, unverifiedPage } from "./known-bad.ts";
@@ -68,6 +69,7 @@ export class ObjectBytes {
   readonly #object: ObjectIdentity;
   readonly #disk: DiskContext;
   readonly #onOpen: () => void;
+  readonly #reads = new FailedReads();
   #fd: number | undefined;
   #changeCount = 0;
 
@@ -144,6 +146,8 @@ export class ObjectBytes {
     const sums = this.#disk.sums.get(this.#key(segment.group));
     if (sums === undefined) return "would-wait";
     const { start, end } = cover(segment);
+    const failed = this.#reads.within(start, end);
+    if (failed.length > 0) throw this.#report(start, failed, "cannot be read");
     const whole = start === segment.offset && end === segment.offset + segment.lengthBytes;
     const at = segment.offset - base;
     const into = payload.subarray(at, at + segment.lengthBytes);
@@ -156,7 +160,7 @@ export class ObjectBytes {
 
   /**
    * As `readNow` after waiting for the disk; `blocking` does not let go of the event loop. Still
-   * `would-wait` if the object was changed meanwhile.
+   * `would-wait` if these blocks were changed meanwhile.
    */
   async readWaiting(
     segment: Segment,
@@ -165,13 +169,18 @@ export class ObjectBytes {
     blocking: boolean,
   ): Promise<ReadAttempt> {
     const { start, end } = cover(segment);
-    const before = this.#changeCount;
     const blocks = Buffer.allocUnsafe(end - start);
-    const unreadable = blocking
-      ? this.#readDataSync(start, blocks)
-      : await this.#readData(start, blocks);
+    const read = this.#reads.begin(start, end);
+    let unreadable: readonly number[] = [];
+    try {
+      unreadable = blocking
+        ? this.#readDataSync(start, blocks)
+        : await this.#readData(start, blocks);
+    } finally {
+      this.#reads.end(read, unreadable);
+    }
     const sums = this.#disk.sums.get(this.#key(segment.group));
-    if (sums === undefined || before !== this.#changeCount) return "would-wait";
+    if (sums === undefined || read.isChanged) return "would-wait";
     this.#check(blocks, sums, start, unreadable);
     const from = segment.offset - start;
     blocks.copy(payload, segment.offset - base, from, from + segment.lengthBytes);
@@ -307,8 +316,9 @@ export class ObjectBytes {
   /** Checksums first: if the disk has no room for their page, no data was touched. */
   #writeSegment(segment: Segment, data: Uint8Array, fresh: BigUint64Array): void {
     const sums = this.#sums(segment.group);
-    const { start, first, count } = cover(segment);
+    const { start, end, first, count } = cover(segment);
     this.#changeCount += 1;
+    this.#reads.changed(start, end);
     this.#writeSums(segment.group, first, fresh);
     try {
       writeFullySync(this.#open(), data, dataPosition(segment.offset));
@@ -383,6 +393,7 @@ export class ObjectBytes {
     const sums = this.#sums(group);
     const offset = group * GROUP_BYTES + first * BLOCK_BYTES;
     this.#changeCount += 1;
+    this.#reads.changed(offset, offset + count * BLOCK_BYTES);
     try {
       if (count === this.#groupBlocks(group)) {
         punchHole(this.#open(), sumsPosition(group), SUMS_BYTES + count * BLOCK_BYTES);

@@ -6,13 +6,16 @@
 // An older release that starts after a crash would not apply the deferred writes (deferred/log.ts).
 // While there may be any, `failed-syncs` holds the count plus one and a second line, which only
 // this release reads. The older one therefore tells its clients that writes may be lost.
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { randomInt } from "node:crypto";
+import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import { isNoSuchFile, toFilesError } from "#workloads/platform/files/index.ts";
+import { isNoSuchFile, replaceFile, toFilesError } from "#workloads/platform/files/index.ts";
+
+import { readUnlessBad } from "./read-blocks.ts";
 
 const SUSPECT = "SUSPECT";
 const COUNT = "failed-syncs";
@@ -71,6 +74,13 @@ export class Suspicion {
       });
     }
   }
+}
+
+/** Replaces an unreadable count by a random one, which clients take for a new incarnation. */
+export async function replaceLostCount(dataDir: string): Promise<void> {
+  const path = join(dataDir, COUNT);
+  if (!existsSync(path) || /^\d/.test((await readUnlessBad(path)).toString())) return;
+  await replaceFile(path, Buffer.from(`${String(randomInt(2 ** 20, 2 ** 30))}\n`));
 }
 
 /** Makes the count that an older release would report the real one. Needs no room on the disk. */

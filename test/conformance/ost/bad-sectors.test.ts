@@ -14,6 +14,7 @@ import { dataPosition, sumsPosition } from "#workloads/ost/layout.ts";
 import { OWNER_BYTES } from "#workloads/ost/volumes/owner.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
+import { salvage } from "#workloads/rawstor/volume/salvage.ts";
 
 import { ID, openCopy, openLayer, statusOf } from "./layer-copy.ts";
 import { keyFile, Scratch, startOst, stopOst } from "./ost-process.ts";
@@ -86,6 +87,23 @@ it("a bad sector damages one block, unless the disk fails everywhere", async () 
   await disk.breakSector(join(dataDir, "superblock"), 0);
   await expect(object.read(0, BLOCK)).rejects.toMatchObject({ code: "RAWSTOR_IO" });
   expect((await statusOf(ost)).damage).toEqual([]);
+});
+
+it("a bad sector is not read again for each half of a range, nor for each write", async () => {
+  const { object, disk, path } = await started();
+  await disk.breakSector(path, dataPosition(BLOCK));
+  await disk.setSpeed({ readMs: 50 });
+  let isReading = true;
+  const isWanted = (): boolean => isReading;
+  const writing = (async () => {
+    while (isWanted()) await object.write(8 * BLOCK, blocksOf("w"));
+  })();
+  const runs = await salvage([object], { offset: 0, lengthBytes: 8 * BLOCK });
+  isReading = false;
+  await writing;
+  expect(runs.filter(({ data }) => data === undefined)).toMatchObject([{ offset: BLOCK }]);
+  // One read of the range fails, and then one of the block.
+  expect(await disk.counts()).toMatchObject({ readErrors: 2 });
 });
 
 it("a bad checksum page damages its group, and a write replaces the page", async () => {

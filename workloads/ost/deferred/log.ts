@@ -5,7 +5,10 @@
 // never reads one first. Header, little-endian:
 //
 //   0 XXH3 of the rest of the slot u64 | 8 sequence f64 | 16 offset f64 | 24 length u32
-//   32 the id of the object as text
+//   32 the id of the object as text | 68 the boot id of the kernel as text
+//
+// The header is written after the data, so only a power loss tears a slot. An invalid slot that does
+// not name another boot is therefore an answered write that is lost.
 //
 // A slot is cleared in the turn in which its write is applied. Every sync of the object covers that
 // clearing, so a slot that reappears after a power loss never overwrites durable data.
@@ -21,6 +24,7 @@ import {
   openOrCreate,
   readFully,
   syncData,
+  toFilesError,
   writeFullySync,
 } from "#workloads/platform/files/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
@@ -29,6 +33,7 @@ import type { Continuity } from "../continuity.ts";
 import type { DiskState } from "../disk-state.ts";
 import type { GroupName } from "../intents.ts";
 import { BLOCK_BYTES, GROUP_BYTES } from "../layout.ts";
+import { bootId } from "../volumes/boot.ts";
 
 /** The largest write that is deferred. For larger ones, the wait matters little. */
 export const DEFERRED_BYTES_MAX = 64 << 10;
@@ -37,6 +42,7 @@ const DEFERRED_COUNT_MAX = 512;
 const SLOT_BYTES = BLOCK_BYTES + DEFERRED_BYTES_MAX;
 const ID_AT = 32;
 const ID_END = ID_AT + 36;
+const BOOT_END = ID_END + 36;
 /** How long the log stays unused after it could not be created. */
 const ENABLE_RETRY_MS = 10_000;
 const FILE = "deferred";
@@ -51,7 +57,7 @@ export interface LoggedWrite {
   readonly payload: Uint8Array;
 }
 
-/** Reads the writes that the last run left, oldest first. Throws FilesError. */
+/** Reads the writes that the last run left, oldest first. Throws FilesError if one is lost. */
 export async function readDeferredLog({ folder }: Continuity): Promise<readonly LoggedWrite[]> {
   const path = join(folder, FILE);
   if (!existsSync(path)) return [];
@@ -71,14 +77,25 @@ export async function readDeferredLog({ folder }: Continuity): Promise<readonly 
   return writes.sort((a, b) => a.sequence - b.sequence);
 }
 
+/** Reads no more than the slot uses, so that a bad sector in the rest does no harm. */
 async function readSlot(fd: number, slot: number): Promise<LoggedWrite | undefined> {
   const bytes = Buffer.alloc(SLOT_BYTES);
-  await readFully(fd, bytes, slot * SLOT_BYTES);
+  const header = bytes.subarray(0, BLOCK_BYTES);
+  await readFully(fd, header, slot * SLOT_BYTES);
+  if (header.subarray(ID_AT, BOOT_END).every((byte) => byte === 0)) return undefined;
   const used = bytes.subarray(0, BLOCK_BYTES + bytes.readUInt32LE(24));
-  const id = parseObjectId(bytes.toString("latin1", ID_AT, ID_END));
-  if (id === undefined || bytes.readBigUInt64LE(0) !== xxh3Direct(used.subarray(8))) return;
   const payload = used.subarray(BLOCK_BYTES);
-  return { slot, sequence: bytes.readDoubleLE(8), id, offset: bytes.readDoubleLE(16), payload };
+  await readFully(fd, payload, slot * SLOT_BYTES + BLOCK_BYTES);
+  const id = parseObjectId(bytes.toString("latin1", ID_AT, ID_END));
+  if (id !== undefined && bytes.readBigUInt64LE(0) === xxh3Direct(used.subarray(8))) {
+    return { slot, sequence: bytes.readDoubleLE(8), id, offset: bytes.readDoubleLE(16), payload };
+  }
+  const boot = bytes.toString("latin1", ID_END, BOOT_END);
+  if (!/^[0-9a-f-]{36}$/.test(boot) || boot === (await bootId())) {
+    throw toFilesError(`read slot ${String(slot)}`, new Error("wrong checksum"));
+  }
+  writeFullySync(fd, blankHeader, slot * SLOT_BYTES);
+  return undefined;
 }
 
 /** The log of one disk. It is created when a write could first have been deferred. */
@@ -92,6 +109,8 @@ export class DeferredLog {
   readonly #sync = new GroupSync(() => this.#syncNow());
   #fd: number | undefined;
   #sequence: number;
+  /** The boot id of the kernel. Set by `#enable`. */
+  #boot = "";
   /** Set by `#enable`, once an older release would no longer claim to have the logged writes. */
   #isEnabled = false;
   #enabling: Promise<void> = Promise.resolve();
@@ -135,15 +154,11 @@ export class DeferredLog {
     bytes.writeDoubleLE(offset, 16);
     bytes.writeUInt32LE(data.byteLength, 24);
     bytes.write(id, ID_AT, "latin1");
+    bytes.write(this.#boot, ID_END, "latin1");
     bytes.set(data, BLOCK_BYTES);
     bytes.writeBigUInt64LE(xxh3Direct(bytes.subarray(8)), 0);
-    try {
-      writeFullySync(this.#open(), bytes, slot * SLOT_BYTES);
-    } catch (cause: unknown) {
-      // The new header and the slot's old data might form a valid record.
-      if (fstatSync(this.#open()).size > slot * SLOT_BYTES) this.#erase(slot);
-      throw cause;
-    }
+    writeFullySync(this.#open(), data, slot * SLOT_BYTES + BLOCK_BYTES);
+    writeFullySync(this.#open(), bytes.subarray(0, BLOCK_BYTES), slot * SLOT_BYTES);
     this.#free.pop();
     const write = { slot, sequence, id, offset, payload: bytes.subarray(BLOCK_BYTES) };
     this.#writes.set(slot, write);
@@ -200,6 +215,7 @@ export class DeferredLog {
   async #enable(nowMs: number): Promise<void> {
     this.#enableAtMs = Infinity;
     try {
+      this.#boot = await bootId();
       await this.#continuity.establish();
       this.#open();
       await this.#state.announceDeferring(true);

@@ -50,6 +50,8 @@ interface Half {
   usedBytes: number;
   /** The part of `usedBytes` that is known to be durable. */
   syncedBytes: number;
+  /** Starts with the used bytes of the page in which the next record begins. */
+  readonly tail: Buffer;
   /** The layers that its records name. */
   readonly layers: Set<Journaled>;
   /** The records that are written but not yet applied. */
@@ -173,11 +175,8 @@ export class Journal {
     const halves = [this.#active, this.#other];
     try {
       // This needs no sync: without it, a start only has less proof that damage hides no record.
-      for (const { header, position } of halves.some(({ layers }) => layers.size > 0)
-        ? []
-        : halves) {
-        const closed = { order: header.order, salt: header.salt, isClosed: true };
-        writeFullySync(this.#fd, encodeHalfHeader(closed), position);
+      for (const half of halves.some(({ layers }) => layers.size > 0) ? [] : halves) {
+        this.#writeHeaderPage(half, { ...half.header, isClosed: true }, []);
       }
     } catch (cause: unknown) {
       this.#disk.fail("closing the journal of layers", cause);
@@ -186,24 +185,36 @@ export class Journal {
   }
 
   /** Adds a layer to the half's roster, which the sync of the layer's record makes durable. */
-  #enroll({ layers, header, position }: Half, layer: Journaled): void {
-    if (layers.has(layer)) return;
-    layers.add(layer);
-    writeFullySync(this.#fd, encodeRoster(header.salt, layers), position + ROSTER_AT);
+  #enroll(half: Half, layer: Journaled): void {
+    if (half.layers.has(layer)) return;
+    half.layers.add(layer);
+    this.#writeHeaderPage(half, half.header, half.layers);
+  }
+
+  /** Writes the whole page, because a bad sector refuses a write of a part. */
+  #writeHeaderPage({ position }: Half, header: HalfHeader, layers: Iterable<Journaled>): void {
+    const page = Buffer.alloc(HALF_HEADER_BYTES);
+    page.set(encodeHalfHeader(header));
+    page.set(encodeRoster(header.salt, layers), ROSTER_AT);
+    writeFullySync(this.#fd, page, position);
   }
 
   #append(half: Half, record: JournalRecord, lengthBytes: number): void {
     const bytes = this.#disk.buffers.take(lengthBytes);
     encodeRecord(record, { salt: half.header.salt, syncedBytes: half.syncedBytes }, bytes);
+    const tailBytes = half.usedBytes % PAGE_BYTES;
+    const endBytes = tailBytes + lengthBytes;
     try {
       writeFullySync(this.#fd, bytes, half.position + half.usedBytes);
     } catch (cause: unknown) {
       if (!isBadSector(cause)) throw cause;
-      // The record ends within a bad sector, which only a write of the whole page replaces.
-      const endBytes = Math.ceil((half.usedBytes + lengthBytes) / PAGE_BYTES) * PAGE_BYTES;
-      const padded = Buffer.concat([bytes], Math.min(endBytes, this.#halfBytes) - half.usedBytes);
-      writeFullySync(this.#fd, padded, half.position + half.usedBytes);
+      // The record begins or ends within a bad sector, which only a write of the page replaces.
+      const parts = [half.tail.subarray(0, tailBytes), bytes];
+      const pages = Buffer.concat(parts, Math.ceil(endBytes / PAGE_BYTES) * PAGE_BYTES);
+      writeFullySync(this.#fd, pages, half.position + half.usedBytes - tailBytes);
     }
+    if (endBytes < PAGE_BYTES) half.tail.set(bytes, tailBytes);
+    else half.tail.set(bytes.subarray(lengthBytes - (endBytes % PAGE_BYTES)));
     this.#disk.buffers.give(bytes);
     half.usedBytes += lengthBytes;
     this.#timer ??= setTimeout(() => void this.checkpoint(), CHECKPOINT_AFTER_MS).unref();
@@ -234,8 +245,7 @@ export class Journal {
 
   async #empty(half: Half, order: number): Promise<void> {
     half.header = newHalfHeader(order);
-    const sectors = [encodeHalfHeader(half.header), encodeRoster(half.header.salt, [])];
-    writeFullySync(this.#fd, Buffer.concat(sectors), half.position);
+    this.#writeHeaderPage(half, half.header, []);
     await this.#sync.wait();
     half.usedBytes = HALF_HEADER_BYTES;
     half.syncedBytes = 0;
@@ -250,6 +260,7 @@ function emptyHalf(position: number): Half {
     header: newHalfHeader(0),
     usedBytes,
     syncedBytes: 0,
+    tail: Buffer.alloc(PAGE_BYTES),
     layers: new Set(),
     applying: new Running(),
   };

@@ -2,11 +2,11 @@
 // They wait in `layers/<layer id>.records` until a later start can read both, or the object is
 // released. The file has the format of one half of the journal.
 import { existsSync } from "node:fs";
-import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
-import { replaceFile, toFilesError } from "#workloads/platform/files/index.ts";
+import { replaceFile } from "#workloads/platform/files/index.ts";
 
+import { readUnlessBad } from "../read-blocks.ts";
 import type { JournalRecord } from "./journal-format.ts";
 import { decodeHalf, encodeHalf, HALF_HEADER_BYTES, recordBytes } from "./journal-format.ts";
 import type { Recovered } from "./journal-recovery.ts";
@@ -37,9 +37,7 @@ export async function readKeptRecords(
 ): Promise<{ readonly records: readonly JournalRecord[]; readonly isWhole: boolean } | undefined> {
   const path = keptRecordsPath(place);
   if (!existsSync(path)) return undefined;
-  const bytes = await readFile(path).catch((cause: unknown) => {
-    throw toFilesError(`read ${path}`, cause);
-  });
+  const bytes = await readUnlessBad(path);
   const records = decodeHalf(bytes)?.records ?? [];
   const endBytes = records.reduce((sum, one) => sum + recordBytes(one), HALF_HEADER_BYTES);
   return { records, isWhole: endBytes === bytes.byteLength };

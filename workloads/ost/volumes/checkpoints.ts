@@ -7,7 +7,8 @@
 // file `recent/<id>` (continuity.ts) holds the last two checkpoints, since a replica can fail while
 // the others take the next one. The object's own file names the newest, so that a file which was
 // replaced or rolled back has no checkpoint. A checkpoint that cannot be kept is dropped, which
-// only costs a comparison of the whole replica.
+// only costs a comparison of the whole replica. A failed sync ends all checkpoints of the disk,
+// because the disk or a repair of its file system may have changed regions that have no mark.
 import { existsSync } from "node:fs";
 import { open, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -33,7 +34,7 @@ export interface CheckpointParts {
   readonly id: ObjectId;
   readonly objectPath: string;
   readonly marks: DirtyRegions;
-  readonly disk: Pick<DiskContext, "continuity" | "noteFailure">;
+  readonly disk: Pick<DiskContext, "assertWritable" | "continuity" | "failedSyncs" | "noteFailure">;
 }
 
 /** Methods that change something run one at a time, and throw FilesError. */
@@ -111,19 +112,24 @@ export class Checkpoints {
   async #store(list: readonly Checkpoint[]): Promise<void> {
     const next = list.map((one) => this.#withMarks(one));
     const entries = next.map(({ id, changed }) => [id, Buffer.from(changed).toString("base64")]);
+    const { disk } = this.#parts;
+    const { failedSyncs } = disk;
     try {
-      await this.#parts.disk.continuity.establish();
-      await replaceFile(this.#path, encodeSealed({ entries }));
+      disk.assertWritable();
+      await disk.continuity.establish();
+      await replaceFile(this.#path, encodeSealed({ entries, failedSyncs }));
       this.#list = next;
     } catch (cause: unknown) {
-      this.#parts.disk.noteFailure(cause);
+      disk.noteFailure(cause);
       await this.drop();
     }
   }
 
   async #load(): Promise<void> {
     try {
-      const { entries = [] } = decodeSealed(await readFile(this.#path)) ?? {};
+      const { entries = [], failedSyncs } = decodeSealed(await readFile(this.#path)) ?? {};
+      // The file stays, because a suspect disk may refuse to remove it. The count never returns.
+      if (failedSyncs !== undefined && failedSyncs !== this.#parts.disk.failedSyncs) return;
       const list = (entries as readonly (readonly [string, string])[]).map(([id, changed]) => ({
         id,
         changed: Buffer.from(changed, "base64"),
