@@ -182,10 +182,9 @@ try {
     const what = ["if=/dev/urandom", `of=${path}`, "bs=1M", `count=${SIZE_MIB}`];
     await run("dd", [...what, "conv=notrunc,fsync"]);
   }
+  const toWarmUp = Number(values["warm-up"]) > 0 ? places : [];
   for (const load of LOADS) {
-    if (Number(values["warm-up"]) > 0) {
-      for (const place of places) await measure(place, load, values["warm-up"]);
-    }
+    for (const place of toWarmUp) await measure(place, load, values["warm-up"]);
     await compare(places, load, Number(values.rounds), values.seconds);
   }
 } finally {
