@@ -34,7 +34,8 @@ jest.setTimeout(300_000);
 const SIZE_BYTES = at(512);
 /** Longer than any test, so that an answer proves that it has not waited for the disk. */
 const FOREVER = { syncMs: 600_000 };
-const SLOW = { syncMs: 200, readMs: 200, hasColdHoles: true };
+/** Reads stay fast, so that a request which did not wait would overtake a deferred write. */
+const SLOW = { syncMs: 400 };
 const scratch = new Scratch();
 
 afterEach(() => scratch.clear());
@@ -80,6 +81,7 @@ describe("deferred writes", () => {
     await write(40);
     await object.discard(at(40), 4096);
     expect(await byteOf(object, 40)).toBe(0);
+    await object.flush();
     await write(50);
     await object.flush();
     expect(storedByteOf(dataDir, 50)).toBe(7);
