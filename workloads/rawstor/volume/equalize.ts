@@ -34,7 +34,8 @@ export async function equalize(
       }
     };
     const [source, target] = [objectOf(() => first), objectOf(() => other)];
-    await compareAndCopy({ ranges, source, target, copy, throttle });
+    // A timeout here costs a current replica, so a request reads only one checksum page.
+    await compareAndCopy({ ranges, source, target, copy, throttle, windowRegions: 1 });
   }
 }
 
