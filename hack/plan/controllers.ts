@@ -163,7 +163,7 @@ function targetPort(): TargetPort {
     seen: () => ({ kind: "unreachable", message: NOBODY }),
     start: () => () => undefined,
     mountFailure: () => Promise.resolve(undefined),
-  restarted: () => false,
+    restarted: () => false,
     restartPod: () => Promise.reject(new Error(NOBODY)),
     protectPod: () => Promise.reject(new Error(NOBODY)),
     turnDisk: () => Promise.reject(new Error(NOBODY)),

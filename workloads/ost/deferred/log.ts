@@ -7,8 +7,8 @@
 //   0 XXH3 of the rest of the slot u64 | 8 sequence f64 | 16 offset f64 | 24 length u32
 //   32 the id of the object as text | 68 the boot id of the kernel as text
 //
-// The header is written after the data, so only a power loss tears a slot. An invalid slot that does
-// not name another boot is therefore an answered write that is lost.
+// The header is written after the data, so only a power loss tears a slot. An invalid slot that
+// does not name another boot is therefore an answered write that is lost.
 //
 // A slot is cleared in the turn in which its write is applied. Every sync of the object covers that
 // clearing, so a slot that reappears after a power loss never overwrites durable data.
