@@ -43,7 +43,7 @@ export interface RunResult {
   readonly elapsedMs: number;
 }
 
-/** Runs seeds `start` to `start + seeds - 1`, and those of `also`. Rejects if a worker dies. */
+/** Runs seeds `start` to `start + seeds - 1`, and those of `also`. Rejects if a seed throws. */
 export async function runSeeds(options: RunOptions): Promise<RunResult> {
   const { suite, start, seeds: length, also = [], onReport, workers, ...rest } = options;
   const outside = also.filter((seed) => seed < start || seed >= start + length);

@@ -1,18 +1,25 @@
-// A worker of the runner. It runs one seed at a time and sends its report, with the trace only if
-// the seed failed.
-import { runCatchingEscapes } from "./escapes.ts";
+// A worker of the runner: seeds in, reports out, one at a time. A report of a seed that is well goes
+// without its trace.
 import type { SeedOptions } from "./suite.ts";
 import { loadSuite } from "./suite.ts";
 
-// A seed throws thousands of expected errors, and recording their stacks would take a tenth of its
-// time. `--seed` runs without a worker and shows the stacks.
+// A seed throws thousands of errors that are part of it, and recording where would take a tenth of
+// its time. `--seed` runs without a worker and shows it.
 Error.stackTraceLimit = 0;
 
 const suite = await loadSuite(process.argv[2] ?? "");
 
 process.on("message", (options: SeedOptions) => {
-  void runCatchingEscapes((one) => suite.runSeed(one), options).then((report) => {
-    const trace = report.violations.length === 0 ? [] : report.trace;
-    process.send?.({ ...report, trace });
-  });
+  void suite.runSeed(options).then(
+    (report) => {
+      const trace = report.violations.length === 0 ? [] : report.trace;
+      process.send?.({ ...report, trace });
+    },
+    // An error that escapes is a bug of the simulation and ends the worker, which the runner tells.
+    (cause: unknown) => {
+      process.nextTick(() => {
+        throw new Error(`seed ${options.seed}`, { cause });
+      });
+    },
+  );
 });
