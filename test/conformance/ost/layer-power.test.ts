@@ -115,14 +115,11 @@ describe(`a complete layer (seed ${String(SEED)})`, () => {
     const { cuts, problems } = await cutAtSteps(recording, history, SHARE);
     expect(problems).toEqual([]);
     expect(cuts).toBeGreaterThan(150);
-    // Opening the journal writes two headers, and each checkpoint one more.
-    const headers = recording.journal.data.filter(
-      (change) =>
-        change.kind === "write" &&
-        change.data.byteLength === 1024 &&
-        change.data.includes('"salt"'),
+    // Opening the journal gives both halves a new salt, and each checkpoint one more.
+    const salts = recording.journal.data.flatMap((change) =>
+      change.kind === "write" ? (/"salt":"\w+"/.exec(change.data.toString("latin1")) ?? []) : [],
     );
-    expect(headers.length).toBeGreaterThan(2);
+    expect(new Set(salts).size).toBeGreaterThan(2);
     const recovery = await record(dataDir, () => Promise.resolve());
     expect(recovery.journal.data.length).toBeGreaterThan(0);
     expect((await cutAtSteps(recovery, history, 3 * SHARE)).problems).toEqual([]);
