@@ -120,7 +120,9 @@ export const MARK_MUTANTS: readonly Mutant[] = [
     find: "this.#attempt(region, this.#parts.onReadFailed)",
     replace: "this.#attempt(region, this.#parts.onFailed)",
     killers: [
-      inSimulation("leaves out a replica whose disk hangs while a read waits for its region"),
+      inSimulation(
+        "a takeover with many dirty regions leaves out a replica whose disk hangs while a read waits for its region",
+      ),
     ],
   },
   {
