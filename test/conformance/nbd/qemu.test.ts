@@ -14,6 +14,7 @@ import { afterEach, beforeAll, beforeEach, expect, it, jest } from "@jest/global
 import { copiesIn } from "#api/workload/volume-map.ts";
 import type { VolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { ID, keyOf, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";
+import { MUTANT_NODE_ARGS } from "#test/conformance/ost/ost-process.ts";
 import { ensureQemu, exportImage, keyArguments } from "#test/support/qemu.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { askTargets } from "#workloads/mds/witnesses.ts";
@@ -53,7 +54,8 @@ function launch(...flags: readonly string[]): void {
   const about = ["--volume-id", ID, "--mds", bed.mds, "--node", "node-1", "--pod", "system/nbd-0"];
   const listen = ["--listen", "127.0.0.1:0", "--health-listen", "127.0.0.1:0"];
   const key = ["--psk-file", join(bed.folder, "psk", "keys.psk")];
-  child = spawn(process.execPath, [MAIN, "nbd", ...about, ...listen, ...key, ...flags]);
+  const program = [...MUTANT_NODE_ARGS, MAIN, "nbd"];
+  child = spawn(process.execPath, [...program, ...about, ...listen, ...key, ...flags]);
   exited = once(child, "close");
   log = "";
   child.stderr?.setEncoding("utf8").on("data", (text: string) => (log += text));

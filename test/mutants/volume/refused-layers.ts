@@ -58,10 +58,6 @@ export const REFUSED_LAYER_MUTANTS: readonly Mutant[] = [
     file: REFILL,
     find: " && !away.some(({ target }) => lacks(target))",
     replace: "",
-    killers: [
-      inSimulation(
-        "refused layers are Lost if the only other copy is a new one, which is then rebuilt",
-      ),
-    ],
+    killers: [inSimulation("refused layers are Lost if the other copy returns without them")],
   },
 ];

@@ -61,7 +61,7 @@ export const SNAPSHOT_MUTANTS: readonly Mutant[] = [
     file: CHAIN,
     find: "index: above === -1 ? chain.length : above",
     replace: "index: chain.length",
-    killers: [inPowerCuts],
+    killers: [inSimulation("a new copy gets the layers of several snapshots in their order")],
   },
   {
     id: "only-first-stripe-locked",

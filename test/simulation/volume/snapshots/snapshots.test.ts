@@ -217,6 +217,22 @@ describe("a new copy", () => {
     expect(await script.faults()).toEqual([]);
   });
 
+  it("gets the layers of several snapshots in their order", async () => {
+    const script = new Script(1, 2);
+    await script.open();
+    for (const name of ["old", "new"]) {
+      await script.write(0, 2);
+      await script.snapshot(name);
+    }
+    await script.write(1, 2);
+    script.addCopy();
+    await script.until(() => script.copyStateOf("c0") === "Current");
+    const namesOn = (target: string) =>
+      script.first.target(target).disk.chain.layers.map(({ name }) => name);
+    expect(namesOn("c0")).toEqual(namesOn("a0"));
+    expect(await script.faults()).toEqual([]);
+  });
+
   it("joins although a snapshot raises the epoch while it connects", async () => {
     const script = new Script(1, 2);
     const { first, world } = script;
