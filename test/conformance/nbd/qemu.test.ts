@@ -239,6 +239,7 @@ it.each([
   if (between === undefined) {
     losePower();
     expect(await client.request({ type: 3 })).toBe(5);
+    expect(bed.spec().export?.lostWritesEpoch).toBeGreaterThan(0);
   } else {
     child.kill("SIGKILL");
     await exited;
