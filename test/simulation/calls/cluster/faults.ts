@@ -50,6 +50,11 @@ export class Faults {
     }
   }
 
+  /** Drops the faults that were not triggered. */
+  disarm(): void {
+    this.#waiting.clear();
+  }
+
   #noteFailover(run: Run): void {
     const { runs, failovers } = this.#history;
     const last = runs.findLast((one) => one !== run && one.call.object === run.call.object);

@@ -70,6 +70,8 @@ async function direct(
     }),
   );
   await settle(client, faults, history);
+  // A hanging method ends during the expiry, and must not trigger a write after the final reading.
+  faults.disarm();
   if (plan.awaitsExpiry) await expire(cluster);
 }
 
