@@ -251,6 +251,14 @@ describe("writers", () => {
     await admitted("");
   });
 
+  it("machines without names fail back after the grace period, which no name outlasts", async () => {
+    await start({ graceMs: 0 });
+    await visit("", CHANGE, "cut off");
+    await visit("/b", CHANGE, "cut off");
+    await visit("", CHANGE, "cut off");
+    expect(await answerTo("/b")).toBe(refusal(2));
+  });
+
   it("a setting refuses clients without a name", async () => {
     await start({ requiresClientName: true });
     expect(await answerTo("disk")).toBe(refusal(2));

@@ -38,6 +38,8 @@ export interface NbdServerOptions {
   readonly patienceMs?: number;
   /** A client that takes no data and answers no probe for this long is dropped. Default 20 s. */
   readonly silenceMs?: number;
+  /** How long a vacant export still refuses superseded addresses. Default: one minute. */
+  readonly graceMs?: number;
 }
 
 /** A further connection replaces one that has not finished its handshake. */
@@ -48,6 +50,8 @@ export const READERS_MAX = 4;
 const KEEP_ALIVE_MS = 10_000;
 /** TCP sends no probes while replies are unacknowledged, and would resend them for 15 minutes. */
 const SILENCE_MS = 20_000;
+/** QEMU tries to reconnect at least every 16 seconds, so a live writer returns within this time. */
+const GRACE_MS = 60_000;
 /** How long mds is awaited where the export can go on without its answer. */
 const MDS_MS = 2000;
 const POLL_MS = 50;
@@ -61,6 +65,7 @@ export class NbdServer {
   readonly #writers: Writers | undefined;
   readonly #admitted = new Set<Socket>();
   readonly #sessions = new Set<Promise<void>>();
+  #vacatedAtMs = performance.now();
 
   private constructor(options: NbdServerOptions) {
     this.#options = options;
@@ -136,6 +141,7 @@ export class NbdServer {
     const isServing = device.health.kind !== "failed";
     const left = departed !== undefined && isServing ? this.#writers?.leave(departed) : undefined;
     this.#admitted.delete(socket);
+    this.#vacatedAtMs = performance.now();
     log.info("client disconnected");
     // `Writers` logs a failure, which only leaves the client on the list.
     await Promise.race([Promise.allSettled([left]), delay(MDS_MS, undefined, { ref: false })]);
@@ -164,8 +170,9 @@ export class NbdServer {
   }
 
   #refusalOf(id: string): string | undefined {
-    const { record, device, isReadOnly } = this.#options;
-    const lasting = lossRefusalOf(record) ?? this.#writers?.refusalOf(id);
+    const { record, device, isReadOnly, graceMs = GRACE_MS } = this.#options;
+    const isGraceOver = !this.#isFull && performance.now() - this.#vacatedAtMs >= graceMs;
+    const lasting = lossRefusalOf(record) ?? this.#writers?.refusalOf(id, isGraceOver);
     if (lasting !== undefined) return lasting;
     const { health } = device;
     if (health.kind === "failed") return `the volume has failed: ${health.reason}`;

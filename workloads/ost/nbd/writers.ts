@@ -6,8 +6,9 @@
 // admission until it disconnects in order, and the first change by a client supersedes all others
 // on the list. The list is stored in the map before the admission or the change takes effect.
 //
-// A client is known by the name that it gives, or else by its address. Addresses are reused, so
-// superseded ones are forgotten once no other client is left that may still use the volume.
+// A client is known by the name that it gives, or else by its address. Addresses are reused, so a
+// superseded one is refused only while its replacement may return: until that client disconnects in
+// order, or the export has been vacant for the grace period.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { ANNOTATIONS } from "#api/meta/index.ts";
@@ -50,20 +51,23 @@ export class Writers {
   }
 
   /** Why this client may not enter; undefined if it may. */
-  refusalOf(id: string): string | undefined {
+  refusalOf(id: string, isGraceOver: boolean): string | undefined {
     this.#adoptNewer();
     const isNamed = !id.startsWith(ADDRESS_PREFIX);
     if (!isNamed && this.#requiresName)
       return `the export admits no unnamed client: ${NAME_ADVICE}`;
-    if (!this.#clients.some((one) => one.id === id && one.superseded === true)) return undefined;
+    if (!this.#isSuperseded(id) || (!isNamed && isGraceOver)) return undefined;
     const what = isNamed ? `client ${id}` : "a client with this address";
     return `${what} was superseded, and its cached data is out of date: ${NAME_ADVICE}`;
   }
 
   /** Lists a client that {@link refusalOf} admits. Resolves when that is stored. */
   enter(id: string): Promise<void> {
-    if (this.#clients.some((one) => one.id === id)) return this.#stored;
-    return this.#store([...this.#clients, { id }].slice(-EXPORT_CLIENTS_MAX));
+    if (this.#isSuperseded(id)) {
+      this.#log.warn("a superseded address is admitted as a new client", { id });
+    } else if (this.#clients.some((one) => one.id === id)) return this.#stored;
+    const others = this.#clients.filter((one) => one.id !== id);
+    return this.#store([...others, { id }].slice(-EXPORT_CLIENTS_MAX));
   }
 
   /** Supersedes all other clients. This client may change the volume once that is stored. */
@@ -82,6 +86,10 @@ export class Writers {
     const others = this.#clients.filter((one) => one.id !== id);
     const isUnused = others.every((one) => one.superseded === true);
     return this.#store(others.filter((one) => !(isUnused && one.id.startsWith(ADDRESS_PREFIX))));
+  }
+
+  #isSuperseded(id: string): boolean {
+    return this.#clients.some((one) => one.id === id && one.superseded === true);
   }
 
   /** The operator changes the list when a user acknowledges a loss, while no client is admitted. */
