@@ -4,13 +4,11 @@ import { createHash } from "node:crypto";
 import { toJson } from "@bufbuild/protobuf";
 
 import { assert } from "#api/base/index.ts";
-import type { OdgmAdmin } from "#api/gen/oaas-admin_pb.ts";
 import { ObjDataSchema } from "#api/gen/oprc-data_pb.ts";
 import type { BackupJob, JobReport, JobTarget } from "#api/workload/backup.ts";
 import { BACKUP_JOB_ENV, parseReport } from "#api/workload/backup.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { runJob } from "#workloads/odgm/archive/job.ts";
-import type { GrpcClient } from "#workloads/platform/index.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
 import { DataClient } from "./data-client.ts";
@@ -83,8 +81,8 @@ export class BackupBed {
       }),
     });
     await grid.rollOut(0n, wanted);
-    await waitUntil(async () => (await ready(grid.pods.map(({ admin }) => admin))) >= partitions, {
-      what: "every partition has a leader",
+    await waitUntil(async () => (await countPreferredLeaders(grid)) >= partitions, {
+      what: "every partition is led by its first member",
       deadlineMs: 30_000,
     });
     return new BackupBed(grid);
@@ -149,8 +147,13 @@ export class BackupBed {
   }
 }
 
-async function ready(admins: readonly GrpcClient<typeof OdgmAdmin>[]): Promise<number> {
-  const statuses = await Promise.all(admins.map((admin) => admin.getStatus({}, options)));
-  const leading = statuses.flatMap(({ shards }) => shards.filter(({ leader }) => leader));
-  return new Set(leading.map(({ partition }) => partition)).size;
+/** Any other leader would hand over a few seconds later, and so interrupt the calls of a test. */
+async function countPreferredLeaders({ pods }: Grid): Promise<number> {
+  let count = 0;
+  for (const { admin, ordinal } of pods) {
+    const { shards } = await admin.getStatus({}, options);
+    const led = shards.filter((one) => one.leader && one.partition % pods.length === ordinal);
+    count += new Set(led.map(({ partition }) => partition)).size;
+  }
+  return count;
 }

@@ -255,14 +255,16 @@ describe.each([
   });
 
   it("keeps dead letters over a restart, and retries each once with its principal", async () => {
+    // An election repeats an attempt, so the function refuses all of them.
+    const codeFor = (kind: string) => (kind === "queued" ? "SYSTEM_ERROR" : "INVALID_REQUEST");
+    shop.fn.onAttempt = (attempt) => attempt.answer("no", ResponseStatus[codeFor(attempt.object)]);
     await calls.later("send", "send 1");
     await calls.later("alarm", "alarm plain");
     await calls.write("trigger", { set: { order: "1" } });
     await shop.call("queued", { fn: "plain", headers: { ...ASYNC, ...calls.alice } });
     const letters: StoredCall[] = [];
     for (const kind of ["send", "alarm", "trigger", "queued"]) {
-      const code = kind === "queued" ? "SYSTEM_ERROR" : "INVALID_REQUEST";
-      (await shop.fn.attempt(kind, 1)).answer("no", ResponseStatus[code]);
+      const code = codeFor(kind);
       letters.push(await calls.one(kind, "dead"));
       expect(letters.at(-1)).toMatchObject({ kind, lastError: { code, message: "no" } });
     }
@@ -271,17 +273,17 @@ describe.each([
       async () => (await calls.metric("odgm_calls_dead")) === 4,
       eventually("the gauge"),
     );
+    shop.fn.onAttempt = (attempt) => attempt.answer();
     for (const letter of letters) {
+      const refused = shop.fn.of(letter.objectId).length;
       const both = await Promise.allSettled([1, 2].map(() => calls.ask("retryCall", letter)));
       expect(both.map((one) => one.status).sort()).toEqual(["fulfilled", "rejected"]);
       const first = await shop.fn.attempt(letter.objectId, 1);
-      const second = await shop.fn.attempt(letter.objectId, 2);
-      expect(second.header(PRINCIPAL_HEADER)).toBe(first.header(PRINCIPAL_HEADER));
-      shop.fn.onAttempt = (attempt) => attempt.answer();
-      if (letter === letters[0]) second.answer();
+      const retried = await shop.fn.attempt(letter.objectId, refused + 1);
+      expect(retried.header(PRINCIPAL_HEADER)).toBe(first.header(PRINCIPAL_HEADER));
       await calls.none(letter.objectId);
     }
-    expect(shop.fn.of("send")[1]?.header(PRINCIPAL_HEADER)).toBe(ALICE);
+    expect(shop.fn.of("send").at(-1)?.header(PRINCIPAL_HEADER)).toBe(ALICE);
   }, 90_000);
 
   it("does not retry a dead alarm over a newer one, and removes its letter", async () => {
