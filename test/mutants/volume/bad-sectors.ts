@@ -122,11 +122,31 @@ export const BAD_SECTOR_MUTANTS: readonly Mutant[] = [
   {
     id: "older-layer-stays-damaged",
     breaks: "a snapshot stays damaged on one copy although another copy has its block",
-    file: `${CLIENT}/stripe-layers.ts`,
+    file: `${CLIENT}/layer-repair.ts`,
     find: "complete.slice(0, index + 1)",
     replace: "complete.slice(index, index + 1)",
     killers: [
       inScripts("a block that a layer has lost on all copies is repaired from an older layer"),
+    ],
+  },
+  {
+    id: "retired-before-repair",
+    breaks: "the only intact copy of a block is retired",
+    file: `${CLIENT}/maintenance.ts`,
+    find: "await blockRepair.repairOthers(target);",
+    replace: "",
+    killers: [
+      inScripts("a surplus copy repairs the blocks that only it has intact before it is retired"),
+    ],
+  },
+  {
+    id: "retired-before-snapshot-repair",
+    breaks: "the only intact copy of a snapshot's block is retired",
+    file: `${CLIENT}/maintenance.ts`,
+    find: "await layers.repairOthers(target);",
+    replace: "",
+    killers: [
+      inScripts("a surplus copy repairs the snapshots of the other copies before it is retired"),
     ],
   },
   {

@@ -110,7 +110,7 @@ export const SNAPSHOT_MUTANTS: readonly Mutant[] = [
   {
     id: "layer-damage-stays",
     breaks: "a damaged block of a snapshot is never mended",
-    file: `${CLIENT}/stripe-layers.ts`,
+    file: `${CLIENT}/layer-repair.ts`,
     find: "damagedBlocks > 0",
     replace: "damagedBlocks < 0",
     killers: [inSimulation("a snapshot is mended where one copy is damaged")],

@@ -164,6 +164,40 @@ describe("a rebuild", () => {
   });
 });
 
+describe("a surplus copy", () => {
+  it("repairs the blocks that only it has intact before it is retired", async () => {
+    const { world, a, b } = await written(1);
+    await addCopy(world, b);
+    await world.time.run(world.time.nowMs + 2_000);
+    for (const block of [0, 2, 3]) a.disk.breakBlock(block);
+    world.maps.change({ kind: "retire", target: "b" });
+    await world.time.run(
+      world.time.nowMs + 10_000,
+      () => world.maps.spec.copies[1]?.state === "Out",
+    );
+    expect(world.maps.spec.copies[1]?.state).toBe("Out");
+    expect(a.disk.unflushedBytes).toBe(0);
+    expect(valuesOn(a)).toEqual([1, 2, 3, 4, 5]);
+  });
+
+  it("repairs the snapshots of the other copies before it is retired", async () => {
+    const script = new Script(1, 1);
+    await script.open();
+    await script.write(0, 3);
+    await script.snapshot("s");
+    script.addCopy();
+    await script.until(() => script.copyStateOf("c0") === "Current");
+    await script.pass(2_000);
+    const { disk } = script.first.target("a0");
+    disk.breakBlock(1);
+    await script.write(0, 3);
+    expect(disk.chain.infos).toMatchObject([{ damagedBlocks: 1 }]);
+    script.first.maps.change({ kind: "retire", target: "c0" });
+    await script.until(() => script.copyStateOf("c0") !== "Current");
+    expect(disk.chain.infos).toMatchObject([{ damagedBlocks: 0 }]);
+  });
+});
+
 describe("a takeover", () => {
   /** The client dies after a write of 9 to the blocks 1 to 3 has reached only copy a. */
   async function interrupted() {

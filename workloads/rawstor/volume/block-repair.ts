@@ -42,24 +42,28 @@ export class BlockRepair {
 
   /** Polls one target for damaged blocks and repairs them. Returns false if no poll was due. */
   async step(): Promise<boolean> {
-    const { membership } = this.#parts;
     const target = this.#dueTarget();
     if (target === undefined) return false;
-    const first = this.#nextPoll.get(target)?.block ?? 0;
-    const link = membership.links.get(target);
-    const blocks =
-      (await this.#catchFailure(() => link?.run((one) => one.damagedBlocks(first)))) ?? [];
-    let last: number | undefined;
-    for (const block of blocks) {
-      const shouldContinue =
-        !membership.isClosing &&
-        (await this.repair([target], block * CHECKSUM_BLOCK_BYTES, CHECKSUM_BLOCK_BYTES));
-      last = shouldContinue ? block : undefined;
-      if (!shouldContinue) break;
-    }
-    const atMs = membership.options.time.nowMs() + (last === undefined ? POLL_INTERVAL_MS : 0);
-    this.#nextPoll.set(target, { atMs, block: last === undefined ? 0 : last + 1 });
+    const next = await this.#repairPage(target, this.#nextPoll.get(target)?.block ?? 0);
+    const nowMs = this.#parts.membership.options.time.nowMs();
+    const paused = { atMs: nowMs + POLL_INTERVAL_MS, block: 0 };
+    this.#nextPoll.set(target, typeof next === "number" ? { atMs: nowMs, block: next } : paused);
     return true;
+  }
+
+  /**
+   * Repairs all that the other current replicas list as damaged, while `leaving` can still be a
+   * source. Throws RawstorError if a replica fails or has no room.
+   */
+  async repairOthers(leaving: string): Promise<void> {
+    for (const target of this.#currentTargets().filter((one) => one !== leaving)) {
+      let next = await this.#repairPage(target, 0);
+      while (typeof next === "number") next = await this.#repairPage(target, next);
+      if (next === "failed") {
+        const message = `${leaving} is kept until the damaged blocks of ${target} are repaired`;
+        throw new RawstorError("RAWSTOR_UNREACHABLE", message);
+      }
+    }
   }
 
   /**
@@ -89,6 +93,21 @@ export class BlockRepair {
       }
     });
     return isDone ?? false;
+  }
+
+  /** Repairs one page of a target's list from block `first` on. Returns where the next begins. */
+  async #repairPage(target: string, first: number): Promise<number | "done" | "failed"> {
+    const { membership } = this.#parts;
+    const link = membership.links.get(target);
+    const blocks = await this.#catchFailure(() => link?.run((one) => one.damagedBlocks(first)));
+    if (blocks === undefined) return "failed";
+    for (const block of blocks) {
+      const offset = block * CHECKSUM_BLOCK_BYTES;
+      if (membership.isClosing) return "failed";
+      if (!(await this.repair([target], offset, CHECKSUM_BLOCK_BYTES))) return "failed";
+    }
+    const last = blocks.at(-1);
+    return last === undefined ? "done" : last + 1;
   }
 
   #currentTargets(): readonly string[] {

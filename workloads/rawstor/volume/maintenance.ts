@@ -3,6 +3,7 @@ import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 
 import { RawstorError } from "../errors.ts";
+import type { BlockRepair } from "./block-repair.ts";
 import type { CopyLink } from "./copy-link.ts";
 import { CopyError } from "./copy-link.ts";
 import { DirtyCleaner } from "./dirty-cleaner.ts";
@@ -27,6 +28,7 @@ export interface MaintenanceParts {
   readonly io: VolumeIo;
   readonly resync: Resync;
   readonly layers: StripeLayers;
+  readonly blockRepair: BlockRepair;
   /** Paces the requests of rebuilds. */
   readonly throttle: Throttle;
   /** Reports a replica that failed during maintenance, so that it is left out of the map. */
@@ -87,7 +89,7 @@ export class Maintenance {
       .filter(({ target }) => this.#isDue(target))
       .sort((a, b) => dueAtMs(a) - dueAtMs(b));
     if (stale !== undefined && this.#copying === undefined) return this.#startRebuild(stale);
-    const retiring = copies.find((copy) => this.#mayRetire(copy));
+    const retiring = copies.find((copy) => this.#mayRetire(copy) && this.#isDue(copy.target));
     if (retiring !== undefined) return this.#runTask(retiring.target, () => this.#retire(retiring));
     return false;
   }
@@ -209,17 +211,27 @@ export class Maintenance {
    * Whether a retiring replica may be left out now. A current one must stay until the policy's
    * number of replicas is current without counting retiring ones.
    */
-  #mayRetire({ target, state, retiring }: MapCopy): boolean {
-    if (retiring !== true || state === "Out" || !this.#isDue(target)) return false;
+  #mayRetire({ state, retiring }: MapCopy): boolean {
+    if (retiring !== true || state === "Out") return false;
     const { spec } = this.#parts.membership;
     const others = copiesIn(spec, "Current").filter((one) => one.retiring !== true);
     return state === "Syncing" || others.length >= spec.policy.copies;
   }
 
-  /** Marks a retiring replica as `Out` in the map. mds then deletes its object from the target. */
-  async #retire({ target }: MapCopy): Promise<void> {
-    const { membership, io, onFailed } = this.#parts;
+  /**
+   * Marks a retiring replica as `Out` in the map. mds then deletes its object from the target. A
+   * current replica may have the only intact copy of a block, so the others are repaired first.
+   */
+  async #retire({ target, state }: MapCopy): Promise<void> {
+    const { membership, io, layers, blockRepair, onFailed } = this.#parts;
     const { holder } = membership.options;
+    if (state === "Current") {
+      await blockRepair.repairOthers(target);
+      await layers.repairOthers(target);
+      // Closing cuts a repair short, and another replica may have failed meanwhile.
+      const now = membership.spec.copies.find((copy) => copy.target === target);
+      if (membership.isClosing || now === undefined || !this.#mayRetire(now)) return;
+    }
     const out = await membership.change({ kind: "leave-out", holder, target }, onFailed);
     if (out.kind === "refused") throw new RawstorError("RAWSTOR_REFUSED", out.message);
     io.handle({ kind: "members", ...membership.members });

@@ -148,6 +148,7 @@ export class RedundantVolume extends SubmittedBlocks implements RemoteDevice {
       io: this.#io,
       resync: this.#resync,
       layers: this.layers,
+      blockRepair: this.#blockRepair,
       throttle,
       onFailed,
     });

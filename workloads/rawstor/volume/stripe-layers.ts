@@ -5,15 +5,15 @@ import type { HolderChange } from "#api/workload/volume-map.ts";
 import { copiesIn } from "#api/workload/volume-map.ts";
 import { readyLayers } from "#api/workload/volume-snapshots.ts";
 import type { LayerIdentity, LayerInfo } from "#workloads/core/rawstor/ost/index.ts";
-import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { RawstorError } from "../errors.ts";
 import type { CopyLink } from "./copy-link.ts";
 import { CopyError } from "./copy-link.ts";
-import { allEnded, currentLayerLinks, LayerLink, mayHaveLayers, readLayer } from "./layer-link.ts";
+import { allEnded, currentLayerLinks, LayerLink, mayHaveLayers } from "./layer-link.ts";
 import type { Listing } from "./layer-refill.ts";
 import { mayReturn, refillLayers, stateIn } from "./layer-refill.ts";
+import { repairLayers } from "./layer-repair.ts";
 import type { Membership } from "./membership.ts";
 import type { Resync } from "./resync.ts";
 import type { Throttle } from "./throttle.ts";
@@ -121,6 +121,26 @@ export class StripeLayers {
    */
   async prune(): Promise<void> {
     await this.#reviews.run(() => this.#prune());
+  }
+
+  /**
+   * Repairs the layers of the other current replicas while `leaving` can still be a source. Throws
+   * if one of them has yet to refill a layer.
+   */
+  async repairOthers(leaving: string): Promise<void> {
+    if (!mayHaveLayers(this.spec)) return;
+    await this.#reviews.run(async () => {
+      const required = readyLayers(this.spec);
+      for (const copy of currentLayerLinks(this.#parts.membership)) {
+        if (copy.target === leaving) continue;
+        const listing = { copy, layers: await this.#on(copy, () => copy.list()) };
+        if (required.some((layer) => stateIn(listing, layer) !== "complete")) {
+          const message = `${leaving} is kept until ${copy.target} has every snapshot`;
+          throw new RawstorError("RAWSTOR_UNREACHABLE", message);
+        }
+        await this.#repair(listing);
+      }
+    });
   }
 
   /**
@@ -268,53 +288,9 @@ export class StripeLayers {
     }
   }
 
-  /** Rewrites the damaged blocks of a replica's layers from the other current replicas. */
-  async #repair({ copy, layers }: Listing): Promise<void> {
-    const complete = layers.filter(({ state }) => state === "complete");
-    for (const [index, { name, damagedBlocks }] of complete.entries()) {
-      // Older layers may read the block from this one, while another replica stores it in them.
-      const readers = damagedBlocks > 0 ? complete.slice(0, index + 1).reverse() : [];
-      for (let first = 0; readers.length > 0 && !this.isStopped;) {
-        const from = first;
-        const blocks = await this.#on(copy, () =>
-          copy.runOn(name, (one) => one.damagedBlocks(from)),
-        );
-        const last = blocks.at(-1);
-        if (last === undefined) break;
-        for (const block of blocks) await this.#repairFromAny(copy, readers, block);
-        first = last + 1;
-      }
-    }
-  }
-
-  async #repairFromAny(
-    copy: LayerLink,
-    layers: readonly LayerInfo[],
-    block: number,
-  ): Promise<void> {
-    for (const { name, sizeBytes } of layers) {
-      if (block * CHECKSUM_BLOCK_BYTES >= sizeBytes) return;
-      if (await this.#repairBlock(copy, name, block)) return;
-    }
-  }
-
-  /** Returns false if no other replica can read the block in this layer. */
-  async #repairBlock(copy: LayerLink, name: string, block: number): Promise<boolean> {
-    const offset = block * CHECKSUM_BLOCK_BYTES;
-    const sources = currentLayerLinks(this.#parts.membership).filter(
-      ({ target }) => target !== copy.target,
-    );
-    try {
-      await this.#on(copy, async () => {
-        const data = await readLayer(sources, name, { offset, lengthBytes: CHECKSUM_BLOCK_BYTES });
-        await copy.runOn(name, (layer) => layer.repair(offset, data));
-      });
-      return true;
-    } catch (cause: unknown) {
-      // A block that no replica has intact stays in the target's report of damage.
-      if (!(cause instanceof RawstorError) || cause.code !== "RAWSTOR_DAMAGED") throw cause;
-      return false;
-    }
+  #repair(listing: Listing): Promise<void> {
+    const { membership } = this.#parts;
+    return this.#on(listing.copy, () => repairLayers(membership, listing, () => this.isStopped));
   }
 
   /** Reports for each snapshot the most space that it takes on any replica. */
