@@ -66,15 +66,17 @@ export function systemProcsFiles(host: CgroupHost, path: string): readonly strin
 }
 
 /**
- * Kills everything in the group and below, again and again until nothing is left, and removes it.
+ * Kills the processes of the group and below until none is left, and removes the group. The process
+ * `lastPid` is killed only when all others have ended.
  */
-export async function killCgroup(host: CgroupHost, path: string): Promise<void> {
+export async function killCgroup(host: CgroupHost, path: string, lastPid?: number): Promise<void> {
   const roots = [...host.roots, ...host.others];
   await waitFor(
     async () => {
       const pids = new Map<number, string>();
       for (const root of roots) collectPids(join(root, path), pids);
       if (pids.size === 0) return { done: true, value: undefined };
+      if (lastPid !== undefined && pids.size > 1) pids.delete(lastPid);
       await killAll(pids);
       return { done: false, why: `${pids.size} processes in ${path}` };
     },

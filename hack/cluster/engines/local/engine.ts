@@ -27,6 +27,7 @@ import { guardSlot } from "./guard-route.ts";
 import { assertHost } from "./host.ts";
 import { assertClusterName, clusterLayout } from "./layout.ts";
 import type { ClusterLayout } from "./layout.ts";
+import { daemonName } from "./node.ts";
 import {
   bringUpNodes,
   nodeControl,
@@ -201,7 +202,9 @@ async function clear(context: LocalContext, name: string): Promise<void> {
   }
   const nodeCount = readState(base, name)?.nodeCount ?? 0;
   const layout = clusterLayout({ name, slot, nodeCount, base });
-  await endProcesses(layout, { all: true });
+  // `haltNode` ends each holder after the pods of its node.
+  const holders = layout.nodes.map((node) => daemonName(node, "holder"));
+  await endProcesses(layout, { all: true, except: holders });
   if (nodeCount > 0) {
     await removeNodes(context, layout);
     await removeNetwork(context, layout);

@@ -144,8 +144,10 @@ export async function startAgents(context: NodeContext): Promise<void> {
 /** Power off: every process and mount of the node is gone, its network too; its folder stays. */
 export async function haltNode(context: NodeContext): Promise<void> {
   const { runner, layout, node } = context;
+  // The last process with the node's mounts flushes their file systems as it exits. The CSI driver
+  // would wait for its own FUSE connection for ever, so the holder must outlive it.
+  await killCgroup(cgroupHost(), node.cgroup, findHolderPid(context));
   await endProcesses(layout, { names: DAEMONS.map((daemon) => daemonName(node, daemon)) });
-  await killCgroup(cgroupHost(), node.cgroup);
   await removeNodeNetwork(runner, node);
   await disksReleased(context);
 }
@@ -188,10 +190,14 @@ function enter(context: NodeContext): readonly string[] {
   ];
 }
 
+function findHolderPid({ layout, node }: NodeContext): number | undefined {
+  const record = processRecords(layout).find(({ name }) => name === daemonName(node, "holder"));
+  return record !== undefined && isAlive(record) ? record.pid : undefined;
+}
+
 function holderPid(context: NodeContext): number {
-  const name = daemonName(context.node, "holder");
-  const record = processRecords(context.layout).find((one) => one.name === name);
-  if (record !== undefined && isAlive(record)) return record.pid;
+  const pid = findHolderPid(context);
+  if (pid !== undefined) return pid;
   throw new ClusterError("CLUSTER_STATE", `${context.node.name} is switched off`);
 }
 

@@ -114,19 +114,23 @@ export function assertAlive(folders: ProcessFolders, record: ProcessRecord): voi
 }
 
 /**
- * Kills the programs of these records and everything that carries the cluster's mark if `all`,
- * waits until they are gone, and forgets them. SIGKILL: nothing of a test cluster is worth a slow
- * goodbye.
+ * Kills the named programs, or with `all` every process of the cluster but those in `except`. Waits
+ * until they are gone, and removes their records. It sends SIGKILL, since a test cluster needs no
+ * orderly shutdown.
  */
 export async function endProcesses(
   folders: ProcessFolders,
-  options: { readonly names: readonly string[] } | { readonly all: true },
+  options:
+    | { readonly names: readonly string[] }
+    | { readonly all: true; readonly except?: readonly string[] },
 ): Promise<void> {
-  const records = processRecords(folders).filter(
-    (record) => "all" in options || options.names.includes(record.name),
-  );
+  const isEnded = ({ name }: ProcessRecord): boolean =>
+    "all" in options ? options.except?.includes(name) !== true : options.names.includes(name);
+  const known = processRecords(folders);
+  const records = known.filter(isEnded);
   const pids = new Map(records.filter(isAlive).map((record) => [record.pid, record.startTime]));
   if ("all" in options) for (const [pid, start] of markedProcesses(folders)) pids.set(pid, start);
+  for (const record of known) if (!isEnded(record) && isAlive(record)) pids.delete(record.pid);
   await killAll(pids);
   for (const record of records) {
     rmSync(join(folders.processesFolder, `${record.name}.json`), { force: true });
