@@ -3,7 +3,7 @@
 // in use.
 import { randomUUID } from "node:crypto";
 import { closeSync, existsSync } from "node:fs";
-import { mkdir, readdir, readFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 
 import type { OstFormatPolicy, OstRefusal } from "#api/workload/ost.ts";
@@ -64,6 +64,8 @@ export const MARKS = "marks";
 export const LAYERS = "layers";
 /** Name of the folder of object files. */
 export const OBJECTS = "objects";
+/** A running target writes these even after its disk was emptied. Formatting removes them. */
+const LEFT_OVERS = ["failed-syncs", "scrub"].flatMap((name) => [name, `${name}.tmp`]);
 /** What a blank file system has, and what an interrupted format leaves. */
 const blankNames = new Set(["lost+found", LOCK, INTENTS, `${SUPERBLOCK}.tmp`, OBJECTS]);
 
@@ -155,7 +157,7 @@ async function refuseUnlessUsable(request: DiskRequest): Promise<void> {
     if (found !== undefined) checkIdentity(found, request);
     return;
   }
-  const foreign = names.filter((name) => !blankNames.has(name));
+  const foreign = names.filter((name) => !blankNames.has(name) && !LEFT_OVERS.includes(name));
   const objects = names.includes(OBJECTS) ? await readdir(join(dataDir, OBJECTS)) : [];
   if (foreign.length > 0 || objects.length > 0) {
     const what = foreign[0] ?? `${OBJECTS}/${objects[0] ?? ""}`;
@@ -188,6 +190,7 @@ async function format(request: DiskRequest): Promise<Superblock> {
     incarnation: randomUUID(),
   };
   await mkdir(join(dataDir, OBJECTS), { recursive: true, mode: 0o700 });
+  for (const name of LEFT_OVERS) await rm(join(dataDir, name), { force: true });
   await writeBlankIntents(join(dataDir, INTENTS));
   await syncDirectory(dataDir);
   await replaceFile(join(dataDir, SUPERBLOCK), encodeSuperblock(superblock));

@@ -79,6 +79,15 @@ describe("disks", () => {
     await expectRefused({ dataDir }, "ForeignDisk");
   });
 
+  it("one that was emptied under a running target is blank, despite its last files", async () => {
+    const dataDir = scratch.folder();
+    writeFileSync(join(dataDir, "failed-syncs"), "3\n");
+    writeFileSync(join(dataDir, "scrub"), "x");
+    await stopOst(await startOst({ dataDir }));
+    expect(readdirSync(dataDir)).toContain("superblock");
+    expect(readdirSync(dataDir)).not.toContain("failed-syncs");
+  });
+
   it("one that lost its superblock is refused, not formatted again", async () => {
     const dataDir = await formatted();
     const ost = await startOst({ dataDir });
