@@ -236,10 +236,13 @@ describe("when a target is lost", () => {
   }, 120_000);
 });
 
+const REFUSAL = "b: object 1: 1073741824 bytes wanted, 0 are free";
+
 it.each<readonly [string, string, TargetState, string | undefined, string]>([
   ["is full", "Out", { isFull: true }, undefined, "a b:Out c:Out"],
   ["cannot allocate it", "Out", { freeGiB: 0 }, undefined, "a b:Out c:Out"],
-  ["has refused its rebuild", "Syncing", { freeGiB: 0 }, "no room", "a b:Syncing c:Out"],
+  ["has refused its rebuild", "Syncing", { freeGiB: 0 }, REFUSAL, "a b:Syncing c:Out"],
+  ["has just returned", "Syncing", { freeGiB: 0 }, "b: cannot connect", "a b:Syncing"],
   ["gave it the last free space", "Syncing", { freeGiB: 0 }, undefined, "a b:Syncing"],
   ["has room", "Out", {}, undefined, "a b:Out"],
 ])("a stale copy whose target %s", async (_what, state, target, trouble, want) => {

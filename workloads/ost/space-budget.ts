@@ -108,6 +108,7 @@ export class SpaceBudget {
         : moreBytes;
     if (excessBytes <= 0 && moreBytes <= free) return;
     const left = Math.max(0, excessBytes > 0 ? moreBytes - excessBytes : free);
+    // The operator recognizes this text (controllers/rawstor-volume/plan/copies.ts).
     const message = `object ${id}: ${String(moreBytes)} bytes wanted, ${String(left)} are free`;
     throw new OstError("OST_NO_ROOM", message);
   }

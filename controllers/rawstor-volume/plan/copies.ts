@@ -22,6 +22,8 @@ export type { Copies, CopiesPlan };
 
 /** No data is lost with a target of a volume that no client has had, and its claim waits. */
 const REPLACE_NEW_AFTER_MS = 60_000;
+/** How a target refuses an object or a layer. Other errors may date from an outage that is over. */
+const NO_ROOM_REFUSAL = /\d bytes (wanted|must be reserved)/;
 
 /** Follows disks and addresses of the targets, then adds and retires copies. */
 export function planCopies(copies: Copies, places: readonly Place[], timing: Timing): CopiesPlan {
@@ -67,7 +69,7 @@ function lacksRoom(given: Copies, { state, disk }: MapCopy, at: Place): boolean 
   const { spec, work, snapshots } = given;
   if (state === "Current" || at.downSinceMs !== undefined) return false;
   if (at.isFull === true) return true;
-  const hasFailed = work?.trouble !== undefined;
+  const hasFailed = NO_ROOM_REFUSAL.test(work?.trouble ?? "");
   if (disk !== undefined || (state === "Syncing" && !hasFailed)) return false;
   const neededBytes = copyBytesOf(spec, snapshots) + (hasFailed ? reserveBytesOf(spec) : 0);
   return (at.availableBytes ?? Infinity) < neededBytes;
