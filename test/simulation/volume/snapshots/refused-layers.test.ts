@@ -81,3 +81,26 @@ it("refused layers are kept if their copy becomes current during a review", asyn
   await script.pass(10_000);
   expect([script.stateOf("old"), script.stateOf("new")]).toEqual(["Ready", "Ready"]);
 });
+
+it("a surplus copy is retired only after it has refilled the refused layers", async () => {
+  const script = await withSnapshots(1);
+  const { maps } = script.first;
+  script.addCopy();
+  await script.until(() => script.copyStateOf("c0") === "Current");
+  await script.pass(2_000);
+  const troubles = new Set<string>();
+  maps.onTrouble = (trouble) => troubles.add(trouble);
+  damageJournal(script, "a0");
+  // The refill finds no room, so the retirement has to wait through several reviews.
+  script.first.target("a0").isFull = true;
+  maps.change({ kind: "retire", target: "c0" });
+  await script.pass(100_000);
+  expect(script.copyStateOf("c0")).toBe("Current");
+  expect([...troubles]).toEqual(["c0 is kept until a0 has every snapshot"]);
+
+  script.first.target("a0").isFull = false;
+  await script.until(() => script.copyStateOf("c0") !== "Current");
+  expect(isRefilled(script, "a0")).toBe(true);
+  expect(await script.faults()).toEqual([]);
+  expect([script.stateOf("old"), script.stateOf("new")]).toEqual(["Ready", "Ready"]);
+});
