@@ -22,6 +22,8 @@ export class SimMaps {
   readonly cut = new Set<string>();
   /** The number of requests to leave out a copy that are on their way to the service. */
   leaveOutsInFlight = 0;
+  /** The error that the status shows. Each report of a client replaces it. */
+  trouble: string | undefined;
   /** Called after each change of the map. */
   onChange: (before: RawstorMapSpec) => void = () => undefined;
   /** Called with a copy as it was before a client left it out. */
@@ -91,6 +93,7 @@ export class SimMaps {
       change: (change) => call(() => this.#answer(change), change.kind === "leave-out"),
       report: (work) =>
         call(() => {
+          this.trouble = work?.trouble;
           if (work?.trouble !== undefined) this.onTrouble(work.trouble);
           if (work?.doneBytes !== undefined) this.onProgress(work.doneBytes);
         }),

@@ -53,13 +53,13 @@ export class BlockRepair {
 
   /**
    * Repairs all that the other current replicas list as damaged, while `leaving` can still be a
-   * source. Throws RawstorError if a replica fails or has no room.
+   * source. Throws RawstorError if a replica that stays fails or has no room.
    */
   async repairOthers(leaving: string): Promise<void> {
     for (const target of this.#currentTargets().filter((one) => one !== leaving)) {
       let next = await this.#repairPage(target, 0);
       while (typeof next === "number") next = await this.#repairPage(target, next);
-      if (next === "failed") {
+      if (next === "failed" && !this.#parts.membership.isRetiring(target)) {
         const message = `${leaving} is kept until the damaged blocks of ${target} are repaired`;
         throw new RawstorError("RAWSTOR_UNREACHABLE", message);
       }

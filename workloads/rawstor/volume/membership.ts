@@ -177,6 +177,11 @@ export class Membership {
     });
   }
 
+  /** Whether the replica on `target` is to be removed from the volume. */
+  isRetiring(target: string): boolean {
+    return this.spec.copies.some((copy) => copy.target === target && copy.retiring === true);
+  }
+
   /** Returns the link to a replica, and creates it on first use. */
   linkTo({ target, address }: Pick<MapCopy, "target" | "address">): CopyLink {
     const known = this.links.get(target);

@@ -124,15 +124,15 @@ export class StripeLayers {
   }
 
   /**
-   * Repairs the layers of the other current replicas while `leaving` can still be a source. Throws
-   * if one of them has yet to refill a layer.
+   * Repairs the layers of the current replicas that stay, while `leaving` can still be a source.
+   * Throws if one of them has yet to refill a layer.
    */
   async repairOthers(leaving: string): Promise<void> {
     if (!mayHaveLayers(this.spec)) return;
     await this.#reviews.run(async () => {
       const required = readyLayers(this.spec);
       for (const copy of currentLayerLinks(this.#parts.membership)) {
-        if (copy.target === leaving) continue;
+        if (this.#parts.membership.isRetiring(copy.target)) continue;
         const listing = { copy, layers: await this.#on(copy, () => copy.list()) };
         if (required.some((layer) => stateIn(listing, layer) !== "complete")) {
           const message = `${leaving} is kept until ${copy.target} has every snapshot`;

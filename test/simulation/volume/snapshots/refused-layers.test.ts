@@ -88,19 +88,39 @@ it("a surplus copy is retired only after it has refilled the refused layers", as
   script.addCopy();
   await script.until(() => script.copyStateOf("c0") === "Current");
   await script.pass(2_000);
-  const troubles = new Set<string>();
-  maps.onTrouble = (trouble) => troubles.add(trouble);
   damageJournal(script, "a0");
   // The refill finds no room, so the retirement has to wait through several reviews.
   script.first.target("a0").isFull = true;
   maps.change({ kind: "retire", target: "c0" });
   await script.pass(100_000);
   expect(script.copyStateOf("c0")).toBe("Current");
-  expect([...troubles]).toEqual(["c0 is kept until a0 has every snapshot"]);
+  expect(maps.trouble).toBe("c0 is kept until a0 has every snapshot");
 
   script.first.target("a0").isFull = false;
   await script.until(() => script.copyStateOf("c0") !== "Current");
   expect(isRefilled(script, "a0")).toBe(true);
   expect(await script.faults()).toEqual([]);
   expect([script.stateOf("old"), script.stateOf("new")]).toEqual(["Ready", "Ready"]);
+  await script.until(() => maps.trouble === undefined);
 });
+
+it.each(["refused layers", "a damaged block"])(
+  "two surplus copies on full disks, each with %s, do not wait for each other",
+  async (damage) => {
+    const script = await withSnapshots(2);
+    const { maps } = script.first;
+    script.addCopy();
+    await script.until(() => script.copyStateOf("c0") === "Current");
+    await script.pass(2_000);
+    maps.change({ kind: "policy", policy: { ...maps.spec.policy, copies: 1, minCopies: 1 } });
+    const surplus = ["b0", "c0"];
+    for (const name of surplus) {
+      if (damage === "refused layers") damageJournal(script, name);
+      else script.first.target(name).disk.breakBlock(1);
+      script.first.target(name).isFull = true;
+      maps.change({ kind: "retire", target: name });
+    }
+    await script.until(() => surplus.every((name) => script.copyStateOf(name) !== "Current"));
+    expect([script.stateOf("old"), script.stateOf("new")]).toEqual(["Ready", "Ready"]);
+  },
+);
