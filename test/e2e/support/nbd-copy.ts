@@ -34,9 +34,11 @@ export async function copyOverNbd({ cluster, kube }: World): Promise<void> {
     const [host = "", port = ""] = String(endpoint).split(":");
     const target = `${exportImage(host, port)},export=/${CLIENT}`;
     const run = (...command: readonly string[]) => kube.run("exec", CLIENT, "--", ...command);
+    // A connection that begins while kube-proxy updates the Service stays routed to no pod, and
+    // the kernel retries it for two minutes. So each attempt has its own limit.
     const qemu = (verb: string, ...args: readonly string[]) =>
-      eventually(`qemu-img ${verb}`, 60_000, () =>
-        run(QEMU_IMG, verb, ...keyArguments("/psk"), ...args),
+      eventually(`qemu-img ${verb}`, 90_000, () =>
+        run("timeout", "20", QEMU_IMG, verb, ...keyArguments("/psk"), ...args),
       );
     await run("dd", "if=/dev/urandom", "of=/tmp/image", "bs=1M", `count=${MIB}`);
     await qemu("convert", "-n", "-f", "raw", "/tmp/image", "--target-image-opts", target);
