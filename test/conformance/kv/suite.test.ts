@@ -1,7 +1,12 @@
 // What every engine promises, on every engine.
 import { afterAll, describe, expect, it } from "@jest/globals";
 
-import type { KvEngine, Store, StoreSnapshot } from "#workloads/core/grid/store/index.ts";
+import type {
+  KvEngine,
+  Store,
+  StoreSnapshot,
+  StoreWrite,
+} from "#workloads/core/grid/store/index.ts";
 import { compareBytes, SnapshotError } from "#workloads/core/grid/store/index.ts";
 
 import {
@@ -237,6 +242,30 @@ describe.each(WAYS)("an engine: $name, values in $where", ({ place, settle }) =>
     const reopened = await there.open();
     expect(contentOf(reopened)).toEqual(["a=mine", ...seen]);
     await reopened.close();
+    await store.close();
+  });
+
+  it("checkpoints changes of a range while a snapshot copies its earlier state", async () => {
+    const store = await place().open();
+    const keys = Array.from({ length: 20_000 }, (_, at) => `k${String(at).padStart(5, "0")}`);
+    await store.commit(keys.map((key) => put(key, "old")));
+    await settle(store);
+    const moment = Promise.withResolvers<void>();
+    const taken = store.snapshot(EVERYTHING, moment.resolve);
+    await moment.promise;
+    for (let at = keys.length - 100; at > 18_000; at -= 100) {
+      const [changed = "", removed = ""] = keys.slice(at, at + 2);
+      await store.commit([put(changed, "new"), remove(removed), put(`${changed}+`, "new")]);
+      await store.checkpoint();
+    }
+    const snapshot = await taken;
+    const copied: StoreWrite[] = [];
+    for await (const items of snapshot.items()) copied.push(...items);
+    const texts = copied.map(({ key, value }) => {
+      return `${Buffer.from(key).toString()}=${Buffer.from(value as Uint8Array).toString()}`;
+    });
+    expect(texts).toEqual(keys.map((key) => `${key}=old`));
+    await snapshot.discard();
     await store.close();
   });
 

@@ -1,10 +1,13 @@
 import { assert } from "#api/base/index.ts";
-import type { Checkpoint, Layer, Overlay, SealedWrite } from "#workloads/core/grid/store/index.ts";
-import { byteText, placeOfPosition, textBytes } from "#workloads/core/grid/store/index.ts";
+import type { Overlay, SealedWrite } from "#workloads/core/grid/store/index.ts";
+import { placeOfPosition } from "#workloads/core/grid/store/index.ts";
 
+import { SerialQueue } from "../serial/index.ts";
 import type { CheckpointMeta } from "./checkpoint-meta.ts";
 import { metaWrite } from "./checkpoint-meta.ts";
 import type { EngineParts } from "./engine-parts.ts";
+import type { PreservedRange } from "./preserved-range.ts";
+import { PRESERVED_KEYS } from "./preserved-range.ts";
 
 /** How long a checkpoint waits for an old reader before it looks again. */
 const READER_RETRY_MS = 200;
@@ -15,7 +18,10 @@ const READER_RETRY_MS = 200;
  * that after a crash the log is replayed from there, over values that are already there.
  */
 export class CheckpointWriter {
+  /** The range that a snapshot is copying. The engine sets it between two checkpoints. */
+  preserved: PreservedRange | undefined;
   readonly #parts: EngineParts;
+  readonly #transactions = new SerialQueue();
   #meta: CheckpointMeta;
   #target: { readonly position: number; readonly sequence: number };
   #count = 0;
@@ -63,7 +69,7 @@ export class CheckpointWriter {
       const meta = slice.next === undefined ? this.#complete() : this.#meta;
       const writes = [...slice.writes, metaWrite(this.#parts.crc32, meta)];
       this.#step(startedMs);
-      await this.#commit(writes);
+      await this.#transactions.run(() => this.#commit(writes));
       this.#meta = meta;
       start = slice.next;
     }
@@ -75,6 +81,19 @@ export class CheckpointWriter {
     if (damage === undefined) return;
     await this.#parts.checkpoint.commit([metaWrite(this.#parts.crc32, meta)]);
     this.#meta = meta;
+  }
+
+  /** Removes some preserved records, in one transaction. Returns false if none was left. */
+  dropPreserved(): Promise<boolean> {
+    const { checkpoint, limits } = this.#parts;
+    // The keys are read in the queue, because a transaction ahead in it may still add some.
+    return this.#transactions.run(async () => {
+      const options = { reverse: false, limit: limits.putsMax };
+      const page = checkpoint.page(PRESERVED_KEYS, options, () => true);
+      if (page.length === 0) return false;
+      await this.#commit(page.map(({ key }) => ({ key, sealed: undefined })));
+      return true;
+    });
   }
 
   async #commit(writes: readonly SealedWrite[]): Promise<void> {
@@ -95,15 +114,19 @@ export class CheckpointWriter {
   #slice(frozen: Overlay, start: string, putsMax: number): Slice {
     const { putBytesMax } = this.#parts.limits;
     const page = frozen.views({ start, end: undefined }, { reverse: false, limit: putsMax });
+    const writes: SealedWrite[] = [];
     let bytes = 0;
     let count = 0;
-    for (const { key, sealed } of page) {
-      if (count > 0 && bytes > putBytesMax) break;
-      bytes += key.byteLength + (sealed?.byteLength ?? 0);
+    for (const change of page) {
+      if (bytes > putBytesMax || writes.length >= putsMax) break;
+      const previous = this.preserved?.preserve(change.text);
+      for (const write of previous === undefined ? [change] : [previous, change]) {
+        writes.push(write);
+        bytes += write.key.byteLength + (write.sealed?.byteLength ?? 0);
+      }
       count += 1;
     }
-    const writes = page.slice(0, count);
-    const last = writes.at(-1)?.text ?? "";
+    const last = page[count - 1]?.text ?? "";
     const isLast = count === page.length && page.length < putsMax;
     return { writes, next: isLast ? undefined : `${last}\u0000` };
   }
@@ -129,22 +152,6 @@ interface Slice {
   readonly next: string | undefined;
 }
 
-/** The checkpoint as the oldest layer of a reading. */
-export function checkpointLayer(checkpoint: Checkpoint): Layer {
-  return {
-    page: ({ start, end }, options, isHidden) =>
-      checkpoint
-        .page(
-          { start: textBytes(start), end: textBytes(end ?? AFTER_ALL) },
-          options,
-          isHidden && ((key) => isHidden(byteText(key))),
-        )
-        .map(({ key, sealed }) => ({ text: byteText(key), key, sealed })),
-  };
-}
-
 function segmentOf(position: number): number {
   return placeOfPosition(position).number;
 }
-
-const AFTER_ALL = "\u00ff".repeat(1_600);

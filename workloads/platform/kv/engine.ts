@@ -25,16 +25,19 @@ import {
   Overlay,
   readSealed,
   RESERVED_KEYS_START,
+  SnapshotError,
   StoreError,
   writeBytes,
 } from "#workloads/core/grid/store/index.ts";
 
 import { SerialQueue } from "../serial/index.ts";
-import { checkpointLayer, CheckpointWriter } from "./checkpoint-writer.ts";
+import { checkpointLayer } from "./checkpoint-layer.ts";
+import { CheckpointWriter } from "./checkpoint-writer.ts";
 import { damagedValue } from "./damaged-value.ts";
 import type { EngineParts } from "./engine-parts.ts";
 import { expiryRecords, sweepExpired } from "./expiry.ts";
 import { checkKeys, clipped } from "./key-rules.ts";
+import { PreservedRange } from "./preserved-range.ts";
 import type { SegmentLog } from "./segment-log.ts";
 import { restoreSnapshot, takeSnapshot } from "./snapshots.ts";
 import { SyncSpeed } from "./sync-speed.ts";
@@ -53,8 +56,8 @@ interface Pending {
  * The engine: a log that makes commits durable, an overlay of what it holds, a checkpoint where
  * values rest. Reads ask the overlay, then the part of it that is on its way to the checkpoint,
  * then the checkpoint. Everything that is committed in one turn of the event loop is one frame and
- * one sync; what comes meanwhile is the next. One piece of maintenance (checkpoint, snapshot) at a
- * time.
+ * one sync; what comes meanwhile is the next. One checkpoint runs at a time. A snapshot begins with
+ * a checkpoint, and later checkpoints run while it is copied.
  *
  * Opened by open.ts.
  */
@@ -76,6 +79,8 @@ export class LogEngine implements KvEngine {
   readonly #maintenance = new SerialQueue();
   #isMaintaining = false;
   readonly #gaps = new Gaps();
+  /** Snapshots, each followed by the removal of the records that were preserved for it. */
+  readonly #snapshots = new SerialQueue();
   readonly #restoring = new SerialQueue();
   #cancelMark: (() => void) | undefined;
   #broken: StoreError | undefined;
@@ -93,6 +98,8 @@ export class LogEngine implements KvEngine {
     this.#active = parts.overlay;
     this.#writer = new CheckpointWriter(parts);
     this.#rest = checkpointLayer(parts.checkpoint);
+    // A crash during a snapshot leaves preserved records behind.
+    this.#dropPreserved();
   }
 
   get damage(): StoreDamage | undefined {
@@ -175,16 +182,10 @@ export class LogEngine implements KvEngine {
   }
 
   snapshot(range: StoreRange, atMoment: () => void = NOTHING): Promise<StoreSnapshot> {
-    return this.#maintain(async () => {
-      const view = await this.#freeze(atMoment);
-      try {
-        const read = (rest: TextRange, limit: number) =>
-          mergedPage([view, this.#rest], rest, { reverse: false, limit });
-        return await takeSnapshot(this.#parts, clipped(range), { read, turn: () => this.#turn() });
-      } finally {
-        await this.#writeFrozen();
-      }
-    });
+    const taken = this.#snapshots.run(() => this.#takeSnapshot(clipped(range), atMoment));
+    // The caller does not wait for this: on a full disk it needs the room of the snapshot's file.
+    this.#dropPreserved();
+    return taken;
   }
 
   restore(range: StoreRange, chunks: AsyncIterable<Uint8Array>): Promise<void> {
@@ -259,6 +260,7 @@ export class LogEngine implements KvEngine {
     this.#isEnding = true;
     this.#cancelMark?.();
     if (this.#broken === undefined) {
+      await this.#snapshots.drained();
       await this.#maintenance.drained();
       await this.#restoring.drained();
     }
@@ -407,8 +409,42 @@ export class LogEngine implements KvEngine {
     });
   }
 
-  /** Everything that can be read now is durable, and belongs to the overlay that is returned. */
-  async #freeze(atMoment: () => void): Promise<Overlay> {
+  async #takeSnapshot(range: TextRange, atMoment: () => void): Promise<StoreSnapshot> {
+    const assertOpen = (): void => {
+      this.#assertWell();
+      if (this.#isEnding) throw new SnapshotError("the store is closing");
+    };
+    assertOpen();
+    const preserved = new PreservedRange(this.#parts, range);
+    try {
+      await this.#maintain(async () => {
+        await this.#freeze(atMoment);
+        await this.#writeFrozen();
+        this.#writer.preserved = preserved;
+      });
+      const read = (limit: number) => {
+        assertOpen();
+        return preserved.read(limit);
+      };
+      return await takeSnapshot(this.#parts, { read, turn: () => this.#turn() });
+    } finally {
+      this.#writer.preserved = undefined;
+    }
+  }
+
+  /** Removes all preserved records in the background. The next snapshot waits for it. */
+  #dropPreserved(): void {
+    const drop = async (): Promise<void> => {
+      while (this.#broken === undefined && !this.#isEnding) {
+        if (!(await this.#writer.dropPreserved())) return;
+        await this.#turn();
+      }
+    };
+    this.#snapshots.run(drop).catch((cause: unknown) => this.#fail(cause));
+  }
+
+  /** Makes everything that can be read now durable, and moves it to the frozen overlay. */
+  async #freeze(atMoment: () => void): Promise<void> {
     await this.#barrier(() => {
       assert(this.#frozen === undefined, "one piece of maintenance at a time");
       this.#frozen = this.#active;
@@ -418,8 +454,6 @@ export class LogEngine implements KvEngine {
       this.#writer.aim({ position: this.#log.end, sequence: this.#log.sequence });
       atMoment();
     });
-    assert(this.#frozen !== undefined, "a barrier freezes");
-    return this.#frozen;
   }
 
   async #writeFrozen(): Promise<void> {

@@ -11,7 +11,6 @@ import type {
   StoreRange,
   StoreSnapshot,
   StoreWrite,
-  TextRange,
 } from "#workloads/core/grid/store/index.ts";
 import {
   byteText,
@@ -37,37 +36,42 @@ const RESTORE_FILE = "restore.tmp";
 /** Bytes of values in a frame, so that it stays below 256 KiB but for a single larger value. */
 const FRAME_VALUE_BYTES = 192 * 1024;
 const CHUNK_BYTES = 256 * 1024;
-/** Items that are copied, removed or written in one turn. */
-const PAGE = 200;
+/**
+ * Items that are copied, removed or written in one turn. A checkpoint's transaction adds at most
+ * 250 keys ahead of a copy, so the copy ends however fast keys are added.
+ */
+const PAGE = 256;
 
 let snapshotCount = 0;
 
 /** What a snapshot reads. */
 export interface FrozenView {
-  readonly read: (rest: TextRange, limit: number) => MergedPage;
+  /** The next items, which may be none; undefined at the end. */
+  readonly read: (limit: number) => MergedPage["items"] | undefined;
   readonly turn: () => Promise<void>;
 }
 
-/** Copies the range to a file. The view does not change meanwhile. */
+/** Copies the view to a file. */
 export async function takeSnapshot(
   backend: EngineBackend,
-  range: TextRange,
   view: FrozenView,
 ): Promise<StoreSnapshot> {
   snapshotCount += 1;
   const name = `snapshot-${snapshotCount}.tmp`;
   const file = await backend.disk.create(name, 0);
   const discard = async (): Promise<void> => {
-    file.close();
-    await backend.disk.remove(name);
+    try {
+      // Truncating frees the blocks in the thread pool; removing would do so on the event loop.
+      await file.truncate(0);
+    } finally {
+      file.close();
+      await backend.disk.remove(name);
+    }
   };
   try {
     const writer = new SnapshotWriter(identityOf(backend), file);
-    let rest: TextRange | undefined = range;
-    while (rest !== undefined) {
-      const page: MergedPage = view.read(rest, PAGE);
-      for (const item of page.items) await writer.add(unsealed(backend, item));
-      rest = page.rest;
+    for (let items = view.read(PAGE); items !== undefined; items = view.read(PAGE)) {
+      for (const item of items) await writer.add(unsealed(backend, item));
       await view.turn();
     }
     const { bytes, count } = await writer.finish();

@@ -185,7 +185,8 @@ export interface KvEngine extends Store {
   ): Promise<CommitOutcome>;
   /**
    * Copies a range. One at a time, a second call waits. `atMoment` is called in the turn in which
-   * the content is fixed: what it reads is what the snapshot holds.
+   * the content is fixed: what it reads is what the snapshot holds. Commits and checkpoints go on
+   * during the copy. Rejects with {@link SnapshotError} if the store is closed meanwhile.
    */
   snapshot(range: StoreRange, atMoment?: () => void): Promise<StoreSnapshot>;
   /**
