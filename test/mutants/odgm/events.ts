@@ -47,6 +47,18 @@ export const EVENTS_MUTANTS: readonly Mutant[] = [
     killers: [inQueue("a queue of events knows an event until what became of it is on record")],
   },
   {
+    id: "event-overtakes-its-backlog",
+    breaks: "a new event is delivered before older ones that were left in the outbox",
+    file: `${EVENTS}/cursors.ts`,
+    find: "if (!this.behind.has(target) && this.pages",
+    replace: "if (this.pages",
+    killers: [
+      testsOf(`${EVENTS}/cursors.test.ts`)(
+        "delivers past a backlog, then all of it in order (rewind: false)",
+      ),
+    ],
+  },
+  {
     id: "dead-letter-lost",
     breaks: "an event that was given up cannot be read any more",
     file: `${EVENTS}/outbox.ts`,

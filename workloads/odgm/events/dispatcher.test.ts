@@ -27,6 +27,11 @@ const RULES = rulesText("things", {
       source: { function: "work", events: ["Completed"] },
       target: { function: "hear" },
     },
+    {
+      name: "other",
+      source: { function: "rest", events: ["Completed"] },
+      target: { function: "listen" },
+    },
   ],
 });
 
@@ -67,7 +72,12 @@ class Lone {
 
   /** One event of each of these objects. */
   happen(...objects: readonly string[]): void {
-    const end = { fn: "work", failed: false, context: {}, payload: undefined };
+    this.end("work", objects);
+  }
+
+  /** Ends the function on each of these objects. */
+  end(fn: string, objects: readonly string[]): void {
+    const end = { fn, failed: false, context: {}, payload: undefined };
     for (const object of objects) {
       this.events.run({ kind: "ended", object, depth: 0, end }, () => undefined);
     }
@@ -176,6 +186,15 @@ it("an event that rots while it is tried cannot become a dead letter, and the ot
   await lone.handOut();
   expect(lone.heard).toEqual(["a", "b"]);
   expect(readEvents(lone.events.reader, undefined, 10)).toEqual([]);
+});
+
+it("an unreachable target with a backlog does not keep back another target", async () => {
+  const lone = new Lone();
+  lone.verdictOf = (object) => (object === "down" ? "unreached" : "taken");
+  lone.end("work", new Array<string>(1_500).fill("down"));
+  lone.end("rest", ["up"]);
+  await lone.handOut();
+  expect(lone.heard).toContain("up");
 });
 
 describe("an event that is in flight during a restore", () => {

@@ -14,6 +14,7 @@ import {
   EventQueue,
   eventRanges,
   isStillWaiting,
+  OutboxCursors,
   readDeadLetters,
   readEvents,
 } from "#workloads/core/grid/events/index.ts";
@@ -72,9 +73,7 @@ export interface DispatcherOptions {
   readonly observer: EventObserver;
 }
 
-/** The dispatcher stops reading the outbox while this many events are queued in memory. */
-const QUEUED_EVENTS_MAX = 1_000;
-/** Most events in one read of the outbox, and in each list of one `settle` command. */
+/** Most events in each list of one `settle` command. */
 const BATCH_EVENTS_MAX = 200;
 /** Dead letters kept per partition. The oldest are evicted beyond this number. */
 export const DEAD_LETTERS_MAX = 1_000;
@@ -100,16 +99,7 @@ interface DeliverySession {
    * early when a move or a restore takes its slot out of service.
    */
   readonly unsettled: Set<StoredEvent>;
-  /**
-   * Id of the last event read from the outbox; undefined to read from the start. `#readPage`
-   * advances it and `#rewind` resets it.
-   */
-  cursor: EventId | undefined;
-  /**
-   * True if the outbox may hold events beyond the cursor. Set at the start and whenever the shard
-   * reports a change; `#readPage` clears it when it reads less than a full page.
-   */
-  hasUnread: boolean;
+  readonly cursors: OutboxCursors;
 }
 
 /**
@@ -150,7 +140,7 @@ export class Dispatcher {
     this.#options = options;
     this.#guard = new DamageGuard(options.log);
     options.events.watch((slotsChanged) => {
-      if (this.#session !== undefined) this.#session.hasUnread = true;
+      this.#session?.cursors.noteEvents();
       if (slotsChanged) this.#rewind(this.#session);
       this.#schedulePoll();
     });
@@ -247,7 +237,7 @@ export class Dispatcher {
   /** Reads the outbox from the start again: an arriving slot can bring events before the cursor. */
   #rewind(session: DeliverySession | undefined): void {
     if (session === undefined) return;
-    session.cursor = undefined;
+    session.cursors.rewind();
     this.#dropMovingEvents(session);
   }
 
@@ -273,13 +263,17 @@ export class Dispatcher {
   }
 
   #startSession(): DeliverySession {
+    const queue = new EventQueue();
+    const cursors = new OutboxCursors(queue, {
+      read: (after, limit) => readEvents(this.#options.events.reader, after, limit),
+      isDeliverable: this.#isDeliverable,
+    });
     return {
-      queue: new EventQueue(),
+      queue,
       deadLetterIds: this.#readDeadLetterIds(),
       hasUnlistedLetters: false,
       unsettled: new Set(),
-      cursor: undefined,
-      hasUnread: true,
+      cursors,
     };
   }
 
@@ -299,7 +293,7 @@ export class Dispatcher {
   #dispatch(session: DeliverySession): void {
     const { time, policy: currentPolicy } = this.#options;
     const policy = currentPolicy();
-    while (session.hasUnread && session.queue.size < QUEUED_EVENTS_MAX) this.#readPage(session);
+    if (session.cursors.step()) this.#schedulePoll();
     const nowMs = time.clock.monotonicMs();
     for (const stored of session.queue.startDue(nowMs, policy.maxConcurrent)) {
       this.#attempt(session, stored, policy);
@@ -313,13 +307,6 @@ export class Dispatcher {
     this.#stopRetryTimer = isLater
       ? time.timers.schedule(nextMs - nowMs, () => this.poll())
       : undefined;
-  }
-
-  #readPage(session: DeliverySession): void {
-    const page = readEvents(this.#options.events.reader, session.cursor, BATCH_EVENTS_MAX);
-    for (const stored of page) if (this.#isDeliverable(stored)) session.queue.add(stored);
-    session.cursor = page.at(-1)?.id ?? session.cursor;
-    session.hasUnread = page.length === BATCH_EVENTS_MAX;
   }
 
   #attempt(session: DeliverySession, stored: StoredEvent, policy: EffectiveEvents): void {

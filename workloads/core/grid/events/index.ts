@@ -10,6 +10,7 @@ export {
 export type { EntriesBefore, EntryChange, EventCause, FunctionEnd } from "./changes.ts";
 export { decodeOutboxCommand, encodeOutboxCommand, eventRanges } from "./commands.ts";
 export type { DeadEvent, EventRange, OutboxCommand } from "./commands.ts";
+export { OutboxCursors } from "./cursors.ts";
 export {
   decodeEvent,
   decodeEventId,

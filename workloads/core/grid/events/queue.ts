@@ -39,6 +39,7 @@ export const UNREACHED_TRIES_MAX = 20;
  */
 interface Lane {
   readonly name: string;
+  readonly target: TargetState;
   readonly events: StoredEvent[];
   /** Delivery attempts started for the first event. `startDue` increments it. */
   tries: number;
@@ -50,6 +51,18 @@ interface Lane {
   notBeforeMs: number;
   /** True while the first event is being delivered: from `startDue` until `finishAttempt`. */
   isInFlight: boolean;
+}
+
+/** The events of one target function, across its lanes. */
+interface TargetState {
+  /** See {@link targetName}. */
+  readonly name: string;
+  /** Number of its events from `add` until `markSettled`. At 0 the state is dropped. */
+  size: number;
+  /** Number of its lanes whose `isInFlight` is true. */
+  inFlight: number;
+  /** True if its last verdict was `unreached` or `busy`. `finishAttempt` sets it. */
+  isStalled: boolean;
 }
 
 /** The attempts of the first event of a lane. */
@@ -74,7 +87,8 @@ export function fateOf(verdict: Verdict, tries: number, waits = 0): Fate {
  * Schedules the delivery of events. Events with the same source object and target form a lane and
  * are delivered one at a time, in order. Different lanes run concurrently, up to a limit. A failed
  * event is retried with exponential backoff and blocks its lane until it is acknowledged or becomes
- * a dead letter.
+ * a dead letter. Targets that do not answer share half of the limit, because each of their attempts
+ * can last until its timeout.
  */
 export class EventQueue {
   /** The non-empty lanes by `laneKey`. The map's order is the round-robin order. */
@@ -83,7 +97,9 @@ export class EventQueue {
    * Ids of all events from `add` until `markSettled`. An id outlives the event's place in its lane,
    * so that reading the outbox again does not queue a delivered event a second time.
    */
-  private readonly unsettledIds = new Set<string>();
+  private readonly unsettledIds = new Map<string, TargetState>();
+  /** The targets of those events, by name. */
+  private readonly targets = new Map<string, TargetState>();
   /** Number of lanes whose `isInFlight` is true. */
   private inFlight = 0;
   /** Ids of the events that must not start, from `hold` until `release`. */
@@ -94,18 +110,44 @@ export class EventQueue {
     return this.unsettledIds.size;
   }
 
+  /** Number of targets with such events. */
+  get targetCount(): number {
+    return this.targets.size;
+  }
+
+  /** Number of such events for one {@link targetName}. */
+  sizeOf(target: string): number {
+    return this.targets.get(target)?.size ?? 0;
+  }
+
   /** Appends an event to its lane. Ignores an event that was already added and is not settled. */
   add(stored: StoredEvent): void {
     const id = eventIdText(stored.id);
     if (this.unsettledIds.has(id)) return;
-    this.unsettledIds.add(id);
+    const target = this.targetOf(stored);
+    target.size += 1;
+    this.unsettledIds.set(id, target);
     const name = laneKey(stored);
     const lane = this.lanes.get(name);
     if (lane !== undefined) lane.events.push(stored);
     else {
       const rest = { tries: 0, failures: 0, waits: 0, notBeforeMs: 0, isInFlight: false };
-      this.lanes.set(name, { name, events: [stored], ...rest });
+      this.lanes.set(name, { name, target, events: [stored], ...rest });
     }
+  }
+
+  private targetOf(stored: StoredEvent): TargetState {
+    const name = targetName(stored);
+    const target = this.targets.get(name) ?? { name, size: 0, inFlight: 0, isStalled: false };
+    this.targets.set(name, target);
+    return target;
+  }
+
+  private setInFlight(lane: Lane, isInFlight: boolean): void {
+    const change = Number(isInFlight) - Number(lane.isInFlight);
+    lane.isInFlight = isInFlight;
+    lane.target.inFlight += change;
+    this.inFlight += change;
   }
 
   /**
@@ -118,7 +160,7 @@ export class EventQueue {
       // All events of a lane belong to one object, so the first event decides for the lane.
       if (first === undefined || shouldKeep(first)) continue;
       for (const stored of lane.events) this.markSettled(stored);
-      if (lane.isInFlight) this.inFlight -= 1;
+      this.setInFlight(lane, false);
       this.lanes.delete(lane.name);
     }
   }
@@ -128,15 +170,24 @@ export class EventQueue {
    * Stops when `concurrentMax` events are in flight, counting those of earlier calls.
    */
   startDue(nowMs: number, concurrentMax: number): readonly StoredEvent[] {
+    const started = this.start(nowMs, concurrentMax, Math.floor(concurrentMax / 2));
+    // A limit of 1 cannot be shared: stalled targets get it when no other event is due.
+    return concurrentMax === 1 && this.inFlight === 0 ? this.start(nowMs, 1, 1) : started;
+  }
+
+  private start(nowMs: number, concurrentMax: number, stalledMax: number): readonly StoredEvent[] {
     const started: StoredEvent[] = [];
+    let stalled = 0;
+    for (const { isStalled, inFlight } of this.targets.values()) if (isStalled) stalled += inFlight;
     for (const lane of this.lanes.values()) {
       if (this.inFlight >= concurrentMax) break;
       const [first] = lane.events;
       if (first === undefined || lane.isInFlight || lane.notBeforeMs > nowMs) continue;
       if (this.heldIds.size > 0 && this.heldIds.has(eventIdText(first.id))) continue;
-      lane.isInFlight = true;
+      if (lane.target.isStalled && stalled >= stalledMax) continue;
+      if (lane.target.isStalled) stalled += 1;
+      this.setInFlight(lane, true);
       lane.tries += 1;
-      this.inFlight += 1;
       started.push(first);
     }
     return started;
@@ -150,8 +201,8 @@ export class EventQueue {
     const name = laneKey(stored);
     const lane = this.lanes.get(name);
     assert(lane?.isInFlight === true && lane.events[0] === stored, "an event that is being tried");
-    this.inFlight -= 1;
-    lane.isInFlight = false;
+    this.setInFlight(lane, false);
+    lane.target.isStalled = verdict === "unreached" || verdict === "busy";
     if (verdict === "failed") lane.failures += 1;
     if (verdict === "busy") lane.waits += 1;
     const fate = fateOf(verdict, lane.tries, lane.waits);
@@ -225,7 +276,12 @@ export class EventQueue {
 
   /** Forgets the event's id. Call it once the event's result is stored in the outbox. */
   markSettled(stored: StoredEvent): void {
-    this.unsettledIds.delete(eventIdText(stored.id));
+    const id = eventIdText(stored.id);
+    const target = this.unsettledIds.get(id);
+    if (target === undefined) return;
+    this.unsettledIds.delete(id);
+    target.size -= 1;
+    if (target.size === 0) this.targets.delete(target.name);
   }
 
   /**
@@ -248,6 +304,11 @@ function progressIn({
   isInFlight,
 }: Lane): EventProgress | undefined {
   return stored && { stored, tries, notBeforeMs, isInFlight };
+}
+
+/** Identifies the function that an event calls, on any object. */
+export function targetName({ event: { target } }: StoredEvent): string {
+  return JSON.stringify([target.cls, target.fn]);
 }
 
 /** Identifies an event's lane. Events without a source object share one lane per target. */
