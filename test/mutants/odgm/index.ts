@@ -2,6 +2,7 @@
 // which test sees it.
 import type { Mutant } from "#hack/mutants/model.ts";
 
+import { BACKUP_MUTANTS } from "./backup.ts";
 import { DRIVER_MUTANTS } from "./driver.ts";
 import { EVENTS_MUTANTS } from "./events.ts";
 import { FUNCTION_MUTANTS } from "./functions.ts";
@@ -18,6 +19,7 @@ import { SITE_MUTANTS } from "./sites.ts";
 
 /** All of them. */
 export const ODGM_MUTANTS: readonly Mutant[] = [
+  ...BACKUP_MUTANTS,
   ...DRIVER_MUTANTS,
   ...EVENTS_MUTANTS,
   ...FUNCTION_MUTANTS,

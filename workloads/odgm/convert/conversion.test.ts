@@ -184,24 +184,47 @@ it("serves writes until the digest is computed, and reads only those in the paus
   expect(keys.size).toBe(KEYS + writes.length);
 });
 
-it("completes a digest whose scan has stopped because too much was written", async () => {
-  const partition = await filled(memoryBackend(), KEYS);
-  const { store, shard } = partition;
-  await rewriteKeys({ store, number: NUMBER, nextTurn });
+it("keeps a digest up to date with writes, and leaves only the latest to the pause", async () => {
+  const partition = await filled(memoryBackend(), 3 * KEYS);
+  const { shard, committer } = partition;
+  await rewriteKeys({ store: partition.store, number: NUMBER, nextTurn });
+  let reads = 0;
+  const store = storeWith(partition.store, {
+    get: (key) => {
+      reads += 1;
+      return partition.store.get(key);
+    },
+  });
   let turns = 0;
-  const writeInTurn = async (): Promise<void> => {
+  const writeSome = (): void => {
     turns += 1;
-    const gone = { kind: "delete" as const, id: `key-${turns}` };
-    await new Promise((done) => shard.write(gone, { mayGrow: true, view: false }, done));
+    const sets = [{ key: "k", value: Buffer.from(`turn ${turns}`) }];
+    const added = Array.from({ length: 20 }, (_, at) => `key-${at}-${turns}`);
+    const how = { mayGrow: true, view: false };
+    for (const id of ["key-0", "key-999", `z-${turns}`, ...added]) {
+      shard.write({ kind: "mutate", id, sets, deletes: [], create: true }, how, () => {});
+    }
+    shard.write({ kind: "delete", id: `key-${turns * 97}` }, how, () => {});
+  };
+  const writeInTurn = async (): Promise<void> => {
+    writeSome();
+    await nextTurn();
+  };
+  const drain = async (): Promise<void> => {
+    await committer.drain();
+    writeSome();
   };
   const records = { store, number: NUMBER, nextTurn: writeInTurn };
-  const digest = new LiveDigest(records, xxh3);
+  const digest = new LiveDigest(records, { hasher: xxh3, drain, writtenMax: 10 });
   shard.converter = { noteWrites: (writes) => digest.noteWrites(writes), findKey: () => undefined };
-  await digest.scan(1);
-  expect(turns).toBe(1);
+  await digest.scan();
+  await committer.drain();
   records.nextTurn = nextTurn;
+  reads = 0;
   const { bytes, digest: sum } = await digest.finish();
   expect({ bytes, digest: sum }).toEqual(receivedSum(partition));
+  expect(turns).toBeGreaterThan(5);
+  expect(reads).toBeLessThanOrEqual(24);
 });
 
 it("leaves a partition with more keys than Raft holds in service", async () => {

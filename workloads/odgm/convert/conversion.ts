@@ -145,16 +145,19 @@ export class Conversion {
     const { committer, hasher, incarnation, allowExtendedFormat } = this.#host;
     await allowExtendedFormat();
     await rewriteKeys(this.#records);
-    const digest = new LiveDigest(this.#records, hasher);
+    const digest = new LiveDigest(this.#records, { hasher, drain: () => committer.drain() });
     this.#digest = digest;
     await committer.drain();
     await digest.scan();
+    // A long scan leaves many new idempotency records, which the pause must not wait for.
+    await rewriteKeys(this.#records, digest);
+    await digest.catchUp();
     if (this.#isRestoring) return RESTORING;
 
     shard.gate.close();
     this.#report(ConversionState.PAUSED);
     await committer.drain();
-    await rewriteKeys(this.#records, (writes) => digest.noteWrites(writes));
+    await rewriteKeys(this.#records, digest);
     const state = await digest.finish();
     const { nowMs, newestTokens: tokens } = shard;
     await foundGroup(this.#records, { founder: incarnation as MemberId, state, nowMs, tokens });

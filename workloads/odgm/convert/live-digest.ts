@@ -1,5 +1,5 @@
 import type { Hasher } from "#api/base/index.ts";
-import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
+import type { StoreRange, StoreWrite } from "#workloads/core/grid/store/index.ts";
 import { shardKey } from "#workloads/core/grid/store/index.ts";
 
 import { keyAfter, keyBytes, keyText, stateRanges } from "../raft/keys.ts";
@@ -8,30 +8,43 @@ import { isIdempotencyRecord } from "../shards/basic/idempotency-records.ts";
 import type { PartitionRecords } from "./records.ts";
 import { SLICE_RECORDS, slices } from "./records.ts";
 
-/** Written keys that are kept in memory before the rest of the scan is left to the pause. */
-const WRITTEN_MAX = 200_000;
+/** This many written keys make the scan catch up with them before it goes on. */
+const WRITTEN_MAX = 10_000;
+
+/** What a {@link LiveDigest} needs beside the records. */
+export interface LiveDigestOptions {
+  readonly hasher: Hasher;
+  /** Resolves once all writes that were noted before the call can be read. */
+  readonly drain: () => Promise<void>;
+  readonly writtenMax?: number;
+}
 
 /**
  * Computes the state digest of a partition while its Basic shard writes. A scan adds the records in
- * key order. A record that is written meanwhile is left out, or taken out again, and `finish` adds
- * its last value. So the pause depends on the number of writes, not on the size of the partition.
+ * key order. A record that is written meanwhile is left out, or taken out again, and `catchUp` adds
+ * its new value. So neither memory nor the pause depends on the size of the partition.
  *
  * It must hear of every write, and the scan must not begin before all earlier writes are readable.
  * Basic's idempotency records are left out, because none remains in the end.
  */
 export class LiveDigest {
   readonly #records: PartitionRecords;
+  readonly #options: LiveDigestOptions;
   /** Invariant: the sum of the records before `#scannedTo` whose keys are not in `#written`. */
   readonly #sum: StateDigest;
-  readonly #written = new Set<string>();
-  /** The key at which the scan continues. Only `scan` advances it. */
+  /** The round of each key's last write. `noteWrites` adds keys, and `#addWritten` removes them. */
+  readonly #written = new Map<string, number>();
+  /** `catchUp` begins a new round, to tell the writes that it has waited for from later ones. */
+  #round = 0;
+  /** The key at which the scan continues. Only the scan advances it. */
   #scannedTo: string;
-  /** Set if `noteWrites` could not read a record, and thrown by the scan. */
+  /** Set if `noteWrites` could not read a record, and thrown by `finish` and by the scan. */
   #failure: { readonly cause: unknown } | undefined;
 
-  constructor(records: PartitionRecords, hasher: Hasher) {
+  constructor(records: PartitionRecords, options: LiveDigestOptions) {
     this.#records = records;
-    this.#sum = new StateDigest(hasher, { bytes: 0, digest: 0n });
+    this.#options = options;
+    this.#sum = new StateDigest(options.hasher, { bytes: 0, digest: 0n });
     this.#scannedTo = keyText(keyAfter(shardKey(records.number)));
   }
 
@@ -39,11 +52,12 @@ export class LiveDigest {
   noteWrites(writes: readonly StoreWrite[]): void {
     for (const { key } of writes) {
       const text = keyText(key);
-      if (this.#written.has(text) || isIdempotencyRecord(key)) continue;
-      this.#written.add(text);
-      if (text >= this.#scannedTo) continue;
+      if (isIdempotencyRecord(key)) continue;
+      const isInSum = !this.#written.has(text) && text < this.#scannedTo;
+      this.#written.set(text, this.#round);
+      if (!isInSum) continue;
       try {
-        // This is the key's first write, so the store still has the value that the scan added.
+        // No other write of the key is pending, so the store has the value that is in the sum.
         const scanned = this.#records.store.get(key);
         if (scanned !== undefined) this.#sum.remove(key, scanned.value);
       } catch (cause: unknown) {
@@ -52,17 +66,44 @@ export class LiveDigest {
     }
   }
 
-  /** Scans while the shard writes. Stops early once `writtenMax` keys have been written. */
-  async scan(writtenMax = WRITTEN_MAX): Promise<void> {
-    for (const { start: first, end } of stateRanges(this.#records.number)) {
-      if (this.#scannedTo >= keyText(end) || this.#written.size >= writtenMax) continue;
-      const start = this.#scannedTo > keyText(first) ? keyBytes(this.#scannedTo) : first;
-      for await (const items of slices(this.#records, { start, end })) {
-        for (const { key, value } of items) this.#addScanned(key, value);
-        if (this.#written.size >= writtenMax) break;
+  /** Scans the whole partition while the shard writes. */
+  async scan(): Promise<void> {
+    for (const range of stateRanges(this.#records.number)) {
+      while (this.#scannedTo < keyText(range.end)) {
+        await this.#scanSome(range);
+        await this.catchUpIfBehind();
       }
     }
     if (this.#failure !== undefined) throw this.#failure.cause;
+  }
+
+  /** Scans at least one slice, and then on until the range ends or too many keys are written. */
+  async #scanSome({ start: first, end }: StoreRange): Promise<void> {
+    const start = this.#scannedTo > keyText(first) ? keyBytes(this.#scannedTo) : first;
+    let isFirst = true;
+    for await (const items of slices(this.#records, { start, end })) {
+      if (!isFirst && this.#isBehind) return;
+      isFirst = false;
+      for (const { key, value } of items) this.#addScanned(key, value);
+    }
+    this.#scannedTo = keyText(end);
+  }
+
+  get #isBehind(): boolean {
+    return this.#written.size >= (this.#options.writtenMax ?? WRITTEN_MAX);
+  }
+
+  /** Calls {@link catchUp} if too many keys have been written. */
+  async catchUpIfBehind(): Promise<void> {
+    if (this.#isBehind) await this.catchUp();
+  }
+
+  /** Adds the records that were written so far. It must not run at the same time as `scan`. */
+  async catchUp(): Promise<void> {
+    const round = this.#round;
+    this.#round += 1;
+    await this.#options.drain();
+    await this.#addWritten(round);
   }
 
   #addScanned(key: Uint8Array, value: Uint8Array): void {
@@ -71,18 +112,26 @@ export class LiveDigest {
     this.#scannedTo = `${text}\u0000`;
   }
 
-  /** Returns the digest. Call it once, when the writes have ended and are all readable. */
+  /** Returns the digest. Call it after `scan`, when the writes have ended and are all readable. */
   async finish(): Promise<StateDigest> {
-    await this.scan(Number.POSITIVE_INFINITY);
+    await this.#addWritten(this.#round);
+    if (this.#failure !== undefined) throw this.#failure.cause;
+    return this.#sum;
+  }
+
+  /** Forgets the keys last written in this round or earlier, whose writes must be readable. */
+  async #addWritten(round: number): Promise<void> {
     const { store, nextTurn } = this.#records;
     let count = 0;
-    for (const text of this.#written) {
-      const key = keyBytes(text);
-      const stored = store.get(key);
-      if (stored !== undefined) this.#sum.add(key, stored.value);
+    for (const text of [...this.#written.keys()]) {
       count += 1;
       if (count % SLICE_RECORDS === 0) await nextTurn();
+      if ((this.#written.get(text) ?? 0) > round) continue;
+      const key = keyBytes(text);
+      // A key that the scan has not reached is left to it.
+      const stored = text < this.#scannedTo ? store.get(key) : undefined;
+      if (stored !== undefined) this.#sum.add(key, stored.value);
+      this.#written.delete(text);
     }
-    return this.#sum;
   }
 }

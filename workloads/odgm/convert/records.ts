@@ -110,13 +110,17 @@ export async function verifyRecords(records: PartitionRecords): Promise<void> {
  */
 export async function rewriteKeys(
   records: PartitionRecords,
-  noteWrites: (writes: readonly StoreWrite[]) => void = () => undefined,
+  digest?: {
+    readonly noteWrites: (writes: readonly StoreWrite[]) => void;
+    readonly catchUpIfBehind: () => Promise<void>;
+  },
 ): Promise<void> {
   for await (const items of slices(records, basicKeys(records))) {
     const writes = items.flatMap((item) => rewrittenKey(records.number, item));
-    noteWrites(writes);
+    digest?.noteWrites(writes);
     // Unsynced commits survive a crash as a prefix, and the founding commit syncs them all.
     await records.store.commit(writes, { sync: false });
+    await digest?.catchUpIfBehind();
   }
 }
 

@@ -1,0 +1,48 @@
+// Bugs of long readers: snapshots of the store, and the digest of a conversion.
+import type { Mutant } from "#hack/mutants/model.ts";
+
+import { testsOf } from "../killer.ts";
+
+const KV = "workloads/platform/kv";
+const inSnapshots = testsOf(`${KV}/snapshots.test.ts`);
+const ONE_MOMENT = inSnapshots("copies the range as of one moment while checkpoints change it");
+
+/** What is read over many turns while writes go on. */
+export const BACKUP_MUTANTS: readonly Mutant[] = [
+  {
+    id: "snapshot-sees-later-writes",
+    breaks: "a backup mixes records of different moments",
+    file: `${KV}/engine.ts`,
+    find: "        this.#writer.preserved = preserved;\n",
+    replace: "",
+    killers: [ONE_MOMENT],
+  },
+  {
+    id: "preserved-record-overwritten",
+    breaks: "a backup holds a later value of a key that was changed twice",
+    file: `${KV}/preserved-range.ts`,
+    find: "    if (checkpoint.get(key) !== undefined) return undefined;\n",
+    replace: "",
+    killers: [ONE_MOMENT],
+  },
+  {
+    id: "preserved-records-outlive-a-crash",
+    breaks: "a backup holds values from the moment of an interrupted one",
+    file: `${KV}/engine.ts`,
+    find: "records behind.\n    this.#dropPreserved();\n",
+    replace: "records behind.\n",
+    killers: [inSnapshots("removes the records that a crash during a snapshot has left")],
+  },
+  {
+    id: "digest-adds-a-pending-write",
+    breaks: "a converted partition has a digest that no other replica computes",
+    file: "workloads/odgm/convert/live-digest.ts",
+    find: "      if ((this.#written.get(text) ?? 0) > round) continue;\n",
+    replace: "      if (round < 0) continue;\n",
+    killers: [
+      testsOf("workloads/odgm/convert/conversion.test.ts")(
+        "keeps a digest up to date with writes, and leaves only the latest to the pause",
+      ),
+    ],
+  },
+];
