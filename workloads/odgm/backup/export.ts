@@ -103,18 +103,21 @@ async function copyOf(
   const { collection, shard, withCalls } = of;
   const number = (): number => shard.slots?.reader.number ?? shard.number;
   const before = number();
-  let isRight = false;
+  const isArriving = (): boolean =>
+    ((shard.slots ?? shard.places)?.ledger.incoming.length ?? 0) > 0;
+  const moment = { isRight: false, isArriving: false };
   const start = withCalls ? callRanges(before)[0].start : firstObject(before, "");
   const range = { start, end: afterShard(before) };
   const snapshot = await member.snapshot(range, () => {
     const isServed = collection.shards.includes(shard) && shard.lead.kind === "here";
-    isRight = isServed && number() === before;
+    moment.isRight = isServed && number() === before;
+    // A restore or a move that is under way now can finish before the copy does.
+    moment.isArriving = isArriving();
   });
-  const places = (shard.slots ?? shard.places)?.ledger;
-  if (isRight && (places?.incoming.length ?? 0) === 0) return snapshot;
+  if (moment.isRight && !moment.isArriving && !isArriving()) return snapshot;
   await snapshot.discard();
   const { partition } = shard;
-  throw isRight
+  throw moment.isRight
     ? refuse("SLOT_MOVING", `objects are still on their way to partition ${partition}`)
     : refuse("NOT_LEADER", `partition ${partition} has another leader since`);
 }

@@ -15,6 +15,8 @@ import { storedView } from "../shards/mst/mst-records.ts";
 import type { Shard } from "../shards/shard.ts";
 import { pulledFromAll } from "./export.ts";
 import { refuseAt, requireEmpty } from "./refusals.ts";
+import type { Sent } from "./restored-objects.ts";
+import { NOTHING_SENT, RestoredObjects } from "./restored-objects.ts";
 
 /** Objects that are deleted in one commit. */
 const DELETE_MAX = 500;
@@ -26,8 +28,10 @@ interface Progress {
   parts: number;
   /** Pieces of the last object so far. The next part may continue it. */
   pieces: readonly BackupRecord[];
-  /** Without `replace`: ids that any attempt has written. Clients may have changed them since. */
-  readonly written: Set<string> | undefined;
+  /** The objects of this attempt's completed parts. */
+  sent: Sent;
+  /** Without `replace` it is shared by all attempts, because clients may have changed objects. */
+  readonly restored: RestoredObjects;
   isDone: boolean;
 }
 
@@ -51,9 +55,16 @@ export class MstImports {
     const known = this.#progress.get(shard);
     if (known?.restore === restore && known.isDone) return { done: true, parts: 0 };
     await this.check(shard, request);
-    const earlier = known?.restore === restore ? known.written : undefined;
-    const written = request.replace ? undefined : (earlier ?? new Set<string>());
-    this.#progress.set(shard, { restore, attempt, parts: 0, pieces: [], written, isDone: false });
+    const earlier = known?.restore === restore && !request.replace ? known.restored : undefined;
+    this.#progress.set(shard, {
+      restore,
+      attempt,
+      parts: 0,
+      pieces: [],
+      sent: NOTHING_SENT,
+      restored: earlier ?? new RestoredObjects(),
+      isDone: false,
+    });
     // The partition was empty, so it holds only restored objects and those of clients.
     if (!request.replace) return { done: false, parts: 0 };
     for (let after: string | undefined; ;) {
@@ -82,15 +93,23 @@ export class MstImports {
     }
     const open = request.last ? [] : (objects.pop() ?? []);
     const writes = objects.flatMap((pieces) => writeOf(pieces, systemClock.nowMs()) ?? []);
-    const { written } = progress;
+    // Expired objects count too, so that every attempt counts the same ones.
+    const ids = objects.flatMap(([first]) => (first === undefined ? [] : [idOf(first)]));
+    const { restored } = progress;
+    const plan = restored.plan(progress.sent, ids, request.last);
+    if (plan === undefined) {
+      const why = "its slots have changed since an earlier attempt; restore with replace";
+      throw refuseAt(request, "NOT_EMPTY", why);
+    }
     await Promise.all(
       writes.map(async (one) => {
-        if (written?.has(one.id) === true) return;
+        if (!plan.missing.has(one.id)) return;
         await write(shard, one);
-        written?.add(one.id);
+        restored.noteWritten(one.id);
       }),
     );
-    if (request.last) written?.clear();
+    restored.complete(plan.after, ids);
+    progress.sent = plan.after;
     progress.parts = request.part;
     progress.pieces = open;
     progress.isDone = request.last;
@@ -112,13 +131,17 @@ function writeOf(pieces: readonly BackupRecord[], nowMs: number): ObjectWrite | 
   const entryTtls = ttls.filter(({ key }) => key !== "");
   return {
     kind: "mutate",
-    id: parseKey(storeKeyOf(first.key)).id,
+    id: idOf(first),
     sets: view.entries,
     deletes: [],
     event: view.event,
     create: true,
     terms: ttlMs === undefined ? { entryTtls } : { ttlMs, entryTtls },
   };
+}
+
+function idOf({ key }: BackupRecord): string {
+  return parseKey(storeKeyOf(key)).id;
 }
 
 function write(shard: Shard, what: ObjectWrite): Promise<void> {

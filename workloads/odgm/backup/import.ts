@@ -2,6 +2,8 @@
 // partition gives away: in counted parts, each logged by the group, and nothing of them is served
 // until the last one is there. So a restore that was cut short is begun anew, and readers never see
 // half of it.
+import { setImmediate as nextTurn } from "node:timers/promises";
+
 import { create } from "@bufbuild/protobuf";
 
 import type {
@@ -12,7 +14,7 @@ import type {
 } from "#api/gen/oaas-backup_pb.ts";
 import { BeginImportResponseSchema } from "#api/gen/oaas-backup_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/odgm.ts";
-import { callRanges, slotOfCall, storeKeyOf } from "#workloads/core/grid/backup/index.ts";
+import { storeKeyOf } from "#workloads/core/grid/backup/index.ts";
 import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
 import { isInvocationRecord } from "#workloads/core/grid/invocations/index.ts";
 import type {
@@ -30,7 +32,6 @@ import {
   parseKey,
   RECORD_KIND,
 } from "#workloads/core/grid/store/index.ts";
-import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
@@ -38,6 +39,7 @@ import type { ServedCollection } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
 import type { Shard } from "../shards/shard.ts";
 import type { ShardSlots } from "../shards/slots.ts";
+import { CallRemovals } from "./call-removals.ts";
 import { leadingShard } from "./export.ts";
 import { MstImports } from "./import-mst.ts";
 import { refuseAt, requireEmpty } from "./refusals.ts";
@@ -46,7 +48,7 @@ import { refuseAt, requireEmpty } from "./refusals.ts";
 const FIRST_ID = 2 ** 52;
 const RESTORE_MAX = 2n ** 48n;
 const ALL_SLOTS: readonly SlotSpan[] = [{ first: 0, last: ODGM_SLOTS.count - 1 }];
-/** Objects, calls or entries that one command removes. A replica applies it in one turn. */
+/** Objects or entries that one command removes. A replica applies it in one turn. */
 const WIPE_MAX = 1_000;
 /** Such a command also ends with the object that brings it to this many records. */
 const WIPE_RECORDS_MAX = 10_000;
@@ -141,7 +143,8 @@ class Target {
     if (!replace) requireEmpty(this.#place, this.#shard.objects);
     const refusal = withCallFormat ? this.#slots.refusalOfCallFormat() : undefined;
     if (refusal !== undefined) throw refusal;
-    if (replace || withCalls || this.#someCalls().length > 0) this.#requireLevel();
+    const mayHaveCalls = new CallRemovals().next(this.#slots.reader)?.length !== 0;
+    if (replace || withCalls || mayHaveCalls) this.#requireLevel();
     if (withDurableCalls && this.#shard.invocations?.mayStoreDurable() !== true) {
       throw refuseAt(this.#place, "SHARD_NOT_READY", "durable calls need all replicas upgraded");
     }
@@ -184,30 +187,21 @@ class Target {
 
   /** Removes all objects and calls. Returns the number of the last part that the partition has. */
   async #clear(move: Pick<IncomingMove, "id" | "chain" | "spans">): Promise<number> {
+    const removals = new CallRemovals();
     for (;;) {
       // A repeated request continues after the parts of the first one.
       const parts = this.#slots.ledger.incoming.find(({ id }) => id === move.id)?.parts;
       if (parts === undefined) throw this.#superseded();
-      const calls = this.#someCalls();
+      const calls = removals.next(this.#slots.reader);
+      if (calls === undefined) {
+        await nextTurn();
+        continue;
+      }
       if (calls.length > 0) this.#requireLevel();
       const changes = calls.length > 0 ? calls : this.#someObjects();
       if (changes.length === 0) return parts;
       await this.#take(move, parts + 1, changes);
     }
-  }
-
-  /** The changes that remove the next calls. */
-  #someCalls(): readonly PartChange[] {
-    const { reader } = this.#slots;
-    const changes: PartChange[] = [];
-    for (const range of callRanges(reader.number)) {
-      for (const { key, value } of reader.scan(range)) {
-        if (changes.length === WIPE_MAX) return changes;
-        if (slotOfCall(xxh3, key, value) === undefined) continue;
-        changes.push({ kind: "remove", key: Uint8Array.from(key.subarray(4)) });
-      }
-    }
-    return changes;
   }
 
   /** The changes that remove the next objects. */

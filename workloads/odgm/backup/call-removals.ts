@@ -1,0 +1,42 @@
+import { callRanges, slotOfCall } from "#workloads/core/grid/backup/index.ts";
+import type { OutboxReader } from "#workloads/core/grid/events/index.ts";
+import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
+import type { PartChange } from "#workloads/core/grid/moves/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
+
+/** Calls that one command removes. A replica applies it in one turn. */
+const REMOVED_MAX = 1_000;
+/** Events without an object that one step passes over. */
+const PASSED_MAX = 2_000;
+
+/**
+ * Finds the calls that a restore removes from a partition, in steps of bounded size. Events without
+ * an object stay, and there can be any number of them.
+ */
+export class CallRemovals {
+  /** All events before this key stay. `next` advances it. */
+  #eventsFrom: Uint8Array | undefined;
+
+  /**
+   * The changes that remove the first remaining calls; empty if none is left. Undefined if this
+   * step has only passed over events that stay, so that another step must follow.
+   */
+  next(reader: Pick<OutboxReader, "number" | "scan">): readonly PartChange[] | undefined {
+    const [events, invocations] = callRanges(reader.number);
+    const ranges = [{ start: this.#eventsFrom ?? events.start, end: events.end }, invocations];
+    const changes: PartChange[] = [];
+    let passed = 0;
+    for (const range of ranges) {
+      for (const { key, value } of reader.scan(range)) {
+        if (changes.length === REMOVED_MAX) return changes;
+        if (passed === PASSED_MAX) return changes.length > 0 ? changes : undefined;
+        const isCall = slotOfCall(xxh3, key, value) !== undefined;
+        if (isCall) changes.push({ kind: "remove", key: Uint8Array.from(key.subarray(4)) });
+        if (isCall || !isWaitingEvent(key)) continue;
+        passed += 1;
+        if (changes.length === 0) this.#eventsFrom = Uint8Array.from(key);
+      }
+    }
+    return changes;
+  }
+}
