@@ -23,6 +23,18 @@ export function memoryMb(pid: number): { readonly now: number; readonly peak: nu
   return { now: field("VmRSS"), peak: field("VmHWM") };
 }
 
+/** Resident memory that is not backed by a file, in MB; undefined if the process has ended. */
+export function ownMemoryMb(pid: number): number | undefined {
+  try {
+    const kib = /^RssAnon:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
+    return kib === undefined ? undefined : (Number(kib) * 1024) / 1e6;
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException;
+    if (code === "ENOENT" || code === "ESRCH") return undefined;
+    throw cause;
+  }
+}
+
 /** Open descriptors, and how many of them are sockets. */
 export function descriptors(pid: number): { readonly all: number; readonly sockets: number } {
   const folder = `/proc/${pid}/fd`;

@@ -18,13 +18,13 @@ export interface Authority {
 }
 
 /** A new self-signed authority. */
-export async function makeAuthority(name: string): Promise<Authority> {
+export async function makeAuthority(name: string, validMs = 3_600_000): Promise<Authority> {
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     name: `CN=${name}`,
     keys,
     signingAlgorithm: algorithm,
-    notAfter: new Date(Date.now() + 3_600_000),
+    notAfter: new Date(Date.now() + validMs),
     extensions: [
       new x509.BasicConstraintsExtension(true, undefined, true),
       new x509.KeyUsagesExtension(

@@ -16,7 +16,7 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 import type { Grid, MemberPod } from "./members.ts";
 import { COLLECTION } from "./members.ts";
 
-/** Between two passes. */
+/** The default pause between two passes. */
 const PASS_MS = 30;
 const CALL = { timeoutMs: 2_000 };
 
@@ -33,6 +33,8 @@ export interface Shape {
   readonly functions?: WantedCollection["functions"];
   /** Default Folded. */
   readonly objectIds?: "Exact";
+  /** Default 1. */
+  readonly callFormat?: number;
   /** Ordinals that shall hold nothing any more. */
   readonly leaving?: readonly number[];
 }
@@ -67,8 +69,8 @@ export class Expander {
     this.#onGeneration = options.onGeneration;
   }
 
-  start(): void {
-    this.#running = this.#run();
+  start(passMs = PASS_MS): void {
+    this.#running = this.#run(passMs);
   }
 
   async stop(): Promise<void> {
@@ -100,7 +102,7 @@ export class Expander {
     );
   }
 
-  async #run(): Promise<void> {
+  async #run(passMs: number): Promise<void> {
     while (!this.#isOver) {
       try {
         await this.#pass();
@@ -108,7 +110,7 @@ export class Expander {
         // A member that was just killed; the next pass sees it.
         if (!(cause instanceof GrpcFailure)) throw cause;
       }
-      await delay(PASS_MS);
+      await delay(passMs);
     }
   }
 
@@ -164,6 +166,7 @@ export class Expander {
       resolvedClassJson,
       options,
       objectIds: this.#shape.objectIds ?? "Folded",
+      callFormat: this.#shape.callFormat ?? committed?.callFormat ?? 0,
       persistent: true,
       inMemory: false,
       lost: new Set(),

@@ -57,10 +57,11 @@ export class Grid {
     this.#program = program;
   }
 
-  static async make(program: MemberProgram = {}): Promise<Grid> {
-    const grid = new Grid(await makeAuthority("test"), scratch(), program);
+  /** The certificates expire after `validMs`. */
+  static async make(program: MemberProgram = {}, validMs = 3_600_000): Promise<Grid> {
+    const grid = new Grid(await makeAuthority("test", validMs), scratch(), program);
     for (const uri of [OPERATOR, GATEWAY, MEMBER]) {
-      await writeLeaf(grid.tlsDir(uri), { uri, by: grid.#authority });
+      await writeLeaf(grid.tlsDir(uri), { uri, by: grid.#authority, validMs });
     }
     return grid;
   }
@@ -104,10 +105,10 @@ export class Grid {
     await odgm.ended;
   }
 
-  /** Starts a process for this ordinal; its store is kept if it had one. */
-  async start(ordinal: number, args: readonly string[] = []): Promise<MemberPod> {
+  /** Starts a process for this ordinal; its store is kept if it had one, or lies in `folder`. */
+  async start(ordinal: number, args: readonly string[] = [], folder?: string): Promise<MemberPod> {
     const known = this.pods.find((pod) => pod.ordinal === ordinal);
-    const dataDir = known?.dataDir ?? scratch();
+    const dataDir = known?.dataDir ?? folder ?? scratch();
     const odgm = await startOdgm({
       ...this.#program,
       args: [...this.args(ordinal, dataDir), ...args],

@@ -5,18 +5,17 @@ import { join } from "node:path";
 import { expect } from "@jest/globals";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { Partitioning } from "#api/gen/oprc-route_pb.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { makeSlotTable, slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { GatewayProgram } from "../gateway/support/process.ts";
 import { makeFolder, startGatewayProgram } from "../gateway/support/process.ts";
-import { explicitClass, writeRoutes } from "../gateway/support/routes.ts";
 import type { Shape } from "./expansion.ts";
 import { Expander } from "./expansion.ts";
+import { writeRoutesOf } from "./generation-routes.ts";
 import type { MemberProgram } from "./members.ts";
-import { COLLECTION, GATEWAY, Grid, MEMBER } from "./members.ts";
+import { COLLECTION, GATEWAY, Grid } from "./members.ts";
 import { clearAll } from "./odgm-process.ts";
 
 /** Objects that lie still: each is listed once, always. */
@@ -53,7 +52,7 @@ export class Bed {
       shape: options.shape,
       onGeneration: async (spec) => {
         this.generations.push(spec);
-        await this.#writeRoutes(spec);
+        await writeRoutesOf(join(this.folder.path, "routes.json"), spec);
         await this.hook(spec);
       },
     });
@@ -104,27 +103,6 @@ export class Bed {
       ...["--listen", `127.0.0.1:${ports.grpc}`],
       ...["--link-listen", `127.0.0.1:${ports.link}`],
       ...["--admin-listen", `127.0.0.1:${ports.admin}`],
-    ]);
-  }
-
-  async #writeRoutes(spec: CollectionSpec): Promise<void> {
-    const addresses = new Map(spec.members.map(({ id, linkAddress }) => [id, linkAddress]));
-    const routing = spec.partitions.map(({ members }) => ({
-      data: { linkAddress: addresses.get(members[0] ?? 0n) ?? "" },
-      replicas: members.map((id) => ({ member: id, linkAddress: addresses.get(id) ?? "" })),
-    }));
-    await writeRoutes(join(this.folder.path, "routes.json"), [
-      explicitClass(COLLECTION, spec.members[0]?.linkAddress ?? "", {
-        partitions: spec.partitions.length,
-        generation: spec.generation,
-        partitioning: Partitioning.HASHED,
-        slots: spec.slots.map(({ first, last, partition }) => ({ first, last, partition })),
-        linkIdentity: MEMBER,
-        shardType: spec.shardType,
-        routing,
-        functions: spec.functions.map(({ name, url, durable }) => ({ name, url, durable })),
-        ...(spec.objectIds === "Exact" ? { disabled: true, exactIds: {} } : {}),
-      }),
     ]);
   }
 }

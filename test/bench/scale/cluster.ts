@@ -1,0 +1,265 @@
+// Three members, a gateway and a runner as processes on loopback, and the operator's part.
+import type { ChildProcess } from "node:child_process";
+import { once } from "node:events";
+import { mkdir, rm } from "node:fs/promises";
+import { connect } from "node:net";
+
+import type { MemberStatus } from "#api/gen/oaas-admin_pb.ts";
+import type { BackupJob, JobCollection } from "#api/workload/backup.ts";
+import { BACKUP_JOB_ENV } from "#api/workload/backup.ts";
+import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { renderFunctionEnv } from "#api/workload/function.ts";
+import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { routedFunctions } from "#controllers/odgm-collection/plan/functions.ts";
+import { tail } from "#hack/cluster/run.ts";
+import type { Shape } from "#test/conformance/odgm/expansion.ts";
+import { Expander } from "#test/conformance/odgm/expansion.ts";
+import { writeRoutesOf } from "#test/conformance/odgm/generation-routes.ts";
+import { COLLECTION, GATEWAY, Grid, MEMBER } from "#test/conformance/odgm/members.ts";
+import type { Ended } from "#test/conformance/odgm/odgm-process.ts";
+import { launch } from "#test/conformance/odgm/odgm-process.ts";
+import { freePorts } from "#test/support/free-ports.ts";
+import { waitUntil } from "#test/support/wait.ts";
+import { GrpcFailure } from "#workloads/platform/index.ts";
+
+import { GatewayClient } from "./gateway-client.ts";
+import type { Kept, KeptState } from "./kept.ts";
+import { METHODS } from "./objects.ts";
+import type { Role } from "./probes.ts";
+import { Probes } from "./probes.ts";
+import type { Program, Programs } from "./programs.ts";
+import { BACKUP_NAME } from "./seed.ts";
+
+/** The ordinals of the members. */
+export const ORDINALS = [0, 1, 2] as const;
+/** The listeners of a member whose ports `KeptState.ports` holds, in this order. */
+export const LISTENERS = ["--listen", "--link-listen", "--admin-listen"] as const;
+
+const CERTIFICATE_MS = 30 * 86_400_000;
+const PASS_MS = 200;
+const STATUS_CALL = { timeoutMs: 2_000 };
+
+/** What a cluster is made of. */
+export interface ClusterOptions {
+  readonly programs: Programs;
+  readonly kept: Kept;
+  readonly state: KeptState;
+  /** The limit of each wait. */
+  readonly deadlineMs: number;
+  /** Ends the run. It is called if a process ends by itself or a call fails for good. */
+  readonly fail: (cause: unknown) => void;
+}
+
+interface Parts {
+  readonly grid: Grid;
+  readonly probes: Probes;
+  readonly env: Readonly<Record<string, string>>;
+  readonly gatewayPort: number;
+  readonly runnerPort: number;
+}
+
+/** The processes that serve one kept class. */
+export class Cluster {
+  readonly grid: Grid;
+  readonly probes: Probes;
+  readonly gateway: GatewayClient;
+  readonly fail: ClusterOptions["fail"];
+  readonly #options: ClusterOptions;
+  readonly #parts: Parts;
+  /** The processes that must not end. `#kill` removes a process before it ends it. */
+  readonly #serving = new Set<ChildProcess>();
+
+  private constructor(options: ClusterOptions, parts: Parts) {
+    this.#options = options;
+    this.#parts = parts;
+    this.grid = parts.grid;
+    this.probes = parts.probes;
+    this.gateway = new GatewayClient(parts.gatewayPort);
+    this.fail = options.fail;
+  }
+
+  /** Starts all processes on the kept stores, which may be empty. */
+  static async start(options: ClusterOptions): Promise<Cluster> {
+    const probes = new Probes();
+    const env = await probes.listen();
+    const grid = await Grid.make({ ...options.programs.odgm, env }, CERTIFICATE_MS);
+    const [gatewayPort = 0, runnerPort = 0] = await freePorts(2);
+    const cluster = new Cluster(options, { grid, probes, env, gatewayPort, runnerPort });
+    await cluster.startMembers(ORDINALS);
+    await cluster.settle();
+    await cluster.#startServing();
+    await cluster.awaitPreferredLeaders();
+    return cluster;
+  }
+
+  async startMembers(ordinals: readonly number[]): Promise<void> {
+    const { kept, state } = this.#options;
+    const start = async (ordinal: number): Promise<void> => {
+      const ports = state.ports.slice(ordinal * LISTENERS.length);
+      const args = LISTENERS.flatMap((flag, at) => [flag, `127.0.0.1:${ports[at] ?? 0}`]);
+      const folder = kept.at(`member-${ordinal}`);
+      await mkdir(folder, { recursive: true });
+      this.#supervise(`member ${ordinal}`, (await this.grid.start(ordinal, args, folder)).odgm);
+    };
+    await Promise.all(ordinals.map(start));
+    this.grid.pods.sort((one, two) => one.ordinal - two.ordinal);
+  }
+
+  /** Ends the members with SIGKILL. */
+  async killMembers(ordinals: readonly number[]): Promise<void> {
+    await this.#kill(ordinals.map((ordinal) => this.grid.pod(ordinal).odgm.child));
+  }
+
+  /** Deletes the store of a member that was killed. */
+  async eraseMember(ordinal: number): Promise<void> {
+    await rm(this.grid.pod(ordinal).dataDir, { recursive: true });
+  }
+
+  /**
+   * Formats empty stores, and runs the operator's plan until the class has the layout of the state
+   * and every replica has caught up.
+   */
+  async settle(): Promise<void> {
+    const routes = this.#options.kept.at("routes.json");
+    const incarnations = await this.until("the stores", () => this.grid.format());
+    const shape = this.#shape();
+    /** The generation that has these stores and this runner, once the gateway was given it. */
+    let routed: bigint | undefined;
+    const expander = new Expander(this.grid, incarnations, {
+      shape,
+      onGeneration: async (spec) => {
+        await writeRoutesOf(routes, spec);
+        routed = spec.generation;
+      },
+    });
+    expander.start(PASS_MS);
+    const isSettled = (): boolean => expander.isDone && expander.committed?.generation === routed;
+    await this.until("every replica to catch up", isSettled).finally(() => expander.stop());
+  }
+
+  /** Waits until the first replica of each partition leads it, so that no transfer is pending. */
+  async awaitPreferredLeaders(): Promise<void> {
+    await this.until("the preferred leaders", async () => {
+      const statuses = await this.statuses();
+      const spec = statuses.find(({ committed }) => committed !== undefined)?.committed;
+      return spec?.partitions.every(({ partition, members: [first] }) => {
+        const ordinal = spec.members.find(({ id }) => id === first)?.ordinal;
+        const shards = statuses.find((status) => status.ordinal === ordinal)?.shards ?? [];
+        return shards.some((shard) => shard.partition === partition && shard.leader);
+      });
+    });
+  }
+
+  /** The status of each member that answers. */
+  async statuses(): Promise<readonly MemberStatus[]> {
+    const asked = this.grid.pods.map(({ admin }) =>
+      admin.getStatus({}, STATUS_CALL).catch((cause: unknown) => {
+        if (cause instanceof GrpcFailure) return [];
+        throw cause;
+      }),
+    );
+    return (await Promise.all(asked)).flat();
+  }
+
+  /** The collection as a backup or restore addresses it. */
+  get collection(): JobCollection {
+    const members = this.grid.pods.map(({ odgm }) => odgm.at("link"));
+    const tls = { folder: this.grid.tlsDir(MEMBER), identity: MEMBER };
+    return { name: BACKUP_NAME, collection: COLLECTION, members, tls };
+  }
+
+  /** Runs a backup or restore in a process of its own. Throws with its log if it fails. */
+  async runJob(job: BackupJob): Promise<void> {
+    const env = { [BACKUP_JOB_ENV]: JSON.stringify(job) };
+    const { code, log } = await this.#launch("job", this.#options.programs.odgm, ["job"], env).ended;
+    if (code !== 0) throw new Error(`the ${job.kind} failed:\n${tail(log)}`);
+  }
+
+  /** Polls the condition; see `waitUntil`. */
+  until<T>(what: string, condition: () => T | Promise<T>) {
+    const { deadlineMs } = this.#options;
+    return waitUntil(condition, { what, deadlineMs, intervalMs: PASS_MS });
+  }
+
+  /** The last lines that each member has logged. */
+  logs(): string {
+    const logs = this.grid.pods.map(({ ordinal, odgm }) => `member ${ordinal}:\n${tail(odgm.log())}`);
+    return [...logs, `last refusal: ${this.gateway.lastRefusal}`].join("\n");
+  }
+
+  /** Ends all processes. The stores stay. */
+  async close(): Promise<void> {
+    await this.gateway.close();
+    this.grid.close();
+    await this.#kill([...this.#serving]);
+    this.probes.close();
+  }
+
+  /** Starts gateway and runner, and waits until both listen. */
+  async #startServing(): Promise<void> {
+    const { programs, kept } = this.#options;
+    const gateway = `127.0.0.1:${this.#parts.gatewayPort}`;
+    const flags = [
+      ...["--listen", gateway, "--health-listen", "127.0.0.1:0"],
+      ...["--tls-dir", this.grid.tlsDir(GATEWAY), "--routes", kept.at("routes.json")],
+    ];
+    this.#supervise("gateway", this.#launch("gateway", programs.gateway, flags, {}));
+    const odgmService = this.grid.pod(0).odgm.at("grpc");
+    const port = this.#parts.runnerPort;
+    const config = { host: "127.0.0.1", port, odgmService, class: COLLECTION };
+    const env = { ...renderFunctionEnv(config), [RUNNER_ENV.gateway]: gateway };
+    const args = ["serve", programs.compiled];
+    this.#supervise("runner", this.#launch("runner", programs.runner, args, env));
+    for (const one of [this.#parts.gatewayPort, port]) {
+      await this.until(`port ${one} to accept connections`, () => accepts(one));
+    }
+  }
+
+  #shape(): Shape {
+    const { shardType, partitions } = this.#options.state.layout;
+    const url = `http://127.0.0.1:${this.#parts.runnerPort}`;
+    const routes = METHODS.map((name) => ({ name, url, method: true }));
+    return {
+      shardType,
+      partitions,
+      replicas: shardType === "Raft" ? ORDINALS.length : 1,
+      callFormat: CALL_FORMAT,
+      resolvedClassJson: JSON.stringify({ consistency: "Strong" }),
+      options: {},
+      functions: routedFunctions({ collection: COLLECTION, routes }).map((routed) => {
+        const immutable = routed.name === "read";
+        return { ...routed, immutable, concurrency: immutable ? "Shared" : "Exclusive" };
+      }),
+    };
+  }
+
+  #launch(role: Role, program: Program, args: readonly string[], env: Parts["env"]) {
+    const launched = launch({ ...program, args, env: { ...this.#parts.env, ...env } });
+    this.probes.watch(launched.child.pid ?? 0, role);
+    return launched;
+  }
+
+  #supervise(name: string, { child, ended }: { child: ChildProcess; ended: Promise<Ended> }): void {
+    this.#serving.add(child);
+    ended.then(({ code, signal, log }) => {
+      if (!this.#serving.delete(child)) return;
+      this.fail(new Error(`${name} ended with ${String(code ?? signal)}:\n${tail(log)}`));
+    }, this.fail);
+  }
+
+  async #kill(children: readonly ChildProcess[]): Promise<void> {
+    const ends = children.map((child) => once(child, "close"));
+    for (const child of children) {
+      this.#serving.delete(child);
+      child.kill("SIGKILL");
+    }
+    await Promise.all(ends);
+  }
+}
+
+/** Throws if the connection is refused. */
+async function accepts(port: number): Promise<true> {
+  const socket = connect(port, "127.0.0.1");
+  await once(socket, "connect").finally(() => socket.destroy());
+  return true;
+}

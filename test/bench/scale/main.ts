@@ -1,0 +1,120 @@
+// Backups, splits, restarts and other operations on a class of millions of objects, under steady
+// calls. docs/benchmarks/scale.md has the method.
+import { readFileSync } from "node:fs";
+import { parseArgs } from "node:util";
+
+import { errorMessage } from "#api/base/index.ts";
+import { clearAll, scratch } from "#test/conformance/odgm/odgm-process.ts";
+
+import { removeBundles } from "../odgm/subject.ts";
+import { Kept } from "./kept.ts";
+import { OBJECTS_MAX } from "./objects.ts";
+import { PHASES } from "./phases.ts";
+import { buildPrograms } from "./programs.ts";
+import type { Result } from "./report.ts";
+import { missedAims, renderComparison, renderResults } from "./report.ts";
+import { Run } from "./run.ts";
+
+const USAGE = `usage: npm run bench -- scale [PHASE...] [OPTIONS]
+       npm run bench -- scale compare SMALLER.jsonl LARGER.jsonl
+PHASE is one of ${[...PHASES.keys()].join(", ")}; all but soak by default.
+  --objects 1000000        size of the class
+  --partitions 3           partitions of a newly loaded class
+  --rate 200               calls per second
+  --keep FOLDER            keeps the data there, and continues with data that is there
+  --soak-seconds 3600      length of the phase soak
+  --timeout-seconds 14400  limit of each phase
+Exit code 1: data is wrong. 2: a phase failed, or bad usage. A missed aim is only reported.`;
+const SECONDS_MAX = 1_000_000;
+
+const { values, positionals } = parseCommandLine();
+if (values.help) exitWithUsage();
+if (positionals[0] === "compare") compare(positionals.slice(1));
+else await runPhases();
+
+function parseCommandLine() {
+  const options = {
+    objects: { type: "string", default: "1000000" },
+    partitions: { type: "string", default: "3" },
+    rate: { type: "string", default: "200" },
+    keep: { type: "string" },
+    "soak-seconds": { type: "string", default: "3600" },
+    "timeout-seconds": { type: "string", default: "14400" },
+    help: { type: "boolean", default: false },
+  } as const;
+  try {
+    return parseArgs({ options, allowPositionals: true });
+  } catch (cause: unknown) {
+    return exitWithUsage(errorMessage(cause));
+  }
+}
+
+function exitWithUsage(problem?: string): never {
+  console.error(problem === undefined ? USAGE : `${problem}\n${USAGE}`);
+  process.exit(problem === undefined ? 0 : 2);
+}
+
+function wholeNumber(name: Exclude<keyof typeof values, "help" | "keep">, most: number): number {
+  const value = Number(values[name]);
+  if (Number.isInteger(value) && value >= 1 && value <= most) return value;
+  return exitWithUsage(`--${name} must be a whole number from 1 to ${most}`);
+}
+
+function compare(paths: readonly string[]): void {
+  if (paths.length !== 2) exitWithUsage("compare needs two files");
+  try {
+    const [smaller = [], larger = []] = paths.map((path) => {
+      const lines = readFileSync(path, "utf8").split("\n");
+      return lines.filter((line) => line.startsWith("{")).map((line) => JSON.parse(line) as Result);
+    });
+    const comparison = renderComparison(smaller, larger);
+    console.log([renderResults(smaller), renderResults(larger), comparison].join("\n\n"));
+  } catch (cause: unknown) {
+    exitWithUsage(errorMessage(cause));
+  }
+}
+
+async function runPhases(): Promise<void> {
+  const standard = [...PHASES.keys()].filter((name) => name !== "soak");
+  const phases = (positionals.length === 0 ? standard : positionals).map((name) => {
+    return { name, phase: PHASES.get(name) ?? exitWithUsage(`there is no phase ${name}`) };
+  });
+  const settings = {
+    objects: wholeNumber("objects", OBJECTS_MAX),
+    partitions: wholeNumber("partitions", 64),
+    callsPerSecond: wholeNumber("rate", 100_000),
+    soakMs: wholeNumber("soak-seconds", SECONDS_MAX) * 1000,
+    deadlineMs: wholeNumber("timeout-seconds", SECONDS_MAX) * 1000,
+  };
+  if (positionals.includes("soak") && settings.soakMs >= settings.deadlineMs) {
+    exitWithUsage("--timeout-seconds must be greater than --soak-seconds");
+  }
+  let fail: (cause: unknown) => void = () => undefined;
+  const failure = new Promise<never>((_, reject) => (fail = reject));
+  for (const event of ["SIGINT", "SIGTERM", "unhandledRejection"]) process.on(event, fail);
+  const kept = new Kept(values.keep ?? scratch());
+  const results: Result[] = [];
+  let run: Run | undefined;
+  try {
+    const programs = await Promise.race([buildPrograms(), failure]);
+    run = new Run({ ...settings, kept, programs, fail, say: console.error });
+    for (const { name, phase } of phases) {
+      const result = await Promise.race([run.phase(name, phase), failure]);
+      results.push(result);
+      console.log(JSON.stringify({ ...result, missed: missedAims(result) }));
+      if (result.faults === 0) continue;
+      console.error(`${name}: DATA IS WRONG\n${result.examples.join("\n")}`);
+      process.exitCode = 1;
+      break;
+    }
+  } catch (cause: unknown) {
+    console.error(`${run?.logs() ?? ""}\nFAILED: ${errorMessage(cause)}`);
+    process.exitCode = 2;
+  }
+  if (results.length > 0) console.error(renderResults(results));
+  await clearAll();
+  removeBundles();
+  // After a failure the callers still run, so the state is saved last, in the turn of the exit.
+  if (values.keep !== undefined) run?.save();
+  process.exit();
+}

@@ -1,0 +1,154 @@
+// The operations that are measured. docs/benchmarks/scale.md describes them.
+import { rm } from "node:fs/promises";
+import { setTimeout as delay } from "node:timers/promises";
+
+import { COLLECTION } from "#test/conformance/odgm/members.ts";
+
+import type { Mix } from "./callers.ts";
+import { ORDINALS } from "./cluster.ts";
+import { electionsCausedBy } from "./elections.ts";
+import type { Faults } from "./ledger.ts";
+import type { Trend } from "./level.ts";
+import { trendsOf } from "./level.ts";
+import { objectIdOf } from "./objects.ts";
+import type { Footprint } from "./probes.ts";
+import type { Session } from "./session.ts";
+
+/** The runner uses member 0 as its data service, so another one is replaced. */
+const REPLACED = 1;
+const PAGE = 1_000;
+const SOAK_SAMPLES = 60;
+
+/** What a phase gets beside its session. */
+export interface PhaseContext {
+  readonly faults: Faults;
+  readonly soakMs: number;
+}
+
+/** What only the phase knows about its run. */
+export interface Outcome {
+  readonly electionsCaused?: number;
+  readonly trends?: readonly Trend[];
+}
+
+/** One operation. */
+export interface Phase {
+  /** The class that it needs newly loaded. Absent: it works on the class that is there. */
+  readonly needs?: "empty" | "basic" | "expiring";
+  /** The calls that run meanwhile; absent: none. */
+  readonly mix?: Mix;
+  /** The class is out of service by design, so the pause has no aim. */
+  readonly isOffline?: boolean;
+  /** Runs before the calls begin, and is not measured. */
+  prepare?(session: Session): Promise<void>;
+  run(session: Session, context: PhaseContext): Promise<Outcome>;
+}
+
+/** All phases, in the order of a whole run. `soak` runs only if it is named. */
+export const PHASES: ReadonlyMap<string, Phase> = new Map<string, Phase>([
+  ["load", { needs: "empty", run: load }],
+  ["backup", { mix: "add", prepare: removeBackup, run: backUp }],
+  ["restore", { mix: "read", isOffline: true, prepare: ensureBackup, run: restore }],
+  ["split", { mix: "add", run: split }],
+  ["replace", { mix: "add", run: replace }],
+  ["restart", { mix: "add", run: restart }],
+  ["convert", { needs: "basic", mix: "add", run: convert }],
+  ["expire", { needs: "expiring", mix: "add", run: expire }],
+  ["list", { mix: "add", run: list }],
+  ["soak", { mix: "churn", run: soak }],
+]);
+
+async function load(session: Session): Promise<Outcome> {
+  await session.loadSeed();
+  return {};
+}
+
+async function removeBackup({ kept, state }: Session): Promise<void> {
+  delete state.backup;
+  await rm(kept.at("backup"), { recursive: true, force: true });
+}
+
+/** The backup must hold each call that was answered before it, and none that began after it. */
+async function backUp({ cluster, kept, ledger, state }: Session): Promise<Outcome> {
+  const { low } = ledger.ranges;
+  const target = { kind: "folder", path: kept.at("backup") } as const;
+  await cluster.runJob({ kind: "backup", collections: [cluster.collection], target, keep: 1 });
+  state.backup = { low, high: ledger.ranges.high };
+  return {};
+}
+
+async function ensureBackup(session: Session): Promise<void> {
+  if (session.state.backup === undefined) await backUp(session);
+}
+
+async function restore(session: Session): Promise<Outcome> {
+  const { ledger, state } = session;
+  ledger.ranges = state.backup ?? ledger.ranges;
+  await session.restore("backup");
+  return {};
+}
+
+async function split({ cluster, state }: Session): Promise<Outcome> {
+  const added = state.layout.partitions;
+  state.layout = { ...state.layout, partitions: 2 * added };
+  await cluster.settle();
+  // The first leader of a new group may hand over to the preferred one.
+  return { electionsCaused: added };
+}
+
+async function replace({ cluster }: Session): Promise<Outcome> {
+  const killed = (await cluster.statuses()).filter(({ ordinal }) => ordinal === REPLACED);
+  await cluster.killMembers([REPLACED]);
+  await cluster.eraseMember(REPLACED);
+  await cluster.startMembers([REPLACED]);
+  await cluster.settle();
+  return { electionsCaused: electionsCausedBy(killed) };
+}
+
+async function restart({ cluster }: Session): Promise<Outcome> {
+  const killed = await cluster.statuses();
+  await cluster.killMembers(ORDINALS);
+  await cluster.startMembers(ORDINALS);
+  await cluster.settle();
+  return { electionsCaused: electionsCausedBy(killed) };
+}
+
+async function convert({ cluster, state }: Session): Promise<Outcome> {
+  state.layout = { ...state.layout, shardType: "Raft" };
+  await cluster.settle();
+  return {};
+}
+
+async function expire(session: Session): Promise<Outcome> {
+  await session.cluster.until("the expired objects to go", () => session.holdsLiveObjects());
+  return {};
+}
+
+/** The listing must be exactly the live objects, in order. */
+async function list({ cluster, state }: Session, { faults }: PhaseContext): Promise<Outcome> {
+  const { objects, expired } = state.population;
+  let [next, cursor] = [expired, ""];
+  do {
+    const query = `limit=${PAGE}${cursor === "" ? "" : `&cursor=${encodeURIComponent(cursor)}`}`;
+    const text = await cluster.gateway.request("GET", `/api/class/${COLLECTION}/objects?${query}`);
+    const page = JSON.parse(text) as { objects: { object_id: string }[]; next_cursor?: string };
+    for (const { object_id: id } of page.objects) {
+      if (id !== objectIdOf(next)) faults.add(`${id} is listed in place of ${objectIdOf(next)}`);
+      next += 1;
+    }
+    cursor = page.next_cursor ?? "";
+  } while (cursor !== "");
+  if (next !== objects) faults.add(`${next - expired} objects are listed, not ${objects - expired}`);
+  return {};
+}
+
+async function soak({ cluster }: Session, { soakMs }: PhaseContext): Promise<Outcome> {
+  const samples: (readonly Footprint[])[] = [];
+  const startedMs = performance.now();
+  while (samples.length < SOAK_SAMPLES) {
+    const dueMs = startedMs + (soakMs * (samples.length + 1)) / SOAK_SAMPLES;
+    await delay(Math.max(0, dueMs - performance.now()));
+    samples.push(await cluster.probes.collect());
+  }
+  return { trends: trendsOf(samples) };
+}
