@@ -20,7 +20,9 @@ export function volumeTable(volumes: readonly FoundVolume[]): string {
     ];
   });
   const all = [HEAD, ...rows];
-  const widths = HEAD.map((_, column) => Math.max(...all.map((row) => row[column]?.length ?? 0)));
+  const widths = HEAD.map((_, column) =>
+    all.reduce((width, row) => Math.max(width, row[column]?.length ?? 0), 0),
+  );
   const lines = all.map((row) => row.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join("  "));
   return lines.map((line) => line.trimEnd()).join("\n");
 }

@@ -115,7 +115,7 @@ export class VolumeIo {
     const { state, time } = this.#parts;
     const { effects } = stepVolume(state, input, time.nowMs());
     if (this.#effects !== undefined) {
-      this.#effects.push(...effects);
+      for (const effect of effects) this.#effects.push(effect);
       return;
     }
     const queue = effects.slice();

@@ -70,7 +70,7 @@ export function firstEndTime(state: ObjectState): number | undefined {
   const times = endsOf(state).map((end) =>
     end.hasValue ? timeOfMs(end.atMs) : lastOf(state, end.entryKey).time,
   );
-  return times.length === 0 ? undefined : Math.min(...times);
+  return times.length === 0 ? undefined : times.reduce((a, b) => Math.min(a, b));
 }
 
 /** Ends of which nothing is left that they are about, as of such a cut. */
@@ -106,7 +106,8 @@ export function endedCells(
     const ended = entryKey === "" ? [...state.cells] : cellsOf(state, entryKey);
     for (const [key, cell] of ended) if (!isEndKey(key)) cells.set(key, endCell(cell, last));
   }
-  return { cells, isOver, lastTime: timeOfMs(Math.max(...due.map(({ atMs }) => atMs))) };
+  const lastMs = due.reduce((ms, { atMs }) => Math.max(ms, atMs), 0);
+  return { cells, isOver, lastTime: timeOfMs(lastMs) };
 }
 
 /**

@@ -358,7 +358,7 @@ export class RaftGroup {
     // Nothing to write: what is promised holds as soon as the writes on their way are durable.
     const mustWait = then.length > 0 && this.pendingWrites > 0;
     if (!mustSync && !mustWait && core.newBase === undefined) {
-      core.send.push(...then);
+      for (const message of then) core.send.push(message);
       return undefined;
     }
     const id = this.nextPersistId;

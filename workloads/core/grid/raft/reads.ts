@@ -106,7 +106,7 @@ export class ReadQueue {
     for (const [batch, waiting] of this.batches) {
       waiting.ticks += 1;
       if (waiting.ticks < ticksMax) continue;
-      lost.push(...waiting.ids);
+      for (const id of waiting.ids) lost.push(id);
       this.batches.delete(batch);
     }
     this.count -= lost.length;
@@ -127,7 +127,7 @@ export class ReadQueue {
   abort(): readonly RequestId[] {
     const readers = [...this.rounds.flatMap((round) => round.readers), ...this.asked];
     const ids = readers.flatMap((reader) => (reader.kind === "local" ? [reader.id] : []));
-    for (const batch of this.batches.values()) ids.push(...batch.ids);
+    for (const batch of this.batches.values()) for (const id of batch.ids) ids.push(id);
     this.asked = [];
     this.rounds = [];
     this.batches.clear();
