@@ -1,5 +1,5 @@
 // A snapshot on its way to another member, while commands go on being applied. The records are read
-// slice by slice, each as it is just then; what changes behind the reader is sent again; and at the
+// slice by slice, each as it is just then; what changes is sent again in between; and at the
 // end, in one turn, what has changed last and the state's own record, which says after which entry
 // the whole is the state. So no reader is ever held open, and nothing waits for it.
 import type { Rope } from "#api/base/index.ts";
@@ -30,6 +30,11 @@ const PORTIONS: SnapshotPortions = {
 };
 /** Rounds after what had changed behind the reader before the last turn comes in any case. */
 const ROUNDS_MAX = 20;
+/**
+ * The scan pauses for a round when this many times `lastKeys` keys have changed, so that their
+ * number does not grow with the size of the state.
+ */
+const ROUND_FACTOR = 20;
 /** 64 KiB chunks under way to another cluster: 2 MiB, or 160 Mbit/s at a round trip of 100 ms. */
 const CHUNKS_MAX = 32;
 
@@ -112,13 +117,7 @@ export class SnapshotSender {
         // A key occurs once in these parts, but may occur again in the next ones.
         return window?.drain() ?? true;
       };
-      if (!(await send(this.records(state.number)))) return undefined;
-      const { lastKeys } = this.portions;
-      for (let round = 0; round < ROUNDS_MAX && changed.size > lastKeys; round += 1) {
-        const keys = [...changed];
-        changed.clear();
-        if (!(await send(this.valuesOf(keys, state.number)))) return undefined;
-      }
+      if (!(await this.sendRecords(send, changed, state.number))) return undefined;
       // Entries that changed nothing have left no trace in the record yet, such as the one by which
       // the other side became a member.
       await state.settle();
@@ -140,6 +139,38 @@ export class SnapshotSender {
     } finally {
       state.follower = undefined;
     }
+  }
+
+  /** Sends all records, and the changed ones again until few are left. False if `send` fails. */
+  private async sendRecords(
+    send: (parts: Iterable<readonly SnapshotItem[]>) => Promise<boolean>,
+    changed: Set<string>,
+    number: number,
+  ): Promise<boolean> {
+    const { lastKeys } = this.portions;
+    const resend = (): Promise<boolean> => {
+      const keys = [...changed];
+      changed.clear();
+      return send(this.valuesOf(keys, number));
+    };
+    const records = this.records(number)[Symbol.iterator]();
+    const scan = { isOver: false };
+    function* untilRound(): Iterable<readonly SnapshotItem[]> {
+      for (let next = records.next(); next.done !== true; next = records.next()) {
+        yield next.value;
+        if (changed.size > lastKeys * ROUND_FACTOR) return;
+      }
+      scan.isOver = true;
+    }
+    for (;;) {
+      if (!(await send(untilRound()))) return false;
+      if (scan.isOver) break;
+      if (!(await resend())) return false;
+    }
+    for (let round = 0; round < ROUNDS_MAX && changed.size > lastKeys; round += 1) {
+      if (!(await resend())) return false;
+    }
+    return true;
   }
 
   private isCurrent(
