@@ -91,8 +91,8 @@ export const TURNS_MUTANTS: readonly Mutant[] = [
     id: "holder-left-behind",
     breaks: "A move copies a call without its hold.",
     file: "workloads/core/grid/invocations/moving.ts",
-    find: "  const id = key[5] === KIND.invocation ?",
-    replace: "  if (key[5] === KIND.holder) return -1;\n  const id = key[5] === KIND.invocation ?",
+    find: "  return key[5] === KIND.invocation ?",
+    replace: "  if (key[5] === KIND.holder) return -1;\n  return key[5] === KIND.invocation ?",
     killers: [story("moved-holder")],
   },
   {

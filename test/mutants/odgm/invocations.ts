@@ -116,9 +116,9 @@ export const INVOCATION_MUTANTS: readonly Mutant[] = [
   {
     id: "basic-deletes-a-moving-call",
     breaks: "a send that starts before its Basic slot has arrived is lost",
-    file: "workloads/odgm/shards/basic/basic-invocations.ts",
-    find: " && !host.isOnItsWay(place);",
-    replace: ";",
+    file: "workloads/odgm/shards/slots.ts",
+    find: "      if (mark.isInTransit === true) return stillMoving(mark.partition);\n",
+    replace: "",
     killers: [inQueued("a Basic shard keeps a queued call until the target of its slot serves")],
   },
   {

@@ -6,8 +6,10 @@ import { testsOf } from "../killer.ts";
 const MOVES = "workloads/core/grid/moves";
 const LEDGER = `${MOVES}/ledger.ts`;
 const COPY = `${MOVES}/copy.ts`;
+const MOVER = "workloads/odgm/moves/slot-mover.ts";
 const inMoves = testsOf(`${MOVES}/moves.test.ts`);
 const inMover = testsOf("workloads/odgm/moves/slot-mover.test.ts");
+const REOPENS = "serves the slots again if the leader changes after the cut-over";
 const ORDER: Killer = inMoves("a ledger takes parts of the newest attempt only, in their order");
 const AGAIN: Killer = inMoves("a move of slots sends again what is written behind the copy");
 
@@ -25,8 +27,8 @@ export const MOVES_MUTANTS: readonly Mutant[] = [
     id: "slots-served-after-they-were-given-up",
     breaks: "two partitions serve one object",
     file: LEDGER,
-    find: '        return { kind: "gone", partition: this.newOwners[slot] ?? 0 };',
-    replace: '        return { kind: "plain" };',
+    find: "    this.mark(move.spans, GONE, move.to);\n",
+    replace: "",
     killers: [inMoves("a ledger is the same after it was kept")],
   },
   {
@@ -49,7 +51,7 @@ export const MOVES_MUTANTS: readonly Mutant[] = [
     id: "changes-behind-the-copy-dropped",
     breaks: "what was written while slots were copied is not there afterwards",
     file: COPY,
-    find: "    this.resendIds = [...this.resendIds, ...this.changedIds];\n",
+    find: "    for (const object of this.changedIds) this.resendIds.push(object);\n",
     replace: "",
     killers: [AGAIN],
   },
@@ -60,6 +62,48 @@ export const MOVES_MUTANTS: readonly Mutant[] = [
     find: "    for (const key of this.changedKeys) this.resendKeys.push(key);\n",
     replace: "",
     killers: [AGAIN],
+  },
+  {
+    id: "deletions-not-mirrored",
+    breaks: "an alarm that was cancelled during the copy fires at the target",
+    file: COPY,
+    find: "      else if (this.isMirrored(key[5])) builder.putOrRemove(key, undefined);\n",
+    replace: "",
+    killers: [inMover("a move that mirrors calls sends only the last changes after the cut-over")],
+  },
+  {
+    id: "earlier-attempt-not-swept",
+    breaks: "an alarm that was cancelled between two attempts fires at the target",
+    file: MOVER,
+    find: "    if (isMirrored) await this.#sweepTarget();\n",
+    replace: "",
+    killers: [inMover(`a move that mirrors calls ${REOPENS}`)],
+  },
+  {
+    id: "copy-repeated-with-closed-slots",
+    breaks: "after a leader change, callers wait until the whole partition is copied again",
+    file: MOVER,
+    find: "    if (isCutOver && isMirrored) await this.#reopen();\n",
+    replace: "",
+    killers: [inMover(`a move that mirrors calls ${REOPENS}`)],
+  },
+  {
+    id: "reopened-while-the-target-serves",
+    breaks: "two partitions serve one object",
+    file: MOVER,
+    find: "    await this.#sendPart([]);\n",
+    replace: "    if (isCutOver) await this.#reopen();\n    await this.#sendPart([]);\n",
+    killers: [inMover("a move that mirrors calls is not reopened once the target serves")],
+  },
+  {
+    id: "late-sweep-applied",
+    breaks: "a delayed command deletes calls that the copy has brought",
+    file: `${MOVES}/machine.ts`,
+    find: " || move.parts !== 1)",
+    replace: ")",
+    killers: [
+      inMoves("a sweep deletes the moving slots' records in batches, and only before part 2"),
+    ],
   },
   {
     id: "events-stay-behind",

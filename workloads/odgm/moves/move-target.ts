@@ -157,7 +157,7 @@ export function answerMove(member: Member, call: DataCall, respond: Responder): 
     return undefined;
   }
   const command = decodeMoveCommand(payload);
-  if (command?.kind !== "take" && command?.kind !== "arrive") {
+  if (command?.kind !== "take" && command?.kind !== "sweep" && command?.kind !== "arrive") {
     throw refuse("INVALID_REQUEST", "a move accepts only data parts and their completion");
   }
   const { slots, lead } = shard;

@@ -21,6 +21,7 @@ import {
   queuedInvocationsAfter,
   storedIdOf,
 } from "#workloads/core/grid/invocations/index.ts";
+import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
 import { decodeMoveCommand, encodeMoveOutcome, slotSet } from "#workloads/core/grid/moves/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { FEATURE_LEVEL } from "#workloads/core/grid/raft/index.ts";
@@ -121,9 +122,17 @@ class Town {
   readonly running = new Map<MemberId, Running>();
   readonly listener = new Listener();
   spec = specOf(undefined, 1n);
+  /** Hears of each command before a partition runs it. The command is lost if this is false. */
+  lets: (command: MoveCommand) => boolean = () => true;
+  private readonly hasCallFormat: boolean;
   private readonly supports: (member: MemberId) => number;
 
-  constructor(seed: number, supports: (member: MemberId) => number = () => FEATURE_LEVEL) {
+  constructor(
+    seed: number,
+    supports: (member: MemberId) => number = () => FEATURE_LEVEL,
+    hasCallFormat = false,
+  ) {
+    this.hasCallFormat = hasCallFormat;
     this.grid = new TestGrid(seededRng(seed));
     this.supports = supports;
     for (const id of ABC) this.start(id);
@@ -152,7 +161,14 @@ class Town {
           onChange: changed,
         }),
     );
-    for (const shard of shards) this.listener.follow(shard, host.world);
+    for (const shard of shards) {
+      this.listener.follow(shard, host.world);
+      if (this.hasCallFormat) shard.configure({ wanted, leaseReads: false, hasCallFormat: true });
+      const run = shard.slots.run.bind(shard.slots);
+      shard.slots.run = (command, done) => {
+        if (this.lets(command)) run(command, done);
+      };
+    }
     const spec = (): CollectionSpec => this.spec;
     const collection: MoveCollection = {
       name: "things",
@@ -335,7 +351,8 @@ async function led(town: Town): Promise<void> {
 
 describe("slots", () => {
   it.each([1, 2])("move whoever is killed, and nothing is lost, seed %d", async (seed) => {
-    const town = new Town(seed);
+    // Seed 2 mirrors calls, so its moves can be reopened.
+    const town = new Town(seed, undefined, seed === 2);
     await led(town);
     town.listener.isAway = true;
     const writer = new Writer(town);
@@ -467,6 +484,102 @@ describe("a queued call of a moving object", () => {
     town.say(SlotMoveState.CUT_OVER);
     await town.reach(SlotMoveProgress.CLEANED);
     expect([queuedAt(town, 0).length, queuedAt(town, 1).length]).toEqual([0, 200]);
+  });
+});
+
+describe("a move that mirrors calls", () => {
+  const id = IDS.find((one) => moves(slotOf(xxh3, one))) ?? "";
+  const ALARMS = 200;
+  const alarm = (name: string) => ({ name, afterMs: 600_000, request: utf8Encode("call") });
+  const cancel = (name: string) => ({ name, afterMs: 0, request: undefined });
+
+  /** Writes at the source, and returns "done" or the code of the refusal. */
+  async function queue(town: Town, later: readonly LaterCall[]): Promise<string> {
+    const write = { kind: "mutate" as const, id, sets: [], deletes: [], create: true };
+    let answer = "";
+    town.shard(0)?.write({ ...write, terms: { later } }, OPTIONS, (outcome) => {
+      answer = outcome.kind === "refused" ? outcome.failure.code : outcome.kind;
+    });
+    await town.grid.time.until(() => answer !== "", "the answer to a write");
+    return answer;
+  }
+
+  /** A town whose copy of `ALARMS` alarms has caught up. */
+  async function copied(): Promise<Town> {
+    const town = new Town(3, undefined, true);
+    await led(town);
+    await town.grid.time.until(() => town.shard(0)?.slots.mirroring() === "on", "the level");
+    await queue(
+      town,
+      Array.from({ length: ALARMS }, (_, at) => alarm(`${at}`)),
+    );
+    town.say(SlotMoveState.COPYING);
+    await town.reach(SlotMoveProgress.COPIED);
+    return town;
+  }
+
+  /** Cuts over, and kills the source's leader when it gives the first command of this kind. */
+  async function crashAt(town: Town, kind: MoveCommand["kind"], check: () => Promise<void>) {
+    const lost: MoveCommand[] = [];
+    town.lets = (command) => command.kind !== kind || lost.push(command) === 0;
+    town.say(SlotMoveState.CUT_OVER);
+    await town.grid.time.until(() => lost.length > 0, kind);
+    await check();
+    const leader = town.leader(0);
+    assert(leader !== undefined, "a leader");
+    town.grid.members.get(leader)?.kill();
+    town.running.delete(leader);
+  }
+
+  function alarmsAtTarget(town: Town): readonly string[] {
+    const reader = town.shard(1)?.invocations.reader;
+    assert(reader !== undefined, "a leader");
+    return queuedInvocationsAfter(reader, undefined, 1_000).map((listed) => listed.id);
+  }
+
+  const isClosed = (town: Town): boolean => town.shard(0)?.slots.markOf(id).kind === "gone";
+
+  it("sends only the last changes after the cut-over", async () => {
+    const town = await copied();
+    let changesWhileClosed = 0;
+    town.lets = (command) => {
+      if (command.kind === "take" && isClosed(town)) changesWhileClosed += command.changes.length;
+      return true;
+    };
+    await queue(town, [cancel("7"), alarm("new"), cancel("8")]);
+    town.say(SlotMoveState.CUT_OVER);
+    await town.reach(SlotMoveProgress.CLEANED);
+    expect(alarmsAtTarget(town)).toHaveLength(ALARMS - 1);
+    expect(changesWhileClosed).toBeLessThan(10);
+    expect(await queue(town, [])).toBe("WRONG_PARTITION");
+  });
+
+  it("serves the slots again if the leader changes after the cut-over", async () => {
+    const town = await copied();
+    await crashAt(town, "arrive", async () => expect(await queue(town, [])).toBe("SLOT_MOVING"));
+    // The new attempt is held at its sweep, before it has read a record.
+    const sweeps: MoveCommand[] = [];
+    town.lets = (command) => command.kind !== "sweep" || sweeps.push(command) === 0;
+    await town.grid.time.until(() => sweeps.length > 0, "a new attempt", 60_000);
+    expect(await queue(town, [cancel("7")])).toBe("done");
+    town.lets = () => true;
+    // A lost command has no answer here, so another leader makes the next attempt.
+    for (const member of ABC) if (!town.running.has(member)) town.start(member);
+    const leader = town.leader(0);
+    assert(leader !== undefined, "a leader");
+    await town.crash(leader);
+    await town.reach(SlotMoveProgress.CLEANED);
+    await led(town);
+    expect(alarmsAtTarget(town)).toHaveLength(ALARMS - 1);
+  });
+
+  it("is not reopened once the target serves", async () => {
+    const town = await copied();
+    await crashAt(town, "activated", async () => expect(await queue(town, [])).toBe("SLOT_MOVING"));
+    const kinds = new Set<string>();
+    town.lets = ({ kind }) => kinds.add(kind).size > 0;
+    await town.reach(SlotMoveProgress.CLEANED);
+    expect([...kinds]).toEqual(["begin", "take", "activated", "clean"]);
   });
 });
 

@@ -6,18 +6,21 @@ import type { OutboxCommand, StoredEvent } from "#workloads/core/grid/events/ind
 import { eventRanges, readEvents } from "#workloads/core/grid/events/index.ts";
 import type { ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
 import {
+  EARLY_CALL_KINDS,
   findInvocation,
   leftBehindFrom,
+  MIRRORED_CALLS,
   queuedInvocationsAfter,
 } from "#workloads/core/grid/invocations/index.ts";
 import type {
+  CopyStep,
   MoveCommand,
   MoveOutcome,
   PartChange,
-  RecordReader,
 } from "#workloads/core/grid/moves/index.ts";
 import { SlotCopy, slotSet } from "#workloads/core/grid/moves/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
+import { RECORD_KIND } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -32,12 +35,12 @@ import { MoveTarget } from "./move-target.ts";
 
 /** The interval at which moves are checked while any exist, in addition to checks on changes. */
 const POLL_MS = 250;
-/** A copy counts as caught up, and may cut over, when fewer changes than this are unsent. */
-const CUT_OVER_BACKLOG = 64;
 /**
- * Once cut-over is allowed, it is forced after this many catch-up rounds, because writers are then
- * outpacing the copy.
+ * A copy counts as caught up, and may cut over, when fewer changes than this are unsent. They fit
+ * into a few parts, and a busy partition makes hundreds during one round.
  */
+const CUT_OVER_BACKLOG = 2_000;
+/** A copy also counts as caught up after this many rounds, because its backlog does not shrink. */
 const ROUNDS_MAX = 100;
 /** The pause between catch-up rounds while cut-over is not allowed yet. */
 const ROUND_PAUSE_MS = 50;
@@ -145,6 +148,8 @@ export class SlotMover {
     if (!slots.mayMove) return;
     const known = slots.ledger.outgoing.find(({ id }) => id === Number(move.id));
     if (known?.state === "cleaned") return;
+    // Waiting with open slots is better than the long pause of a copy that cannot mirror.
+    if ((known?.state ?? "copying") === "copying" && slots.mirroring() === "awaited") return;
     const log = this.#log.child({ move: String(move.id), from: move.from, to: move.to });
     const host = { member: this.#member, timers: this.#timers, log };
     const context = { ...host, collection, shard, slots, events };
@@ -175,7 +180,6 @@ class MoveAttempt {
   readonly #move: SlotMove;
   readonly #id: number;
   readonly #target: MoveTarget;
-  readonly #copy: SlotCopy;
   #isStopped = false;
   /**
    * This attempt's number, assigned by the `begin` command. It acts as a fencing token: source and
@@ -194,10 +198,9 @@ class MoveAttempt {
     this.#context = context;
     this.#move = move;
     this.#id = Number(move.id);
-    const { member, timers, collection, slots } = context;
+    const { member, timers, collection } = context;
     const assertActive = (): void => this.#assertActive();
     this.#target = new MoveTarget({ member, timers, collection, partition: move.to, assertActive });
-    this.#copy = new SlotCopy(xxh3, slotSet(move.slots), slots.slotOfRecord);
   }
 
   stop(): void {
@@ -224,11 +227,6 @@ class MoveAttempt {
 
   async #runPhases(): Promise<void> {
     const { slots, log } = this.#context;
-    // Writes must be tracked before the first part is read, or the copy could miss one.
-    slots.watch({
-      objectWritten: (id, changes) => this.#copy.changed(id, changes),
-      recordWritten: (key, value) => this.#copy.recordChanged(key, value),
-    });
     const { to } = this.#move;
     const begun = await this.#runOnSource({
       kind: "begin",
@@ -240,9 +238,9 @@ class MoveAttempt {
     this.#chain = begun.chain;
     if (begun.state === "copying" || begun.state === "cut-over") {
       log.info("slots are copied", { chain: begun.chain, state: begun.state });
-      await this.#sendPending();
-      if (begun.state === "copying") await this.#cutOver();
-      await this.#activateTarget();
+      await this.#handOver(begun.state === "cut-over");
+      await this.#deleteMovedEvents();
+      await this.#runOnSource({ kind: "activated", id: this.#id });
     }
     slots.watch(undefined);
     await this.#discardLeftBehind();
@@ -251,51 +249,79 @@ class MoveAttempt {
     log.info("slots have moved", { chain: this.#chain, parts: this.#partsSent });
   }
 
+  /** Copies the slots and resolves once the target serves them. */
+  async #handOver(isCutOver: boolean): Promise<void> {
+    const { slots } = this.#context;
+    // After this part, the target refuses the parts and the activation of earlier attempts.
+    await this.#sendPart([]);
+    if (this.#isTargetServing && isCutOver) return;
+    const isMirrored = slots.mirroring() === "on" && !this.#isTargetServing;
+    // Only the earlier attempt knew what the target lacks, so this one copies everything again.
+    if (isCutOver && isMirrored) await this.#reopen();
+    if (isMirrored) await this.#sweepTarget();
+    const copy = new SlotCopy(xxh3, slotSet(this.#move.slots), {
+      slotOfRecord: slots.slotOfRecord,
+      earlyKinds: [...slots.earlyKinds, ...EARLY_CALL_KINDS, RECORD_KIND.due],
+      mirrored: isMirrored ? MIRRORED_CALLS : undefined,
+    });
+    // Writes must be tracked before the first record is read, or the copy could miss one.
+    slots.watch({
+      objectWritten: (id, changes) => copy.changed(id, changes),
+      recordWritten: (key, value, before) => copy.recordChanged(key, value, before),
+    });
+    await this.#catchUp(copy);
+    if (!isCutOver || isMirrored) await this.#cutOver(copy);
+    await this.#activateTarget(copy);
+  }
+
+  async #reopen(): Promise<void> {
+    const outcome = await this.#runOnSource({ kind: "reopen", id: this.#id, chain: this.#chain });
+    if (outcome.kind !== "done") throw new Interrupted("another attempt has begun");
+    this.#context.member.noteChange();
+  }
+
+  /** Deletes the calls that earlier attempts have copied, because they may have ended since. */
+  async #sweepTarget(): Promise<void> {
+    const head = { id: this.#id, chain: this.#chain };
+    for (let start: Uint8Array = new Uint8Array(0); ;) {
+      const outcome = await this.#target.run({ kind: "sweep", ...head, start });
+      if (outcome.kind === "done") return;
+      if (outcome.kind !== "swept") throw new Interrupted("the target has seen a newer attempt");
+      start = outcome.next;
+    }
+  }
+
   /**
    * Keeps the copy up to date until the collection's spec allows the cut-over and the backlog is
    * small, then commits `cut-over`, after which the source refuses writes to the slots.
    */
-  async #cutOver(): Promise<void> {
+  async #cutOver(copy: SlotCopy): Promise<void> {
     const { shard, member } = this.#context;
-    for (let round = 0; ; round += 1) {
-      await this.#catchUp();
-      const isCaughtUp = this.#copy.changes < CUT_OVER_BACKLOG;
+    for (let slowRounds = 0; ;) {
+      await this.#catchUp(copy);
+      slowRounds = copy.changes < CUT_OVER_BACKLOG ? 0 : slowRounds + 1;
+      const isCaughtUp = slowRounds === 0 || slowRounds > ROUNDS_MAX;
       if (isCaughtUp && copiedMoves.get(shard) === undefined) {
         copiedMoves.set(shard, new Set([this.#id]));
         member.noteChange();
       }
       const mayCutOver = this.#desiredState() !== SlotMoveState.COPYING;
-      if (mayCutOver && (isCaughtUp || round > ROUNDS_MAX)) break;
-      if (!mayCutOver) round = 0;
-      await this.#pause(mayCutOver ? 1 : ROUND_PAUSE_MS);
+      if (mayCutOver && isCaughtUp) break;
+      await this.#pause(slowRounds === 0 ? ROUND_PAUSE_MS : 1);
       this.#assertActive();
     }
     const outcome = await this.#runOnSource({ kind: "cut-over", id: this.#id, chain: this.#chain });
     if (outcome.kind !== "done") throw new Interrupted("another attempt has begun");
   }
 
-  /**
-   * Sends the remaining records, which cannot change after the cut-over, tells the target to serve
-   * the slots, and records the activation at the source.
-   */
-  async #activateTarget(): Promise<void> {
+  /** Sends the remaining records, which cannot change any more, and tells the target to serve. */
+  async #activateTarget(copy: SlotCopy): Promise<void> {
     const { slots } = this.#context;
-    await this.#catchUp();
-    await this.#sendPending((reader) => this.#copy.last(reader));
-    // The target learns of an attempt from its first part, so empty slots need an empty one.
-    if (this.#partsSent === 0) await this.#sendPart([]);
-    const command = {
-      kind: "arrive",
-      id: this.#id,
-      chain: this.#chain,
-      parts: this.#partsSent,
-    } as const;
-    if (!this.#isTargetServing) {
-      const outcome = await this.#target.run({ ...command, term: slots.tokenTerm });
-      if (outcome.kind !== "arrived") throw new Interrupted("the target has seen a newer attempt");
-    }
-    await this.#deleteMovedEvents();
-    await this.#runOnSource({ kind: "activated", id: this.#id });
+    await this.#catchUp(copy);
+    for (let more = true; more;) more = await this.#sendStep(() => copy.last(slots.reader));
+    const head = { id: this.#id, chain: this.#chain, parts: this.#partsSent };
+    const outcome = await this.#target.run({ kind: "arrive", ...head, term: slots.tokenTerm });
+    if (outcome.kind !== "arrived") throw new Interrupted("the target has seen a newer attempt");
   }
 
   /** Deletes the pending events of the moved slots at the source; the target delivers them now. */
@@ -389,22 +415,30 @@ class MoveAttempt {
     }
   }
 
-  /** Sends the records that changed since the last round, once those writes are readable. */
-  async #catchUp(): Promise<void> {
-    this.#copy.queueChanges();
-    await new Promise<void>((resolve) => this.#context.slots.whenSettled(resolve));
-    await this.#sendPending();
+  /** Sends the records that changed since the last round, and the rest of the initial scan. */
+  async #catchUp(copy: SlotCopy): Promise<void> {
+    const { slots } = this.#context;
+    await this.#queueChanges(copy);
+    for (let more = true; more;) {
+      more = await this.#sendStep(() => copy.next(slots.reader));
+      if (copy.hasFailed) throw new Interrupted("writes to the slots have outpaced the copy");
+      if (!copy.hasScanned && copy.needsRound) await this.#queueChanges(copy);
+    }
   }
 
-  /** Sends the parts that `next` produces until it has no more; by default, the copy's backlog. */
-  async #sendPending(next = (reader: RecordReader) => this.#copy.next(reader)): Promise<void> {
-    for (;;) {
-      this.#assertActive();
-      const { parts, more } = next(this.#context.slots.reader);
-      for (const part of parts) await this.#sendPart(part);
-      if (!more) return;
-      if (parts.length === 0) await this.#yieldTurn();
-    }
+  /** Queues the reported writes for resending, and waits until they are readable. */
+  #queueChanges(copy: SlotCopy): Promise<void> {
+    copy.queueChanges();
+    return new Promise((resolve) => this.#context.slots.whenSettled(resolve));
+  }
+
+  /** Reads one step of a copy and sends its parts. Returns true if another step is needed. */
+  async #sendStep(read: () => CopyStep): Promise<boolean> {
+    this.#assertActive();
+    const { parts, more } = read();
+    for (const part of parts) await this.#sendPart(part);
+    if (more && parts.length === 0) await this.#yieldTurn();
+    return more;
   }
 
   async #sendPart(changes: readonly PartChange[]): Promise<void> {

@@ -17,8 +17,15 @@ import { refuse } from "../base/errors.ts";
 /** Hears of every change as it is decided, before it can be read. */
 export interface SlotWatcher {
   objectWritten(id: string, changes: readonly ObjectChange[]): void;
-  /** A record of the shard itself, such as a remembered request. Undefined: it was deleted. */
-  recordWritten(key: Uint8Array, value: Uint8Array | undefined): void;
+  /**
+   * Reports a record of the shard itself, such as a remembered request. `value` is undefined for a
+   * deletion, which for a call's record must be reported while `before` still has the record.
+   */
+  recordWritten(
+    key: Uint8Array,
+    value: Uint8Array | undefined,
+    before: Pick<RecordReader, "get">,
+  ): void;
 }
 
 /** Hears of changes of objects. They can be read once {@link ShardSlots.whenSettled} says so. */
@@ -39,7 +46,7 @@ export function withListener(
       watcher?.objectWritten(id, changes);
       listener.objectWritten(id);
     },
-    recordWritten: (key, value) => watcher?.recordWritten(key, value),
+    recordWritten: (key, value, before) => watcher?.recordWritten(key, value, before),
   };
 }
 
@@ -63,6 +70,14 @@ export interface ShardSlots extends SlotPlaces {
   readonly reader: RecordReader;
   /** With which slot records of the shard itself go. */
   readonly slotOfRecord: RecordSlots;
+  /** The kinds of the shard's own records that grow with its size and are copied early. */
+  readonly earlyKinds: readonly number[];
+  /**
+   * Whether moves from this shard mirror the records of calls and may be reopened. Once a `begin`
+   * has been applied while this is "on", it stays so. "awaited" means that the generation allows
+   * it, but not all replicas have confirmed their support. Asking raises the feature level.
+   */
+  mirroring(): "on" | "awaited" | "deferred";
   /** The last term of the exclusive tokens that do not move as records; 0 if there are none. */
   readonly tokenTerm: number;
   /**
@@ -92,6 +107,8 @@ export function refusalOfMark(mark: SlotMark, partition: number): GrpcFailure | 
     case "incoming":
       return stillMoving(partition);
     case "gone":
+      // A caller that was sent to the target would wait there even if the move is reopened.
+      if (mark.isInTransit === true) return stillMoving(mark.partition);
       return refuse(
         "WRONG_PARTITION",
         `the object has moved from partition ${partition} to partition ${mark.partition}`,

@@ -259,7 +259,7 @@ describe.each([
     expect([heard, poll.answer]).toEqual([["other"], undefined]);
     const chain = bed.partition.shard.slots.ledger.outgoing[0]?.chain ?? 0;
     await bed.move({ kind: "cut-over", id: 1, chain });
-    expect(poll.answer).toBe("WRONG_PARTITION");
+    expect(poll.answer).toBe("SLOT_MOVING");
   });
 });
 

@@ -20,10 +20,12 @@ export {
   bringsDurableCalls,
   deleteMovedInvocation,
   discardLeftBehind,
+  EARLY_CALL_KINDS,
   isCallFormatRecord,
   isDurableRecord,
   isInvocationRecord,
   leftBehindFrom,
+  MIRRORED_CALLS,
   slotOfInvocationRecord,
 } from "./moving.ts";
 export { dueReceipts, RECEIPTS_MAX } from "./receipts.ts";

@@ -1,5 +1,6 @@
 // How the records of invocations take part in moves and backups, and which releases can read them.
 import type {
+  MirroredRecords,
   MoveCommand,
   RecordReader,
   RecordWriter,
@@ -20,6 +21,16 @@ import { deleteQueued } from "./records.ts";
 const SEND_ID = /^later \S+ send /;
 /** Most records that one page of `leftBehindFrom` reads. Their keys fit into one command. */
 const PAGE_RECORDS = 500;
+
+/** All records of invocations, for a move that mirrors them. */
+export const MIRRORED_CALLS: MirroredRecords = {
+  first: INVOCATION_KINDS.first,
+  last: INVOCATION_KINDS.last,
+  slotOf: storedSlotOf,
+};
+
+/** The kinds whose records {@link slotOfInvocationRecord} never leaves until the cut-over. */
+export const EARLY_CALL_KINDS: readonly number[] = [KIND.expiry, KIND.receipt, KIND.finished];
 
 /**
  * Deletes the local records of a queued invocation whose slot has moved to another partition, so
@@ -79,10 +90,10 @@ function brings(command: MoveCommand, isWanted: typeof isDurableRecord): boolean
 }
 
 /**
- * Returns the slot with which a record moves; see `RecordSlots`. A move does not copy deletions, so
- * the waiting index and the records of pending durable calls move after the cut-over, when they
- * cannot change any more. Otherwise the target would start an alarm that was cancelled or postponed
- * during the copy. Dead letters, sends and holders move then too, so that none comes back.
+ * Returns the slot with which a record moves; see `RecordSlots`. A move that does not mirror copies
+ * no deletions, so the waiting index and the records of pending durable calls move after the
+ * cut-over, when they cannot change any more. Otherwise the target would start an alarm that was
+ * cancelled or postponed during the copy. Dead letters, sends and holders move then too.
  */
 export function slotOfInvocationRecord(
   key: Uint8Array,

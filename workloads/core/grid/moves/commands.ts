@@ -24,6 +24,22 @@ export type MoveCommand =
   | ({ readonly kind: "begin" } & Pick<OutgoingMove, "id" | "to" | "spans">)
   /** At the source: stops serving the slots, so that no later write changes them. */
   | { readonly kind: "cut-over"; readonly id: number; readonly chain: number }
+  /**
+   * At the source: serves the slots again after a cut-over. The target must have accepted a part of
+   * the attempt `chain`, so that no earlier attempt can activate it. It needs feature level 12.
+   */
+  | { readonly kind: "reopen"; readonly id: number; readonly chain: number }
+  /**
+   * At the target, after the first part of an attempt: deletes one batch of the mirrored records
+   * that earlier attempts have left. `start` is a key without its shard prefix, or empty for the
+   * first batch. It needs feature level 12.
+   */
+  | {
+      readonly kind: "sweep";
+      readonly id: number;
+      readonly chain: number;
+      readonly start: Uint8Array;
+    }
   /** At the source: records that the target now serves the slots. */
   | { readonly kind: "activated"; readonly id: number }
   /** At the source: deletes the next batch of objects that have moved away. */
@@ -48,6 +64,8 @@ export type MoveOutcome =
   | { readonly kind: "done" }
   /** A `clean` command has not reached the end of the shard and must be repeated. */
   | { readonly kind: "more" }
+  /** A `sweep` command has not reached the end. `next` is the start of the next one. */
+  | { readonly kind: "swept"; readonly next: Uint8Array }
   /** A newer attempt exists or parts are missing, so the source must start a new attempt. */
   | { readonly kind: "superseded" }
   /** The target serves the slots and needs no more parts. */
@@ -60,6 +78,8 @@ const COMMANDS = [
   "clean",
   "take",
   "arrive",
+  "reopen",
+  "sweep",
 ] as const satisfies readonly MoveCommand["kind"][];
 const OUTCOMES = [
   "begun",
@@ -67,6 +87,7 @@ const OUTCOMES = [
   "more",
   "superseded",
   "arrived",
+  "swept",
 ] as const satisfies readonly MoveOutcome["kind"][];
 const CHANGES = [
   "wipe",
@@ -81,7 +102,7 @@ const STATES: readonly OutgoingState[] = ["copying", "cut-over", "activated", "c
 export function changesPlaces(command: MoveCommand): boolean {
   const { kind } = command;
   if (kind === "take") return command.part === 1;
-  return kind === "cut-over" || kind === "arrive" || kind === "activated";
+  return kind === "cut-over" || kind === "reopen" || kind === "arrive" || kind === "activated";
 }
 
 /** True if the command updates an object in place, which older releases cannot do. */
@@ -100,8 +121,11 @@ export function encodeMoveCommand(command: MoveCommand): Uint8Array {
       writeSpans(writer, command.spans);
       break;
     case "cut-over":
+    case "reopen":
+    case "sweep":
       writer.varint(command.id);
       writer.varint(command.chain);
+      if (command.kind === "sweep") writer.bytes(command.start);
       break;
     case "activated":
     case "clean":
@@ -151,7 +175,12 @@ function readCommand(reader: ByteReader, kind: MoveCommand["kind"]): MoveCommand
       return { kind, id, to, spans: readSpans(reader) };
     }
     case "cut-over":
+    case "reopen":
       return { kind, id: reader.varint(), chain: reader.varint() };
+    case "sweep": {
+      const [id, chain] = [reader.varint(), reader.varint()];
+      return { kind, id, chain, start: reader.bytes(reader.remaining) };
+    }
     case "activated":
     case "clean":
       return { kind, id: reader.varint() };
@@ -191,6 +220,7 @@ export function encodeMoveOutcome(outcome: MoveOutcome): Uint8Array {
     writer.varint(outcome.chain);
     writer.byte(STATES.indexOf(outcome.state));
   }
+  if (outcome.kind === "swept") writer.bytes(outcome.next);
   return writer.finish();
 }
 
@@ -199,6 +229,10 @@ export function decodeMoveOutcome(bytes: Uint8Array): MoveOutcome | undefined {
   const reader = new ByteReader(bytes);
   const kind = OUTCOMES[reader.byte()];
   if (kind === undefined) return undefined;
+  if (kind === "swept") {
+    const next = Uint8Array.from(reader.bytes(reader.remaining));
+    return reader.failed || reader.remaining > 0 ? undefined : { kind, next };
+  }
   if (kind !== "begun") return reader.failed || reader.remaining > 0 ? undefined : { kind };
   const chain = reader.varint();
   const state = STATES[reader.byte()];

@@ -10,13 +10,13 @@ import {
   eventKey,
   objectKey,
   parseKey,
-  RECORD_KIND,
   textBytes,
 } from "#workloads/core/grid/store/index.ts";
 
 import type { PartChange } from "./commands.ts";
-import type { RecordReader } from "./machine.ts";
+import type { MirroredRecords, RecordReader } from "./machine.ts";
 import { recordKeyOf } from "./machine.ts";
+import { PartBuilder } from "./part-builder.ts";
 
 /** Decides whether and when a shard's bookkeeping record (empty object id) moves with a slot. */
 export interface RecordSlots {
@@ -31,10 +31,24 @@ export interface RecordSlots {
   (key: Uint8Array, value: Uint8Array): number | "last" | { readonly last: number } | undefined;
 }
 
-/** The target size of a part, chosen to fit into a Raft log entry of 96 KiB. */
-const PART_BYTES = 64 * 1024;
-/** A larger value is split into pieces of this size, because a Raft command is limited to 1 MiB. */
-const PIECE_BYTES = 512 * 1024;
+/** How one attempt treats the bookkeeping records of its shard. */
+export interface CopyRules {
+  readonly slotOfRecord: RecordSlots;
+  /** Kinds of which no record is sent after the cut-over. The last scan does not read them. */
+  readonly earlyKinds: readonly number[];
+  /**
+   * These records are mirrored, whatever `slotOfRecord` says about them. The target must have
+   * deleted those of earlier attempts. Undefined if the move cannot mirror.
+   */
+  readonly mirrored: MirroredRecords | undefined;
+}
+
+/** With this many reported changes, the driver should queue them even during the initial scan. */
+const ROUND_CHANGES = 10_000;
+/** The most changes that are held between two rounds. A copy that needs more has failed. */
+const TRACKED_MAX = 250_000;
+/** While changes wait for resending, the initial scan gets one step in this many. */
+const SCAN_PERIOD = 4;
 /** The most keys that one step scans, so that a step does not block the event loop. */
 const KEYS_MAX = 2_000;
 /** The lowest record kind of a shard's bookkeeping records; scans start there. */
@@ -57,8 +71,9 @@ export interface CopyStep {
 }
 
 /**
- * Tracks which records the source still has to send in one attempt of a move. It first scans all
- * records in key order while writes continue, then resends the records written meanwhile.
+ * Tracks which records the source still has to send in one attempt of a move. It scans all
+ * records in key order while writes continue, and resends the records written meanwhile. The two
+ * alternate, so the memory for changes depends on the write rate and not on the partition's size.
  *
  * The class does no I/O. Its driver asks it for parts, and must report every write from before the
  * first part is read.
@@ -66,18 +81,23 @@ export interface CopyStep {
 export class SlotCopy {
   private readonly hasher: Hasher;
   private readonly isMoving: (slot: number) => boolean;
-  private readonly slotOfRecord: RecordSlots;
+  private readonly rules: CopyRules;
   private readonly wholeEntriesMax: number;
   /** The key at which the initial scan resumes. Set by `scan`; undefined before the first step. */
   private scanCursor: Uint8Array | undefined;
   private isScanned = false;
+  private steps = 0;
+  /** The entry keys in `changedIds`. `changed` raises it, and `queueChanges` resets it. */
+  private changedEntries = 0;
+  /** Set by `hasRoom` when a change could not be tracked; never reset. */
+  private isOverrun = false;
   /** Objects written since the last `queueChanges`. Their new values may not be readable yet. */
   private readonly changedIds = new Map<string, ChangedEntries>();
   /** The same for bookkeeping records, each key as its `byteText`. */
   private readonly changedKeys = new Set<string>();
   /** Objects to resend. `queueChanges` adds them; `resendChanged` removes each when it is done. */
-  private resendIds: (readonly [string, ChangedEntries])[] = [];
-  private resendKeys: string[] = [];
+  private readonly resendIds: (readonly [string, ChangedEntries])[] = [];
+  private readonly resendKeys: string[] = [];
   /**
    * The key at which to resume the last object of `resendIds` if it did not fit into one step. Set
    * and reset by `resendObject`; undefined between objects.
@@ -94,18 +114,28 @@ export class SlotCopy {
   constructor(
     hasher: Hasher,
     isMoving: (slot: number) => boolean,
-    slotOfRecord: RecordSlots,
+    rules: CopyRules,
     wholeEntriesMax = WHOLE_ENTRIES_MAX,
   ) {
     this.wholeEntriesMax = wholeEntriesMax;
     this.hasher = hasher;
     this.isMoving = isMoving;
-    this.slotOfRecord = slotOfRecord;
+    this.rules = rules;
   }
 
   /** The number of objects and bookkeeping records written since the last `queueChanges`. */
   get changes(): number {
     return this.changedIds.size + this.changedKeys.size;
+  }
+
+  /** True if the driver should call `queueChanges` before the next step. */
+  get needsRound(): boolean {
+    return !this.hasResends && this.changes + this.changedEntries >= ROUND_CHANGES;
+  }
+
+  /** True if writers have outpaced the copy, so that it has missed changes and must not be used. */
+  get hasFailed(): boolean {
+    return this.isOverrun;
   }
 
   /** True once the initial scan has covered all records. */
@@ -115,37 +145,53 @@ export class SlotCopy {
 
   /** Reports a write to an object. Objects outside the moving slots are ignored. */
   changed(id: string, changes: readonly ObjectChange[]): void {
-    if (!this.isMoving(slotOf(this.hasher, id))) return;
+    if (!this.isMoving(slotOf(this.hasher, id)) || !this.hasRoom()) return;
     const isCleared = changes.some(({ kind }) => kind === "clear");
     const keys = isCleared ? "all" : (this.changedIds.get(id) ?? new Set<string>());
     this.changedIds.set(id, keys);
     if (keys === "all") return;
+    const before = keys.size;
     for (const change of changes) if (change.kind === "entry") keys.add(change.key);
+    this.changedEntries += keys.size - before;
   }
 
   /**
    * Reports a write to one of the shard's bookkeeping records. Only those to resend are tracked.
+   * For a deletion, `before` must still have the record, whose value names its slot.
    */
-  recordChanged(key: Uint8Array, value: Uint8Array | undefined): void {
-    if (value === undefined || !this.movesWithSlots(key, value)) return;
+  recordChanged(
+    key: Uint8Array,
+    value: Uint8Array | undefined,
+    before: Pick<RecordReader, "get">,
+  ): void {
+    const known = value ?? (this.isMirrored(key[5]) ? before.get(key)?.value : undefined);
+    if (known === undefined || !this.movesWithSlots(key, known) || !this.hasRoom()) return;
     this.changedKeys.add(byteText(key));
+  }
+
+  private hasRoom(): boolean {
+    this.isOverrun ||= this.changes + this.changedEntries >= TRACKED_MAX;
+    return !this.isOverrun;
   }
 
   /**
    * Queues the reported writes for resending. The driver must wait until those writes are readable
-   * before it calls `next`.
+   * before it calls `next`, and must not call this while earlier changes wait for resending.
    */
   queueChanges(): void {
-    this.resendIds = [...this.resendIds, ...this.changedIds];
+    for (const object of this.changedIds) this.resendIds.push(object);
     for (const key of this.changedKeys) this.resendKeys.push(key);
     this.changedIds.clear();
     this.changedKeys.clear();
+    this.changedEntries = 0;
   }
 
-  /** Reads the next parts: from the initial scan until it is complete, then from queued changes. */
+  /** Reads the next parts: from the queued changes or from the initial scan. */
   next(reader: RecordReader): CopyStep {
     const builder = new PartBuilder();
-    if (!this.isScanned) this.scan(reader, builder);
+    this.steps += 1;
+    const isScanDue = !this.hasResends || this.steps % SCAN_PERIOD === 0;
+    if (!this.isScanned && isScanDue) this.scan(reader, builder);
     else this.resendChanged(reader, builder);
     return { parts: builder.parts, more: !this.isScanned || this.hasResends };
   }
@@ -157,9 +203,15 @@ export class SlotCopy {
   /** Reads the next parts of the bookkeeping records that are sent only after the cut-over. */
   last(reader: RecordReader): CopyStep {
     const builder = new PartBuilder();
-    const { start, end } = bookkeepingRange(reader.number);
+    const { number } = reader;
+    const start = this.finalCursor ?? recordKeyOf(number, FIRST_KIND, "");
     let scannedKeys = 0;
-    for (const { key, value } of reader.scan({ start: this.finalCursor ?? start, end })) {
+    for (const { key, value } of reader.scan({ start, end: afterBookkeeping(number) })) {
+      const kind = key[5] ?? 0;
+      if (this.rules.earlyKinds.includes(kind) || this.isMirrored(kind)) {
+        this.finalCursor = recordKeyOf(number, kind + 1, "");
+        return { parts: builder.parts, more: true };
+      }
       if (this.movesAfterCutOver(key, value)) builder.put(key, value);
       scannedKeys += 1;
       if (!builder.isFull && scannedKeys < KEYS_MAX) continue;
@@ -190,24 +242,32 @@ export class SlotCopy {
     this.isScanned = true;
   }
 
+  private isMirrored(kind = 0): boolean {
+    const { mirrored } = this.rules;
+    return mirrored !== undefined && kind >= mirrored.first && kind <= mirrored.last;
+  }
+
   private movesWithSlots(key: Uint8Array, value: Uint8Array): boolean {
-    const slot = this.slotOfRecord(key, value);
+    const { mirrored, slotOfRecord } = this.rules;
+    const slot = this.isMirrored(key[5]) ? mirrored?.slotOf(key, value) : slotOfRecord(key, value);
     return typeof slot === "number" && this.isMoving(slot);
   }
 
   private movesAfterCutOver(key: Uint8Array, value: Uint8Array): boolean {
-    const slot = this.slotOfRecord(key, value);
+    const slot = this.rules.slotOfRecord(key, value);
     return slot === "last" || (typeof slot === "object" && this.isMoving(slot.last));
   }
 
   private resendChanged(reader: RecordReader, builder: PartBuilder): void {
-    while (!builder.isFull) {
+    for (let keys = 0; !builder.isFull; keys += 1) {
+      if (keys === KEYS_MAX) return;
       const text = this.resendKeys.pop();
       if (text === undefined) break;
       const key = textBytes(text);
       const stored = reader.get(key);
       if (stored !== undefined && this.movesWithSlots(key, stored.value))
         builder.put(key, stored.value);
+      else if (this.isMirrored(key[5])) builder.putOrRemove(key, undefined);
     }
     while (!builder.isFull) {
       const key = this.entryKeys.pop();
@@ -254,67 +314,8 @@ export class SlotCopy {
   }
 }
 
-/** Collects the changes of one step and groups them into parts. */
-class PartBuilder {
-  readonly parts: PartChange[][] = [];
-  private totalBytes = 0;
-  private bytes = 0;
-
-  get isFull(): boolean {
-    return this.totalBytes >= PART_BYTES;
-  }
-
-  wipe(id: string): void {
-    this.add({ kind: "wipe", id }, id.length);
-  }
-
-  /**
-   * Adds a record of an object. The object's first record is preceded by a wipe, which removes
-   * anything that an earlier attempt left at the target.
-   */
-  record(id: string, key: Uint8Array, value: Uint8Array): void {
-    if (parseKey(key).kind === RECORD_KIND.object) this.wipe(id);
-    this.put(key, value);
-  }
-
-  /** Adds the record of an object whose entries stay at the target. */
-  replace(key: Uint8Array, value: Uint8Array): void {
-    this.add({ kind: "replace", key: key.subarray(4), value }, key.byteLength + value.byteLength);
-  }
-
-  putOrRemove(key: Uint8Array, value: Uint8Array | undefined): void {
-    if (value === undefined) this.add({ kind: "remove", key: key.subarray(4) }, key.byteLength);
-    else this.put(key, value);
-  }
-
-  put(key: Uint8Array, value: Uint8Array): void {
-    const rest = key.subarray(4);
-    const piece = (at: number): Uint8Array => value.subarray(at, at + PIECE_BYTES);
-    this.add({ kind: "put", key: rest, value: piece(0) }, rest.byteLength + piece(0).byteLength);
-    for (let at = PIECE_BYTES; at < value.byteLength; at += PIECE_BYTES) {
-      this.add({ kind: "append", key: rest, value: piece(at) }, piece(at).byteLength);
-    }
-  }
-
-  private add(change: PartChange, bytes: number): void {
-    const list = this.parts.at(-1);
-    if (list === undefined || this.bytes + bytes > PIECE_BYTES) {
-      this.parts.push([change]);
-      this.bytes = bytes;
-    } else {
-      list.push(change);
-      this.bytes += bytes;
-    }
-    this.totalBytes += bytes;
-  }
-}
-
 function idOf(key: Uint8Array): string {
   return key[4] === 0 ? "" : parseKey(key).id;
-}
-
-function bookkeepingRange(shard: number) {
-  return { start: recordKeyOf(shard, FIRST_KIND, ""), end: afterBookkeeping(shard) };
 }
 
 function afterBookkeeping(shard: number): Uint8Array {

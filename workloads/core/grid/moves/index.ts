@@ -9,7 +9,7 @@ export {
 } from "./commands.ts";
 export type { MoveCommand, MoveOutcome, PartChange } from "./commands.ts";
 export { SlotCopy } from "./copy.ts";
-export type { CopyStep, RecordSlots } from "./copy.ts";
+export type { CopyRules, CopyStep, RecordSlots } from "./copy.ts";
 export { SlotLedger, slotSet } from "./ledger.ts";
 export type {
   IncomingMove,
@@ -20,4 +20,4 @@ export type {
   SlotSpan,
 } from "./ledger.ts";
 export { LEDGER_KIND, ledgerKey, recordKeyOf, SlotMoves } from "./machine.ts";
-export type { MoveHost, RecordReader, RecordWriter } from "./machine.ts";
+export type { MirroredRecords, MoveHost, RecordReader, RecordWriter } from "./machine.ts";

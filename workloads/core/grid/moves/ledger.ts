@@ -35,11 +35,15 @@ export type SlotMark =
   | { readonly kind: "owned" }
   /** The slot is being copied here, and this partition does not serve it yet. */
   | { readonly kind: "incoming" }
-  /** This partition has handed the slot over to `partition` and does not serve it. */
-  | { readonly kind: "gone"; readonly partition: number };
+  /**
+   * This partition has handed the slot over to `partition` and does not serve it. `isInTransit` is
+   * true until that partition is known to serve it; until then the slot may come back.
+   */
+  | { readonly kind: "gone"; readonly partition: number; readonly isInTransit?: boolean };
 
 /**
- * The phase of a move at its source. A move passes through the phases in this order.
+ * The phase of a move at its source. A move passes through the phases in this order, except that
+ * `reopen` takes it from `cut-over` back to `copying`.
  *
  * - `copying`: the source still serves the slots while it copies their records to the target.
  * - `cut-over`: the source has stopped serving the slots and sends the last changes.
@@ -123,6 +127,11 @@ export class SlotLedger {
     return [...this.incomingById.values()];
   }
 
+  /** The number of incoming moves that are complete. It only grows. */
+  get arrivals(): number {
+    return this.arrivedIds.size;
+  }
+
   markOf(slot: number): SlotMark {
     switch (this.marks[slot]) {
       case OWNED:
@@ -130,7 +139,11 @@ export class SlotLedger {
       case INCOMING:
         return { kind: "incoming" };
       case GONE:
-        return { kind: "gone", partition: this.newOwners[slot] ?? 0 };
+        return {
+          kind: "gone",
+          partition: this.newOwners[slot] ?? 0,
+          isInTransit: this.isOnItsWay(slot),
+        };
       default:
         return { kind: "plain" };
     }
@@ -173,6 +186,18 @@ export class SlotLedger {
     if (move.state !== "copying") return true;
     this.outgoingById.set(id, { ...move, state: "cut-over" });
     this.mark(move.spans, GONE, move.to);
+    return true;
+  }
+
+  /**
+   * Undoes a cut-over. Returns false, with no change, unless `chain` is the newest and the target's
+   * activation is not recorded.
+   */
+  reopen(id: number, chain: number): boolean {
+    const move = this.outgoingById.get(id);
+    if (move?.chain !== chain || move.state !== "cut-over") return false;
+    this.outgoingById.set(id, { ...move, state: "copying" });
+    this.mark(move.spans, OWNED, 0);
     return true;
   }
 

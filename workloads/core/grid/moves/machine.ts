@@ -11,6 +11,7 @@ import {
   afterObject,
   afterShard,
   clearRange,
+  compareBytes,
   decodeRecord,
   dueKey,
   firstEndMs,
@@ -40,8 +41,19 @@ export interface RecordWriter extends RecordReader {
   set(key: Uint8Array, value: Uint8Array | undefined): void;
 }
 
+/**
+ * The bookkeeping records that a move can mirror: copy before the cut-over, with their deletions.
+ * They are those of the kinds `first` to `last`, and each belongs to one slot.
+ */
+export interface MirroredRecords {
+  readonly first: number;
+  readonly last: number;
+  slotOf(key: Uint8Array, value: Uint8Array): number;
+}
+
 /** The hooks through which a shard type handles its own bookkeeping records during a move. */
 export interface MoveHost {
+  readonly mirrored: MirroredRecords;
   /**
    * Offers an incoming bookkeeping record to the shard. Returns true if the shard has handled the
    * record itself, and false if the record should be stored unchanged.
@@ -55,6 +67,9 @@ export interface MoveHost {
 export const LEDGER_KIND = 8;
 /** One `clean` command stops at the first object boundary after scanning this many keys. */
 const CLEAN_KEYS = 1_000;
+/** One `sweep` command stops after reading this many records, or this many bytes of values. */
+const SWEEP_KEYS = 1_000;
+const SWEEP_BYTES = 4 * 1024 * 1024;
 
 /**
  * The part of a partition's state machine that applies move commands: it updates the slot ledger,
@@ -106,6 +121,12 @@ export class SlotMoves {
         const isCut = this.currentLedger.cutOver(command.id, command.chain);
         return this.saveLedger(writer, { kind: isCut ? "done" : "superseded" });
       }
+      case "reopen": {
+        const isOpen = this.currentLedger.reopen(command.id, command.chain);
+        return this.saveLedger(writer, { kind: isOpen ? "done" : "superseded" });
+      }
+      case "sweep":
+        return { outcome: this.sweep(command, writer), objects: 0 };
       case "activated":
         this.currentLedger.activated(command.id);
         return this.saveLedger(writer, { kind: "done" });
@@ -158,6 +179,34 @@ export class SlotMoves {
       default:
         return assertNever(verdict);
     }
+  }
+
+  private sweep(command: Extract<MoveCommand, { kind: "sweep" }>, writer: RecordWriter) {
+    const move = this.currentLedger.incoming.find(({ id }) => id === command.id);
+    // A delayed command must not delete the records that later parts have brought.
+    if (move?.chain !== command.chain || move.parts !== 1) return { kind: "superseded" as const };
+    const { mirrored } = this.host;
+    const { number } = writer;
+    const first = recordKeyOf(number, mirrored.first, "");
+    const given = withShardPrefix(number, command.start);
+    const start = compareBytes(given, first) > 0 ? given : first;
+    const end = recordKeyOf(number, mirrored.last + 1, "");
+    const isMoving = slotSet(move.spans);
+    const stale: Uint8Array[] = [];
+    let next: Uint8Array | undefined;
+    let keys = 0;
+    let bytes = 0;
+    for (const { key, value } of writer.scan({ start, end })) {
+      if (keys === SWEEP_KEYS || bytes >= SWEEP_BYTES) {
+        next = Uint8Array.from(key.subarray(4));
+        break;
+      }
+      keys += 1;
+      bytes += value.byteLength;
+      if (isMoving(mirrored.slotOf(key, value))) stale.push(Uint8Array.from(key));
+    }
+    for (const key of stale) writer.set(key, undefined);
+    return next === undefined ? { kind: "done" as const } : { kind: "swept" as const, next };
   }
 
   /** Applies one change of a part, and returns the change in the number of live objects. */

@@ -22,7 +22,7 @@ import {
   encodeMoveCommand,
   encodeMoveOutcome,
 } from "./commands.ts";
-import type { RecordSlots } from "./copy.ts";
+import type { CopyRules, RecordSlots } from "./copy.ts";
 import { SlotCopy } from "./copy.ts";
 import { SlotLedger, slotSet } from "./ledger.ts";
 import type { RecordWriter } from "./machine.ts";
@@ -40,6 +40,17 @@ const REMEMBERED = 6;
 /** Kind of one that goes with the last parts of its slot. */
 const WAITING = 9;
 const SESSION = 4;
+const CALL = 16;
+const MIRRORED = {
+  first: CALL,
+  last: CALL,
+  slotOf: (_: Uint8Array, value: Uint8Array) => (value[0] ?? 0) * 16,
+};
+const NO_RECORDS: CopyRules = {
+  slotOfRecord: () => undefined,
+  earlyKinds: [],
+  mirrored: undefined,
+};
 
 /** The records and the state machine of one partition. */
 class Partition implements RecordWriter {
@@ -53,7 +64,7 @@ class Partition implements RecordWriter {
   }
 
   private newMachine(): SlotMoves {
-    return new SlotMoves(xxh3, { adopt: () => false, beside: () => [] });
+    return new SlotMoves(xxh3, { mirrored: MIRRORED, adopt: () => false, beside: () => [] });
   }
 
   /** As after a restart: what is in memory is made anew from the records. */
@@ -166,7 +177,7 @@ class World {
     at.set(recordKeyOf(at.number, WAITING, `${id} ${version}`), new Uint8Array(Buffer.from(id)));
     if (at === this.source) {
       this.#copy?.changed(id, changes);
-      this.#copy?.recordChanged(own, Buffer.from(id));
+      this.#copy?.recordChanged(own, Buffer.from(id), at);
     }
   }
 
@@ -196,7 +207,8 @@ class World {
       return key[5] === WAITING ? { last: slot } : slot;
     };
     // Objects with one entry are resent whole, and larger ones by their changes.
-    const copy = new SlotCopy(xxh3, isIn, slotOfRecord, 1);
+    const rules = { slotOfRecord, earlyKinds: [REMEMBERED], mirrored: undefined };
+    const copy = new SlotCopy(xxh3, isIn, rules, 1);
     this.#copy = copy;
     const begun = this.source.run({ kind: "begin", ...MOVE });
     if (begun.kind !== "begun") throw new Error("not begun");
@@ -349,7 +361,7 @@ describe("a move of slots", () => {
     const record = { version: 1, tombstone: false, entryCount: 1_500, hasEvent: false };
     source.set(objectKey(0, id), encodeRecord({ ...record, inline: undefined }));
     for (let row = 0; row < 1_500; row += 1) source.set(entryKey(0, id, `t/${row}`), END);
-    const copy = new SlotCopy(xxh3, isIn, () => undefined);
+    const copy = new SlotCopy(xxh3, isIn, NO_RECORDS);
     while (!copy.hasScanned) copy.next(source);
     source.set(entryKey(0, id, "t/new"), END);
     source.set(entryKey(0, id, "t/7"), undefined);
@@ -370,7 +382,7 @@ describe("a move of slots", () => {
     const record = { version: 1, tombstone: false, entryCount: 1, hasEvent: false };
     source.set(objectKey(0, id), encodeRecord({ ...record, inline: undefined }));
     source.set(entryKey(0, id, "blob"), value);
-    const copy = new SlotCopy(xxh3, isIn, () => undefined);
+    const copy = new SlotCopy(xxh3, isIn, NO_RECORDS);
     source.run({ kind: "begin", ...MOVE });
     const { parts } = copy.next(source);
     expect(parts.length).toBeGreaterThan(2);
@@ -384,7 +396,40 @@ describe("a move of slots", () => {
   });
 });
 
+it("a sweep deletes the moving slots' records in batches, and only before part 2", () => {
+  const target = new Partition(1);
+  const [moving, staying] = [Uint8Array.of(0), Uint8Array.of(64)];
+  const keyOf = (name: string): Uint8Array => recordKeyOf(1, CALL, name);
+  for (let at = 0; at < 1_500; at += 1) target.set(keyOf(`${at}`), moving);
+  target.set(keyOf("own"), staying);
+  const head = { id: MOVE.id, from: 0, spans: SPANS, chain: 2 };
+  const sweep = (start: Uint8Array = new Uint8Array(0), chain = 2): MoveOutcome =>
+    target.run({ kind: "sweep", id: MOVE.id, chain, start });
+  target.run({ kind: "take", ...head, part: 1, changes: [] });
+  expect(sweep(undefined, 1)).toEqual({ kind: "superseded" });
+  const first = sweep();
+  if (first.kind !== "swept") throw new Error("one batch has deleted all");
+  expect(sweep(first.next)).toEqual({ kind: "done" });
+  const changes = [{ kind: "put" as const, key: keyOf("new").subarray(4), value: moving }];
+  target.run({ kind: "take", ...head, part: 2, changes });
+  expect(sweep()).toEqual({ kind: "superseded" });
+  const left = Array.from(target.scan({ start: keyOf(""), end: END }), ({ key }) => parseKey(key));
+  expect(left.map(({ entryKey: name }) => name)).toEqual(["new", "own"]);
+});
+
 describe("a ledger", () => {
+  it("reopens a move only for the newest attempt, and never after its activation", () => {
+    const ledger = new SlotLedger();
+    ledger.begin(MOVE);
+    ledger.cutOver(7, 1);
+    ledger.begin(MOVE);
+    expect([ledger.reopen(7, 1), ledger.reopen(7, 2)]).toEqual([false, true]);
+    expect(ledger.markOf(0)).toEqual({ kind: "owned" });
+    ledger.cutOver(7, 2);
+    ledger.activated(7);
+    expect(ledger.reopen(7, 2)).toBe(false);
+  });
+
   it("is the same after it was kept", () => {
     const ledger = new SlotLedger();
     ledger.begin(MOVE);
@@ -393,7 +438,7 @@ describe("a ledger", () => {
     ledger.accept({ id: 9, from: 3, spans: [{ first: 5, last: 5 }], chain: 4, part: 1 });
     const again = SlotLedger.decode(ledger.encode());
     expect(again.encode()).toEqual(ledger.encode());
-    expect(again.markOf(2048)).toEqual({ kind: "gone", partition: 1 });
+    expect(again.markOf(2048)).toEqual({ kind: "gone", partition: 1, isInTransit: true });
     expect(again.markOf(5)).toEqual({ kind: "incoming" });
     expect(again.markOf(1024)).toEqual({ kind: "plain" });
   });

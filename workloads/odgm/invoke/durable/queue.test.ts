@@ -207,6 +207,23 @@ it("keeps the order of sends through a retry, a restart and a clock that is set 
   expect(bed.started.join("")).toBe("11123456");
 });
 
+it("keeps no timer for the calls of an incoming slot, and starts them when it has arrived", () => {
+  const ledger = { arrivals: 0, isOnItsWay: (): boolean => ledger.arrivals === 0 };
+  const markOf = () => ({ kind: ledger.arrivals === 0 ? "incoming" : "owned" });
+  Object.assign(bed.shards[0], { slots: { ledger, markOf } });
+  pass(5);
+  const idleTimers = jest.getTimerCount();
+  const objects = labels(3 * PAGE_MAX);
+  for (const object of objects) bed.alarm(object);
+  pass(50);
+  expect([bed.started, jest.getTimerCount()]).toEqual([[], idleTimers]);
+  ledger.arrivals = 1;
+  bed.queue.wake();
+  pass(5);
+  bed.drain();
+  expect(bed.started).toHaveLength(objects.length);
+});
+
 it("lets a delayed send join the order when it is due", () => {
   bed.send("a", "b", "late", 60_000);
   for (const label of "34") bed.send("a", "b", label, 100);

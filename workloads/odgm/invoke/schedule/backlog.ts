@@ -58,7 +58,9 @@ export class Backlog {
   /** The calls that wait after a failed attempt. A new leader retries them at once. */
   readonly #pauses = new Map<string, Pause>();
   readonly #ready = new Map<AttemptKind, WaitingLine<DueCall>>();
-  readonly #marks = new SendMarks();
+  #marks = new SendMarks();
+  /** The ledger's count of completed incoming moves, as `followArrivals` saw it last. */
+  #arrivals = 0;
   #isClosed = false;
 
   constructor(at: LedPartition, host: BacklogHost) {
@@ -98,8 +100,22 @@ export class Backlog {
     this.#host.guard.run(() => this.#admit(name, listed.id));
   }
 
+  /**
+   * Reads the indexes again if slots have arrived. Their calls were ignored until then, because a
+   * copy brings and removes records in any order.
+   */
+  followArrivals(): void {
+    const arrivals = this.at.shard.slots?.ledger.arrivals ?? 0;
+    if (arrivals === this.#arrivals) return;
+    this.#arrivals = arrivals;
+    this.#marks = new SendMarks();
+    for (const index of this.indexes) index.rewind();
+    this.#host.wake();
+  }
+
   /** Reads the due call that has this name now. */
   find({ name, id }: Pick<DueCall, "name" | "id">) {
+    this.followArrivals();
     const { reader } = this.at.invocations;
     const nowMs = this.#host.time.clock.nowMs();
     if (name !== id) return firstSend(reader, name, nowMs, this.#marks);
@@ -167,6 +183,7 @@ export class Backlog {
     const { lanes, findClass } = this.#host;
     const found = this.find({ name, id });
     if (found === undefined) return;
+    if (this.at.shard.slots?.markOf(found.call.object || found.id).kind === "incoming") return;
     const listed = { id: found.id, atMs: found.call.atMs };
     const standing = standingOf(this.at, listed, found.call, findClass);
     const { kind, lane } = standing;

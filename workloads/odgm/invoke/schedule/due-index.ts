@@ -51,6 +51,12 @@ export class DueIndex {
     if (key[5] === this.#kind) this.#written.push(parseIndexKey(key));
   }
 
+  /** Offers all due entries again, a page per `read`. */
+  rewind(): void {
+    this.#front = START;
+    this.#nextDueMs = 0;
+  }
+
   /** Offers the entries from this one on again. */
   refill(from: ListedInvocation, stopsAt: (next: ListedInvocation) => boolean): void {
     this.#refills.add({ from, stopsAt });

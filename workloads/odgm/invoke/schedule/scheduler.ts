@@ -106,6 +106,7 @@ export class Scheduler {
   turn(): void {
     const { guard, time } = this.#host;
     this.#followLeadership();
+    for (const backlog of this.#backlogs.values()) backlog.followArrivals();
     const nowMs = time.clock.nowMs();
     const indexes = [...this.#backlogs.values()].flatMap((backlog) => backlog.indexes);
     for (const index of indexes) guard.run(() => index.read(nowMs));

@@ -27,6 +27,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 import type { Committer } from "../../storage/committer.ts";
 import type { InvocationProposal, ObjectLease, ShardInvocations } from "../invocations.ts";
 import { callFormatDeferred, effectsOutdated, runAcrossSlots, tokenStale } from "../invocations.ts";
+import type { SlotWatcher } from "../slots.ts";
 import { stillMoving } from "../slots.ts";
 import { BasicLease } from "./basic-lease.ts";
 import type { CallFormatGate, FormatGate } from "./format-gate.ts";
@@ -71,8 +72,6 @@ export interface BasicInvocationHost {
   unsyncedState(object: string): RecordReader | undefined;
   /** Why what belongs to this object or id is not served here. */
   refusalAt(place: string): GrpcFailure | undefined;
-  /** See `SlotLedger.isOnItsWay`. */
-  isOnItsWay(place: string): boolean;
   isStale(object: string, token: ExclusiveToken): boolean;
   /** Carries the write out, with the next commit. */
   write(write: ObjectWrite, depth: number): WritePlan["kind"];
@@ -81,7 +80,7 @@ export interface BasicInvocationHost {
   readonly format: FormatGate;
   readonly callFormat: CallFormatGate;
   /** A record was written that may have to go with its slot. */
-  recordWritten(key: Uint8Array, value: Uint8Array | undefined): void;
+  readonly recordWritten: SlotWatcher["recordWritten"];
 }
 
 /**
@@ -215,9 +214,9 @@ export class BasicInvocations implements ShardInvocations {
       get: (key: Uint8Array) => newest.get(key),
       scan: (range: StoreRange) => newest.scan(range),
       set: (key: Uint8Array, value: Uint8Array | undefined) => {
+        this.#host.recordWritten(key, value, newest);
         newest.set(key, value);
         written.push({ key, value });
-        this.#host.recordWritten(key, value);
       },
     };
   }
@@ -234,8 +233,8 @@ export class BasicInvocations implements ShardInvocations {
     if (across !== undefined)
       return across === "done" ? { kind: across } : stillMoving(host.partition);
     const refusal = host.refusalAt(place);
-    const hasMoved = refusal?.code === "WRONG_PARTITION" && !host.isOnItsWay(place);
-    if (hasMoved) deleteMovedInvocation(command, writer);
+    // While the slot is in transit, the refusal is SLOT_MOVING and the call stays.
+    if (refusal?.code === "WRONG_PARTITION") deleteMovedInvocation(command, writer);
     if (refusal !== undefined) return refusal;
     const refused = refusalOfCommit(command, effects && place, newest, nowMs);
     if (refused !== undefined) return refused;

@@ -206,10 +206,9 @@ export class BasicShard implements Shard, CommitMember {
       add: (writes) => this.#add(writes),
       committer: this.#committer,
       refusalAt: (place) => refusalOfMark(this.slots.markOf(place), this.partition),
-      isOnItsWay: (place) => this.slots.isOnItsWay(place),
       isStale: (object, token) => this.#tokens.isStale(object, token),
       write: (write, depth) => this.#plan(write, depth).kind,
-      recordWritten: (key, value) => this.slots.watcher?.recordWritten(key, value),
+      recordWritten: (key, value, before) => this.slots.watcher?.recordWritten(key, value, before),
     });
   }
 
@@ -442,7 +441,8 @@ export class BasicShard implements Shard, CommitMember {
     const at = { batch, index: this.#index, nowMs: systemClock.nowMs() };
     const record = this.#idempotency.add(identity, outcome, at);
     this.#commit([record], this.isPersistent);
-    this.slots.watcher?.recordWritten(record.key, record.value && joined(record.value));
+    const { watcher, reader } = this.slots;
+    watcher?.recordWritten(record.key, record.value && joined(record.value), reader);
   }
 
   /** Records of a move. */

@@ -3,6 +3,7 @@ import {
   bringsCallFormat,
   bringsDurableCalls,
   isInvocationRecord,
+  MIRRORED_CALLS,
   slotOfInvocationRecord,
 } from "#workloads/core/grid/invocations/index.ts";
 import type {
@@ -16,6 +17,7 @@ import type {
 } from "#workloads/core/grid/moves/index.ts";
 import { SlotMoves } from "#workloads/core/grid/moves/index.ts";
 import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
+import { RECORD_KIND } from "#workloads/core/grid/store/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
@@ -54,6 +56,7 @@ export interface BasicSlotHost {
 export class BasicSlots implements ShardSlots {
   /** There is one replica. */
   readonly mayMove = true;
+  readonly earlyKinds = [RECORD_KIND.remembered];
   readonly reader: RecordReader;
   watcher: SlotWatcher | undefined;
   readonly #host: BasicSlotHost;
@@ -66,6 +69,7 @@ export class BasicSlots implements ShardSlots {
     this.reader = reader;
     this.#host = host;
     this.#moves = new SlotMoves(xxh3, {
+      mirrored: MIRRORED_CALLS,
       adopt: (key, value) => this.#adopt(key, value),
       beside: () => [],
     });
@@ -88,6 +92,10 @@ export class BasicSlots implements ShardSlots {
 
   mayReplace(): boolean {
     return true;
+  }
+
+  mirroring(): "on" | "deferred" {
+    return this.#host.callFormat.isUsed ? "on" : "deferred";
   }
 
   refusalOfCallFormat(): GrpcFailure | undefined {
@@ -114,7 +122,9 @@ export class BasicSlots implements ShardSlots {
 
   run(command: MoveCommand, done: (outcome: MoveOutcome | GrpcFailure) => void): void {
     const { format, callFormat, partition } = this.#host;
-    const isNewFormat = bringsCallFormat(command);
+    // An older release must not continue a move that has mirrored calls.
+    const startsMirroring = command.kind === "begin" && callFormat.isEnabled;
+    const isNewFormat = startsMirroring || bringsCallFormat(command);
     const enqueue = (): void => {
       callFormat.isUsed ||= isNewFormat;
       this.#enqueue(command, done);

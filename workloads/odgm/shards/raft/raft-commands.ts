@@ -129,6 +129,9 @@ export const STEERING_LEVEL = 10;
 /** As {@link COMMAND_LEVELS}, for leases and the commands and records of call format 2. */
 export const CALL_FORMAT_LEVEL = 11;
 
+/** As {@link COMMAND_LEVELS}, for moves that mirror calls, with their `sweep` and `reopen`. */
+export const MIRROR_LEVEL = 12;
+
 /** As {@link COMMAND_LEVELS}, for this proposal with its effects. */
 export function levelOfProposal({ command, effects, outbox = [] }: InvocationProposal): number {
   if (isCallFormatCommand(command)) return CALL_FORMAT_LEVEL;

@@ -7,6 +7,7 @@ import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
 import {
   deleteMovedInvocation,
   isQueueKey,
+  MIRRORED_CALLS,
   queueLater,
   refusalOfCommit,
   runInvocation,
@@ -84,6 +85,7 @@ export class RaftMachine implements GroupMachine {
       },
     });
     this.moves = new SlotMoves(xxh3, {
+      mirrored: MIRRORED_CALLS,
       adopt: (key, value) => this.adopt(key, value),
       beside: (shard, id) => [tokenKey(shard, id)],
     });
@@ -309,8 +311,8 @@ export class RaftMachine implements GroupMachine {
       get: (key) => state.get(key),
       scan: (range) => state.scan(range),
       set: (key, value) => {
+        this.watcher?.recordWritten(key, value, state);
         state.set(key, value);
-        this.watcher?.recordWritten(key, value);
         if (value !== undefined && isQueueKey(key)) this.onQueued?.(key);
       },
     };
@@ -331,7 +333,7 @@ export class RaftMachine implements GroupMachine {
     if (state === undefined) return;
     const whole = key(state.number);
     state.set(whole, value);
-    this.watcher?.recordWritten(whole, value);
+    this.watcher?.recordWritten(whole, value, state);
   }
 }
 

@@ -121,6 +121,9 @@ export function decodeSealed(bytes: Uint8Array): SealedCounters {
   return { objects: next(), sessionTimeMs: next(), timeMs: next(), tokenFloor: next() };
 }
 
+/** See `ShardSlots.earlyKinds`. */
+export const EARLY_KINDS: readonly number[] = [KEY, TOKEN];
+
 /** With which slot a record of the partition itself moves. */
 export const slotOfRecord: RecordSlots = (key, value) => {
   switch (key[HEAD - 1]) {

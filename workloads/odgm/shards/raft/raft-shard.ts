@@ -3,6 +3,7 @@
 import { assertNever, utf8Encode } from "#api/base/index.ts";
 import type { Scheduler } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
+import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
 import { changesPlaces, replacesObject } from "#workloads/core/grid/moves/index.ts";
 import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import { bringsCallFormat, bringsDurableCalls } from "#workloads/core/grid/invocations/index.ts";
@@ -47,13 +48,14 @@ import {
   encodeCommand,
   IN_PLACE_LEVEL,
   levelOf,
+  MIRROR_LEVEL,
   REPLACE_LEVEL,
 } from "./raft-commands.ts";
 import { RaftEvents } from "./raft-events.ts";
 import { RaftInvocations } from "./raft-invocations.ts";
 import { isLeaseToken } from "./raft-leases.ts";
 import { RaftMachine } from "./raft-machine.ts";
-import { slotOfRecord } from "./raft-records.ts";
+import { EARLY_KINDS, slotOfRecord } from "./raft-records.ts";
 import { notUpgraded, refusalOf, refusalOfCommand } from "./raft-refusals.ts";
 import { StartFence } from "./start-fence.ts";
 
@@ -177,6 +179,11 @@ export class RaftShard implements Shard {
       mayReplace: () => group.reaches(REPLACE_LEVEL),
       refusalOfCallFormat: () => this.invocations.refusalOfCallFormat(),
       slotOfRecord,
+      earlyKinds: EARLY_KINDS,
+      mirroring: () => {
+        if (!this.invocations.hasCallFormat()) return "deferred";
+        return group.reaches(MIRROR_LEVEL) ? "on" : "awaited";
+      },
       get tokenTerm() {
         return machine.tokenFloor;
       },
@@ -186,19 +193,9 @@ export class RaftShard implements Shard {
           done(notUpgraded(this.partition, "slots move"));
           return;
         }
-        const refusal = bringsCallFormat(command)
-          ? this.invocations.refusalOfCallFormat()
-          : undefined;
+        const refusal = this.refusalOfMove(command);
         if (refusal !== undefined) {
           done(refusal);
-          return;
-        }
-        if (bringsDurableCalls(command) && !group.reaches(DURABLE_LEVEL)) {
-          done(notUpgraded(this.partition, "durable calls are rejected"));
-          return;
-        }
-        if (replacesObject(command) && !group.reaches(IN_PLACE_LEVEL)) {
-          done(notUpgraded(this.partition, "large objects are rejected"));
           return;
         }
         const release = command.kind === "cut-over" ? this.starts.hold(command.id) : undefined;
@@ -217,6 +214,22 @@ export class RaftShard implements Shard {
       // What was applied can be read.
       whenSettled: (done) => done(),
     };
+  }
+
+  /** Why not every replica can apply this command yet. Asking raises the feature level. */
+  private refusalOfMove(command: MoveCommand): GrpcFailure | undefined {
+    const { group, partition } = this;
+    const refusal = bringsCallFormat(command) ? this.invocations.refusalOfCallFormat() : undefined;
+    if (refusal !== undefined) return refusal;
+    if (bringsDurableCalls(command) && !group.reaches(DURABLE_LEVEL)) {
+      return notUpgraded(partition, "durable calls are rejected");
+    }
+    if (replacesObject(command) && !group.reaches(IN_PLACE_LEVEL)) {
+      return notUpgraded(partition, "large objects are rejected");
+    }
+    const needsMirroring = command.kind === "sweep" || command.kind === "reopen";
+    if (!needsMirroring || this.slots.mirroring() === "on") return undefined;
+    return notUpgraded(partition, "slots move");
   }
 
   listen(listener: ChangeListener | undefined): void {
@@ -434,7 +447,10 @@ export class RaftShard implements Shard {
   private elsewhere(outcome: Extract<PartitionOutcome, { kind: "moved" | "moving" }>): GrpcFailure {
     const { partition } = this;
     if (outcome.kind === "moving") return stillMoving(partition);
-    const gone = { kind: "gone" as const, partition: outcome.partition };
+    const isInTransit = this.machine.moves.ledger.outgoing.some(
+      ({ to, state }) => to === outcome.partition && state === "cut-over",
+    );
+    const gone = { kind: "gone" as const, partition: outcome.partition, isInTransit };
     return refusalOfMark(gone, partition) ?? stillMoving(partition);
   }
 
