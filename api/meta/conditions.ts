@@ -34,6 +34,8 @@ export const CALLS_FAILING = "CallsFailing";
  * or to each other.
  */
 export const CONNECTIONS_FAILING = "ConnectionsFailing";
+/** The system clock of a data pod has stepped, or differs from those of the other data pods. */
+export const CLOCK_SKEWED = "ClockSkewed";
 /** OPackage and ClassRuntime, only while true: calls are stored in a former release's format. */
 export const UPGRADE_PENDING = "UpgradePending";
 

@@ -74,6 +74,7 @@ export const REASONS = {
   // Elsewhere.
   Unreachable: "Unreachable",
   ConnectionFailed: "ConnectionFailed",
+  ClockSkew: "ClockSkew",
   NodeNotReady: "NodeNotReady",
   Forbidden: "Forbidden",
   ApplyFailed: "ApplyFailed",

@@ -220,6 +220,16 @@ spec:
             summary: "{{ $labels.namespace }}/{{ $labels.pod }} takes no new data"
             description: "Its volume is full; reads and deletes go on."
             runbook_url: docs/runbooks/storage-full.md
+        - alert: OaasClockSkewed
+          expr: |
+            max by (namespace, pod) (abs(odgm_clock_skew_seconds)) > 0
+          for: 1m
+          labels:
+            severity: warning
+          annotations:
+            summary: "the system clock of {{ $labels.namespace }}/{{ $labels.pod }} is off by {{ $value | humanizeDuration }}"
+            description: "The clock of its node has stepped, or differs from those of the other data pods. Correct it before the pod restarts."
+            runbook_url: docs/runbooks/clock-skew.md
         - alert: RawstorTargetFillsUp
           expr: |
             max by (namespace, pod) (rawstor_ost_used_bytes / rawstor_ost_capacity_bytes) > 0.9

@@ -36,6 +36,7 @@ const FAULTS = [
   { type: types.REDUNDANT, status: "False" },
   { type: types.FULLY_REPLICATED, status: "False" },
   { type: types.CONNECTIONS_FAILING, status: "True" },
+  { type: types.CLOCK_SKEWED, status: "True" },
   { type: types.CALLS_FAILING, status: "True" },
   { type: types.NFR_MET, status: "False" },
   { type: types.BACKED_UP, status: "False" },

@@ -18,7 +18,7 @@ import {
   counted,
   describeProblems,
   mirrorFailingCalls,
-  mirrorFailingConnections,
+  mirrorPodFaults,
   mirrorRetainedData,
   nonEmpty,
   present,
@@ -122,7 +122,7 @@ export function computeStatus(
       ...runtimeWarning(observed.runtime.spec, plan.methods),
       ...upgradeConditions(observed, deferNewFormats),
       ...calls.conditions,
-      ...mirrorFailingConnections([observed.collection]),
+      ...mirrorPodFaults([observed.collection]),
     ],
     events: [...goalsEvents(observed, plan), ...calls.events, ...retained.events],
   };
@@ -337,7 +337,7 @@ function troublesOf(
   // Data pods that cannot reach each other may be the reason why the data does not serve.
   return data.status === "True"
     ? troubles
-    : [...troubles, ...mirrorFailingConnections([collection])];
+    : [...troubles, ...mirrorPodFaults([collection], [types.CONNECTIONS_FAILING])];
 }
 
 /** Ready, and Reconciling or Stalled where they hold. */

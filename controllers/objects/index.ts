@@ -66,11 +66,8 @@ export { mirrorRetainedData, retainedDataStatus } from "./retained-data.ts";
 export { NONROOT_ID, restrictedContainerSecurity, restrictedPodSecurity } from "./security.ts";
 export { servedClassFields, servedFunctionFields } from "./served-fields.ts";
 export { classEgress, RELAY_EGRESS } from "./egress.ts";
-export {
-  CONNECTION_ADVICE,
-  connectionsFailing,
-  mirrorFailingConnections,
-} from "./failing-connections.ts";
+export { CONNECTION_ADVICE, connectionsFailing } from "./failing-connections.ts";
+export { mirrorPodFaults } from "./pod-faults.ts";
 export { failingCallsOf, mirrorFailingCalls } from "./failing-calls.ts";
 export type { FailingCallsEvent } from "./failing-calls.ts";
 export { spreadOverNodes } from "./spread.ts";

@@ -26,6 +26,7 @@ import { NO_VOTER } from "./plan/site/history.ts";
 import { slotsLeft, slotsToMove } from "./plan/slots.ts";
 import { podSelector } from "./render.ts";
 import { callsConditions } from "./status/calls.ts";
+import { clockConditions } from "./status/clocks.ts";
 import { connectionConditions, failingConnections } from "./status/connections.ts";
 import type { ConversionEvent } from "./status/conversion.ts";
 import {
@@ -241,6 +242,7 @@ function drafts(
     ...collectionWarning(observed, callFormatOf(observed, plan)),
     ...callsConditions(observed, summary.serving === summary.total),
     ...connectionConditions(observed),
+    ...clockConditions(observed),
     ...(told === undefined
       ? []
       : [{ type, status: "True" as const, reason: told.reason, message: told.message }]),

@@ -17,7 +17,7 @@ import type { FailingCallsEvent } from "#controllers/objects/index.ts";
 import {
   counted,
   mirrorFailingCalls,
-  mirrorFailingConnections,
+  mirrorPodFaults,
   mirrorRetainedData,
   nonEmpty,
   present,
@@ -117,7 +117,7 @@ export function computeStatus(
       ...packageWarning(plan, observed.package.spec.durableCalls),
       ...pendingUpgrade(plan),
       ...calls.conditions,
-      ...mirrorFailingConnections(observed.runtimes),
+      ...mirrorPodFaults(observed.runtimes),
     ],
     events: [...calls.events, ...retained.events],
   };

@@ -7,6 +7,7 @@ import { createLogger, exitOnSignal, silentLogger } from "#workloads/platform/in
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 
 import { leaveReport, runJob } from "./archive/job.ts";
+import { memberClock } from "./base/member-clock.ts";
 import { compact, compactText } from "./process/compact.ts";
 import { startOdgm } from "./process/odgm.ts";
 import { parseCommandLine } from "./process/options.ts";
@@ -48,6 +49,7 @@ if (commandLine.kind === "exit") {
   process.exit(report.refusal === undefined ? 1 : BACKUP_REFUSED_CODE);
 } else {
   const { config } = commandLine;
+  memberClock.guard();
   const log = createLogger({
     service: config.serviceName,
     level: config.logLevel,

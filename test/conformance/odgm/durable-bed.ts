@@ -28,9 +28,11 @@ export interface CallOf {
 /** The headers of a caller that does not wait. */
 export const ASYNC = { prefer: "respond-async" };
 
-const JUMPING_CLOCK = `const now = Date.now; process.on("SIGUSR2", () => {
-  Date.now = () => now() + ${DURABLE_RETRY_MS}; console.log("a day later"); })`;
-/** A member whose wall clock jumps a day ahead on SIGUSR2. */
+const CLOCK = new URL("../../../workloads/odgm/base/member-clock.ts", import.meta.url);
+const JUMPING_CLOCK = `import { memberClock } from ${JSON.stringify(CLOCK.href)};
+  const now = Date.now; process.on("SIGUSR2", () => {
+  Date.now = () => now() + ${DURABLE_RETRY_MS}; memberClock.guard(); console.log("a day later"); })`;
+/** A member whose wall clock jumps a day ahead on SIGUSR2, and which accepts that time at once. */
 export const JUMPING = {
   isPlain: true,
   nodeArgs: ["--import", `data:text/javascript,${encodeURIComponent(JUMPING_CLOCK)}`],

@@ -3,6 +3,7 @@
 import type { Mutant } from "#hack/mutants/model.ts";
 
 import { BACKUP_MUTANTS } from "./backup.ts";
+import { CLOCK_MUTANTS } from "./clocks.ts";
 import { DRIVER_MUTANTS } from "./driver.ts";
 import { EVENTS_MUTANTS } from "./events.ts";
 import { FUNCTION_MUTANTS } from "./functions.ts";
@@ -20,6 +21,7 @@ import { SITE_MUTANTS } from "./sites.ts";
 /** All of them. */
 export const ODGM_MUTANTS: readonly Mutant[] = [
   ...BACKUP_MUTANTS,
+  ...CLOCK_MUTANTS,
   ...DRIVER_MUTANTS,
   ...EVENTS_MUTANTS,
   ...FUNCTION_MUTANTS,

@@ -8,9 +8,9 @@ import { storeKeyOf } from "#workloads/core/grid/backup/index.ts";
 import { decodeObject, endTimes, objectAsOf } from "#workloads/core/grid/merge/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { parseKey } from "#workloads/core/grid/store/index.ts";
-import { systemClock } from "#workloads/platform/clock/index.ts";
 
 import { refuse } from "../base/errors.ts";
+import { memberClock } from "../base/member-clock.ts";
 import { storedView } from "../shards/mst/mst-records.ts";
 import type { Shard } from "../shards/shard.ts";
 import { pulledFromAll } from "./export.ts";
@@ -92,7 +92,7 @@ export class MstImports {
       else objects.push([record]);
     }
     const open = request.last ? [] : (objects.pop() ?? []);
-    const writes = objects.flatMap((pieces) => writeOf(pieces, systemClock.nowMs()) ?? []);
+    const writes = objects.flatMap((pieces) => writeOf(pieces, memberClock.nowMs()) ?? []);
     // Expired objects count too, so that every attempt counts the same ones.
     const ids = objects.flatMap(([first]) => (first === undefined ? [] : [idOf(first)]));
     const { restored } = progress;

@@ -4,6 +4,8 @@ import type { CancelTimer, Clock, Scheduler } from "#api/base/index.ts";
 import type { Now } from "#workloads/core/grid/mst/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 
+import { memberClock } from "./member-clock.ts";
+
 /** Time that passes. Callbacks never run inside the call that asked for them. */
 export interface Timers extends Scheduler {
   /** About every `ms`. */
@@ -31,8 +33,11 @@ export const nodeTimers: Timers = {
   endOfTurn: (run) => void setImmediate(run),
 };
 
-/** The time of this process. */
-export const nodeTime: Time = { clock: systemClock, timers: nodeTimers };
+/** The time of this member. */
+export const nodeTime: Time = { clock: memberClock, timers: nodeTimers };
+
+/** The time of the machine, for requests to a bucket, which checks it against its own. */
+export const systemTime: Time = { clock: systemClock, timers: nodeTimers };
 
 /** Both clocks now. */
 export function nowOf({ clock }: Pick<Time, "clock">): Now {

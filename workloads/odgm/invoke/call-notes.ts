@@ -14,10 +14,10 @@ import type {
   RecordedStep,
 } from "#workloads/core/grid/invocations/index.ts";
 import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
-import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse, toFailure } from "../base/errors.ts";
+import { memberClock } from "../base/member-clock.ts";
 import type { ShardInvocations } from "../shards/invocations.ts";
 
 type Head = InvocationHead & { readonly id: string };
@@ -96,7 +96,7 @@ export class CallNotes {
   #readNext(): RecordedStep | undefined {
     if (this.#head === undefined) return undefined;
     const id = this.#nextId(this.#head);
-    const result = findInvocation(this.#invocations.reader, id, systemClock.nowMs())?.result;
+    const result = findInvocation(this.#invocations.reader, id, memberClock.nowMs())?.result;
     return result?.kind === "answered"
       ? fromBinary(StepSchema, new Uint8Array(result.response))
       : undefined;

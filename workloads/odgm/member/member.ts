@@ -12,12 +12,13 @@ import type {
 } from "#workloads/core/grid/store/index.ts";
 import { systemKey } from "#workloads/core/grid/store/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
-import { systemClock, systemRng } from "#workloads/platform/clock/index.ts";
+import { systemRng } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { refuse } from "../base/errors.ts";
+import { memberClock } from "../base/member-clock.ts";
 import { nodeTimers } from "../base/timers.ts";
 import { MetaGroup } from "../meta/meta-group.ts";
 import type { ProposeOutcome } from "../meta/meta-log.ts";
@@ -455,7 +456,8 @@ export class Member {
       store,
       committer,
       links: groupLinks(this.peers, incarnation as MemberId),
-      clock: systemClock,
+      clock: memberClock,
+      otherMembers: () => this.#otherMembers(),
       timers: nodeTimers,
       rng: systemRng,
       hasher,
@@ -505,6 +507,12 @@ export class Member {
       groups.damage = undefined;
     }
     return { format, host, engine: raw, guard, meta };
+  }
+
+  #otherMembers(): readonly MemberId[] {
+    return (this.served?.members ?? [])
+      .map(({ incarnation }) => incarnation as MemberId)
+      .filter((incarnation) => incarnation !== "" && incarnation !== this.incarnation);
   }
 
   async #openMeta({ groups, store }: CollectionHost, identity: string): Promise<MetaGroup> {

@@ -31,6 +31,7 @@ export interface MetricsSource {
   readonly storage: { readonly capacityBytes: number; readonly usedBytes: number };
   readonly generation: bigint;
   readonly full: boolean;
+  readonly clockSkewMs: number;
   /** Of the Raft groups here. */
   readonly groups: HostStats | undefined;
 }
@@ -186,6 +187,11 @@ export class OdgmMetrics implements CommitObserver, GroupObserver {
     );
     gauge("odgm_storage_full", "1 while the disk is too full to accept new data", (source) =>
       source.full ? 1 : 0,
+    );
+    gauge(
+      "odgm_clock_skew_seconds",
+      "How far the system clock is ahead (negative: behind); 0 within 5 seconds",
+      (source) => source.clockSkewMs / 1000,
     );
     const ofShards = (
       name: string,

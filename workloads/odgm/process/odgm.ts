@@ -11,8 +11,9 @@ import { FunctionPool } from "#workloads/platform/functions/index.ts";
 import type { ShutdownStep } from "#workloads/platform/index.ts";
 import { exposeExpiry } from "#workloads/platform/tls/index.ts";
 
+import { memberClock } from "../base/member-clock.ts";
 import type { Time } from "../base/timers.ts";
-import { nodeTime, nodeTimers } from "../base/timers.ts";
+import { nodeTime, nodeTimers, systemTime } from "../base/timers.ts";
 import type { DeliveryRoutes } from "../events/deliver.ts";
 import { gatewayInvoker } from "../events/deliver.ts";
 import { Events } from "../events/events.ts";
@@ -94,7 +95,7 @@ const DRAIN_MS = 5000;
 
 /** Starts everything or throws; then nothing is left running but what the process' end clears. */
 export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
-  const { config, log, isHeld, cleanupTime = nodeTime } = options;
+  const { config, log, isHeld, cleanupTime = systemTime } = options;
   for (const name of config.notServed) log.warn("setting without effect", { name });
   const { member, metrics, tls, fixed } = await startMember(options);
   observeMember(metrics, member);
@@ -331,5 +332,6 @@ function observeMember(metrics: OdgmMetrics, member: Member): void {
     generation: member.served?.generation ?? 0n,
     full: member.storeView.kind === "ready" && !member.mayGrow,
     groups: member.groupStats,
+    clockSkewMs: memberClock.skewMs,
   }));
 }

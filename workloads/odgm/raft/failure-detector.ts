@@ -127,6 +127,11 @@ export class FailureDetector {
     return peer === undefined || (!peer.isDown && peer.unansweredBytes < UNANSWERED_BYTES_MAX);
   }
 
+  /** The monitored peers. */
+  get members(): Iterable<MemberId> {
+    return this.peers.keys();
+  }
+
   isDown(member: MemberId): boolean {
     return this.peers.get(member)?.isDown ?? true;
   }

@@ -4,6 +4,7 @@
 //
 //   message  | version u8 | kind u8 | note u8 | body |
 //   answer   | version u8 | note u8 | taken u8 |
+//            | version u8 | confirmed u8 | wallMs f64 |    a reading, in answer to `clock`
 //   removed  | group varint |
 //   held     | group varint | index varint |
 //   begin    | group varint | snapshot text |
@@ -13,6 +14,7 @@ import type { Rope } from "#api/base/index.ts";
 import type { GroupId, GroupMessage, LogIndex } from "#workloads/core/grid/raft/index.ts";
 import { ByteReader, ByteWriter, GROUP_ID_MAX } from "#workloads/core/grid/raft/index.ts";
 
+import type { ClockReading } from "../base/member-clock.ts";
 import type { DiskRoom } from "../storage/disk-guard.ts";
 
 /**
@@ -22,7 +24,8 @@ import type { DiskRoom } from "../storage/disk-guard.ts";
 export const FRAME_BYTES_MAX = 128 << 10;
 
 const VERSION = 1;
-const KINDS = ["frame", "ping", "removed", "begin", "chunk", "end", "held"] as const;
+const KINDS = ["frame", "ping", "removed", "begin", "chunk", "end", "held", "clock"] as const;
+const READING_BYTES = 10;
 const KEY_BYTES_MAX = 2048;
 const NAME_BYTES_MAX = 64;
 const RESIGNED = 1;
@@ -54,6 +57,8 @@ export type HostMessage =
   /** Messages of the core, as `encodeFrame` made them. */
   | { readonly kind: "frame"; readonly frame: Rope }
   | { readonly kind: "ping" }
+  /** Asks for the system clock. A member without a reading, or an earlier release, refuses it. */
+  | { readonly kind: "clock" }
   /** I hear of no leader. Has the group, which you lead, let go of me? "Taken" means yes. */
   | { readonly kind: "removed"; readonly group: GroupId }
   /** Every member has the log up to there; from the leader. Earlier releases do not take it. */
@@ -75,6 +80,7 @@ export function encodeMessage(message: HostMessage, note: PeerNote): Rope {
   writer.byte(noteByte(note));
   switch (message.kind) {
     case "ping":
+    case "clock":
       break;
     case "frame":
       writer.bytes(message.frame);
@@ -131,6 +137,21 @@ export function decodeAnswer(
   return reader.failed || reader.remaining > 0 ? undefined : { note, isTaken };
 }
 
+/** Bytes of the answer to `clock`. */
+export function encodeClockAnswer({ wallMs, isConfirmed }: ClockReading): Uint8Array {
+  const bytes = new Uint8Array(READING_BYTES);
+  bytes.set([VERSION, isConfirmed ? 1 : 0]);
+  new DataView(bytes.buffer).setFloat64(2, wallMs);
+  return bytes;
+}
+
+/** Undefined if the answer holds no reading. */
+export function decodeClockAnswer(bytes: Uint8Array): ClockReading | undefined {
+  if (bytes.byteLength !== READING_BYTES || bytes[0] !== VERSION) return undefined;
+  const wallMs = new DataView(bytes.buffer, bytes.byteOffset).getFloat64(2);
+  return Number.isSafeInteger(wallMs) ? { wallMs, isConfirmed: bytes[1] === 1 } : undefined;
+}
+
 /** Bytes that an item takes in a chunk. */
 export function itemBytes(item: SnapshotItem): number {
   return item.key.byteLength + (item.value?.byteLength ?? 0) + 16;
@@ -151,6 +172,7 @@ function readNote(reader: ByteReader): PeerNote {
 function readBody(reader: ByteReader, kind: HostMessage["kind"]): HostMessage | undefined {
   switch (kind) {
     case "ping":
+    case "clock":
       return { kind };
     case "frame":
       return { kind, frame: [reader.bytes(reader.remaining)] };

@@ -20,6 +20,7 @@ import {
 import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
 
 import type { DiskRoom } from "../storage/disk-guard.ts";
+import { ClockProbes } from "./clock-probes.ts";
 import { FailureDetector } from "./failure-detector.ts";
 import type { HostMessage, PeerNote } from "./frames.ts";
 import { decodeAnswer, decodeMessage, encodeAnswer, encodeMessage, partsOf } from "./frames.ts";
@@ -96,6 +97,9 @@ export class GroupHost implements ReplicaHost<Replica> {
    * Replicas with committed entries to apply. Filled by `scheduleApply`; drained by `applyTurn`.
    */
   private readonly toApply = new Set<Replica>();
+  /** Replicas whose commands wait for the first check of the clock. Each tick tries them again. */
+  private readonly awaitingClock = new Set<Replica>();
+  private readonly clockProbes: ClockProbes;
   private readonly sweeper: Sweeper;
   private readonly sender: SnapshotSender;
   private readonly receiver: SnapshotReceiver;
@@ -122,6 +126,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     const { rng, timers, clock } = world;
     this.node = new RaftNode({ self, settings: DEFAULT_SETTINGS, rng, lagMsMax: LAG_MS_MAX });
     this.removedLogs = new RemovedLogs(world);
+    this.clockProbes = new ClockProbes(world);
     this.sweeper = new Sweeper(world, LOG_MEMBER);
     this.receiver = new SnapshotReceiver(world, this.sweeper);
     this.sender = new SnapshotSender({
@@ -162,6 +167,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.replicas.delete(replica.id);
     this.toReconfigure.delete(replica);
     this.withCommands.delete(replica);
+    this.awaitingClock.delete(replica);
     this.toApply.delete(replica);
     this.receiver.drop(replica.id);
     this.configChanged();
@@ -271,7 +277,7 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.isInTurn = true;
     const { clock } = this.world;
     const startedAtMs = clock.monotonicMs();
-    for (const replica of this.withCommands) replica.proposeQueued();
+    for (const replica of this.withCommands) this.propose(replica);
     this.withCommands.clear();
     while (this.node.hasEffects && clock.monotonicMs() - startedAtMs < TURN_BUDGET_MS) {
       this.runEffects(this.node.take());
@@ -280,6 +286,16 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.isInTurn = false;
     // Commands that callbacks proposed during this turn are left to the next turn.
     if (this.node.hasEffects || this.withCommands.size > 0) this.schedule();
+  }
+
+  /** Entries carry the leader's time, so a leader with other voters first compares its clock. */
+  private propose(replica: Replica): void {
+    const mustWait =
+      !this.clockProbes.isChecked &&
+      replica.leader === this.self &&
+      replica.config.voters.length > 1;
+    if (mustWait) this.awaitingClock.add(replica);
+    else replica.proposeQueued();
   }
 
   private applyTurn(): void {
@@ -440,6 +456,9 @@ export class GroupHost implements ReplicaHost<Replica> {
       case "ping":
         done(true);
         return;
+      case "clock":
+        answer(this.clockProbes.answer(this.ownStatus));
+        return;
       case "frame":
         done(this.receiveFrame(from, joined(message.frame)));
         return;
@@ -502,6 +521,9 @@ export class GroupHost implements ReplicaHost<Replica> {
     this.world.observer.loopLag(Math.max(0, gapMs - tickMs));
     if (this.arePeersStale) this.refreshPeers();
     this.checkPeers(nowMs, Math.max(0, gapMs - tickMs));
+    this.clockProbes.tick(nowMs, this.detector.members, () => this.ownStatus);
+    for (const replica of this.awaitingClock) this.withCommands.add(replica);
+    this.awaitingClock.clear();
     this.node.tick(nowMs);
     for (const replica of this.replicas.values()) if (replica.awaitsOutcomes) replica.tick();
     if (this.ticks % SAMPLE_TICKS === 0) {

@@ -81,7 +81,10 @@ export interface GroupWorld {
   readonly store: Pick<Store, "get" | "scan">;
   readonly committer: GroupCommitter;
   readonly links: GroupLinks;
+  /** A guarded `MemberClock` is compared with the clocks of the other members. */
   readonly clock: Clock;
+  /** Members whose clocks are compared even if they share no group with this one. */
+  readonly otherMembers?: () => readonly MemberId[];
   readonly timers: Timers;
   readonly rng: Rng;
   readonly hasher: Hasher;

@@ -21,6 +21,7 @@ import type { GrpcServices } from "#workloads/platform/index.ts";
 import { addService } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
+import { memberClock } from "../base/member-clock.ts";
 import type { ConnectionChecks } from "../member/connection-checks.ts";
 import type { Member, StoreView } from "../member/member.ts";
 import type { ProposeOutcome } from "../meta/meta-log.ts";
@@ -132,6 +133,7 @@ export function statusOf(member: Member, program: Program): MemberStatus {
     programVersion: version,
     contentDigest: collection?.digest ?? "",
     resigned: member.isResigned,
+    clockSkewMs: BigInt(memberClock.skewMs),
     objectIds: collection?.objectIds ?? "Folded",
     wantedObjectIds: collection?.wantedObjectIds ?? "",
     enforcesRules: true,
@@ -258,6 +260,7 @@ function fingerprint(status: MemberStatus): string {
     [status.storeState, status.storeMessage, `${generation}/${metaGeneration}`, resigned],
     [status, ...status.classes].map(({ wantedObjectIds }) => wantedObjectIds),
     groupPrint(meta),
+    Math.sign(Number(status.clockSkewMs)),
     status.sites.map(({ site, reachable, generation: theirs }) => `${site}:${reachable}:${theirs}`),
     [status.trustedClusters, status.revokedClusters, status.failingConnections],
     shards.map(({ partition, state, leader, unheard, retired, inherited, raft, moves }) => [

@@ -6,11 +6,11 @@ import type { GetInvocationRequest } from "#api/gen/oaas-invocation_pb.ts";
 import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
 import { findByKey, storedIdOf } from "#workloads/core/grid/invocations/index.ts";
-import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
+import { memberClock } from "../base/member-clock.ts";
 import type { NameSettings } from "../base/request-checks.ts";
 import { checkedId } from "../base/request-checks.ts";
 import type { DurableInvocations } from "../invoke/durable/durable-invocations.ts";
@@ -49,9 +49,9 @@ export function answerLookup(
     const elsewhere = shard.slots && refusalOfMark(shard.slots.markOf(place), shard.partition);
     if (elsewhere !== undefined) throw elsewhere;
     const named = { object: objectId === "" ? "" : place, key: id };
-    const found = findByKey(invocations.reader, named, systemClock.nowMs());
+    const found = findByKey(invocations.reader, named, memberClock.nowMs());
     if (found !== undefined) return [statusMessage(id, found.call)];
-    const storedId = storedIdOf(invocations.reader, named, true, systemClock.nowMs());
+    const storedId = storedIdOf(invocations.reader, named, true, memberClock.nowMs());
     const running = durable.findRunning({ collection, shard, id: storedId });
     if (running !== undefined) return [runningStatusMessage(id, running)];
     throw refuse("NO_INVOCATION", `there is no invocation "${id}" here, or its record has expired`);

@@ -33,6 +33,7 @@ import {
 } from "#workloads/platform/kv/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
+import { memberClock } from "../base/member-clock.ts";
 import { Ballast } from "./ballast.ts";
 
 /** The format of a new store. */
@@ -323,6 +324,7 @@ export class DataDir {
     const opened = await openLogStore({
       folder: this.path,
       limits: await limitsFor(this.path),
+      nowMs: memberClock.nowMs,
       freeSpace: () => Promise.resolve(this.#ballast.drop()),
     });
     if (opened.kind === "damaged") return opened;

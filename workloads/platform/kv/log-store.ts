@@ -39,6 +39,8 @@ export const PROCESS_TIMERS: Timers = {
 export interface LogStoreOptions {
   readonly folder: string;
   readonly limits?: Partial<EngineLimits>;
+  /** The time by which keys expire. Default: the system clock. */
+  readonly nowMs?: () => number;
   /** The disk is full: makes room if it can and says whether it did. */
   readonly freeSpace?: () => Promise<boolean>;
 }
@@ -48,13 +50,13 @@ export interface LogStoreOptions {
  * folder and syncs it afterwards. Throws STORE_REFUSED.
  */
 export async function openLogStore(options: LogStoreOptions): Promise<OpenOutcome> {
-  const { folder } = options;
+  const { folder, nowMs = PROCESS_TIMERS.nowMs } = options;
   const disk = await openFileDisk(join(folder, LOG_FOLDER));
   const checkpoint = new LmdbFile(join(folder, CHECKPOINT_FILE), PROCESS_TIMERS.monotonicMs);
   const backend = {
     disk,
     checkpoint,
-    timers: PROCESS_TIMERS,
+    timers: { ...PROCESS_TIMERS, nowMs },
     crc32: storeCrc32,
     limits: { ...ENGINE_LIMITS, ...options.limits },
     freeSpace: options.freeSpace ?? (() => Promise.resolve(false)),

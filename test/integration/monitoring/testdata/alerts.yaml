@@ -124,6 +124,20 @@ tests:
           - labels: '{alertname="RawstorMountFailed",name="v"}'
             value: 1
 
+  - name: a clock that is behind, and a correct one
+    interval: 1m
+    input_series:
+      - series: odgm_clock_skew_seconds{namespace="shop",pod="a"}
+        values: -3600x5
+      - series: odgm_clock_skew_seconds{namespace="shop",pod="b"}
+        values: 0x5
+    promql_expr_test:
+      - expr: count by (alertname, pod) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - labels: '{alertname="OaasClockSkewed",pod="a"}'
+            value: 1
+
   - name: disks, replicas, certificates and operators
     interval: 1m
     input_series:

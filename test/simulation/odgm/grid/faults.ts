@@ -35,7 +35,7 @@ type Fault = (faults: Faults) => boolean;
 
 /** Faults that hit one machine hit one that leads this often. */
 const LEADER_SHARE = 0.5;
-const JUMP_MS_MAX = 2 * 3_600_000;
+const JUMP_MS_MAX = 2 * 86_400_000;
 
 /**
  * What goes wrong in a simulated grid. Every seed has its own selection of faults and how often they
@@ -46,6 +46,8 @@ export class Faults {
   readonly around: FaultWorld;
   readonly tuning: FaultTuning;
   private readonly kinds: readonly (readonly [string, Fault])[];
+  /** The one machine whose clock jumps. Set by the first jump. */
+  jumping: Machine | undefined;
   private isOver = false;
 
   constructor(around: FaultWorld, tuning: FaultTuning) {
@@ -85,6 +87,7 @@ export class Faults {
     this.around.network.heal();
     for (const machine of this.around.machines()) {
       mend(machine);
+      machine.clock.wallOffsetMs = 0;
       machine.keepDown(false);
     }
   }
@@ -232,9 +235,12 @@ const KINDS: Readonly<Record<string, Fault>> = {
     return loop !== undefined;
   },
   "clock-jump": (faults) => {
-    const machine = faults.running();
+    const machine = (faults.jumping ??= faults.running());
     if (machine === undefined) return false;
-    machine.clock.wallOffsetMs = (faults.around.rng.next() - 0.5) * 2 * JUMP_MS_MAX;
+    const { rng } = faults.around;
+    machine.clock.wallOffsetMs = (rng.next() - 0.5) * 2 * JUMP_MS_MAX;
+    // A process that starts with the wrong clock can detect it only against its peers.
+    if (rng.next() < 0.3) machine.end("kill");
     return true;
   },
   "slow-disk": (faults) => {

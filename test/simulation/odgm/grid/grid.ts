@@ -13,6 +13,7 @@ import { Clients } from "./clients.ts";
 import { EventWatch, unrotten } from "./events.ts";
 import type { FaultTuning } from "./faults.ts";
 import { Faults } from "./faults.ts";
+import { EPOCH_MS } from "./loop.ts";
 import type { Surroundings } from "./machine.ts";
 import { Machine } from "./machine.ts";
 import { Network } from "./network.ts";
@@ -88,7 +89,7 @@ export class Grid {
     const trace = (line: string): void => this.trace(line);
     world.onError = (cause) => this.violation(`uncaught: ${describe(cause)}`);
     this.network = new Network(world, rng, count);
-    this.watch = new Watch(violation);
+    this.watch = new Watch(violation, () => EPOCH_MS + world.nowMs);
     this.events = tuning.hasEvents ? new EventWatch(rng, violation) : undefined;
     const plan = firstPlan(tuning);
     const machines = (): readonly Machine[] => [...this.machines.values()];

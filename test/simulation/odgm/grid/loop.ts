@@ -4,7 +4,8 @@ import type { Timers as StoreTimers } from "#workloads/core/grid/store/index.ts"
 
 import type { World } from "./world.ts";
 
-const EPOCH_MS = 1_800_000_000_000;
+/** The true wall-clock time at which a world begins. */
+export const EPOCH_MS = 1_800_000_000_000;
 /** Timers come up to so much late. */
 const TIMER_LATE_MS = 1.5;
 /** What happens between two looks at the clock takes about so long. */

@@ -1,5 +1,6 @@
 import type { LogFields, Logger, Rng } from "#api/base/index.ts";
 import { assert, errorMessage } from "#api/base/index.ts";
+import { MemberClock } from "#workloads/odgm/base/member-clock.ts";
 import { wantedGroupOf } from "#workloads/odgm/meta/replicas.ts";
 import { Committer } from "#workloads/odgm/storage/committer.ts";
 import { guardStore } from "#workloads/odgm/storage/disk-guard.ts";
@@ -107,12 +108,14 @@ export class Process {
       log,
       timers: loop.forStore,
     });
+    const clock = new MemberClock(loop);
+    clock.guard();
     this.host = new GroupHost(member, {
       ...(options.tuning.smallPortions ? { portions: PORTIONS } : {}),
       store: this.store,
       committer: this.committer,
       links,
-      clock: loop,
+      clock,
       timers: loop,
       rng,
       hasher: xxh3,

@@ -7,6 +7,9 @@ import type {
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
+/** Allows for the drift of clocks, and for jumps too small to be ignored for a whole run. */
+const AHEAD_MS_MAX = 120_000;
+
 interface Applied {
   readonly digest: bigint;
   readonly by: MemberId;
@@ -14,18 +17,20 @@ interface Applied {
 
 /**
  * What must hold in a simulated grid at every moment, whatever happens to it: one leader per term,
- * one command per place of a log and the same result of it everywhere, states that never differ. A
- * broken promise is told once, with the place.
+ * one command per place of a log and the same result of it everywhere, states that never differ, and
+ * no command stamped in the future. A broken promise is told once, with the place.
  */
 export class Watch {
   private readonly leaders = new Map<string, MemberId>();
   private readonly applied = new Map<string, Applied>();
   private readonly violation: (text: string) => void;
+  private readonly trueMs: () => number;
   /** Highest term that somebody led. */
   terms = 0;
 
-  constructor(violation: (text: string) => void) {
+  constructor(violation: (text: string) => void, trueMs: () => number) {
     this.violation = violation;
+    this.trueMs = trueMs;
   }
 
   /** A replica may have become leader. */
@@ -66,6 +71,10 @@ export class Watch {
   ): void {
     const { index, position, term, timeMs, data } = command;
     const place = `${group}/${index}/${position}`;
+    const aheadMs = Math.round(timeMs - this.trueMs());
+    if (aheadMs > AHEAD_MS_MAX && !this.applied.has(place)) {
+      this.violation(`time: the command at ${place} is stamped ${aheadMs} ms in the future`);
+    }
     const head = Buffer.from(`${term} ${timeMs} ${data.byteLength} `);
     const digest = xxh3(Buffer.concat([head, data, result]));
     const known = this.applied.get(place);

@@ -324,6 +324,19 @@ describe("clocks", () => {
     group.settle(2);
     expectConverged(group, 9);
   });
+
+  it("of a member that is switched off stop no writes", () => {
+    const group = new Group(9, { cutStepMs: 1_000 });
+    group.add("a", { joined: true });
+    group.add("late", { joined: true, clockOffsetMs: -60_000 });
+    group.announce();
+    group.settle(1);
+    expect(group.write("a", "o", { kind: "add", key: "k", amount: 1 })).toBe(false);
+    group.members.delete("late");
+    group.pull("a", "late");
+    group.tick(20_000);
+    expect(group.write("a", "o", { kind: "add", key: "k", amount: 1 })).toBe(true);
+  });
 });
 
 describe("the cost of a pull", () => {

@@ -125,7 +125,12 @@ export class ClockSkew {
     this.#offsets.set(peer, offsetMs);
   }
 
-  /** Peers that are members no more say nothing. */
+  /** Drops the sample of a peer that does not answer, so that its clock blocks no writes. */
+  forget(peer: string): void {
+    this.#offsets.delete(peer);
+  }
+
+  /** Drops the samples of all other peers. */
   keep(peers: readonly string[]): void {
     for (const peer of this.#offsets.keys()) if (!peers.includes(peer)) this.#offsets.delete(peer);
   }

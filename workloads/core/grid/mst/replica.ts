@@ -485,6 +485,7 @@ export class MstReplica {
   #fail(from: string, reason: PullFailure): MstEffect {
     this.#pulls.delete(from);
     if (reason !== "Superseded") this.#known.failed(from);
+    if (reason === "Lost" || reason === "Timeout") this.skew.forget(from);
     return { kind: "pull-failed", from, reason };
   }
 

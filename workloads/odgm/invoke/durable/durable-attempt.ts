@@ -11,11 +11,11 @@ import type {
 } from "#workloads/core/grid/invocations/index.ts";
 import { isFinalStatus, keyOfId, readSteps } from "#workloads/core/grid/invocations/index.ts";
 import { responseStatus } from "#workloads/core/net/rest/index.ts";
-import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 
 import { refuse } from "../../base/errors.ts";
+import { memberClock } from "../../base/member-clock.ts";
 import { mustStayPending } from "./letter-room.ts";
 import { guarded } from "../admission.ts";
 import type { CallFate, Job } from "../function-call.ts";
@@ -157,7 +157,7 @@ export class DurableAttempt implements RunningAttempt {
   /** The call stays the holder, or a second payment that waits behind it could start. */
   #giveWay(conflict: GrpcFailure): void {
     const passed = this.#begun.giveWay(conflict);
-    if (passed !== undefined) this.#retry({ dueMs: systemClock.nowMs() + GIVEN_WAY_MS }, passed);
+    if (passed !== undefined) this.#retry({ dueMs: memberClock.nowMs() + GIVEN_WAY_MS }, passed);
   }
 
   #commit(response: Uint8Array): void {
@@ -198,7 +198,7 @@ export class DurableAttempt implements RunningAttempt {
       blame,
       report: this.#report,
     };
-    const plan = planNextAttempt(failed, systemClock.nowMs(), JITTER);
+    const plan = planNextAttempt(failed, memberClock.nowMs(), JITTER);
     const why = failureText(failure);
     if (plan.kind === "give-up") {
       this.#giveUp(failure, why);
@@ -242,7 +242,7 @@ export class DurableAttempt implements RunningAttempt {
     const { host, call, stored } = this.#begun;
     if (!mustStayPending(call, stored)) return false;
     host.failures.note(call, why);
-    const retry = { dueMs: systemClock.nowMs() + LETTERS_FULL_MS, failure: this.#failureOf(why) };
+    const retry = { dueMs: memberClock.nowMs() + LETTERS_FULL_MS, failure: this.#failureOf(why) };
     this.#retry(retry, refuse("FUNCTION_UNAVAILABLE", why));
     return true;
   }

@@ -7,12 +7,12 @@ import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { findInvocation, keyOfId, storedIdOf } from "#workloads/core/grid/invocations/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
-import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../../base/call.ts";
 import { refuse } from "../../base/errors.ts";
+import { memberClock } from "../../base/member-clock.ts";
 import type { EndedCall } from "../../events/events.ts";
 import type { ServedCollection } from "../../member/collection.ts";
 import type { ShardInvocations } from "../../shards/invocations.ts";
@@ -126,7 +126,7 @@ function recordIdOf(
       invocations.reader,
       { object, key },
       invocations.hasCallFormat(),
-      systemClock.nowMs(),
+      memberClock.nowMs(),
     );
   const id = idOf(key);
   const formerKey = headers[FORMER_KEY_HEADER];
@@ -142,7 +142,7 @@ export function findStored({
   invocations,
   id,
 }: Pick<DurableCall, "invocations" | "id">): Invocation | undefined {
-  return findInvocation(invocations.reader, id, systemClock.nowMs());
+  return findInvocation(invocations.reader, id, memberClock.nowMs());
 }
 
 /** The call of the function, with these headers and the key. */

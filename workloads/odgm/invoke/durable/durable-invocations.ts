@@ -5,12 +5,12 @@ import type {
   InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
 import { keyOfId } from "#workloads/core/grid/invocations/index.ts";
-import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { Cancel } from "../../base/call.ts";
 import { refuse } from "../../base/errors.ts";
+import { memberClock } from "../../base/member-clock.ts";
 import { guarded } from "../admission.ts";
 import { needsObjectLock } from "../function-call.ts";
 import { commitsOnce, MethodRun } from "../method-run.ts";
@@ -222,7 +222,7 @@ export class DurableInvocations {
       this.#running.delete(name);
       for (const waiter of waiters) waiter(result, repeated || waiter !== first);
     });
-    this.#running.set(name, { fingerprint, fn, atMs: systemClock.nowMs(), run, waiters });
+    this.#running.set(name, { fingerprint, fn, atMs: memberClock.nowMs(), run, waiters });
     run.start();
   }
 }

@@ -1,7 +1,6 @@
-import { systemClock } from "#workloads/platform/clock/index.ts";
-
 import type { LastFailure } from "../../base/last-failure.ts";
 import { lastFailureOf } from "../../base/last-failure.ts";
+import { memberClock } from "../../base/member-clock.ts";
 
 /** Calls whose last failure one member remembers. */
 const REMEMBERED_MAX = 10_000;
@@ -29,7 +28,7 @@ export class FailedAttempts {
     this.#count(call.collection.name);
     const key = keyOf(call);
     this.#last.delete(key);
-    this.#last.set(key, lastFailureOf(why, systemClock.nowMs()));
+    this.#last.set(key, lastFailureOf(why, memberClock.nowMs()));
     if (this.#last.size <= REMEMBERED_MAX) return;
     const [oldest = key] = this.#last.keys();
     this.#last.delete(oldest);

@@ -20,11 +20,11 @@ import {
   readSteps,
   SEND_FUNCTION,
 } from "#workloads/core/grid/invocations/index.ts";
-import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 
 import { toFailure } from "../../base/errors.ts";
+import { memberClock } from "../../base/member-clock.ts";
 import type { ServedCollection } from "../../member/collection.ts";
 import type { InvocationProposal, ShardInvocations } from "../../shards/invocations.ts";
 import type { Shard } from "../../shards/shard.ts";
@@ -177,7 +177,7 @@ function planLetter(
     if (stored?.attempt !== command.attempt) return undefined;
     const { object, attempt, durable } = stored;
     const { clsId, objectId = "", fnId, payload } = storedRequestOf(stored);
-    const diedAtMs = systemClock.nowMs();
+    const diedAtMs = memberClock.nowMs();
     const requestSuffix = keyForRetry(stored, failure);
     const shortRequest = encodeRequest({ clsId, objectId, fnId });
     const letter = { why, diedAtMs, shortRequest, requestSuffix, forget };

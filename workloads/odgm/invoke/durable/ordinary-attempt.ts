@@ -14,10 +14,10 @@ import {
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
 import { isFromTrustedTurn } from "#workloads/core/grid/turns/index.ts";
 import { responseStatus, withPartition } from "#workloads/core/net/rest/index.ts";
-import { systemClock } from "#workloads/platform/clock/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
+import { memberClock } from "../../base/member-clock.ts";
 import { mustStayPending } from "./letter-room.ts";
 import { withPrincipal } from "../../meta/principals.ts";
 import type { CallEffects } from "../../shards/invocations.ts";
@@ -129,7 +129,7 @@ export function attemptJob(
         isNested,
         notes: stage?.notes?.term,
       },
-      isWanted: () => isCurrentAttempt(invocations.reader, { id, attempt }, systemClock.nowMs()),
+      isWanted: () => isCurrentAttempt(invocations.reader, { id, attempt }, memberClock.nowMs()),
     },
   );
 }

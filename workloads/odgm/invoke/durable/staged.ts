@@ -4,9 +4,9 @@ import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
 import { planWrite } from "#workloads/core/grid/store/index.ts";
-import { systemClock } from "#workloads/platform/clock/index.ts";
 
 import { refuse } from "../../base/errors.ts";
+import { memberClock } from "../../base/member-clock.ts";
 import { timedSource } from "../../shards/expiry.ts";
 import type { ObjectSource } from "../../shards/objects.ts";
 import {
@@ -22,7 +22,7 @@ import type { ObjectView, StoredObject, ValuesPage, WriteOutcome } from "../../s
 
 const WALL_TIME = {
   get nowMs() {
-    return systemClock.nowMs();
+    return memberClock.nowMs();
   },
 };
 

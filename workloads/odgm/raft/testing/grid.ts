@@ -10,6 +10,7 @@ import type {
 } from "#workloads/core/grid/store/index.ts";
 import { StoreError } from "#workloads/core/grid/store/index.ts";
 
+import { MemberClock } from "../../base/member-clock.ts";
 import type { Timers } from "../../base/timers.ts";
 import { GroupHost } from "../host.ts";
 import { keyBytes, keyText } from "../keys.ts";
@@ -227,6 +228,9 @@ export class TestGrid {
   /** Bytes of each message are told, so that a test can see what was sent. */
   onMessage: ((from: MemberId, to: MemberId, payload: Uint8Array) => void) | undefined;
 
+  /** How far the system clocks are ahead. A member that starts with an entry guards its clock. */
+  readonly clockErrorsMs = new Map<MemberId, number>();
+
   constructor(rng: Rng, log: Logger = quiet, delays: GridDelays = FAST) {
     this.rng = rng;
     this.log = log;
@@ -261,6 +265,20 @@ export class TestGrid {
         else this.cut.delete(pair);
       }
     }
+  }
+
+  /** The wall-clock time of a correct clock. */
+  get trueMs(): number {
+    return 1_700_000_000_000 + this.time.nowMs;
+  }
+
+  private clockOf(self: MemberId): MemberClock {
+    const clock = new MemberClock({
+      nowMs: () => this.trueMs + (this.clockErrorsMs.get(self) ?? 0),
+      monotonicMs: () => this.time.nowMs,
+    });
+    if (this.clockErrorsMs.has(self)) clock.guard();
+    return clock;
   }
 
   private world(
@@ -323,7 +341,7 @@ export class TestGrid {
           });
         },
       },
-      clock: { nowMs: () => 1_700_000_000_000 + time.nowMs, monotonicMs: () => time.nowMs },
+      clock: this.clockOf(self),
       rng: this.rng,
       hasher: testHash,
       log: this.log.child({ member: self }),

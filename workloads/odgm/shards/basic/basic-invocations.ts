@@ -20,10 +20,10 @@ import type {
   StoreWrite,
   WritePlan,
 } from "#workloads/core/grid/store/index.ts";
-import { systemClock } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
+import { memberClock } from "../../base/member-clock.ts";
 import type { Committer } from "../../storage/committer.ts";
 import type { InvocationProposal, ObjectLease, ShardInvocations } from "../invocations.ts";
 import { callFormatDeferred, effectsOutdated, runAcrossSlots, tokenStale } from "../invocations.ts";
@@ -198,7 +198,7 @@ export class BasicInvocations implements ShardInvocations {
     const host = this.#host;
     const written: WrittenRecord[] = [];
     const of = { object, slot: slotOf(xxh3, object) };
-    queueLater(later, of, this.#writer(written), systemClock.nowMs());
+    queueLater(later, of, this.#writer(written), memberClock.nowMs());
     if (written.length > 0) host.add(written);
     this.#unsyncedCalls.set(object, written);
     host.committer.whenDurable(() => {
@@ -227,7 +227,7 @@ export class BasicInvocations implements ShardInvocations {
   ): InvocationOutcome | GrpcFailure {
     const host = this.#host;
     const newest = this.#newest;
-    const nowMs = systemClock.nowMs();
+    const nowMs = memberClock.nowMs();
     const writer = this.#writer(written);
     const across = runAcrossSlots(command, host.ledger(), writer, nowMs);
     if (across !== undefined)

@@ -18,12 +18,12 @@ import type {
 } from "#workloads/core/grid/store/index.ts";
 import { eventKey, planEnding, planWrite, shardKey } from "#workloads/core/grid/store/index.ts";
 
-import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
+import { memberClock } from "../../base/member-clock.ts";
 import type { CommitMember, Committer } from "../../storage/committer.ts";
-import { dueBatch, timedSource } from "../expiry.ts";
+import { dueBatch, REWIND_AFTER_MS, timedSource } from "../expiry.ts";
 import { tokenStale } from "../invocations.ts";
 import type { EventWrite } from "../local-events.ts";
 import { LocalEvents } from "../local-events.ts";
@@ -150,7 +150,7 @@ export class BasicShard implements Shard, CommitMember {
     this.#durable = objectReader(this.#source);
     this.events = new LocalEvents(this.#source, {
       gate: this.gate,
-      clock: systemClock,
+      clock: memberClock,
       nextIndex: () => this.#index + 1,
       add: (writes) => this.#add(writes),
       whenDurable: (done) => this.#committer.whenDurable(done),
@@ -438,7 +438,7 @@ export class BasicShard implements Shard, CommitMember {
 
   #remember(identity: KeyedIdentity, outcome: DecidedOutcome): void {
     const batch = this.#committer.openBatch;
-    const at = { batch, index: this.#index, nowMs: systemClock.nowMs() };
+    const at = { batch, index: this.#index, nowMs: memberClock.nowMs() };
     const record = this.#idempotency.add(identity, outcome, at);
     this.#commit([record], this.isPersistent);
     const { watcher, reader } = this.slots;
@@ -548,9 +548,10 @@ function sourceOf(store: Store, number: number): ObjectSource {
     number,
     get: (key) => store.get(key),
     scan: (range, order) => store.scan(range, order),
-    // What has ended stays so when the clock is set back.
+    // A small step back revives no expired object. A large one corrects a clock that was ahead.
     get nowMs() {
-      newestMs = Math.max(newestMs, systemClock.nowMs());
+      const nowMs = memberClock.nowMs();
+      if (nowMs > newestMs || newestMs - nowMs > REWIND_AFTER_MS) newestMs = nowMs;
       return newestMs;
     },
   };

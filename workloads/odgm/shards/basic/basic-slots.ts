@@ -18,10 +18,10 @@ import type {
 import { SlotMoves } from "#workloads/core/grid/moves/index.ts";
 import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
 import { RECORD_KIND } from "#workloads/core/grid/store/index.ts";
-import { systemClock } from "#workloads/platform/clock/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
+import { memberClock } from "../../base/member-clock.ts";
 import { callFormatDeferred } from "../invocations.ts";
 import type { LocalEvents } from "../local-events.ts";
 import type { ShardSlots, SlotWatcher } from "../slots.ts";
@@ -176,7 +176,7 @@ export class BasicSlots implements ShardSlots {
   #adopt(key: Uint8Array, value: Uint8Array): boolean {
     if (isWaitingEvent(key)) this.#host.events.noteImported(key);
     if (!isIdempotencyRecord(key)) return false;
-    const expiresAtMs = systemClock.nowMs() + IDEMPOTENCY_TTL_MS;
+    const expiresAtMs = memberClock.nowMs() + IDEMPOTENCY_TTL_MS;
     this.#staged.push({ key, value, expiresAtMs });
     return true;
   }

@@ -33,8 +33,7 @@ import {
   shardKey,
 } from "#workloads/core/grid/store/index.ts";
 
-import { systemClock } from "#workloads/platform/clock/index.ts";
-
+import { memberClock } from "../../base/member-clock.ts";
 import type { Timers } from "../../base/timers.ts";
 import { keyAfter } from "../../raft/keys.ts";
 import type { CommitMember, Committer } from "../../storage/committer.ts";
@@ -142,7 +141,7 @@ export class MstObjects implements CommitMember {
       scan: (range: StoreRange) => store.scan(range),
     };
     this.events = new LocalEvents(source, {
-      clock: systemClock,
+      clock: memberClock,
       nextIndex: () => this.#counters.index + 1,
       add: (writes) => this.#add(writes),
       whenDurable: (done) => this.#committer.whenDurable(done),

@@ -68,6 +68,8 @@ export type PartitionCommand =
   | { readonly kind: "token"; readonly id: string }
   /** Slots come or go. */
   | { readonly kind: "move"; readonly command: MoveCommand }
+  /** Sets the partition's time back to that of this command. */
+  | { readonly kind: "rewind" }
   /** Time goes on, and some of what has ended is cleared up after. */
   | { readonly kind: "expire"; readonly limit: number };
 
@@ -103,6 +105,7 @@ export const COMMAND_LEVELS: Readonly<Record<PartitionCommand["kind"], number>> 
   move: 5,
   invocation: 4,
   expire: 4,
+  rewind: 12,
 };
 
 /** As {@link COMMAND_LEVELS}, for a write with terms. */
@@ -159,6 +162,7 @@ const COMMANDS = [
   "invocation",
   TERMED,
   "expire",
+  "rewind",
 ] as const;
 const OUTCOMES = [
   "done",
@@ -211,6 +215,8 @@ export function encodeCommand(command: PartitionCommand): Rope {
     case "close-session":
       writer.text(command.session);
       break;
+    case "rewind":
+      break;
     case "token":
       writer.text(command.id);
       break;
@@ -251,6 +257,8 @@ function readCommand(reader: ByteReader, kind: (typeof COMMANDS)[number]): Parti
     case "open-session":
     case "close-session":
       return { kind, session: readText(reader) };
+    case "rewind":
+      return { kind };
     case "token":
       return { kind, id: readText(reader) };
     case "move": {

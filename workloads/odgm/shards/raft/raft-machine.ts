@@ -92,8 +92,8 @@ export class RaftMachine implements GroupMachine {
   }
 
   /**
-   * The latest time of any command since objects can end by themselves: readers see what had not
-   * ended then. It is in the log, so all replicas agree on what has.
+   * The time at which readers see the objects: the latest of any command since the first time to
+   * live, unless `rewind` has set it back. It comes from the log, so all replicas agree on it.
    */
   get nowMs(): number {
     return this.timeMs;
@@ -148,6 +148,10 @@ export class RaftMachine implements GroupMachine {
         return DONE;
       case "close-session":
         this.sessions.close(timeMs, asked.session);
+        return DONE;
+      case "rewind":
+        // Sessions and keys keep their time. That only delays their end, and their order stays.
+        this.timeMs = Math.min(this.timeMs, timeMs);
         return DONE;
       case "token":
         return encodeOutcome(

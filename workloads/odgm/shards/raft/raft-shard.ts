@@ -1,7 +1,7 @@
 // A Raft shard: one partition, the same on several members. Writes go through the log of its group
 // and are decided when they are applied; reads look at the applied state once they may.
 import { assertNever, utf8Encode } from "#api/base/index.ts";
-import type { Scheduler } from "#api/base/index.ts";
+import type { Rope, Scheduler } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
 import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
 import { changesPlaces, replacesObject } from "#workloads/core/grid/moves/index.ts";
@@ -20,7 +20,7 @@ import type {
   ReadReady,
   WantedGroup,
 } from "../../raft/group.ts";
-import { dueBatch, timedSource } from "../expiry.ts";
+import { dueBatch, REWIND_AFTER_MS, timedSource } from "../expiry.ts";
 import { effectsOutdated } from "../invocations.ts";
 import type { ObjectSource } from "../objects.ts";
 import { listObjects, listValues, mayGrow, readMerged, readObject, readValue } from "../objects.ts";
@@ -516,6 +516,10 @@ export class RaftShard implements Shard {
   sweep(nowMs: number): boolean {
     const isAble = this.lead.kind === "here" && this.group.level >= COMMAND_LEVELS.expire;
     if (!isAble || this.isSweeping) return false;
+    if (this.machine.nowMs - nowMs > REWIND_AFTER_MS && this.mayRewind()) {
+      this.proposeSweep(encodeCommand({ kind: "rewind" }));
+      return false;
+    }
     const { due } = reportingDamage(this.group, () => dueBatch(this.source, nowMs));
     if (due.length === 0) return false;
     // Incoming objects are not counted yet, so they must not be removed. Closing a session that
@@ -524,11 +528,20 @@ export class RaftShard implements Shard {
     const command = mayRemove
       ? encodeCommand({ kind: "expire", limit: due.length })
       : encodeCommand({ kind: "close-session", session: "" });
+    this.proposeSweep(command);
+    return mayRemove;
+  }
+
+  /** The level ends rollback, so it is raised only where new formats are allowed. */
+  private mayRewind(): boolean {
+    return this.invocations.isCallFormatAllowed && this.group.reaches(COMMAND_LEVELS.rewind);
+  }
+
+  private proposeSweep(command: Rope): void {
     this.isSweeping = true;
     this.group.propose(command, () => {
       this.isSweeping = false;
     });
-    return mayRemove;
   }
 
   receive(): void {

@@ -1,0 +1,124 @@
+import { describe, expect, it } from "@jest/globals";
+
+import { MemberClock } from "./member-clock.ts";
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+const EPOCH_MS = 1_800_000_000_000;
+
+/** Members whose system clocks are ahead by `errorsMs`. */
+class Members {
+  readonly errorsMs: number[];
+  readonly clocks: MemberClock[];
+  private atMs = 0;
+
+  constructor(...errorsMs: number[]) {
+    this.errorsMs = errorsMs;
+    this.clocks = errorsMs.map((_, at) => this.start(at));
+  }
+
+  start(at: number): MemberClock {
+    const clock = new MemberClock({
+      nowMs: () => EPOCH_MS + this.atMs + (this.errorsMs[at] ?? 0),
+      monotonicMs: () => this.atMs,
+    });
+    clock.guard();
+    return clock;
+  }
+
+  /** Rounds in which each member asks all others. */
+  rounds(count: number, roundMs = 2_000): void {
+    for (let round = 0; round < count; round += 1) {
+      this.atMs += roundMs;
+      for (const clock of this.clocks) {
+        clock.nowMs();
+        for (const [at, peer] of this.clocks.entries()) {
+          if (peer !== clock) clock.sample(`m${at}`, peer.reading(), this.atMs);
+        }
+      }
+    }
+  }
+
+  /** How far each member's time is ahead of the true time. */
+  get aheadMs(): readonly number[] {
+    return this.clocks.map((clock) => clock.nowMs() - EPOCH_MS - this.atMs);
+  }
+
+  get skewsMs(): readonly number[] {
+    return this.clocks.map((clock) => clock.skewMs);
+  }
+}
+
+describe.each([DAY_MS, -DAY_MS])("a system clock that is %d ms ahead", (errorMs) => {
+  it.each([
+    { count: 1, stepping: 1 },
+    { count: 2, stepping: 1 },
+    { count: 3, stepping: 1 },
+    { count: 3, stepping: 3 },
+  ])("is ignored and reported when $stepping of $count step", ({ count, stepping }) => {
+    const zeros = Array<number>(count).fill(0);
+    const members = new Members(...zeros);
+    members.rounds(2);
+    members.errorsMs.fill(errorMs, 0, stepping);
+    members.rounds(23, HOUR_MS);
+    expect(members.aheadMs).toEqual(zeros);
+    expect(members.skewsMs).toEqual(members.errorsMs);
+    members.errorsMs.fill(0);
+    members.rounds(2);
+    expect([members.aheadMs, members.skewsMs]).toEqual([zeros, zeros]);
+  });
+
+  it("is outvoted from the start, for as long as it lasts", () => {
+    const members = new Members(errorMs, 0, 0);
+    members.rounds(1);
+    expect(members.aheadMs).toEqual([0, 0, 0]);
+    members.rounds(100, HOUR_MS);
+    expect(members.aheadMs).toEqual([0, 0, 0]);
+    expect(members.skewsMs).toEqual([errorMs, 0, 0]);
+  });
+
+  it("yields to the only peer when its member restarts", () => {
+    const members = new Members(0, 0);
+    members.rounds(2);
+    members.errorsMs[0] = errorMs;
+    members.clocks[0] = members.start(0);
+    members.rounds(5);
+    expect(members.aheadMs).toEqual([0, 0]);
+  });
+
+  it("is corrected at once if a peer confirms the correction", () => {
+    const members = new Members(errorMs, errorMs, 0);
+    members.rounds(2);
+    members.errorsMs.fill(0);
+    members.rounds(3);
+    expect(members.aheadMs).toEqual([0, 0, 0]);
+    expect(members.skewsMs).toEqual([0, 0, 0]);
+  });
+});
+
+it("takes the earlier time of two new members, and both report the skew", () => {
+  const members = new Members(DAY_MS, 0);
+  members.rounds(1);
+  expect(members.clocks.map((clock) => clock.isUndecided)).toEqual([true, true]);
+  members.rounds(2);
+  expect(members.aheadMs).toEqual([0, 0]);
+  expect(members.skewsMs).toEqual([DAY_MS, -DAY_MS]);
+});
+
+it("catches up with a lasting step without a jump when it is alone", () => {
+  const members = new Members(-HOUR_MS);
+  members.errorsMs[0] = 0;
+  members.rounds(25, HOUR_MS);
+  expect(members.aheadMs).toEqual([-HOUR_MS]);
+  members.rounds(1, HOUR_MS);
+  expect(members.aheadMs).toEqual([-0.9 * HOUR_MS]);
+  members.rounds(9, HOUR_MS);
+  expect([members.aheadMs, members.skewsMs]).toEqual([[0], [0]]);
+});
+
+it("follows a laptop that wakes from sleep unless it is guarded", () => {
+  let wallMs = EPOCH_MS;
+  const clock = new MemberClock({ nowMs: () => wallMs, monotonicMs: () => 0 });
+  wallMs += DAY_MS;
+  expect([clock.nowMs(), clock.skewMs]).toEqual([wallMs, 0]);
+});

@@ -1,0 +1,178 @@
+// The time by which a member stamps, expires and schedules stored data (docs/design/time.md).
+// It equals the system clock until that clock steps or disagrees with the other members. It then
+// runs on the monotonic clock, from the last good time or from the time of the other members.
+import type { Clock } from "#api/base/index.ts";
+import { CLOCK_BOUND_MS } from "#workloads/core/grid/mst/index.ts";
+import { systemClock } from "#workloads/platform/clock/index.ts";
+
+/** A step that no other member confirms or refutes is ignored for this many times its size, */
+const HOLD_FACTOR = 60;
+/** and for a day at most. */
+const HOLD_MS_MAX = 86_400_000;
+/** The clock then runs this much faster or slower: a jump would end what was stored meanwhile. */
+const SLEW_RATE = 0.1;
+/** A peer's reading is discarded at this age. */
+const SAMPLE_AGE_MS = 10_000;
+/** The error of a sample. A smaller difference from the peers' time is not corrected. */
+export const SAMPLE_ERROR_MS = 1_000;
+/** How long a new member waits for more readings before it breaks a tie. */
+const TIE_WAIT_MS = 3_000;
+
+/** A member's system clock, as reported to a peer. */
+export interface ClockReading {
+  readonly wallMs: number;
+  /** True if a majority has agreed with this clock since the member started. */
+  readonly isConfirmed: boolean;
+}
+
+/** A peer's reading. All offsets in this file are relative to this member's monotonic clock. */
+interface Sample {
+  readonly offsetMs: number;
+  readonly isConfirmed: boolean;
+  readonly atMs: number;
+}
+
+/** A wall clock that resists a wrong system clock. It can go backwards when it is corrected. */
+export class MemberClock implements Clock {
+  readonly #system: Clock;
+  readonly #samples = new Map<string, Sample>();
+  #isGuarded = false;
+  /** The offset of the time that `nowMs` returns. */
+  #offsetMs = 0;
+  /** The offset of the system clock at the last `nowMs`. */
+  #systemOffsetMs = 0;
+  /** The monotonic time of the last `nowMs`. */
+  #readAtMs = 0;
+  /** Set when the system clock steps away from this clock; reset when the two agree again. */
+  #hasStepped = false;
+  /** Set when a majority agrees; reset when the clock slews without one. */
+  #isConfirmed = false;
+  /** Since when the system clock is overruled without a peer's support. Monotonic. */
+  #heldSinceMs: number | undefined;
+  /** Since when the readings have no majority. Monotonic; set and reset by `sample`. */
+  #tiedSinceMs: number | undefined;
+  #isUndecided = false;
+
+  constructor(system: Clock) {
+    this.#system = system;
+  }
+
+  /** Starts to check the system clock, from its current time. Until then this clock equals it. */
+  guard(): void {
+    this.#offsetMs = this.#system.nowMs() - this.#system.monotonicMs();
+    this.#systemOffsetMs = this.#offsetMs;
+    this.#isGuarded = true;
+  }
+
+  get isGuarded(): boolean {
+    return this.#isGuarded;
+  }
+
+  readonly monotonicMs = (): number => this.#system.monotonicMs();
+
+  readonly nowMs = (): number => {
+    const wallMs = this.#system.nowMs();
+    if (!this.#isGuarded) return wallMs;
+    const atMs = this.#system.monotonicMs();
+    const systemOffsetMs = wallMs - atMs;
+    if (!agree(systemOffsetMs, this.#systemOffsetMs)) this.#hasStepped = true;
+    this.#systemOffsetMs = systemOffsetMs;
+    if (!agree(systemOffsetMs, this.#offsetMs)) this.#holdOrSlew(atMs);
+    this.#readAtMs = atMs;
+    if (!agree(systemOffsetMs, this.#offsetMs)) return Math.floor(atMs + this.#offsetMs);
+    this.#offsetMs = systemOffsetMs;
+    this.#hasStepped = false;
+    this.#heldSinceMs = undefined;
+    return wallMs;
+  };
+
+  #holdOrSlew(atMs: number): void {
+    this.#heldSinceMs ??= atMs;
+    const errorMs = this.#systemOffsetMs - this.#offsetMs;
+    const holdMs = Math.min(HOLD_MS_MAX, HOLD_FACTOR * Math.abs(errorMs));
+    const slewingMs = atMs - Math.max(this.#readAtMs, this.#heldSinceMs + holdMs);
+    if (slewingMs <= 0) return;
+    this.#isConfirmed = false;
+    this.#offsetMs += Math.sign(errorMs) * Math.min(Math.abs(errorMs), SLEW_RATE * slewingMs);
+  }
+
+  /**
+   * How far the system clock is ahead of this clock or, if they agree, ahead of a peer that no
+   * majority outvotes. Negative if it is behind; 0 within `CLOCK_BOUND_MS`.
+   */
+  get skewMs(): number {
+    this.nowMs();
+    const ownMs = this.#systemOffsetMs;
+    if (ownMs !== this.#offsetMs) return Math.round(ownMs - this.#offsetMs);
+    if (this.#tiedSinceMs === undefined) return 0;
+    const other = this.#freshSamples().find(({ offsetMs }) => !agree(offsetMs, ownMs));
+    return other === undefined ? 0 : Math.round(ownMs - other.offsetMs);
+  }
+
+  /** True while a new member disagrees with a peer and waits for more readings. */
+  get isUndecided(): boolean {
+    return this.#isUndecided;
+  }
+
+  /** Undefined after a step, so that members whose clocks step together do not confirm it. */
+  reading(): ClockReading | undefined {
+    this.nowMs();
+    if (!this.#isGuarded || this.#hasStepped) return undefined;
+    const isConfirmed = this.#isConfirmed && this.#systemOffsetMs === this.#offsetMs;
+    return { wallMs: Math.floor(this.monotonicMs() + this.#systemOffsetMs), isConfirmed };
+  }
+
+  /** Takes the answer that a peer gave at the monotonic time `atMs`, and corrects this clock. */
+  sample(peer: string, reading: ClockReading | undefined, atMs: number): void {
+    if (reading === undefined) this.#samples.delete(peer);
+    else {
+      const { wallMs, isConfirmed } = reading;
+      this.#samples.set(peer, { offsetMs: wallMs - atMs, isConfirmed, atMs });
+    }
+    this.nowMs();
+    this.#isUndecided = false;
+    const samples = this.#freshSamples();
+    const majorityMs = majorityOf([this.#systemOffsetMs, ...samples.map((one) => one.offsetMs)]);
+    if (majorityMs !== undefined) this.#isConfirmed = true;
+    const isTied = majorityMs === undefined && samples.length > 0;
+    this.#tiedSinceMs = isTied ? (this.#tiedSinceMs ?? atMs) : undefined;
+    const chosenMs = isTied ? this.#breakTie(samples, atMs) : majorityMs;
+    if (chosenMs === undefined) return;
+    if (Math.abs(chosenMs - this.#offsetMs) > SAMPLE_ERROR_MS) this.#offsetMs = chosenMs;
+    this.#heldSinceMs = undefined;
+  }
+
+  /** The offset to use without a majority; undefined if no peer supports one. */
+  #breakTie(samples: readonly Sample[], atMs: number): number | undefined {
+    if (this.#isConfirmed || this.#hasStepped) {
+      return samples.find(({ offsetMs }) => agree(offsetMs, this.#offsetMs))?.offsetMs;
+    }
+    const confirmed = samples.find(({ isConfirmed }) => isConfirmed);
+    if (confirmed !== undefined) return confirmed.offsetMs;
+    this.#isUndecided = atMs - (this.#tiedSinceMs ?? atMs) < TIE_WAIT_MS;
+    if (this.#isUndecided) return undefined;
+    // The earliest time expires the least.
+    return samples.reduce((ms, { offsetMs }) => Math.min(ms, offsetMs), this.#systemOffsetMs);
+  }
+
+  #freshSamples(): readonly Sample[] {
+    const nowMs = this.monotonicMs();
+    for (const [peer, { atMs }] of this.#samples) {
+      if (nowMs - atMs >= SAMPLE_AGE_MS) this.#samples.delete(peer);
+    }
+    return [...this.#samples.values()];
+  }
+}
+
+/** The clock of this process. The program `odgm` guards it; under `oaas dev` it is not guarded. */
+export const memberClock = new MemberClock(systemClock);
+
+function agree(aMs: number, bMs: number): boolean {
+  return Math.abs(aMs - bMs) <= CLOCK_BOUND_MS;
+}
+
+/** The first offset with which more than half agree. A single offset is no majority. */
+function majorityOf(offsets: readonly number[]): number | undefined {
+  if (offsets.length < 2) return undefined;
+  return offsets.find((a) => 2 * offsets.filter((b) => agree(a, b)).length > offsets.length);
+}
