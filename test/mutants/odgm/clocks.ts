@@ -7,7 +7,7 @@ const CLOCK = "workloads/odgm/base/member-clock.ts";
 const inPartition = testsOf("workloads/odgm/shards/raft/raft-clocks.test.ts");
 const ON_TIME = inPartition("objects end on time when the leader");
 const SEEDS = testsOf("test/simulation/odgm/grid.test.ts")(
-  "a grid of whole shard groups keeps its promises",
+  "a grid of whole shard groups stamps nothing in the future",
 );
 
 /** The member's clock, and the time of partitions. */

@@ -26,6 +26,10 @@ describe("a grid of whole shard groups", () => {
     },
     TIMEOUT_MS,
   );
+
+  it("stamps nothing in the future while the clock of a leader jumps", async () => {
+    expect(await runGrid({ seed: 372 }, new Recorder({ keepsAll: false }))).toEqual([]);
+  });
 });
 
 describe("the count of events", () => {
