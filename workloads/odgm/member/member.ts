@@ -381,6 +381,11 @@ export class Member {
     this.#requireStore().host.groups.receive(from as MemberId, payload, answer);
   }
 
+  /** True while expiry, stored calls and events must wait for the first check of the clock. */
+  get awaitsClock(): boolean {
+    return this.#open?.host.groups.clockProbes.isAwaited === true;
+  }
+
   /** Numbers of the Raft groups here; undefined before the store is open. */
   get groupStats(): HostStats | undefined {
     return this.#open?.host.groups.stats();

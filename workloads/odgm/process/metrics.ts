@@ -39,6 +39,7 @@ export interface MetricsSource {
 const METHOD_NAMES: ReadonlyMap<number, string> = new Map(
   Object.entries(Method).map(([name, number]) => [number, name]),
 );
+const SKEW_HELP = "How far the system clock is ahead (negative: behind); 0 within 5 seconds";
 const SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
 
 /** The registry of one process. */
@@ -188,11 +189,7 @@ export class OdgmMetrics implements CommitObserver, GroupObserver {
     gauge("odgm_storage_full", "1 while the disk is too full to accept new data", (source) =>
       source.full ? 1 : 0,
     );
-    gauge(
-      "odgm_clock_skew_seconds",
-      "How far the system clock is ahead (negative: behind); 0 within 5 seconds",
-      (source) => source.clockSkewMs / 1000,
-    );
+    gauge("odgm_clock_skew_seconds", SKEW_HELP, (source) => source.clockSkewMs / 1000);
     const ofShards = (
       name: string,
       help: string,

@@ -95,10 +95,11 @@ const DRAIN_MS = 5000;
 
 /** Starts everything or throws; then nothing is left running but what the process' end clears. */
 export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
-  const { config, log, isHeld, cleanupTime = systemTime } = options;
+  const { config, log, cleanupTime = systemTime } = options;
   for (const name of config.notServed) log.warn("setting without effect", { name });
   const { member, metrics, tls, fixed } = await startMember(options);
   observeMember(metrics, member);
+  const isHeld = (cls: string): boolean => member.awaitsClock || options.isHeld?.(cls) === true;
   const mover = new SlotMover(member, log, nodeTimers);
   const stopSweeping = sweepExpired(member, nodeTime, log);
   const functions = new FunctionPool();
@@ -108,7 +109,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   const callers = options.callers ?? (hasCallers ? tls && callersOf(tls, member) : undefined);
   const parts = { member, metrics, functions, callers };
   const routes = routesOf(config, parts, () => context.calls);
-  const events = startEvents(options, { ...parts, routes }, () => context.calls);
+  const events = startEvents({ config, log, isHeld }, { ...parts, routes }, () => context.calls);
   const gatewayData = gatewayDataOf(config);
   const leaders = gatewayLeadersOf(config);
   const inner = new InnerFunctions({
@@ -290,7 +291,7 @@ function routesOf(
 }
 
 function startEvents(
-  { config, log, isHeld }: OdgmOptions,
+  { config, log, isHeld }: Pick<OdgmOptions, "config" | "log" | "isHeld">,
   parts: {
     readonly member: Member;
     readonly metrics: OdgmMetrics;

@@ -10,6 +10,8 @@ import type { GroupWorld } from "./ports.ts";
 const ROUND_MS = 2_000;
 /** The interval until the member's time has been checked. */
 const FIRST_ROUND_MS = 250;
+/** How long after its start a member defers timed work for want of an answer. */
+const START_WAIT_MS = 10_000;
 /** A peer reads its clock at most half a round trip from the middle of that round trip. */
 const ROUND_TRIP_MS_MAX = 2 * SAMPLE_ERROR_MS;
 
@@ -18,6 +20,7 @@ export class ClockProbes {
   readonly #world: GroupWorld;
   /** Undefined unless the host's clock is a guarded one. */
   readonly #clock: MemberClock | undefined;
+  readonly #startedAtMs: number;
   #askedAtMs = Number.NEGATIVE_INFINITY;
   #hasAnswer = false;
   /** Set by `tick` when it logs a skew, and reset when it logs the end of that skew. */
@@ -26,12 +29,20 @@ export class ClockProbes {
   constructor(world: GroupWorld) {
     const { clock } = world;
     this.#world = world;
+    this.#startedAtMs = clock.monotonicMs();
     this.#clock = clock instanceof MemberClock && clock.isGuarded ? clock : undefined;
   }
 
   /** True once a peer has answered, also without a reading, and no tie is still open. */
   get isChecked(): boolean {
     return this.#clock === undefined || (this.#hasAnswer && !this.#clock.isUndecided);
+  }
+
+  /** True while a member that has just started expects its peers to check its clock. */
+  get isAwaited(): boolean {
+    const { clock, otherMembers } = this.#world;
+    if (this.isChecked || clock.monotonicMs() - this.#startedAtMs >= START_WAIT_MS) return false;
+    return (otherMembers?.().length ?? 0) > 0;
   }
 
   /** The answer to a peer's question. */

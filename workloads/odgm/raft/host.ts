@@ -74,6 +74,7 @@ export class GroupHost implements ReplicaHost<Replica> {
   readonly node: RaftNode;
   readonly detector = new FailureDetector();
   readonly removedLogs: RemovedLogs;
+  readonly clockProbes: ClockProbes;
   /**
    * Why the store is known to have lost acknowledged writes; undefined if it has lost none. The
    * host's owner sets it before opening groups. A replica opened while it is set discards its data
@@ -99,7 +100,6 @@ export class GroupHost implements ReplicaHost<Replica> {
   private readonly toApply = new Set<Replica>();
   /** Replicas whose commands wait for the first check of the clock. Each tick tries them again. */
   private readonly awaitingClock = new Set<Replica>();
-  private readonly clockProbes: ClockProbes;
   private readonly sweeper: Sweeper;
   private readonly sender: SnapshotSender;
   private readonly receiver: SnapshotReceiver;

@@ -13,14 +13,18 @@ const AGAIN_MS = 50;
 
 /** Runs until the answer is called. */
 export function sweepExpired(
-  member: { readonly collections: readonly { readonly shards: readonly Pick<Shard, "sweep">[] }[] },
+  member: {
+    readonly awaitsClock?: boolean;
+    readonly collections: readonly { readonly shards: readonly Pick<Shard, "sweep">[] }[];
+  },
   { clock, timers }: Time,
   log: Logger,
 ): () => void {
   const guard = new DamageGuard(log);
   let stop: CancelTimer;
   const look = (): void => {
-    const shards = member.collections.flatMap((collection) => collection.shards);
+    const collections = member.awaitsClock === true ? [] : member.collections;
+    const shards = collections.flatMap((collection) => collection.shards);
     const busy = shards.filter((shard) => guard.run(() => shard.sweep(clock.nowMs())) === true);
     stop = timers.schedule(busy.length > 0 ? AGAIN_MS : LOOK_MS, look);
   };
