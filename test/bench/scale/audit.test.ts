@@ -9,7 +9,11 @@ const POPULATION = { objects: 20, expired: 0 };
 /** Two alarms, their two index entries, and then the objects. */
 const RECORDS = [...seedRecords(POPULATION, 1_000)];
 
-function faultsOf(records: readonly SeedRecord[], population = POPULATION, ledger = new Ledger(20)) {
+function faultsOf(
+  records: readonly SeedRecord[],
+  population = POPULATION,
+  ledger = new Ledger(20),
+) {
   const faults = new Faults();
   const audit = new Audit(population, ledger, faults);
   for (const record of records) audit.take(record);

@@ -22,6 +22,7 @@ import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
+import { preferredLeadersOf } from "./elections.ts";
 import { GatewayClient } from "./gateway-client.ts";
 import type { Kept, KeptState } from "./kept.ts";
 import { METHODS } from "./objects.ts";
@@ -141,12 +142,12 @@ export class Cluster {
   async awaitPreferredLeaders(): Promise<void> {
     await this.until("the preferred leaders", async () => {
       const statuses = await this.statuses();
-      const spec = statuses.find(({ committed }) => committed !== undefined)?.committed;
-      return spec?.partitions.every(({ partition, members: [first] }) => {
-        const ordinal = spec.members.find(({ id }) => id === first)?.ordinal;
+      const preferred = [...preferredLeadersOf(statuses)];
+      const leads = ([partition, ordinal]: (typeof preferred)[number]): boolean => {
         const shards = statuses.find((status) => status.ordinal === ordinal)?.shards ?? [];
         return shards.some((shard) => shard.partition === partition && shard.leader);
-      });
+      };
+      return preferred.length > 0 && preferred.every(leads);
     });
   }
 
@@ -171,7 +172,8 @@ export class Cluster {
   /** Runs a backup or restore in a process of its own. Throws with its log if it fails. */
   async runJob(job: BackupJob): Promise<void> {
     const env = { [BACKUP_JOB_ENV]: JSON.stringify(job) };
-    const { code, log } = await this.#launch("job", this.#options.programs.odgm, ["job"], env).ended;
+    const { code, log } = await this.#launch("job", this.#options.programs.odgm, ["job"], env)
+      .ended;
     if (code !== 0) throw new Error(`the ${job.kind} failed:\n${tail(log)}`);
   }
 
@@ -183,7 +185,9 @@ export class Cluster {
 
   /** The last lines that each member has logged. */
   logs(): string {
-    const logs = this.grid.pods.map(({ ordinal, odgm }) => `member ${ordinal}:\n${tail(odgm.log())}`);
+    const logs = this.grid.pods.map(
+      ({ ordinal, odgm }) => `member ${ordinal}:\n${tail(odgm.log())}`,
+    );
     return [...logs, `last refusal: ${this.gateway.lastRefusal}`].join("\n");
   }
 

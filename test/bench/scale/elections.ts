@@ -1,6 +1,9 @@
 // Counts the elections of all Raft groups from the terms that the members report.
 import type { MemberStatus, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 
+/** Numbers of elections by partition, and under "meta" that of the meta group. */
+export type ByGroup = Readonly<Record<string, number>>;
+
 /** The terms of the partitions and of the meta group during one phase. */
 export class Elections {
   readonly #terms = new Map<number | "meta", { readonly first: bigint; last: bigint }>();
@@ -18,10 +21,16 @@ export class Elections {
     return Object.values(this.byGroup).reduce((sum, count) => sum + count, 0);
   }
 
-  /** The same for each group that had any, by partition or "meta". */
-  get byGroup(): Readonly<Record<string, number>> {
+  /** The same for each group that had any. */
+  get byGroup(): ByGroup {
     const changed = [...this.#terms].filter(([, { first, last }]) => last > first);
     return Object.fromEntries(changed.map(([group, one]) => [group, Number(one.last - one.first)]));
+  }
+
+  /** The elections that lie within these limits. One group cannot use the limit of another. */
+  countWithin(limits: ByGroup): number {
+    const counts = Object.entries(this.byGroup);
+    return counts.reduce((sum, [group, count]) => sum + Math.min(count, limits[group] ?? 0), 0);
   }
 
   #observe(group: number | "meta", status: RaftStatus | undefined): void {
@@ -34,12 +43,33 @@ export class Elections {
 }
 
 /**
- * The elections that killing these members causes. Each group that they lead elects another
- * leader, and a partition then hands its leadership back to the replica that it prefers.
+ * The elections that killing these members can cause. Each group that they lead elects another
+ * leader, which may then hand the leadership back to the preferred replica.
  */
-export function electionsCausedBy(killed: readonly MemberStatus[]): number {
-  const counts = killed.map(({ incarnation, meta, shards }) => {
-    return 2 * shards.filter(({ leader }) => leader).length + Number(meta?.leader === incarnation);
-  });
-  return counts.reduce((sum, count) => sum + count, 0);
+export function electionsOfKill(killed: readonly MemberStatus[]): ByGroup {
+  const limits: Record<string, number> = {};
+  for (const { incarnation, meta, shards } of killed) {
+    if (meta?.leader === incarnation) limits["meta"] = 2;
+    for (const { partition } of shards.filter(({ leader }) => leader)) limits[partition] = 2;
+  }
+  return limits;
+}
+
+/** One transfer for each partition that is new or prefers another leader. */
+export function electionsOfPlacement(
+  before: readonly MemberStatus[],
+  after: readonly MemberStatus[],
+): ByGroup {
+  const earlier = preferredLeadersOf(before);
+  const changed = [...preferredLeadersOf(after)].filter(([at, id]) => earlier.get(at) !== id);
+  return Object.fromEntries(changed.map(([partition]) => [partition, 1]));
+}
+
+/** The ordinal of each partition's preferred leader, in the newest generation of these members. */
+export function preferredLeadersOf(statuses: readonly MemberStatus[]) {
+  const specs = statuses.flatMap(({ committed }) => committed ?? []);
+  const [spec] = specs.toSorted((a, b) => Number(b.generation - a.generation));
+  const ordinalOf = (id: bigint | undefined) => spec?.members.find((one) => one.id === id)?.ordinal;
+  const partitions = spec?.partitions ?? [];
+  return new Map(partitions.map(({ partition, members }) => [partition, ordinalOf(members[0])]));
 }

@@ -41,12 +41,12 @@ export async function measure(
   // Expiry is under way as soon as its class is loaded.
   if (phase.needs !== "expiring") await callers?.more(MARGIN_CALLS);
   const startedMs = performance.now();
-  const { electionsCaused = 0, trends } = await phase.run(session, { faults, soakMs });
+  const { electionLimits = {}, trends } = await phase.run(session, { faults, soakMs });
   const seconds = Math.round(performance.now() - startedMs) / 1000;
   await cluster.awaitPreferredLeaders();
   await callers?.more(MARGIN_CALLS);
   await callers?.stop();
-  const { elections, electionsByGroup, diskMb } = await watch.stop();
+  const { elections, diskMb } = await watch.stop();
   const members = (await cluster.probes.collect()).filter(({ role }) => role === "member");
   const peaks = cluster.probes.takePeaks();
   await check(session, faults);
@@ -62,9 +62,9 @@ export async function measure(
     pauseMs: Math.round(callers?.longestMs ?? 0),
     isOffline: phase.isOffline === true,
     turnMs: Math.round(own?.turnMs ?? 0),
-    elections,
-    electionsByGroup,
-    electionsCaused,
+    elections: elections.count,
+    electionsByGroup: elections.byGroup,
+    electionsCaused: elections.countWithin(electionLimits),
     heapMb: Math.round(own?.heapMb ?? 0),
     liveHeapMb: Math.round(Math.max(...members.map(({ heapMb }) => heapMb))),
     memoryMb: Object.fromEntries([...peaks].map(([role, one]) => [role, Math.round(one.memoryMb)])),
@@ -102,7 +102,7 @@ async function startWatch({ cluster, kept }: Session) {
     isStopped = true;
     await polling;
     await look();
-    return { elections: elections.count, electionsByGroup: elections.byGroup, diskMb };
+    return { elections, diskMb };
   };
   return { stop };
 }

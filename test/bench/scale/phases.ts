@@ -6,7 +6,8 @@ import { COLLECTION } from "#test/conformance/odgm/members.ts";
 
 import type { Mix } from "./callers.ts";
 import { ORDINALS } from "./cluster.ts";
-import { electionsCausedBy } from "./elections.ts";
+import type { ByGroup } from "./elections.ts";
+import { electionsOfKill, electionsOfPlacement } from "./elections.ts";
 import type { Faults } from "./ledger.ts";
 import type { Trend } from "./level.ts";
 import { trendsOf } from "./level.ts";
@@ -27,7 +28,8 @@ export interface PhaseContext {
 
 /** What only the phase knows about its run. */
 export interface Outcome {
-  readonly electionsCaused?: number;
+  /** The elections that the operation can cause. */
+  readonly electionLimits?: ByGroup;
   readonly trends?: readonly Trend[];
 }
 
@@ -89,11 +91,10 @@ async function restore(session: Session): Promise<Outcome> {
 }
 
 async function split({ cluster, state }: Session): Promise<Outcome> {
-  const added = state.layout.partitions;
-  state.layout = { ...state.layout, partitions: 2 * added };
+  const before = await cluster.statuses();
+  state.layout = { ...state.layout, partitions: 2 * state.layout.partitions };
   await cluster.settle();
-  // The first leader of a new group may hand over to the preferred one.
-  return { electionsCaused: added };
+  return { electionLimits: electionsOfPlacement(before, await cluster.statuses()) };
 }
 
 async function replace({ cluster }: Session): Promise<Outcome> {
@@ -102,7 +103,7 @@ async function replace({ cluster }: Session): Promise<Outcome> {
   await cluster.eraseMember(REPLACED);
   await cluster.startMembers([REPLACED]);
   await cluster.settle();
-  return { electionsCaused: electionsCausedBy(killed) };
+  return { electionLimits: electionsOfKill(killed) };
 }
 
 async function restart({ cluster }: Session): Promise<Outcome> {
@@ -110,7 +111,7 @@ async function restart({ cluster }: Session): Promise<Outcome> {
   await cluster.killMembers(ORDINALS);
   await cluster.startMembers(ORDINALS);
   await cluster.settle();
-  return { electionsCaused: electionsCausedBy(killed) };
+  return { electionLimits: electionsOfKill(killed) };
 }
 
 async function convert({ cluster, state }: Session): Promise<Outcome> {
@@ -138,7 +139,8 @@ async function list({ cluster, state }: Session, { faults }: PhaseContext): Prom
     }
     cursor = page.next_cursor ?? "";
   } while (cursor !== "");
-  if (next !== objects) faults.add(`${next - expired} objects are listed, not ${objects - expired}`);
+  if (next !== objects)
+    faults.add(`${next - expired} objects are listed, not ${objects - expired}`);
   return {};
 }
 

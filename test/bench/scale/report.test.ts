@@ -77,4 +77,5 @@ it("counts the terms of a group after its first leader", () => {
     elections.observe([create(MemberStatusSchema, { shards: [{ raft: { term, leader } }] })]);
   }
   expect(elections.count).toBe(2);
+  expect(elections.countWithin({ 0: 1, 1: 2 })).toBe(1);
 });

@@ -39,7 +39,7 @@ export interface Result {
   readonly turnMs: number;
   readonly elections: number;
   readonly electionsByGroup: Readonly<Record<string, number>>;
-  /** The most elections that the phase explains. */
+  /** Those of the elections that the operation explains. */
   readonly electionsCaused: number;
   /** The peak of any member, garbage included. */
   readonly heapMb: number;
@@ -89,7 +89,7 @@ export function renderResults(results: readonly Result[]): string {
   ];
   const rows = results.map((one) => [
     ...[one.phase, one.objects, one.seconds.toFixed(1), one.calls, one.pauseMs, one.turnMs],
-    `${one.elections} (${Math.min(one.elections, one.electionsCaused)})`,
+    `${one.elections} (${one.electionsCaused})`,
     `${one.heapMb} (${one.liveHeapMb})`,
     ...[one.memoryMb.member ?? 0, one.diskMb, one.faults, missedAims(one).join(", ")],
   ]);
@@ -106,7 +106,9 @@ export function renderComparison(smaller: readonly Result[], larger: readonly Re
   names.delete("soak");
   const figures = ["seconds", ...STEADY.map(({ figure }) => figure)] as const;
   const rows = [...names].map((name) => {
-    const [small, large] = [smaller, larger].map((run) => run.findLast((one) => one.phase === name));
+    const [small, large] = [smaller, larger].map((run) =>
+      run.findLast((one) => one.phase === name),
+    );
     if (small === undefined || large === undefined) throw new Error(`only one run has ${name}`);
     if (small.objects >= large.objects) throw new Error(`${name}: the first run must be smaller`);
     const cells = figures.map((figure) => `${small[figure]} → ${large[figure]}`);

@@ -140,5 +140,8 @@ function objectRecord(number: number, objectMs: number | undefined): SeedRecord 
 }
 
 function entryOf(key: string, json: string): Entry {
-  return { key, value: toBinary(ValDataSchema, create(ValDataSchema, { data: Buffer.from(json) })) };
+  return {
+    key,
+    value: toBinary(ValDataSchema, create(ValDataSchema, { data: Buffer.from(json) })),
+  };
 }
