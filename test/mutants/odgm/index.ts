@@ -13,6 +13,7 @@ import { LINKS_MUTANTS } from "./links.ts";
 import { MERGE_MUTANTS } from "./merge.ts";
 import { MOVES_MUTANTS } from "./moves.ts";
 import { MST_MUTANTS } from "./mst.ts";
+import { PURGE_MUTANTS } from "./purge.ts";
 import { RAFT_MUTANTS } from "./raft.ts";
 import { RUNNER_CALL_MUTANTS } from "./runner-calls.ts";
 import { SEND_MUTANTS } from "./sends.ts";
@@ -31,6 +32,7 @@ export const ODGM_MUTANTS: readonly Mutant[] = [
   ...MERGE_MUTANTS,
   ...MOVES_MUTANTS,
   ...MST_MUTANTS,
+  ...PURGE_MUTANTS,
   ...RAFT_MUTANTS,
   ...RUNNER_CALL_MUTANTS,
   ...SEND_MUTANTS,

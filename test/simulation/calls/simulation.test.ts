@@ -41,3 +41,11 @@ it.each(Object.keys(STORIES))("the story %s keeps the contract", async (story) =
     expect(report.writes).toBeGreaterThan(0);
   }
 });
+
+it.each([
+  ["Basic", 1],
+  ["Mst", 2],
+  ["Raft", 3],
+])("a year on %s shards ends with the records of its first month", async (_, seed) => {
+  expect(await simulate({ story: "year", seed })).toMatchObject({ violations: [] });
+});

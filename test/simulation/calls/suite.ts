@@ -21,6 +21,7 @@ const products = new Map<string, Product>();
 replaceGlobals();
 const own = await loadProduct(ROOT);
 const { runPlan } = await import("./cluster/scenario.ts");
+const { directYear, yearPlan } = await import("./cluster/year.ts");
 
 async function productAt(root: string): Promise<Product> {
   const product = products.get(root) ?? (await loadProduct(root));
@@ -37,8 +38,16 @@ async function smallest(versions: Versions, plan: Plan): Promise<Plan> {
   return shrink(plan, async (one) => (await violated(one)).includes(first));
 }
 
+async function runYear(seed: number): Promise<SeedReport> {
+  const history = await runPlan({ own, first: own }, yearPlan(seed), false, directYear);
+  const { problems: violations, trace, runs } = history;
+  const digest = hash("sha256", trace.join("\n")).slice(0, 16);
+  return { seed, violations, trace, faults: {}, writes: runs.length, digest };
+}
+
 async function runSeed(options: SeedOptions): Promise<SeedReport> {
   const { seed, steps, story, sources, traceAll = false } = options;
+  if (story === "year") return runYear(seed);
   const versions = { own, first: sources === undefined ? own : await productAt(sources) };
   const generated =
     story === undefined ? generatePlan(seed, steps, options.upgrades) : storyPlan(story, seed);

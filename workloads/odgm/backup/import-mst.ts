@@ -12,6 +12,7 @@ import { parseKey } from "#workloads/core/grid/store/index.ts";
 import { refuse } from "../base/errors.ts";
 import { memberClock } from "../base/member-clock.ts";
 import { storedView } from "../shards/mst/mst-records.ts";
+import { nodeTimers } from "../base/timers.ts";
 import type { Shard } from "../shards/shard.ts";
 import { pulledFromAll } from "./export.ts";
 import { refuseAt, requireEmpty } from "./refusals.ts";
@@ -68,10 +69,11 @@ export class MstImports {
     // The partition was empty, so it holds only restored objects and those of clients.
     if (!request.replace) return { done: false, parts: 0 };
     for (let after: string | undefined; ;) {
-      const page = shard.listObjects({ prefix: "", after, limit: DELETE_MAX });
-      if (page.length === 0) return { done: false, parts: 0 };
-      await Promise.all(page.map(({ id }) => write(shard, { kind: "delete", id })));
-      after = page.at(-1)?.id;
+      const { items, resumeAfter } = shard.listObjects({ prefix: "", after, limit: DELETE_MAX });
+      after = resumeAfter ?? items.at(-1)?.id;
+      if (after === undefined) return { done: false, parts: 0 };
+      await Promise.all(items.map(({ id }) => write(shard, { kind: "delete", id })));
+      if (items.length === 0) await new Promise<void>((resolve) => nodeTimers.endOfTurn(resolve));
     }
   }
 

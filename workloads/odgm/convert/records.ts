@@ -9,7 +9,7 @@ import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { foundingBase, makeConfiguration } from "#workloads/core/grid/raft/index.ts";
 import type { Store, StoreItem, StoreRange, StoreWrite } from "#workloads/core/grid/store/index.ts";
-import { rememberedKey, shardKey } from "#workloads/core/grid/store/index.ts";
+import { readVersionFloor, rememberedKey, shardKey } from "#workloads/core/grid/store/index.ts";
 
 import { baseKey, keyAfter, stateRanges } from "../raft/keys.ts";
 import { GroupLog } from "../raft/log.ts";
@@ -21,7 +21,7 @@ import {
   decodeIdempotencyRecord,
   IDEMPOTENCY_TTL_MS,
 } from "../shards/basic/idempotency-records.ts";
-import { CALL_FORMAT_LEVEL, decodeOutcome, encodeOutcome } from "../shards/raft/raft-commands.ts";
+import { CALL_FORMAT_LEVEL, decodeOutcome, encodeOutcome, PURGE_LEVEL } from "../shards/raft/raft-commands.ts";
 import {
   decodeKeyRecord,
   encodeKeyRecord,
@@ -143,7 +143,9 @@ export async function foundGroup(records: PartitionRecords, founding: Founding):
   });
   const { bytes, digest } = state;
   const value = encodeStateRecord({ applied: index, bytes, digest, sealed });
-  const level = counters.usesCallFormat ? CALL_FORMAT_LEVEL : CONVERTED_LEVEL;
+  const hasFloor = readVersionFloor({ number, get: (key) => store.get(key) }) > 0;
+  const callLevel = counters.usesCallFormat ? CALL_FORMAT_LEVEL : CONVERTED_LEVEL;
+  const level = hasFloor ? PURGE_LEVEL : callLevel;
   const base = { ...foundingBase(makeConfiguration([founding.founder]), level), index };
   const log = GroupLog.begin(store, number as GroupId, base);
   await store.commit([...tokens, { key: shardKey(number), value, index }, ...log.writes]);

@@ -25,7 +25,7 @@ import type { Member } from "../member/member.ts";
 import type { Shard } from "../shards/shard.ts";
 import type { Page } from "./decode.ts";
 import { encodeSpans } from "./decode.ts";
-import { encodePage, listHere, listWish } from "./listings.ts";
+import { encodePage, listHere } from "./listings.ts";
 
 /** Slots are on their way for a few round trips. */
 const AGAIN_MS = 20;
@@ -138,20 +138,10 @@ class EveryPartition {
   }
 
   #listLocal(shard: Shard, spans: readonly SlotSpan[]): Promise<readonly ObjectItem[]> {
-    const listing = { ...this.#wanted, shard, spans };
-    const wish = listWish({ ...this.#wanted, shard });
     return new Promise((resolve, reject) => {
-      shard.whenReadable(wish, (failure, holds) => {
-        if (failure !== undefined) {
-          reject(failure);
-          return;
-        }
-        try {
-          const items = listHere(listing);
-          resolve(holds?.() === false ? this.#listLocal(shard, spans) : items);
-        } catch (cause: unknown) {
-          reject(toFailure(cause));
-        }
+      listHere({ ...this.#wanted, shard, spans }, (found) => {
+        if (found instanceof GrpcFailure) reject(found);
+        else resolve(found);
       });
     });
   }

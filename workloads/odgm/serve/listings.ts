@@ -9,17 +9,19 @@ import {
   encodeObjectEnvelope,
   encodeStats,
 } from "#workloads/core/grid/store/index.ts";
-import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
+import type { Responder } from "#workloads/platform/index.ts";
+import { GrpcFailure, status } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";
-import { toFailure } from "../base/errors.ts";
+import { refuse, toFailure } from "../base/errors.ts";
+import { nodeTimers } from "../base/timers.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
 import { isProtected } from "../meta/protection.ts";
-import type { ReadWish, Shard } from "../shards/shard.ts";
+import type { ObjectPage, PageOf, ReadWish, Shard } from "../shards/shard.ts";
 import { stillMoving } from "../shards/slots.ts";
 import type { Page } from "./decode.ts";
-import { whenReadable, wishOf } from "./readable.ts";
+import { wishOf } from "./readable.ts";
 
 /** A page of one partition that is here. */
 export interface ObjectListing {
@@ -33,23 +35,68 @@ export interface ObjectListing {
 
 /** The first `limit` objects of the partition in byte order of their ids. */
 export function answerObjectList(listing: ObjectListing, respond: Responder): void {
-  const { shard, page } = listing;
-  whenReadable(shard, listWish(listing), respond, () => encodePage([listHere(listing)], page));
+  listHere(listing, (found) => {
+    if (found instanceof GrpcFailure) respond.fail(found);
+    else respond.ok(encodePage([found], listing.page));
+  });
+}
+
+/**
+ * Reads a page, and calls `done` once. A page behind many deleted objects takes one step per turn
+ * of the event loop, each a read of its own, until the call's deadline.
+ */
+export function listHere(
+  listing: ObjectListing,
+  done: (found: readonly ObjectItem[] | GrpcFailure) => void,
+): void {
+  const { shard, page, call } = listing;
+  const endsAtMs = performance.now() + call.timeoutMs;
+  const items: ObjectItem[] = [];
+  const step = (after: string | undefined): void => {
+    shard.whenReadable(listWish(listing), (failure, holds) => {
+      const found = failure ?? listStep(listing, { after, limit: page.limit - items.length });
+      if (found instanceof GrpcFailure) done(found);
+      else if (holds?.() === false) step(after);
+      else accept(found);
+    });
+  };
+  const accept = ({ items: more, resumeAfter }: ObjectPage): void => {
+    for (const item of more) items.push(item);
+    if (resumeAfter === undefined) done(items);
+    else nodeTimers.endOfTurn(() => resume(resumeAfter));
+  };
+  const resume = (after: string): void => {
+    const where = `partition ${shard.partition}`;
+    if (!listing.collection.shards.includes(shard)) {
+      done(refuse("SHARD_NOT_READY", `${where} was closed here during the listing`));
+    } else if (performance.now() >= endsAtMs) {
+      const text = `${where} has too many deleted objects to list in time`;
+      done(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text));
+    } else step(after);
+  };
+  step(page.after);
 }
 
 /** As a read; a replica that is behind may not know yet which slots were given up. */
-export function listWish(listing: Omit<ObjectListing, "page" | "spans">): ReadWish {
+function listWish(listing: ObjectListing): ReadWish {
   const wish = wishOf({ ...listing, partition: listing.shard.partition });
   return { ...wish, strong: wish.strong || listing.collection.isRebalancing };
 }
 
-/** To be called when the shard may be read. Throws if it does not serve these slots. */
-export function listHere({ collection, shard, page, spans }: ObjectListing): readonly ObjectItem[] {
-  const asked = spans ?? [];
-  const refusal = collection.refusalOfSpans(shard, asked) ?? refusalWhileFilling(shard, spans);
-  if (refusal !== undefined) throw refusal;
-  const has = spans === undefined ? undefined : collection.filterOf(shard, spans);
-  return shard.listObjects({ ...page, has });
+/** To be called when the shard may be read. Fails if it does not serve these slots. */
+function listStep(
+  { collection, shard, page, spans }: ObjectListing,
+  rest: Pick<PageOf, "after" | "limit">,
+): ObjectPage | GrpcFailure {
+  try {
+    const asked = spans ?? [];
+    const refusal = collection.refusalOfSpans(shard, asked) ?? refusalWhileFilling(shard, spans);
+    if (refusal !== undefined) return refusal;
+    const has = spans === undefined ? undefined : collection.filterOf(shard, spans);
+    return shard.listObjects({ ...rest, prefix: page.prefix, has });
+  } catch (cause: unknown) {
+    return toFailure(cause);
+  }
 }
 
 /** A partition that only receives lists nothing, and would look through everything for it. */

@@ -1,5 +1,6 @@
 // Clears up after objects and entries that have ended by themselves. Readers do not see them any
-// more by then: what this decides is only when their room is free again.
+// more by then: what this decides is only when their room is free again. The same timer drives
+// the purges of purge.ts.
 import type { CancelTimer, Logger } from "#api/base/index.ts";
 
 import type { Time } from "../base/timers.ts";
@@ -15,7 +16,7 @@ const AGAIN_MS = 50;
 export function sweepExpired(
   member: {
     readonly awaitsClock?: boolean;
-    readonly collections: readonly { readonly shards: readonly Pick<Shard, "sweep">[] }[];
+    readonly collections: readonly { readonly shards: readonly Pick<Shard, "purge" | "sweep">[] }[];
   },
   { clock, timers }: Time,
   log: Logger,
@@ -26,7 +27,9 @@ export function sweepExpired(
     const collections = member.awaitsClock === true ? [] : member.collections;
     const shards = collections.flatMap((collection) => collection.shards);
     const busy = shards.filter((shard) => guard.run(() => shard.sweep(clock.nowMs())) === true);
-    stop = timers.schedule(busy.length > 0 ? AGAIN_MS : LOOK_MS, look);
+    // One shard purges at a time, so a turn does not grow with their number.
+    const isPurging = shards.some(({ purge }) => guard.run(() => purge?.step(clock.monotonicMs())) === true);
+    stop = timers.schedule(busy.length > 0 || isPurging ? AGAIN_MS : LOOK_MS, look);
   };
   stop = timers.schedule(LOOK_MS, look);
   return () => stop();

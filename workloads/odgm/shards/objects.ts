@@ -10,7 +10,6 @@ import type {
   EntryBounds,
   EntryCondition,
   ObjectChange,
-  ObjectItem,
   ObjectReader,
   ObjectRecord,
   ObjectWrite,
@@ -21,25 +20,21 @@ import type {
   TableFilter,
 } from "#workloads/core/grid/store/index.ts";
 import {
-  afterObject,
-  afterShard,
   ALL_TABLES,
   clearRange,
   compareBytes,
-  compareText,
   decodeRecord,
   dueKey,
   encodeRecord,
   entryKey,
   entryRange,
   eventKey,
-  firstObject,
   hasEnded,
   isInBounds,
   keysIn,
   objectKey,
   parseKey,
-  RECORD_KIND,
+  readVersionFloor,
   recordAsOf,
   tableBounds,
   tableOf,
@@ -48,7 +43,7 @@ import {
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
-import type { ObjectView, PageOf, StoredObject, ValuesPage } from "./shard.ts";
+import type { ObjectView, StoredObject, ValuesPage } from "./shard.ts";
 import { PAGE_BYTES_MAX } from "./shard.ts";
 
 /** What holds the records; `number` is the shard in their keys. */
@@ -66,6 +61,7 @@ export function objectReader(source: Records): ObjectReader {
     record: (id) => storedRecord(source, id),
     entry: (id, key) => source.get(entryKey(source.number, id, key))?.value,
     keys: (id) => entryKeysOf(source, id),
+    versionFloor: () => readVersionFloor(source),
   };
 }
 
@@ -226,40 +222,6 @@ function firstPage(version: number, candidates: Iterable<Entry>, limit: number):
       return { version, entries, more: true };
   }
   return { version, entries, more: false };
-}
-
-/** At most `limit` objects after `after` whose id starts with `prefix`, in byte order. */
-export function listObjects(source: ObjectSource, page: PageOf): readonly ObjectItem[] {
-  const items: ObjectItem[] = [];
-  let start: Uint8Array | undefined = firstObject(source.number, page.prefix);
-  if (page.after !== undefined && compareText(page.after, page.prefix) >= 0) {
-    start = afterObject(source.number, page.after);
-  }
-  while (start !== undefined && items.length < page.limit) {
-    start = nextObjects(source, start, { ...page, items });
-  }
-  return items;
-}
-
-/** Scans until an object with records of its own is met, and answers where to go on after it. */
-function nextObjects(
-  source: ObjectSource,
-  start: Uint8Array,
-  page: PageOf & { readonly items: ObjectItem[] },
-): Uint8Array | undefined {
-  for (const item of source.scan({ start, end: afterShard(source.number) })) {
-    const { id, kind } = parseKey(item.key);
-    assert(kind === RECORD_KIND.object, "an object's record comes before its entries");
-    if (!id.startsWith(page.prefix)) return undefined;
-    const stored = decodeRecord(item.value);
-    const record = stored.expiry === undefined ? stored : recordAsOf(stored, source.nowMs);
-    if (!record.tombstone && page.has?.(id) !== false) {
-      page.items.push({ id, version: record.version, entryCount: record.entryCount });
-    }
-    if (page.items.length === page.limit) return undefined;
-    if (stored.inline === undefined || stored.hasEvent) return afterObject(source.number, id);
-  }
-  return undefined;
 }
 
 type Records = Omit<ObjectSource, "nowMs">;

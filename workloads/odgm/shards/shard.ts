@@ -94,6 +94,13 @@ export interface PageOf {
   readonly has?: ((id: string) => boolean) | undefined;
 }
 
+/** The objects that one step of a listing has found. */
+export interface ObjectPage {
+  readonly items: readonly ObjectItem[];
+  /** The id after which the next step continues; undefined if the page is complete. */
+  readonly resumeAfter: string | undefined;
+}
+
 /** One page of a listing of entries. */
 export type ValuesPage = Omit<PageOf, "has"> & Pick<EntryBounds, "start" | "end" | "reverse">;
 
@@ -166,8 +173,11 @@ export interface Shard {
     id: string,
     page: ValuesPage,
   ): { readonly version: number; readonly entries: readonly Entry[]; readonly more: boolean };
-  /** At most `limit` objects after `after` whose id starts with `prefix`, in byte order. */
-  listObjects(page: PageOf): readonly ObjectItem[];
+  /**
+   * At most `limit` objects after `after` whose id starts with `prefix`, in byte order. It skips a
+   * bounded number of records, so the page may need further calls.
+   */
+  listObjects(page: PageOf): ObjectPage;
   /** Sets the one listener for changes. Absent with several writers. */
   listen?(listener: ChangeListener | undefined): void;
   /** A message of another replica. Answers at most once. */
@@ -177,6 +187,8 @@ export interface Shard {
    * to time, with the wall clock's.
    */
   sweep(nowMs: number): boolean;
+  /** Removes tombstones and tokens. Absent on Mst shards, whose replicas agree on a cut instead. */
+  readonly purge?: { step(monotonicMs: number): boolean };
   /** Ends timers; what is on its way to the disk still gets there. */
   close(): void;
 }

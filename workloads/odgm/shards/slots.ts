@@ -10,6 +10,7 @@ import type {
   SlotMark,
 } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectChange } from "#workloads/core/grid/store/index.ts";
+import { isVersionFloorKey } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
@@ -96,6 +97,12 @@ export interface ShardSlots extends SlotPlaces {
   watch(watcher: SlotWatcher | undefined): void;
   /** Calls back once everything that watchers have heard of can be read. */
   whenSettled(done: () => void): void;
+}
+
+/** Whether the command brings the source's version floor, which older releases would ignore. */
+export function bringsVersionFloor(command: MoveCommand): boolean {
+  if (command.kind !== "take") return false;
+  return command.changes.some((change) => change.kind === "put" && isVersionFloorKey(change.key));
 }
 
 /** Why an object with this mark is not served here; undefined if it is. */

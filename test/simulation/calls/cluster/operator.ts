@@ -47,7 +47,7 @@ export class Operator {
   /** Applies the first generation, and waits for the leaders. */
   async start(): Promise<void> {
     await this.#apply(this.spec);
-    if (this.#class.shardType === "Basic") return;
+    if (this.#class.shardType !== "Raft") return;
     await eventually(
       "leaders",
       async () => (await this.#leaders()).length === this.#class.partitions,

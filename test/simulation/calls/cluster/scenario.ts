@@ -25,7 +25,7 @@ const ALL_KEYS = { start: Uint8Array.of(0), end: Uint8Array.of(0xff) };
 const RAFT_LOG_KIND = 0xf0;
 
 /** Runs a plan. With `showsLogs`, the trace includes the warnings of the pods. */
-export async function runPlan(versions: Versions, plan: Plan, showsLogs = false): Promise<History> {
+export async function runPlan(versions: Versions, plan: Plan, showsLogs = false, director = direct): Promise<History> {
   const history = new History();
   const kernel: Kernel = new Kernel(seededRng(plan.seed), (cause) => {
     history.problems.push(`crash: ${kernel.current.name}: ${errorReasons(cause)}`);
@@ -34,7 +34,7 @@ export async function runPlan(versions: Versions, plan: Plan, showsLogs = false)
   enter({ kernel, network: new Network(kernel) });
   for (const product of new Set([versions.first, versions.own])) product.emptyPools();
   await kernel
-    .run(() => direct(versions, plan, history, showsLogs))
+    .run(() => director(versions, plan, history, showsLogs))
     .catch((cause: unknown) => history.problems.push(`ending: ${errorReasons(cause)}`));
   history.note(`end after ${kernel.tasks} tasks`);
   return history;

@@ -7,6 +7,7 @@ import type {
   Store,
   StoreItem,
   StoreRange,
+  StoreSnapshot,
   StoreUsage,
   StoreWrite,
 } from "#workloads/core/grid/store/index.ts";
@@ -58,6 +59,18 @@ export class Disk implements Store {
         if (sync) this.#undo.length = 0;
         resolve();
       });
+    });
+  }
+
+  /** What a backup reads. */
+  snapshot(range: StoreRange, atMoment: () => void): Promise<Pick<StoreSnapshot, "items" | "discard">> {
+    atMoment();
+    const items = this.scan(range);
+    return Promise.resolve({
+      async *items() {
+        yield await Promise.resolve(items);
+      },
+      discard: () => Promise.resolve(),
     });
   }
 

@@ -100,7 +100,7 @@ export interface Fault {
 
 /** How a class is deployed. */
 export interface ClassPlan {
-  readonly shardType: "Basic" | "Raft";
+  readonly shardType: "Basic" | "Raft" | "Mst";
   readonly members: number;
   readonly partitions: number;
   /** `durableCalls: Hold`. */

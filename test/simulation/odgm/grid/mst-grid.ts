@@ -432,7 +432,7 @@ export class MstGrid {
         return;
       }
       const { objects } = shard;
-      const listed = shard.listObjects({ prefix: "", after: undefined, limit: 1_000 });
+      const listed = shard.listObjects({ prefix: "", after: undefined, limit: 1_000 }).items;
       const lines = listed.map(({ id, version }) => `${id}@${version}=${valueOf(shard, id)}`);
       views.set(lines.join(" "), node);
       this.trace(`${node}/${partition}: ${objects} objects: ${lines.join(" ")}`);

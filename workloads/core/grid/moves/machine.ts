@@ -8,6 +8,7 @@ import type {
   StoreValue,
 } from "#workloads/core/grid/store/index.ts";
 import {
+  adoptVersionFloor,
   afterObject,
   afterShard,
   clearRange,
@@ -16,6 +17,7 @@ import {
   dueKey,
   firstEndMs,
   firstObject,
+  isVersionFloorKey,
   objectKey,
   objectRange,
   parseKey,
@@ -225,6 +227,10 @@ export class SlotMoves {
     if (applyChange.kind === "append") {
       const before = writer.get(key)?.value ?? new Uint8Array(0);
       writer.set(key, concat(before, applyChange.value));
+      return 0;
+    }
+    if (isVersionFloorKey(applyChange.key)) {
+      adoptVersionFloor(applyChange.value, writer);
       return 0;
     }
     const value = new Uint8Array(applyChange.value);

@@ -115,8 +115,8 @@ export interface Snapshot {
  * with terms of their class, 5 events that move with their slots, 6 calls that writes queue,
  * 7 restores that discard objects and calls, 8 calls of durable functions, and moves that update
  * large objects in place, 9 writes with conditions on entries, 10 cancelling and retrying calls,
- * 11 call format 2: leases, holders and receipts, 12 moves that mirror calls, and
- * setting the time of a partition back.
+ * 11 call format 2: leases, holders and receipts, 12 moves that mirror calls, setting the time of a
+ * partition back, and purging tombstones and tokens.
  */
 export const FEATURE_LEVEL = 12;
 /** Level that every group starts with. */

@@ -8,6 +8,8 @@ export interface ObjectReader {
   entry(id: string, key: string): Uint8Array | undefined;
   /** The keys of all entries of such an object, sorted. */
   keys(id: string): Iterable<string>;
+  /** The version from which an object without a record counts; see floor.ts. */
+  versionFloor(): number;
 }
 
 /** A record to write; `value` undefined removes it. */

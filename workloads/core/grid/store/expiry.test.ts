@@ -32,6 +32,10 @@ class Model implements ObjectReader {
     return all.sort((a, b) => compareText(a.key, b.key));
   }
 
+  versionFloor(): number {
+    return 0;
+  }
+
   keys(): readonly string[] {
     return this.entries().map(({ key }) => key);
   }

@@ -95,6 +95,7 @@ export function readerAfter(
     record: (asked) => (asked === id ? changed?.record : reader.record(asked)),
     entry: (asked, key) => (isCleared || gone.has(key) ? undefined : reader.entry(asked, key)),
     keys: (asked) => (isCleared ? [] : [...reader.keys(asked)].filter((key) => !gone.has(key))),
+    versionFloor: () => reader.versionFloor(),
   };
 }
 

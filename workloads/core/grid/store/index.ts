@@ -7,6 +7,7 @@ export type { CursorScope } from "./cursor.ts";
 export type { ObjectChange, ObjectReader } from "./changes.ts";
 export { firstEndMs, hasEnded, planEnding, recordAsOf } from "./expiry.ts";
 export type { Ending } from "./expiry.ts";
+export { adoptVersionFloor, isVersionFloorKey, purgeTombstones, readVersionFloor } from "./floor.ts";
 export {
   afterObject,
   afterShard,

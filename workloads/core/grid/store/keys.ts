@@ -5,12 +5,12 @@
 //
 // Kind 0 is the object's record, 1 an entry, 2 its trigger configuration. The shard's own record
 // has the empty id; kind 3 with the empty id is a request that is remembered by its idempotency
-// key, kind 13 says when an object is to be looked at. Shard 0xffffffff holds the records of the
-// store itself.
+// key, kind 13 says when an object is to be looked at, and kind 15 is the version floor. Shard
+// 0xffffffff holds the records of the store itself.
 import { assert, shortLivedBytes, utf8Decode, utf8Encode } from "#api/base/index.ts";
 
 /** Kinds of records of an object, and of a shard. */
-export const RECORD_KIND = { object: 0, entry: 1, event: 2, remembered: 3, due: 13 } as const;
+export const RECORD_KIND = { object: 0, entry: 1, event: 2, remembered: 3, due: 13, versionFloor: 15 } as const;
 
 /** The shard number that no collection gets. */
 export const SYSTEM_SHARD = 0xffff_ffff;

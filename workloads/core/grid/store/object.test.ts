@@ -41,6 +41,10 @@ class Model implements ObjectReader {
       .sort((a, b) => compareText(a.key, b.key));
   }
 
+  versionFloor(): number {
+    return 0;
+  }
+
   keys(id: string): readonly string[] {
     return this.entries(id).map(({ key }) => key);
   }

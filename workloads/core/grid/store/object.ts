@@ -1,7 +1,8 @@
 // What writes do to one object: a function of what is stored and the request, to the records that
 // change. One request is one change of the store: the version goes up by one if it sets, by one
 // more if it deletes something that existed, else not at all. A deleted object leaves a tombstone;
-// it is absent for a version check, and its next life continues the count.
+// it is absent for a version check, and its next life continues the count. Once the tombstone is
+// purged, the count continues from the version floor.
 import type { ObjectChange, ObjectReader } from "./changes.ts";
 import { dueChanges, planEnding, readerAfter } from "./expiry.ts";
 import type { Entry, Expiry, ObjectRecord } from "./record.ts";
@@ -165,7 +166,8 @@ function planMutation(
       : changeInline(change, (alive ? stored.inline : undefined) ?? NO_ENTRIES);
   const { deleted } = entries;
   if (alive && !setsSomething && !deleted) return nothing(stored.version);
-  const version = (stored?.version ?? 0) + (setsSomething ? 1 : 0) + (deleted ? 1 : 0);
+  const before = stored?.version ?? reader.versionFloor();
+  const version = before + (setsSomething ? 1 : 0) + (deleted ? 1 : 0);
   const record: ObjectRecord = {
     version,
     tombstone: false,

@@ -7,7 +7,6 @@ import { entriesBefore, hasTriggers } from "#workloads/core/grid/events/index.ts
 import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
 import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type {
-  ObjectItem,
   ObjectReader,
   ObjectRecord,
   ObjectWrite,
@@ -25,20 +24,22 @@ import { memberClock } from "../../base/member-clock.ts";
 import type { CommitMember, Committer } from "../../storage/committer.ts";
 import { dueBatch, REWIND_AFTER_MS, timedSource } from "../expiry.ts";
 import { tokenStale } from "../invocations.ts";
+import { listObjects } from "../listing.ts";
 import type { EventWrite } from "../local-events.ts";
 import { LocalEvents } from "../local-events.ts";
 import type { ObjectSource } from "../objects.ts";
 import {
   keepChange,
-  listObjects,
   listValues,
   objectReader,
   readMerged,
   readObject,
   readValue,
 } from "../objects.ts";
+import type { Purge } from "../purge.ts";
 import type {
   Lead,
+  ObjectPage,
   PageOf,
   ReadWish,
   Shard,
@@ -51,6 +52,7 @@ import type {
 import type { ChangeListener } from "../slots.ts";
 import { hasHere, refusalOfMark } from "../slots.ts";
 import { BasicInvocations } from "./basic-invocations.ts";
+import { basicPurge } from "./basic-purge.ts";
 import type { PendingObject } from "./basic-records.ts";
 import {
   changesOf,
@@ -107,6 +109,7 @@ export class BasicShard implements Shard, CommitMember {
   readonly slots: BasicSlots;
   readonly events: LocalEvents;
   readonly invocations: BasicInvocations;
+  readonly purge: Purge;
   #listener: ChangeListener | undefined;
   #tokens: ExclusiveTokens;
   /** The last in which tokens of exclusive calls were given out. */
@@ -182,11 +185,25 @@ export class BasicShard implements Shard, CommitMember {
       },
     });
     this.invocations = this.#makeInvocations(format);
+    this.purge = this.#makePurge();
     this.#reader = {
       record: (id) => this.#newestRecord(id),
       entry: (id, key) => this.#newestEntry(id, key),
       keys: (id) => objectReader(this.#newestState(id)).keys(id),
+      // Until a purge is durable, its tombstones are read instead of its floor.
+      versionFloor: () => this.#durable.versionFloor(),
     };
+  }
+
+  #makePurge(): Purge {
+    return basicPurge({
+      gate: this.gate,
+      callFormat: this.callFormat,
+      slots: this.slots,
+      appliedIndex: () => this.#durableIndex,
+      isPending: (id) => this.#pending.has(id),
+      add: (writes) => this.#add(writes),
+    });
   }
 
   #makeInvocations(format: FormatGate): BasicInvocations {
@@ -349,8 +366,7 @@ export class BasicShard implements Shard, CommitMember {
     return listValues(this.#source, id, page);
   }
 
-  /** At most `limit` objects after `after` whose id starts with `prefix`, in byte order. */
-  listObjects(page: PageOf): readonly ObjectItem[] {
+  listObjects(page: PageOf): ObjectPage {
     return listObjects(this.#source, { ...page, has: hasHere(this.slots, page.has) });
   }
 
@@ -445,7 +461,7 @@ export class BasicShard implements Shard, CommitMember {
     watcher?.recordWritten(record.key, record.value && joined(record.value), reader);
   }
 
-  /** Records of a move. */
+  /** Records other than those of a write to an object. */
   #add(writes: readonly Omit<StoreWrite, "index">[]): void {
     assert(!this.gate.isClosed, "a shard that is being converted does not write");
     this.#index += 1;

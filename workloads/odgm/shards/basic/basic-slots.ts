@@ -17,7 +17,7 @@ import type {
 } from "#workloads/core/grid/moves/index.ts";
 import { SlotMoves } from "#workloads/core/grid/moves/index.ts";
 import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
-import { RECORD_KIND } from "#workloads/core/grid/store/index.ts";
+import { isVersionFloorKey, RECORD_KIND } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -25,6 +25,7 @@ import { memberClock } from "../../base/member-clock.ts";
 import { callFormatDeferred } from "../invocations.ts";
 import type { LocalEvents } from "../local-events.ts";
 import type { ShardSlots, SlotWatcher } from "../slots.ts";
+import { bringsVersionFloor } from "../slots.ts";
 import type { CallFormatGate, FormatGate } from "./format-gate.ts";
 import {
   isIdempotencyRecord,
@@ -85,6 +86,7 @@ export class BasicSlots implements ShardSlots {
   }
 
   readonly slotOfRecord: RecordSlots = (key, value) => {
+    if (isVersionFloorKey(key.subarray(4))) return "last";
     if (isIdempotencyRecord(key)) return slotOfIdempotencyRecord(value);
     if (isWaitingEvent(key)) return slotOfEvent(xxh3, value);
     return isInvocationRecord(key) ? slotOfInvocationRecord(key, value) : undefined;
@@ -124,19 +126,20 @@ export class BasicSlots implements ShardSlots {
     const { format, callFormat, partition } = this.#host;
     // An older release must not continue a move that has mirrored calls.
     const startsMirroring = command.kind === "begin" && callFormat.isEnabled;
-    const isNewFormat = startsMirroring || bringsCallFormat(command);
+    const isNewFormat = startsMirroring || bringsCallFormat(command) || bringsVersionFloor(command);
     const enqueue = (): void => {
       callFormat.isUsed ||= isNewFormat;
-      this.#enqueue(command, done);
+      this.serialize(() => this.#host.gate.refusal ?? this.#run(command), done);
     };
     if (!isNewFormat) format.pass(bringsDurableCalls(command), enqueue, done);
     else if (callFormat.isEnabled) callFormat.pass(true, enqueue, done);
     else done(callFormatDeferred(partition));
   }
 
-  #enqueue(command: MoveCommand, done: (outcome: MoveOutcome | GrpcFailure) => void): void {
+  /** Runs `change` once all earlier commands are durable, and `done` once its writes are. */
+  serialize<Outcome>(change: () => Outcome, done: (outcome: Outcome) => void): void {
     this.#queue.push(() => {
-      const outcome = this.#host.gate.refusal ?? this.#run(command);
+      const outcome = change();
       this.#host.whenDurable(() => {
         this.#queue.shift();
         done(outcome);

@@ -17,7 +17,6 @@ import {
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import { CLOCK_BOUND_MS } from "#workloads/core/grid/mst/index.ts";
 import type {
-  ObjectItem,
   ObjectWrite,
   Store,
   StoreRange,
@@ -26,7 +25,6 @@ import type {
 import {
   afterObject,
   afterShard,
-  compareText,
   firstObject,
   objectKey,
   parseKey,
@@ -37,10 +35,11 @@ import { memberClock } from "../../base/member-clock.ts";
 import type { Timers } from "../../base/timers.ts";
 import { keyAfter } from "../../raft/keys.ts";
 import type { CommitMember, Committer } from "../../storage/committer.ts";
+import { collectPage, pageStart } from "../listing.ts";
 import type { EventWrite } from "../local-events.ts";
 import { LocalEvents } from "../local-events.ts";
 import { listSorted } from "../objects.ts";
-import type { PageOf, StoredObject, ValuesPage } from "../shard.ts";
+import type { ObjectPage, PageOf, StoredObject, ValuesPage } from "../shard.ts";
 import { automergeDocuments } from "./documents.ts";
 import type { MstCounters } from "./mst-records.ts";
 import { BLANK_MARK, decodeCounters, encodeCounters, storedView } from "./mst-records.ts";
@@ -384,23 +383,18 @@ export class MstObjects implements CommitMember {
   }
 
   /** See `Shard.listObjects`. */
-  listObjects(page: PageOf): readonly ObjectItem[] {
-    const start =
-      page.after !== undefined && compareText(page.after, page.prefix) >= 0
-        ? afterObject(this.#number, page.after)
-        : firstObject(this.#number, page.prefix);
-    const items: ObjectItem[] = [];
-    for (const item of this.#store.scan({ start, end: afterShard(this.#number) })) {
-      const { id } = parseKey(item.key);
-      if (!id.startsWith(page.prefix)) break;
-      if (page.has?.(id) === false) continue;
-      const state = this.present(decoded(item.value));
+  listObjects(page: PageOf): ObjectPage {
+    return collectPage(this.#recordsFrom(pageStart(this.#number, page)), page, (value) => {
+      const state = this.present(decoded(value));
       const view = state && storedView(state);
-      if (view === undefined) continue;
-      items.push({ id, version: view.version, entryCount: view.entries.length });
-      if (items.length === page.limit) break;
+      return view && { version: view.version, entryCount: view.entries.length };
+    });
+  }
+
+  *#recordsFrom(start: Uint8Array): Iterable<readonly [string, Uint8Array]> {
+    for (const { key, value } of this.#store.scan({ start, end: afterShard(this.#number) })) {
+      yield [parseKey(key).id, value];
     }
-    return items;
   }
 
   /** Ends loading. */

@@ -15,7 +15,7 @@ import {
   MST_TIMES,
   MstReplica,
 } from "#workloads/core/grid/mst/index.ts";
-import type { ObjectItem, ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
+import type { ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
 import { withoutTables } from "#workloads/core/grid/store/index.ts";
 import { xxh128Text } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
@@ -27,7 +27,7 @@ import type { Committer } from "../../storage/committer.ts";
 import type { ShardEvents } from "../shard-events.ts";
 import type {
   Lead,
-  PageOf,
+  ObjectPage, PageOf,
   ReadWish,
   Shard,
   Standing,
@@ -290,7 +290,7 @@ export class MstShard implements Shard {
     return this.#objects.listValues(id, page);
   }
 
-  listObjects(page: PageOf): readonly ObjectItem[] {
+  listObjects(page: PageOf): ObjectPage {
     return this.#objects.listObjects({ ...page, has: hasHere(this.places, page.has) });
   }
 

@@ -37,6 +37,8 @@ import type {
 } from "#workloads/core/grid/store/index.ts";
 
 import type { InvocationProposal } from "../invocations.ts";
+import type { PurgeBatch } from "../purge.ts";
+import { encodePurge, readPurge } from "./purge-command.ts";
 
 /** A write and what goes with it. */
 export interface WriteCommand {
@@ -70,6 +72,8 @@ export type PartitionCommand =
   | { readonly kind: "move"; readonly command: MoveCommand }
   /** Sets the partition's time back to that of this command. */
   | { readonly kind: "rewind" }
+  /** Tombstones and tokens are replaced by floors. */
+  | { readonly kind: "purge"; readonly batch: PurgeBatch }
   /** Time goes on, and some of what has ended is cleared up after. */
   | { readonly kind: "expire"; readonly limit: number };
 
@@ -92,6 +96,9 @@ export type PartitionOutcome =
         "session-expired" | "request-settled" | "key-reused" | "window-full" | "token-stale";
     };
 
+/** As {@link COMMAND_LEVELS}, for purges and for the part of a move with the version floor. */
+export const PURGE_LEVEL = 12;
+
 /**
  * The feature level of a group from which a command of this kind may be proposed: a member of a
  * release that cannot read it must never find it in its log. What these commands leave in the state
@@ -106,6 +113,7 @@ export const COMMAND_LEVELS: Readonly<Record<PartitionCommand["kind"], number>> 
   invocation: 4,
   expire: 4,
   rewind: 12,
+  purge: PURGE_LEVEL,
 };
 
 /** As {@link COMMAND_LEVELS}, for a write with terms. */
@@ -163,6 +171,7 @@ const COMMANDS = [
   TERMED,
   "expire",
   "rewind",
+  "purge",
 ] as const;
 const OUTCOMES = [
   "done",
@@ -229,6 +238,9 @@ export function encodeCommand(command: PartitionCommand): Rope {
     case "expire":
       writer.varint(command.limit);
       break;
+    case "purge":
+      encodePurge(writer, command.batch);
+      break;
     default:
       assertNever(command);
   }
@@ -254,6 +266,8 @@ function readCommand(reader: ByteReader, kind: (typeof COMMANDS)[number]): Parti
       return decodeWrite(reader, readTerms(reader));
     case "expire":
       return { kind, limit: reader.varint() };
+    case "purge":
+      return { kind, batch: readPurge(reader) };
     case "open-session":
     case "close-session":
       return { kind, session: readText(reader) };

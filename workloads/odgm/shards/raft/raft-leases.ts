@@ -6,6 +6,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { refuse, toFailure } from "../../base/errors.ts";
 import type { Group } from "../../raft/group.ts";
 import type { ObjectLease, WhenCertain } from "../invocations.ts";
+import type { PurgeBatch } from "../purge.ts";
 import { refusalOfMark } from "../slots.ts";
 import type { ProposedCommit } from "./proposed-object.ts";
 import { ProposedObject } from "./proposed-object.ts";
@@ -17,6 +18,8 @@ import { storedToken } from "./raft-machine.ts";
 const FIRST_SEQUENCE = 2 ** 51;
 /** Each partition has its own sequences, because a run can outlive the move of its object. */
 const PARTITION_SEQUENCES = 2 ** 36;
+/** Held tokens that one `hold` examines. Above one, so that their table can shrink. */
+const EXAMINED_MAX = 2;
 
 /** The shard, as far as its leases need it. */
 export interface LeaseHost {
@@ -44,6 +47,10 @@ export class RaftLeases {
   /** The term in which this replica leads and has applied all earlier entries; see `take`. */
   #term: number | undefined;
   #sequence: number;
+  /** The runs with logged tokens. `hold` adds them, and forgets those that have ended. */
+  readonly #held = new Map<string, () => boolean>();
+  /** The purge without an outcome, from `beginPurge` until the function that it returns. */
+  #purge: { readonly batch: PurgeBatch; readonly waiters: (() => void)[] } | undefined;
 
   constructor(host: LeaseHost) {
     this.#host = host;
@@ -69,6 +76,9 @@ export class RaftLeases {
         this.#term = term;
         this.take(object, done);
       });
+    } else if (this.#purge?.batch.tokens.includes(object) === true) {
+      // The fence would name a token record that is about to go.
+      this.#purge.waiters.push(() => this.take(object, done));
     } else if (proposed?.isUsable === false) {
       proposed.commits[0]?.waiters.push(() => this.take(object, done));
     } else done(refusalAt(this.#host, object) ?? this.#issue(object, this.#term, proposed));
@@ -77,6 +87,33 @@ export class RaftLeases {
   /** Whether a run has leased the object, which makes its logged tokens stale. */
   has(object: string): boolean {
     return this.#leases.has(object);
+  }
+
+  /** Keeps the object's logged token from purges while `isHeld` returns true. */
+  hold(object: string, isHeld: () => boolean): void {
+    for (let examined = 0; examined < EXAMINED_MAX; examined += 1) {
+      const [oldest] = this.#held;
+      if (oldest === undefined) break;
+      const [id, isStillHeld] = oldest;
+      this.#held.delete(id);
+      if (isStillHeld()) this.#held.set(id, isStillHeld);
+    }
+    this.#held.set(object, isHeld);
+  }
+
+  /** Whether a run or a proposed commit depends on the object's token record. */
+  isInUse(object: string): boolean {
+    return this.has(object) || this.#proposed.has(object) || this.#held.get(object)?.() === true;
+  }
+
+  /** Must be called before a purge is proposed, and the returned function after its outcome. */
+  beginPurge(batch: PurgeBatch): () => void {
+    const waiters: (() => void)[] = [];
+    this.#purge = { batch, waiters };
+    return () => {
+      this.#purge = undefined;
+      for (const waiter of waiters) waiter();
+    };
   }
 
   /** Must be called before a logged token of the object is proposed. */
@@ -101,6 +138,7 @@ export class RaftLeases {
     const { machine, reader } = this.#host;
     const { object, fence } = lease;
     const proposed = this.#proposed.get(object) ?? new ProposedObject(reader);
+    if (this.#dependsOnPurge(writes)) proposed.isUncertain = true;
     const commit = proposed.add(writes, machine.tokenAfter(fence.after, fence.term));
     lease.release();
     return this.#track(object, proposed, commit);
@@ -114,6 +152,12 @@ export class RaftLeases {
     const proposed = this.#proposed.get(object) ?? new ProposedObject(this.#host.reader);
     proposed.isUncertain = true;
     return this.#track(object, proposed, proposed.add([], token));
+  }
+
+  /** A purge that is ahead in the log changes the next token, or the version of a new object. */
+  #dependsOnPurge(writes: readonly ObjectWrite[]): boolean {
+    if (this.#purge === undefined) return false;
+    return this.#purge.batch.tokenFloor > 0 || writes[0]?.expectedVersion === 0;
   }
 
   #track(

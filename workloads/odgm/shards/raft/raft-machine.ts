@@ -18,13 +18,15 @@ import type { RequestOutcome, SessionSettings } from "#workloads/core/grid/raft/
 import { DEFAULT_SESSION_SETTINGS, SessionTable } from "#workloads/core/grid/raft/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import type { ObjectWrite, StoreRange } from "#workloads/core/grid/store/index.ts";
-import { planEnding, planWrite } from "#workloads/core/grid/store/index.ts";
+import { planEnding, planWrite, purgeTombstones } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { GroupCommand, GroupMachine, GroupReader, GroupWriter } from "../../raft/group.ts";
 import { dueObjects, timedSource } from "../expiry.ts";
 import { runAcrossSlots } from "../invocations.ts";
 import { failedCondition, keepChange, objectReader } from "../objects.ts";
+import type { PurgeBatch } from "../purge.ts";
+import { isMoving } from "../purge.ts";
 import type { SlotWatcher } from "../slots.ts";
 import type {
   LoggedProposal,
@@ -67,7 +69,7 @@ export class RaftMachine implements GroupMachine {
   /** See `ShardInvocations.onQueued`. */
   onQueued: ((key: Uint8Array) => void) | undefined;
   readonly events = new MachineEvents((id) => !this.moves.isOnItsWay(id));
-  /** See `SealedCounters.tokenFloor`. Set by `load`, and raised by slots that arrive. */
+  /** See `SealedCounters.tokenFloor`. Set by `load`, and raised by purges and arriving slots. */
   tokenFloor = 0;
   private readonly sessions: SessionTable;
   private state: GroupWriter | undefined;
@@ -164,6 +166,9 @@ export class RaftMachine implements GroupMachine {
         return encodeOutcome(this.move(asked.command, state));
       case "invocation":
         return encodeOutcome(this.invocation(asked, command, state));
+      case "purge":
+        this.purge(asked.batch, state);
+        return DONE;
       case "expire":
         this.expire(asked.limit, state);
         return encodeOutcome({ kind: "expired" });
@@ -330,6 +335,17 @@ export class RaftMachine implements GroupMachine {
       state.set(key, undefined);
       if (ending !== undefined) this.watcher?.objectWritten(id, ending.changes);
     }
+  }
+
+  /** The leader has read the batch before this entry, so each record is checked again. */
+  private purge({ tombstones, tokens, tokenFloor }: PurgeBatch, state: GroupWriter): void {
+    if (isMoving(this.moves.ledger)) return;
+    purgeTombstones(tombstones, state);
+    for (const id of tokens) {
+      const isCovered = storedToken(id, state).term <= this.tokenFloor;
+      if (isCovered) state.set(tokenKey(state.number, id), undefined);
+    }
+    this.tokenFloor = Math.max(this.tokenFloor, tokenFloor);
   }
 
   private keep(key: (shard: number) => Uint8Array, value: Uint8Array | undefined): void {

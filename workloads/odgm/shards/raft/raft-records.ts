@@ -8,6 +8,7 @@
 //   7 token     | object id |  ->  | term varint | sequence varint |
 //   8 slots     the ledger of workloads/core/grid/moves
 //   9 to 12     workloads/core/grid/events
+//   15          the version floor of workloads/core/grid/store
 //   16 to 23    workloads/core/grid/invocations
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
@@ -22,6 +23,7 @@ import type { KeyRecord, SessionHeader, SessionRecords } from "#workloads/core/g
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
+import { RECORD_KIND } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { encodeToken, readToken } from "./raft-commands.ts";
@@ -97,8 +99,9 @@ export interface SealedCounters {
   /** The time at which objects are read; 0 until an object can expire. */
   readonly timeMs: number;
   /**
-   * The last term in which a Basic shard issued tokens for these objects; 0 if none did. A token of
-   * this or an earlier term is stale unless the object's token record says otherwise.
+   * The highest term of the tokens that may lack a record, because a Basic shard issued them or a
+   * purge may have removed them; 0 if there are none. A token of this or an earlier term is stale
+   * unless the object's token record says otherwise.
    */
   readonly tokenFloor: number;
 }
@@ -129,6 +132,7 @@ export const slotOfRecord: RecordSlots = (key, value) => {
   switch (key[HEAD - 1]) {
     case SESSION:
     case ANSWER:
+    case RECORD_KIND.versionFloor:
       return "last";
     case KEY:
       return decodeKeyRecord(value).slot;
@@ -150,6 +154,22 @@ export function isSessionRecord(key: Uint8Array): boolean {
 interface SessionSource {
   readonly number: number;
   scan(range: StoreRange): Iterable<StoreItem>;
+}
+
+/** The ids and terms of up to `limit` token records after the object `after`. */
+export function tokensAfter(
+  source: SessionSource,
+  after: string | undefined,
+  limit: number,
+): readonly { readonly id: string; readonly term: number }[] {
+  const all = rangeOf(source.number, TOKEN, TOKEN + 1);
+  const start = after === undefined ? all.start : tokenKey(source.number, `${after}\u0000`);
+  const found = [];
+  for (const { key, value } of source.scan({ start, end: all.end })) {
+    found.push({ id: textOf(key.subarray(HEAD)), term: decodeTokenRecord(value).term });
+    if (found.length === limit) break;
+  }
+  return found;
 }
 
 /** All sessions and keys of a partition. The keys are read while they are iterated, once. */

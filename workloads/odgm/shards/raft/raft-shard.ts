@@ -8,7 +8,7 @@ import { changesPlaces, replacesObject } from "#workloads/core/grid/moves/index.
 import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import { bringsCallFormat, bringsDurableCalls } from "#workloads/core/grid/invocations/index.ts";
 import type { LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
-import type { ObjectItem, ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
+import type { ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../../base/errors.ts";
@@ -22,10 +22,13 @@ import type {
 } from "../../raft/group.ts";
 import { dueBatch, REWIND_AFTER_MS, timedSource } from "../expiry.ts";
 import { effectsOutdated } from "../invocations.ts";
+import { listObjects } from "../listing.ts";
 import type { ObjectSource } from "../objects.ts";
-import { listObjects, listValues, mayGrow, readMerged, readObject, readValue } from "../objects.ts";
+import { listValues, mayGrow, readMerged, readObject, readValue } from "../objects.ts";
+import type { Purge } from "../purge.ts";
 import type {
   Lead,
+  ObjectPage,
   PageOf,
   ReadWish,
   Shard,
@@ -37,7 +40,7 @@ import type {
   WriteOutcome,
 } from "../shard.ts";
 import type { ChangeListener, ShardSlots, SlotWatcher } from "../slots.ts";
-import { hasHere, refusalOfMark, stillMoving, withListener } from "../slots.ts";
+import { bringsVersionFloor, hasHere, refusalOfMark, stillMoving, withListener } from "../slots.ts";
 import { damageReportingReader, reportingDamage } from "./damage-reports.ts";
 import type { PartitionOutcome } from "./raft-commands.ts";
 import {
@@ -49,12 +52,14 @@ import {
   IN_PLACE_LEVEL,
   levelOf,
   MIRROR_LEVEL,
+  PURGE_LEVEL,
   REPLACE_LEVEL,
 } from "./raft-commands.ts";
 import { RaftEvents } from "./raft-events.ts";
 import { RaftInvocations } from "./raft-invocations.ts";
 import { isLeaseToken } from "./raft-leases.ts";
 import { RaftMachine } from "./raft-machine.ts";
+import { raftPurge } from "./raft-purge.ts";
 import { EARLY_KINDS, slotOfRecord } from "./raft-records.ts";
 import { notUpgraded, refusalOf, refusalOfCommand } from "./raft-refusals.ts";
 import { StartFence } from "./start-fence.ts";
@@ -116,6 +121,7 @@ export class RaftShard implements Shard {
   readonly slots: ShardSlots;
   readonly events: RaftEvents;
   readonly invocations: RaftInvocations;
+  readonly purge: Purge;
 
   constructor(options: RaftShardOptions) {
     this.options = options;
@@ -147,6 +153,7 @@ export class RaftShard implements Shard {
       timers: options.timers,
       decode: (outcome) => this.invocationOutcome(outcome),
     });
+    this.purge = raftPurge({ group, machine, invocations: this.invocations });
     this.isOpen = true;
     this.allowCallFormat(options.settings);
   }
@@ -189,10 +196,6 @@ export class RaftShard implements Shard {
       },
       markOf: (id) => machine.moves.markOf(id),
       run: (command, done) => {
-        if (group.level < COMMAND_LEVELS.move) {
-          done(notUpgraded(this.partition, "slots move"));
-          return;
-        }
         const refusal = this.refusalOfMove(command);
         if (refusal !== undefined) {
           done(refusal);
@@ -216,11 +219,18 @@ export class RaftShard implements Shard {
     };
   }
 
-  /** Why not every replica can apply this command yet. Asking raises the feature level. */
+  /** Why the replicas cannot apply the command yet. Asking raises the feature level. */
   private refusalOfMove(command: MoveCommand): GrpcFailure | undefined {
-    const { group, partition } = this;
-    const refusal = bringsCallFormat(command) ? this.invocations.refusalOfCallFormat() : undefined;
+    const { group, invocations, partition } = this;
+    if (group.level < COMMAND_LEVELS.move) return notUpgraded(partition, "slots move");
+    // The floor comes after the cut-over, so the level is raised ahead of it.
+    const takesFloor =
+      command.kind === "take" && invocations.hasCallFormat() && group.reaches(PURGE_LEVEL, true);
+    const refusal = bringsCallFormat(command) ? invocations.refusalOfCallFormat() : undefined;
     if (refusal !== undefined) return refusal;
+    if (bringsVersionFloor(command) && !takesFloor) {
+      return notUpgraded(partition, "slots with purged objects are rejected");
+    }
     if (bringsDurableCalls(command) && !group.reaches(DURABLE_LEVEL)) {
       return notUpgraded(partition, "durable calls are rejected");
     }
@@ -472,7 +482,8 @@ export class RaftShard implements Shard {
     });
   }
 
-  issueToken(id: string, done: (result: ExclusiveToken | GrpcFailure) => void): void {
+  issueToken(id: string, done: (result: ExclusiveToken | GrpcFailure) => void, isHeld?: () => boolean): void {
+    if (isHeld !== undefined) this.invocations.leases.hold(id, isHeld);
     this.invocations.leases.revoke(id);
     this.group.propose(encodeCommand({ kind: "token", id }), (outcome) => {
       const decided = this.decided(outcome);
@@ -507,7 +518,7 @@ export class RaftShard implements Shard {
     return reportingDamage(this.group, () => listValues(this.source, id, page));
   }
 
-  listObjects(page: PageOf): readonly ObjectItem[] {
+  listObjects(page: PageOf): ObjectPage {
     const has = hasHere(this.slots, page.has);
     return reportingDamage(this.group, () => listObjects(this.source, { ...page, has }));
   }

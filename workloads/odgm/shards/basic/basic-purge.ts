@@ -1,0 +1,52 @@
+// The purge of a Basic shard. Its tokens live in a bounded table in memory, so only tombstones go.
+import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
+import { purgeTombstones } from "#workloads/core/grid/store/index.ts";
+
+import { isMoving, Purge, tombstoneBatches } from "../purge.ts";
+import type { BasicSlots } from "./basic-slots.ts";
+import type { CallFormatGate } from "./format-gate.ts";
+import type { WriteGate } from "./write-gate.ts";
+
+/** The shard, as far as its purge needs it. */
+export interface BasicPurgeHost {
+  readonly gate: Pick<WriteGate, "isClosed">;
+  readonly callFormat: CallFormatGate;
+  readonly slots: Pick<BasicSlots, "ledger" | "reader" | "serialize">;
+  appliedIndex(): number;
+  /** Whether the object has a write that the store does not show yet. */
+  isPending(id: string): boolean;
+  /** With the next commit, as one operation. */
+  add(writes: readonly Omit<StoreWrite, "index">[]): void;
+}
+
+/** Older releases would ignore the version floor, so the store's format is raised first. */
+export function basicPurge(host: BasicPurgeHost): Purge {
+  const { gate, callFormat, slots } = host;
+  return new Purge({
+    isAllowed: () => callFormat.isEnabled && !gate.isClosed,
+    ledger: () => slots.ledger,
+    appliedIndex: () => host.appliedIndex(),
+    pass: () => tombstoneBatches(slots.reader),
+    run: ({ tombstones }, done) => {
+      // A move also raises the floor, so each must read what the other has stored.
+      callFormat.pass(true, () => slots.serialize(() => commit(host, tombstones), done), done);
+    },
+  });
+}
+
+function commit(host: BasicPurgeHost, tombstones: readonly string[]): void {
+  const { reader, ledger } = host.slots;
+  if (host.gate.isClosed || isMoving(ledger)) return;
+  const writes: Omit<StoreWrite, "index">[] = [];
+  purgeTombstones(
+    tombstones.filter((id) => !host.isPending(id)),
+    {
+      number: reader.number,
+      get: (key) => reader.get(key),
+      set: (key, value) => void writes.push({ key, value }),
+    },
+  );
+  if (writes.length === 0) return;
+  host.callFormat.isUsed = true;
+  host.add(writes);
+}

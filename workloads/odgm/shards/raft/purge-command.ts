@@ -1,0 +1,28 @@
+// The fields of a `purge` command:
+//
+//   | n varint | n tombstone ids | m varint | m token ids | token floor varint |
+import type { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
+
+import type { PurgeBatch } from "../purge.ts";
+
+/** Appends the batch. */
+export function encodePurge(writer: ByteWriter, batch: PurgeBatch): void {
+  for (const ids of [batch.tombstones, batch.tokens]) {
+    writer.varint(ids.length);
+    for (const id of ids) writer.text(id);
+  }
+  writer.varint(batch.tokenFloor);
+}
+
+/** The inverse of {@link encodePurge}. */
+export function readPurge(reader: ByteReader): PurgeBatch {
+  return { tombstones: readIds(reader), tokens: readIds(reader), tokenFloor: reader.varint() };
+}
+
+function readIds(reader: ByteReader): readonly string[] {
+  const ids: string[] = [];
+  for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
+    ids.push(reader.text(reader.remaining));
+  }
+  return ids;
+}
