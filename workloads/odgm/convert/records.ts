@@ -21,7 +21,12 @@ import {
   decodeIdempotencyRecord,
   IDEMPOTENCY_TTL_MS,
 } from "../shards/basic/idempotency-records.ts";
-import { CALL_FORMAT_LEVEL, decodeOutcome, encodeOutcome, PURGE_LEVEL } from "../shards/raft/raft-commands.ts";
+import {
+  CALL_FORMAT_LEVEL,
+  decodeOutcome,
+  encodeOutcome,
+  PURGE_LEVEL,
+} from "../shards/raft/raft-commands.ts";
 import {
   decodeKeyRecord,
   encodeKeyRecord,

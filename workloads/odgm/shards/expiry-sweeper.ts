@@ -28,7 +28,9 @@ export function sweepExpired(
     const shards = collections.flatMap((collection) => collection.shards);
     const busy = shards.filter((shard) => guard.run(() => shard.sweep(clock.nowMs())) === true);
     // One shard purges at a time, so a turn does not grow with their number.
-    const isPurging = shards.some(({ purge }) => guard.run(() => purge?.step(clock.monotonicMs())) === true);
+    const isPurging = shards.some(
+      ({ purge }) => guard.run(() => purge?.step(clock.monotonicMs())) === true,
+    );
     stop = timers.schedule(busy.length > 0 || isPurging ? AGAIN_MS : LOOK_MS, look);
   };
   stop = timers.schedule(LOOK_MS, look);

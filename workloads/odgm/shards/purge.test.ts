@@ -24,7 +24,13 @@ const ABC = ["a", "b", "c"] as unknown as readonly MemberId[];
 const SPANS = [{ first: 0, last: 4095 }];
 const SETS = [{ key: "n", value: Uint8Array.of(1) }];
 
-const put = (id: string): ObjectWrite => ({ kind: "mutate", id, sets: SETS, deletes: [], create: true });
+const put = (id: string): ObjectWrite => ({
+  kind: "mutate",
+  id,
+  sets: SETS,
+  deletes: [],
+  create: true,
+});
 const remove = (id: string): ObjectWrite => ({ kind: "delete", id });
 
 /** A shard that decides writes. */

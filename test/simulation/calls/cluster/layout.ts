@@ -54,7 +54,9 @@ export function assignmentOf(
   const rotated = ordinalsOf(cls).map((ordinal) => (ordinal + partition) % cls.members);
   return create(PartitionAssignmentSchema, {
     partition,
-    members: (cls.shardType === "Basic" ? rotated.slice(0, 1) : rotated).map((ordinal) => BigInt(ordinal + 1)),
+    members: (cls.shardType === "Basic" ? rotated.slice(0, 1) : rotated).map((ordinal) =>
+      BigInt(ordinal + 1),
+    ),
     founders: isRaft ? rotated.map((ordinal) => incarnationOf(index, ordinal)) : [],
     unslotted: partition >= cls.partitions,
   });

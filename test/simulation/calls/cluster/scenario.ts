@@ -25,7 +25,12 @@ const ALL_KEYS = { start: Uint8Array.of(0), end: Uint8Array.of(0xff) };
 const RAFT_LOG_KIND = 0xf0;
 
 /** Runs a plan. With `showsLogs`, the trace includes the warnings of the pods. */
-export async function runPlan(versions: Versions, plan: Plan, showsLogs = false, director = direct): Promise<History> {
+export async function runPlan(
+  versions: Versions,
+  plan: Plan,
+  showsLogs = false,
+  director = direct,
+): Promise<History> {
   const history = new History();
   const kernel: Kernel = new Kernel(seededRng(plan.seed), (cause) => {
     history.problems.push(`crash: ${kernel.current.name}: ${errorReasons(cause)}`);

@@ -111,7 +111,8 @@ class User {
       await eventually("a write", () => this.#data.setValue(request, { ...CALL, headers }));
       if (hasMethods) await this.#call(object);
     }
-    if (hasMethods) await eventually("calls to end", async () => !(await this.#client.hasPending()));
+    if (hasMethods)
+      await eventually("calls to end", async () => !(await this.#client.hasPending()));
     for (const index of CLASSES.keys()) await eventually("a backup", () => this.#backUp(index));
     for (const object of objects) {
       await eventually("a deletion", () => this.#data.delete(addressOf(object), CALL));

@@ -63,7 +63,10 @@ export class Disk implements Store {
   }
 
   /** What a backup reads. */
-  snapshot(range: StoreRange, atMoment: () => void): Promise<Pick<StoreSnapshot, "items" | "discard">> {
+  snapshot(
+    range: StoreRange,
+    atMoment: () => void,
+  ): Promise<Pick<StoreSnapshot, "items" | "discard">> {
     atMoment();
     const items = this.scan(range);
     return Promise.resolve({

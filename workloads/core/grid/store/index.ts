@@ -7,7 +7,12 @@ export type { CursorScope } from "./cursor.ts";
 export type { ObjectChange, ObjectReader } from "./changes.ts";
 export { firstEndMs, hasEnded, planEnding, recordAsOf } from "./expiry.ts";
 export type { Ending } from "./expiry.ts";
-export { adoptVersionFloor, isVersionFloorKey, purgeTombstones, readVersionFloor } from "./floor.ts";
+export {
+  adoptVersionFloor,
+  isVersionFloorKey,
+  purgeTombstones,
+  readVersionFloor,
+} from "./floor.ts";
 export {
   afterObject,
   afterShard,
@@ -89,7 +94,7 @@ export type { Checkpoint, Disk, DiskFile, SealedItem, SealedWrite, Timers } from
 export { Gaps } from "./gaps.ts";
 export { mergedPage, Overlay } from "./overlay.ts";
 export type { Layer, LayerItem, MergedPage } from "./overlay.ts";
-export { byteText, textBytes } from "./sorted.ts";
+export { byteText, SortedMap, textBytes } from "./sorted.ts";
 export type { TextRange } from "./sorted.ts";
 export { clearRange, keysIn } from "./ranges.ts";
 export type { RangeShortcuts } from "./ranges.ts";

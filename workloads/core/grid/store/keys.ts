@@ -10,7 +10,14 @@
 import { assert, shortLivedBytes, utf8Decode, utf8Encode } from "#api/base/index.ts";
 
 /** Kinds of records of an object, and of a shard. */
-export const RECORD_KIND = { object: 0, entry: 1, event: 2, remembered: 3, due: 13, versionFloor: 15 } as const;
+export const RECORD_KIND = {
+  object: 0,
+  entry: 1,
+  event: 2,
+  remembered: 3,
+  due: 13,
+  versionFloor: 15,
+} as const;
 
 /** The shard number that no collection gets. */
 export const SYSTEM_SHARD = 0xffff_ffff;

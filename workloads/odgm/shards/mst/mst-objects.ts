@@ -43,6 +43,7 @@ import type { ObjectPage, PageOf, StoredObject, ValuesPage } from "../shard.ts";
 import { automergeDocuments } from "./documents.ts";
 import type { MstCounters } from "./mst-records.ts";
 import { BLANK_MARK, decodeCounters, encodeCounters, storedView } from "./mst-records.ts";
+import { TombstoneIndex } from "./tombstone-index.ts";
 
 /** Time, as far as objects need it. */
 interface MstTime {
@@ -99,8 +100,7 @@ export class MstObjects implements CommitMember {
   readonly #follower: MstFollower;
   readonly #batches = new Map<number, Batch>();
   readonly #pending = new Map<string, { state: ObjectState | undefined; batch: number }>();
-  /** Earliest tombstone of each object that has one. */
-  readonly #tombstones = new Map<string, number>();
+  readonly #tombstones = new TombstoneIndex();
   #counters: MstCounters;
   #durable: MstCounters;
   #count = 0;
@@ -191,12 +191,7 @@ export class MstObjects implements CommitMember {
     cut: number,
     of: { readonly limit: number; readonly keeps: (id: string) => boolean },
   ): readonly string[] {
-    const due: string[] = [];
-    for (const [id, earliest] of this.#tombstones) {
-      if (earliest <= cut && !of.keeps(id)) due.push(id);
-      if (due.length === of.limit) break;
-    }
-    return due;
+    return this.#tombstones.due(cut, of.limit, of.keeps);
   }
 
   /** The change joins the open batch; the next {@link newest} is this state. */
@@ -426,8 +421,7 @@ export class MstObjects implements CommitMember {
   #applied(accepted: Accepted): void {
     const { id, state } = accepted;
     const earliest = state === undefined ? undefined : earliestTombstoneOf(state);
-    if (earliest === undefined) this.#tombstones.delete(id);
-    else this.#tombstones.set(id, earliest);
+    this.#tombstones.set(id, earliest);
     this.#follower.objectDurable(accepted);
   }
 

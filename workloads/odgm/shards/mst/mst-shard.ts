@@ -27,7 +27,8 @@ import type { Committer } from "../../storage/committer.ts";
 import type { ShardEvents } from "../shard-events.ts";
 import type {
   Lead,
-  ObjectPage, PageOf,
+  ObjectPage,
+  PageOf,
   ReadWish,
   Shard,
   Standing,

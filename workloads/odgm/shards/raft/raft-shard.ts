@@ -482,7 +482,11 @@ export class RaftShard implements Shard {
     });
   }
 
-  issueToken(id: string, done: (result: ExclusiveToken | GrpcFailure) => void, isHeld?: () => boolean): void {
+  issueToken(
+    id: string,
+    done: (result: ExclusiveToken | GrpcFailure) => void,
+    isHeld?: () => boolean,
+  ): void {
     if (isHeld !== undefined) this.invocations.leases.hold(id, isHeld);
     this.invocations.leases.revoke(id);
     this.group.propose(encodeCommand({ kind: "token", id }), (outcome) => {
