@@ -27,18 +27,12 @@ import {
   encodeMoveOutcome,
 } from "#workloads/core/grid/moves/index.ts";
 import { ByteWriter, decodeKind } from "#workloads/core/grid/raft/index.ts";
-import type {
-  Entry,
-  EntryCondition,
-  EntryTtl,
-  LaterCall,
-  ObjectWrite,
-  WriteTerms,
-} from "#workloads/core/grid/store/index.ts";
+import type { Entry, ObjectWrite, WriteTerms } from "#workloads/core/grid/store/index.ts";
 
 import type { InvocationProposal } from "../invocations.ts";
 import type { PurgeBatch } from "../purge.ts";
 import { encodePurge, readPurge } from "./purge-command.ts";
+import { encodeTerms, readTerms } from "./write-terms.ts";
 
 /** A write and what goes with it. */
 export interface WriteCommand {
@@ -192,11 +186,6 @@ const OUTCOMES = [
   "condition-failed",
 ] as const;
 
-const HAS_MISSING = 1;
-const HAS_TTL = 2;
-const HAS_LATER = 4;
-const HAS_CONDITIONS = 8;
-
 const HAS_EFFECTS = 1;
 const HAS_OUTBOX = 2;
 const HAS_FENCE = 4;
@@ -288,78 +277,6 @@ function readCommand(reader: ByteReader, kind: (typeof COMMANDS)[number]): Parti
 /** The terms of a write that has some. */
 export function termsOf(write: ObjectWrite): WriteTerms | undefined {
   return write.kind === "mutate" ? write.terms : undefined;
-}
-
-function encodeTerms(
-  writer: ByteWriter,
-  { missing, ttlMs, entryTtls = [], later = [], conditions }: WriteTerms,
-): void {
-  writer.byte(
-    (missing === undefined ? 0 : HAS_MISSING) |
-      (ttlMs === undefined ? 0 : HAS_TTL) |
-      (later.length === 0 ? 0 : HAS_LATER) |
-      (conditions === undefined ? 0 : HAS_CONDITIONS),
-  );
-  if (conditions !== undefined) encodeConditions(writer, conditions);
-  if (missing !== undefined) writer.text(missing);
-  if (ttlMs !== undefined) writer.varint(ttlMs);
-  writer.varint(entryTtls.length);
-  for (const entry of entryTtls) {
-    writer.text(entry.key);
-    writer.varint(entry.ttlMs);
-  }
-  if (later.length === 0) return;
-  writer.varint(later.length);
-  for (const { name, afterMs, request } of later) {
-    writer.text(name);
-    writer.varint(afterMs);
-    writer.byte(request === undefined ? 0 : 1);
-    if (request !== undefined) writer.bytes(request);
-  }
-}
-
-function encodeConditions(writer: ByteWriter, conditions: readonly EntryCondition[]): void {
-  writer.varint(conditions.length);
-  for (const { key, value } of conditions) {
-    writer.text(key);
-    writer.byte(value === undefined ? 0 : 1);
-    if (value !== undefined) writer.bytes(value);
-  }
-}
-
-function readConditions(reader: ByteReader): readonly EntryCondition[] {
-  const conditions: EntryCondition[] = [];
-  for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
-    const key = readText(reader);
-    conditions.push({ key, value: reader.bool() ? reader.bytes(reader.remaining) : undefined });
-  }
-  return conditions;
-}
-
-function readTerms(reader: ByteReader): WriteTerms {
-  const flags = reader.byte();
-  const conditions = (flags & HAS_CONDITIONS) > 0 ? { conditions: readConditions(reader) } : {};
-  const missing = (flags & HAS_MISSING) > 0 ? { missing: readText(reader) } : {};
-  const ttl = (flags & HAS_TTL) > 0 ? { ttlMs: reader.varint() } : {};
-  const entryTtls: EntryTtl[] = [];
-  for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
-    const key = readText(reader);
-    entryTtls.push({ key, ttlMs: reader.varint() });
-  }
-  const later = (flags & HAS_LATER) > 0 ? { later: readLater(reader) } : {};
-  const ttls = entryTtls.length > 0 ? { entryTtls } : {};
-  return { ...missing, ...ttl, ...ttls, ...later, ...conditions };
-}
-
-function readLater(reader: ByteReader): readonly LaterCall[] {
-  const later: LaterCall[] = [];
-  for (let count = reader.varint(); count > 0 && !reader.failed; count -= 1) {
-    const name = readText(reader);
-    const afterMs = reader.varint();
-    const request = reader.bool() ? reader.bytes(reader.remaining) : undefined;
-    later.push({ name, afterMs, request });
-  }
-  return later;
 }
 
 function encodeAsk(writer: ByteWriter, ask: LoggedProposal): void {
