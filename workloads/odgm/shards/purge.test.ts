@@ -211,8 +211,11 @@ describe.each([
 
   it("gives its floor to the target of a move", async () => {
     const [source, target] = [await purged(make), await make()];
-    const { reader, slotOfRecord } = source.shard.slots;
-    const changes = new SlotCopy(xxh3, () => true, slotOfRecord).last(reader).parts.flat();
+    const { reader, slotOfRecord, earlyKinds } = source.shard.slots;
+    const copy = new SlotCopy(xxh3, () => true, { slotOfRecord, earlyKinds, mirrored: undefined });
+    const changes = copy.last(reader).parts.flat();
+    // A move raises the target's feature level before it copies.
+    target.shard.slots.mirroring();
     const head = { kind: "take", id: 1, from: 1, spans: SPANS, chain: 1 } as const;
     await target.move({ ...head, part: 1, changes: [] });
     await target.move({ ...head, part: 2, changes });

@@ -223,12 +223,10 @@ export class RaftShard implements Shard {
   private refusalOfMove(command: MoveCommand): GrpcFailure | undefined {
     const { group, invocations, partition } = this;
     if (group.level < COMMAND_LEVELS.move) return notUpgraded(partition, "slots move");
-    // The floor comes after the cut-over, so the level is raised ahead of it.
-    const takesFloor =
-      command.kind === "take" && invocations.hasCallFormat() && group.reaches(PURGE_LEVEL, true);
     const refusal = bringsCallFormat(command) ? invocations.refusalOfCallFormat() : undefined;
     if (refusal !== undefined) return refusal;
-    if (bringsVersionFloor(command) && !takesFloor) {
+    const takesFloor = () => invocations.hasCallFormat() && group.reaches(PURGE_LEVEL, true);
+    if (bringsVersionFloor(command) && !takesFloor()) {
       return notUpgraded(partition, "slots with purged objects are rejected");
     }
     if (bringsDurableCalls(command) && !group.reaches(DURABLE_LEVEL)) {
