@@ -129,7 +129,7 @@ export const MOVES_MUTANTS: readonly Mutant[] = [
   {
     id: "moves-logged-for-the-release-before",
     breaks: "a member of the release before finds a command that it cannot read",
-    file: "workloads/odgm/shards/raft/raft-shard.ts",
+    file: "workloads/odgm/shards/raft/move-levels.ts",
     find: "if (group.level < COMMAND_LEVELS.move)",
     replace: "if (group.level < 0)",
     killers: [inMover("slots do not move while a replica is of a release that cannot read it")],

@@ -3,10 +3,8 @@
 import { assertNever, utf8Encode } from "#api/base/index.ts";
 import type { Rope, Scheduler } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
-import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
-import { changesPlaces, replacesObject } from "#workloads/core/grid/moves/index.ts";
+import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
 import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
-import { bringsCallFormat, bringsDurableCalls } from "#workloads/core/grid/invocations/index.ts";
 import type { LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
@@ -40,19 +38,17 @@ import type {
   WriteOutcome,
 } from "../shard.ts";
 import type { ChangeListener, ShardSlots, SlotWatcher } from "../slots.ts";
-import { bringsVersionFloor, hasHere, refusalOfMark, stillMoving, withListener } from "../slots.ts";
+import { hasHere, refusalOfMark, stillMoving, withListener } from "../slots.ts";
 import { damageReportingReader, reportingDamage } from "./damage-reports.ts";
+import { refusalOfMove } from "./move-levels.ts";
 import type { PartitionOutcome } from "./raft-commands.ts";
 import {
   CALL_FORMAT_LEVEL,
   COMMAND_LEVELS,
   decodeOutcome,
-  DURABLE_LEVEL,
   encodeCommand,
-  IN_PLACE_LEVEL,
   levelOf,
   MIRROR_LEVEL,
-  PURGE_LEVEL,
   REPLACE_LEVEL,
 } from "./raft-commands.ts";
 import { RaftEvents } from "./raft-events.ts";
@@ -196,7 +192,12 @@ export class RaftShard implements Shard {
       },
       markOf: (id) => machine.moves.markOf(id),
       run: (command, done) => {
-        const refusal = this.refusalOfMove(command);
+        const refusal = refusalOfMove(command, {
+          partition: this.partition,
+          group,
+          invocations: this.invocations,
+          slots: this.slots,
+        });
         if (refusal !== undefined) {
           done(refusal);
           return;
@@ -217,27 +218,6 @@ export class RaftShard implements Shard {
       // What was applied can be read.
       whenSettled: (done) => done(),
     };
-  }
-
-  /** Why the replicas cannot apply the command yet. Asking raises the feature level. */
-  private refusalOfMove(command: MoveCommand): GrpcFailure | undefined {
-    const { group, invocations, partition } = this;
-    if (group.level < COMMAND_LEVELS.move) return notUpgraded(partition, "slots move");
-    const refusal = bringsCallFormat(command) ? invocations.refusalOfCallFormat() : undefined;
-    if (refusal !== undefined) return refusal;
-    const takesFloor = () => invocations.hasCallFormat() && group.reaches(PURGE_LEVEL, true);
-    if (bringsVersionFloor(command) && !takesFloor()) {
-      return notUpgraded(partition, "slots with purged objects are rejected");
-    }
-    if (bringsDurableCalls(command) && !group.reaches(DURABLE_LEVEL)) {
-      return notUpgraded(partition, "durable calls are rejected");
-    }
-    if (replacesObject(command) && !group.reaches(IN_PLACE_LEVEL)) {
-      return notUpgraded(partition, "large objects are rejected");
-    }
-    const needsMirroring = command.kind === "sweep" || command.kind === "reopen";
-    if (!needsMirroring || this.slots.mirroring() === "on") return undefined;
-    return notUpgraded(partition, "slots move");
   }
 
   listen(listener: ChangeListener | undefined): void {
