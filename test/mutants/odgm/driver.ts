@@ -138,8 +138,8 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
     id: "sessions-forgotten-over-restarts",
     breaks: "after a restart or a snapshot a repeated request is carried out again",
     file: `${SHARDS}/raft/raft-machine.ts`,
-    find: "    this.sessions.restore(readSessions(state, timeMs));\n",
-    replace: "    this.sessions.restore({ timeMs, sessions: [], results: [], keys: [] });\n",
+    find: "    const records = readSessions(state, timeMs);\n",
+    replace: "    const records = { timeMs, sessions: [], results: [], keys: [] };\n",
     killers: [
       inMachine(
         "a write of a session runs once, over a restart too, and is forgotten when it is settled",

@@ -18,6 +18,7 @@ import { RAFT_MUTANTS } from "./raft.ts";
 import { RUNNER_CALL_MUTANTS } from "./runner-calls.ts";
 import { SEND_MUTANTS } from "./sends.ts";
 import { SITE_MUTANTS } from "./sites.ts";
+import { STORED_KEY_MUTANTS } from "./stored-keys.ts";
 
 /** All of them. */
 export const ODGM_MUTANTS: readonly Mutant[] = [
@@ -37,4 +38,5 @@ export const ODGM_MUTANTS: readonly Mutant[] = [
   ...RUNNER_CALL_MUTANTS,
   ...SEND_MUTANTS,
   ...SITE_MUTANTS,
+  ...STORED_KEY_MUTANTS,
 ];

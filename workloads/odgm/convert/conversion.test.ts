@@ -29,7 +29,7 @@ import { GroupLog } from "../raft/log.ts";
 import { decodeStateRecord, GroupState } from "../raft/state.ts";
 import { BasicShard } from "../shards/basic/basic-shard.ts";
 import { IDEMPOTENCY_TTL_MS } from "../shards/basic/idempotency-records.ts";
-import { CALL_FORMAT_LEVEL } from "../shards/raft/raft-commands.ts";
+import { CALL_FORMAT_LEVEL, PURGE_LEVEL } from "../shards/raft/raft-commands.ts";
 import { decodeSealed, readSessions } from "../shards/raft/raft-records.ts";
 import type { WriteOutcome } from "../shards/shard.ts";
 import { Committer } from "../storage/committer.ts";
@@ -231,6 +231,20 @@ it("leaves a partition with more keys than Raft holds in service", async () => {
   const partition = await filled(memoryBackend(), 3);
   expect(await obstacleOf(partition, { keysMax: 2 })).toContain("3 idempotency keys");
   expect((await write(partition, "more")).kind).toBe("done");
+});
+
+it.each([
+  { keys: KEYS, isAllowed: true, storesKeys: true },
+  { keys: KEYS, isAllowed: false, storesKeys: false },
+  { keys: 3, isAllowed: true, storesKeys: false },
+])("founds a group with %j", async ({ keys, isAllowed, storesKeys }) => {
+  const { store, shard, host } = await filled(memoryBackend(), keys);
+  shard.callFormat.isAllowed = isAllowed;
+  await new Conversion({ ...host, keysMax: isAllowed ? 2 : KEYS }, shard).run(() => shard);
+  const record = decodeStateRecord(store.get(shardKey(NUMBER))?.value ?? new Uint8Array());
+  const level = GroupLog.find(store, NUMBER as GroupId)?.log.base().level;
+  expect(decodeSealed(record.sealed).storesKeys).toBe(storesKeys);
+  expect(level === PURGE_LEVEL).toBe(storesKeys);
 });
 
 it("leaves a partition with a damaged record in service", async () => {

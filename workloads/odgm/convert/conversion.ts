@@ -130,7 +130,8 @@ export class Conversion {
   async #check(): Promise<Obstacle | undefined> {
     if (this.#isRestoring) return RESTORING;
     this.#report(ConversionState.CHECKING);
-    const keys = await countKeys(this.#records);
+    // Only a group that holds its keys in memory has a limit.
+    const keys = this.shard.callFormat.isEnabled ? 0 : await countKeys(this.#records);
     const { keysMax = DEFAULT_SESSION_SETTINGS.keysMax } = this.#host;
     if (keys > keysMax) {
       const has = `it has ${keys} idempotency keys of the last day`;
@@ -160,7 +161,9 @@ export class Conversion {
     await rewriteKeys(this.#records, digest);
     const state = await digest.finish();
     const { nowMs, newestTokens: tokens } = shard;
-    await foundGroup(this.#records, { founder: incarnation as MemberId, state, nowMs, tokens });
+    const founder = incarnation as MemberId;
+    const mayStoreKeys = shard.callFormat.isEnabled;
+    await foundGroup(this.#records, { founder, state, nowMs, tokens, mayStoreKeys });
     return undefined;
   }
 

@@ -32,9 +32,11 @@ import {
   encodeKeyRecord,
   encodeSealed,
   encodeTokenRecord,
+  keysAfter,
   requestKey,
   tokenKey,
 } from "../shards/raft/raft-records.ts";
+import { STORED_KEYS_MIN } from "../shards/raft/stored-keys.ts";
 
 /** The feature level of a converted group: replicas below it do not know its token floor. */
 const CONVERTED_LEVEL = 8;
@@ -63,6 +65,8 @@ export interface Founding {
   readonly nowMs: number;
   /** The newest tokens that the Basic shard knows, by object. All other tokens become stale. */
   readonly tokens: Iterable<readonly [string, ExclusiveToken]>;
+  /** Whether the group may read idempotency keys from the store, as older releases do not. */
+  readonly mayStoreKeys: boolean;
 }
 
 type Stored = Pick<PartitionRecords, "store" | "number">;
@@ -140,20 +144,27 @@ export async function foundGroup(records: PartitionRecords, founding: Founding):
   });
   const { state } = founding;
   for (const { key, value } of tokens) state.add(key, value);
+  const storesKeys = founding.mayStoreKeys && hasManyKeys(records);
   const sealed = encodeSealed({
     objects: counters.objects,
     sessionTimeMs: founding.nowMs,
     timeMs: founding.nowMs,
     tokenFloor: counters.term,
+    storesKeys,
   });
   const { bytes, digest } = state;
   const value = encodeStateRecord({ applied: index, bytes, digest, sealed });
   const hasFloor = readVersionFloor({ number, get: (key) => store.get(key) }) > 0;
   const callLevel = counters.usesCallFormat ? CALL_FORMAT_LEVEL : CONVERTED_LEVEL;
-  const level = hasFloor ? PURGE_LEVEL : callLevel;
+  const level = hasFloor || storesKeys ? PURGE_LEVEL : callLevel;
   const base = { ...foundingBase(makeConfiguration([founding.founder]), level), index };
   const log = GroupLog.begin(store, number as GroupId, base);
   await store.commit([...tokens, { key: shardKey(number), value, index }, ...log.writes]);
+}
+
+function hasManyKeys({ store, number }: Stored): boolean {
+  const source = { number, scan: (range: StoreRange) => store.scan(range) };
+  return keysAfter(source, undefined, STORED_KEYS_MIN).length === STORED_KEYS_MIN;
 }
 
 function rewrittenKey(number: number, item: StoreItem): readonly StoreWrite[] {

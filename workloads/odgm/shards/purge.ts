@@ -15,12 +15,14 @@ export interface PurgeBatch {
   readonly tombstones: readonly string[];
   /** The objects whose token records go. */
   readonly tokens: readonly string[];
+  /** Expired idempotency keys of a Raft partition. */
+  readonly keys: readonly string[];
   /** The token floor rises to this term after those records are removed. */
   readonly tokenFloor: number;
 }
 
 /** A batch that changes nothing. */
-export const EMPTY_BATCH: PurgeBatch = { tombstones: [], tokens: [], tokenFloor: 0 };
+export const EMPTY_BATCH: PurgeBatch = { tombstones: [], tokens: [], keys: [], tokenFloor: 0 };
 
 /** The shard, as far as its purge needs it. */
 export interface PurgeHost {
@@ -78,7 +80,8 @@ export class Purge {
   }
 
   #commit(batch: PurgeBatch): void {
-    if (batch.tombstones.length + batch.tokens.length + batch.tokenFloor === 0) return;
+    const { tombstones, tokens, keys, tokenFloor } = batch;
+    if (tombstones.length + tokens.length + keys.length + tokenFloor === 0) return;
     this.#cleanIndex = undefined;
     this.#isCommitting = true;
     this.#host.run(batch, () => {

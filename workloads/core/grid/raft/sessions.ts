@@ -182,6 +182,11 @@ export class SessionTable {
     return this.keys.size;
   }
 
+  /** Drops the keys from memory, for an owner that reads their records from now on. */
+  unloadKeys(): void {
+    this.keys.clear();
+  }
+
   /** The time of the table: the latest that any entry carried. Never goes back. */
   get timeMs(): number {
     return this.nowMs;

@@ -116,7 +116,7 @@ export interface Snapshot {
  * 7 restores that discard objects and calls, 8 calls of durable functions, and moves that update
  * large objects in place, 9 writes with conditions on entries, 10 cancelling and retrying calls,
  * 11 call format 2: leases, holders and receipts, 12 moves that mirror calls, setting the time of a
- * partition back, and purging tombstones and tokens.
+ * partition back, purging tombstones and tokens, and idempotency keys that are read from the store.
  */
 export const FEATURE_LEVEL = 12;
 /** Level that every group starts with. */

@@ -1,13 +1,14 @@
 // The fields of a `purge` command:
 //
-//   | n varint | n tombstone ids | m varint | m token ids | token floor varint |
+//   | n varint | n tombstone ids | m varint | m token ids | k varint | k keys |
+//   | token floor varint |
 import type { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
 import type { PurgeBatch } from "../purge.ts";
 
 /** Appends the batch. */
 export function encodePurge(writer: ByteWriter, batch: PurgeBatch): void {
-  for (const ids of [batch.tombstones, batch.tokens]) {
+  for (const ids of [batch.tombstones, batch.tokens, batch.keys]) {
     writer.varint(ids.length);
     for (const id of ids) writer.text(id);
   }
@@ -16,7 +17,8 @@ export function encodePurge(writer: ByteWriter, batch: PurgeBatch): void {
 
 /** The inverse of {@link encodePurge}. */
 export function readPurge(reader: ByteReader): PurgeBatch {
-  return { tombstones: readIds(reader), tokens: readIds(reader), tokenFloor: reader.varint() };
+  const lists = { tombstones: readIds(reader), tokens: readIds(reader), keys: readIds(reader) };
+  return { ...lists, tokenFloor: reader.varint() };
 }
 
 function readIds(reader: ByteReader): readonly string[] {

@@ -66,7 +66,9 @@ export type PartitionCommand =
   | { readonly kind: "move"; readonly command: MoveCommand }
   /** Sets the partition's time back to that of this command. */
   | { readonly kind: "rewind" }
-  /** Tombstones and tokens are replaced by floors. */
+  /** Idempotency keys are read from the store from now on. */
+  | { readonly kind: "store-keys" }
+  /** Tombstones and tokens are replaced by floors, and expired keys are removed. */
   | { readonly kind: "purge"; readonly batch: PurgeBatch }
   /** Time goes on, and some of what has ended is cleared up after. */
   | { readonly kind: "expire"; readonly limit: number };
@@ -108,6 +110,7 @@ export const COMMAND_LEVELS: Readonly<Record<PartitionCommand["kind"], number>> 
   expire: 4,
   rewind: 12,
   purge: PURGE_LEVEL,
+  "store-keys": PURGE_LEVEL,
 };
 
 /** As {@link COMMAND_LEVELS}, for a write with terms. */
@@ -166,6 +169,7 @@ const COMMANDS = [
   "expire",
   "rewind",
   "purge",
+  "store-keys",
 ] as const;
 const OUTCOMES = [
   "done",
@@ -214,6 +218,7 @@ export function encodeCommand(command: PartitionCommand): Rope {
       writer.text(command.session);
       break;
     case "rewind":
+    case "store-keys":
       break;
     case "token":
       writer.text(command.id);
@@ -261,6 +266,7 @@ function readCommand(reader: ByteReader, kind: (typeof COMMANDS)[number]): Parti
     case "close-session":
       return { kind, session: readText(reader) };
     case "rewind":
+    case "store-keys":
       return { kind };
     case "token":
       return { kind, id: readText(reader) };

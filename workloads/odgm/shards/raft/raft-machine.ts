@@ -44,6 +44,7 @@ import {
   encodeKeyRecord,
   encodeSealed,
   encodeTokenRecord,
+  isRequestKey,
   isSessionRecord,
   readSessions,
   requestKey,
@@ -51,6 +52,7 @@ import {
   tokenKey,
 } from "./raft-records.ts";
 import { rangesRemovedBy } from "./raft-removals.ts";
+import { StoredKeys } from "./stored-keys.ts";
 
 const DONE = new Uint8Array(0);
 const WITHOUT = { identity: undefined, token: undefined };
@@ -71,12 +73,16 @@ export class RaftMachine implements GroupMachine {
   readonly events = new MachineEvents((id) => !this.moves.isOnItsWay(id));
   /** See `SealedCounters.tokenFloor`. Set by `load`, and raised by purges and arriving slots. */
   tokenFloor = 0;
+  /** Set by `load` or by the command `store-keys`. From then on, `sessions` holds no keys. */
+  storedKeys: StoredKeys | undefined;
+  private readonly keyTtlMs: number;
   private readonly sessions: SessionTable;
   private state: GroupWriter | undefined;
   private count = 0;
   private timeMs = 0;
 
   constructor(settings: SessionSettings = DEFAULT_SESSION_SETTINGS) {
+    this.keyTtlMs = settings.keyTtlMs;
     this.sessions = new SessionTable(settings, {
       session: (id, header) =>
         this.keep((shard) => sessionKey(shard, id), header && encodeHeader(header)),
@@ -106,19 +112,29 @@ export class RaftMachine implements GroupMachine {
     return this.count;
   }
 
+  /** The idempotency keys that are held in memory. */
+  get loadedKeys(): number {
+    return this.sessions.keyCount;
+  }
+
   load(state: GroupReader, sealed: Uint8Array): void {
     const { sessionTimeMs: timeMs, ...counters } = decodeSealed(sealed);
     this.count = counters.objects;
     this.timeMs = counters.timeMs;
     this.tokenFloor = counters.tokenFloor;
-    this.sessions.restore(readSessions(state, timeMs));
+    const records = readSessions(state, timeMs);
+    this.sessions.restore(counters.storesKeys ? { ...records, keys: [] } : records);
+    this.storedKeys = undefined;
+    if (counters.storesKeys) this.storeKeys();
     this.moves.load(state);
     this.events.outbox.load(state);
   }
 
   seal(): Uint8Array {
     const { count: objects, timeMs, tokenFloor } = this;
-    return encodeSealed({ objects, sessionTimeMs: this.sessions.timeMs, timeMs, tokenFloor });
+    const sessionTimeMs = this.sessions.timeMs;
+    const storesKeys = this.storedKeys !== undefined;
+    return encodeSealed({ objects, sessionTimeMs, timeMs, tokenFloor, storesKeys });
   }
 
   removedBy(
@@ -155,6 +171,9 @@ export class RaftMachine implements GroupMachine {
         // Sessions and keys keep their time. That only delays their end, and their order stays.
         this.timeMs = Math.min(this.timeMs, timeMs);
         return DONE;
+      case "store-keys":
+        this.storeKeys();
+        return DONE;
       case "token":
         return encodeOutcome(
           this.elsewhere(asked.id) ?? {
@@ -175,6 +194,11 @@ export class RaftMachine implements GroupMachine {
       default:
         return assertNever(asked);
     }
+  }
+
+  private storeKeys(): void {
+    this.sessions.unloadKeys();
+    this.storedKeys = new StoredKeys(this.sessions, this.keyTtlMs);
   }
 
   /** Before sessions and keys are asked: what they know of the object has gone with its slot. */
@@ -206,6 +230,10 @@ export class RaftMachine implements GroupMachine {
     if (isWaitingEvent(key)) this.events.outbox.noteImported(key);
     if (isQueueKey(key)) this.onQueued?.(key);
     if (!isSessionRecord(key)) return false;
+    if (this.storedKeys !== undefined && this.state !== undefined && isRequestKey(key)) {
+      this.storedKeys.adopt(key, value, this.recordWriter(this.state));
+      return true;
+    }
     const source = { number: 0, scan: () => [{ key, value, index: 0 }] };
     this.sessions.take(readSessions(source, this.sessions.timeMs));
     return true;
@@ -243,10 +271,12 @@ export class RaftMachine implements GroupMachine {
     const away = this.elsewhere(command.write.id);
     if (away !== undefined) return away;
     if (identity === undefined) return this.write(command, at, state);
-    const outcome = this.sessions.apply(at.timeMs, identity, () =>
-      encodeOutcome(this.write(command, at, state)),
+    const execute = (): Uint8Array => encodeOutcome(this.write(command, at, state));
+    return outcomeOf(
+      identity.kind === "key" && this.storedKeys !== undefined
+        ? this.storedKeys.apply(at.timeMs, identity, this.recordWriter(state), execute)
+        : this.sessions.apply(at.timeMs, identity, execute),
     );
-    return outcomeOf(outcome);
   }
 
   private write(
@@ -338,9 +368,10 @@ export class RaftMachine implements GroupMachine {
   }
 
   /** The leader has read the batch before this entry, so each record is checked again. */
-  private purge({ tombstones, tokens, tokenFloor }: PurgeBatch, state: GroupWriter): void {
+  private purge({ tombstones, tokens, keys, tokenFloor }: PurgeBatch, state: GroupWriter): void {
     if (isMoving(this.moves.ledger)) return;
     purgeTombstones(tombstones, state);
+    this.storedKeys?.purge(keys, state);
     for (const id of tokens) {
       const isCovered = storedToken(id, state).term <= this.tokenFloor;
       if (isCovered) state.set(tokenKey(state.number, id), undefined);

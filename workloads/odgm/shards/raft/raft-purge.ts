@@ -16,7 +16,7 @@ import { tokensAfter } from "./raft-records.ts";
 /** The shard, as far as its purge needs it. */
 export interface RaftPurgeHost {
   readonly group: Pick<Group, "appliedIndex" | "isLeading" | "propose" | "reaches">;
-  readonly machine: Pick<RaftMachine, "moves" | "tokenFloor">;
+  readonly machine: Pick<RaftMachine, "moves" | "storedKeys" | "tokenFloor">;
   readonly invocations: Pick<RaftInvocations, "hasCallFormat" | "leases" | "reader">;
 }
 
@@ -31,6 +31,7 @@ export function raftPurge(host: RaftPurgeHost): Purge {
     *pass() {
       yield* tombstoneBatches(reader);
       yield* tokenBatches(reader, machine.tokenFloor, (id) => leases.isInUse(id));
+      yield* machine.storedKeys?.batches(reader) ?? [];
     },
     run: (batch, done) => {
       // A generation allows call format 2 only after every member has confirmed its release.

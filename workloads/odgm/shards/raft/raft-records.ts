@@ -104,16 +104,19 @@ export interface SealedCounters {
    * unless the object's token record says otherwise.
    */
   readonly tokenFloor: number;
+  /** Whether idempotency keys are read from the store; see stored-keys.ts. */
+  readonly storesKeys: boolean;
 }
 
-/** Encodes the counters as varints. The last two are left out while they are 0. */
+/** Encodes the counters as varints. Of the last three, trailing zeros are left out. */
 export function encodeSealed(counters: SealedCounters): Uint8Array {
-  const { timeMs, tokenFloor } = counters;
+  const { timeMs, tokenFloor, storesKeys } = counters;
   const writer = new ByteWriter();
   writer.varint(counters.objects);
   writer.varint(counters.sessionTimeMs);
-  if (timeMs > 0 || tokenFloor > 0) writer.varint(timeMs);
-  if (tokenFloor > 0) writer.varint(tokenFloor);
+  if (timeMs > 0 || tokenFloor > 0 || storesKeys) writer.varint(timeMs);
+  if (tokenFloor > 0 || storesKeys) writer.varint(tokenFloor);
+  if (storesKeys) writer.varint(1);
   return writer.finish();
 }
 
@@ -121,7 +124,8 @@ export function encodeSealed(counters: SealedCounters): Uint8Array {
 export function decodeSealed(bytes: Uint8Array): SealedCounters {
   const reader = new ByteReader(bytes);
   const next = (): number => (reader.remaining === 0 ? 0 : reader.varint());
-  return { objects: next(), sessionTimeMs: next(), timeMs: next(), tokenFloor: next() };
+  const counters = { objects: next(), sessionTimeMs: next(), timeMs: next(), tokenFloor: next() };
+  return { ...counters, storesKeys: next() > 0 };
 }
 
 /** See `ShardSlots.earlyKinds`. */
@@ -151,6 +155,11 @@ export function isSessionRecord(key: Uint8Array): boolean {
   return kind >= SESSION && kind <= KEY;
 }
 
+/** Whether the record is that of an idempotency key. */
+export function isRequestKey(key: Uint8Array): boolean {
+  return key[HEAD - 1] === KEY;
+}
+
 interface SessionSource {
   readonly number: number;
   scan(range: StoreRange): Iterable<StoreItem>;
@@ -167,6 +176,22 @@ export function tokensAfter(
   const found = [];
   for (const { key, value } of source.scan({ start, end: all.end })) {
     found.push({ id: textOf(key.subarray(HEAD)), term: decodeTokenRecord(value).term });
+    if (found.length === limit) break;
+  }
+  return found;
+}
+
+/** The names and times of up to `limit` idempotency keys after the key `after`. */
+export function keysAfter(
+  source: SessionSource,
+  after: string | undefined,
+  limit: number,
+): readonly { readonly name: string; readonly atMs: number }[] {
+  const all = rangeOf(source.number, KEY, KEY + 1);
+  const start = after === undefined ? all.start : requestKey(source.number, `${after}\u0000`);
+  const found = [];
+  for (const { key, value } of source.scan({ start, end: all.end })) {
+    found.push({ name: textOf(key.subarray(HEAD)), atMs: decodeKeyRecord(value).atMs });
     if (found.length === limit) break;
   }
   return found;

@@ -1,7 +1,7 @@
 // A Raft shard: one partition, the same on several members. Writes go through the log of its group
 // and are decided when they are applied; reads look at the applied state once they may.
 import { assertNever, utf8Encode } from "#api/base/index.ts";
-import type { Rope, Scheduler } from "#api/base/index.ts";
+import type { Scheduler } from "#api/base/index.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
 import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
 import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
@@ -18,7 +18,7 @@ import type {
   ReadReady,
   WantedGroup,
 } from "../../raft/group.ts";
-import { dueBatch, REWIND_AFTER_MS, timedSource } from "../expiry.ts";
+import { timedSource } from "../expiry.ts";
 import { effectsOutdated } from "../invocations.ts";
 import { listObjects } from "../listing.ts";
 import type { ObjectSource } from "../objects.ts";
@@ -58,6 +58,7 @@ import { RaftMachine } from "./raft-machine.ts";
 import { raftPurge } from "./raft-purge.ts";
 import { EARLY_KINDS, slotOfRecord } from "./raft-records.ts";
 import { notUpgraded, refusalOf, refusalOfCommand } from "./raft-refusals.ts";
+import { RaftSweep } from "./raft-sweep.ts";
 import { StartFence } from "./start-fence.ts";
 
 /** What the class and the operator say about it. */
@@ -112,7 +113,7 @@ export class RaftShard implements Shard {
   private listener: ChangeListener | undefined;
   /** False while the constructor opens the group, which can call back. */
   private readonly isOpen: boolean = false;
-  private isSweeping = false;
+  private readonly sweeper: RaftSweep;
   private leaseReads: boolean;
   readonly slots: ShardSlots;
   readonly events: RaftEvents;
@@ -150,6 +151,7 @@ export class RaftShard implements Shard {
       decode: (outcome) => this.invocationOutcome(outcome),
     });
     this.purge = raftPurge({ group, machine, invocations: this.invocations });
+    this.sweeper = new RaftSweep({ group, machine, invocations: this.invocations });
     this.isOpen = true;
     this.allowCallFormat(options.settings);
   }
@@ -181,7 +183,9 @@ export class RaftShard implements Shard {
       },
       mayReplace: () => group.reaches(REPLACE_LEVEL),
       refusalOfCallFormat: () => this.invocations.refusalOfCallFormat(),
-      slotOfRecord,
+      // An expired key stays behind, because at the target it could hide a later use of its name.
+      slotOfRecord: (key, value) =>
+        machine.storedKeys?.isExpired(key, value) === true ? undefined : slotOfRecord(key, value),
       earlyKinds: EARLY_KINDS,
       mirroring: () => {
         if (!this.invocations.hasCallFormat()) return "deferred";
@@ -505,36 +509,8 @@ export class RaftShard implements Shard {
     return reportingDamage(this.group, () => listObjects(this.source, { ...page, has }));
   }
 
-  /** The leader lets time go on when something is due: by the log, for all replicas at once. */
   sweep(nowMs: number): boolean {
-    const isAble = this.lead.kind === "here" && this.group.level >= COMMAND_LEVELS.expire;
-    if (!isAble || this.isSweeping) return false;
-    if (this.machine.nowMs - nowMs > REWIND_AFTER_MS && this.mayRewind()) {
-      this.proposeSweep(encodeCommand({ kind: "rewind" }));
-      return false;
-    }
-    const { due } = reportingDamage(this.group, () => dueBatch(this.source, nowMs));
-    if (due.length === 0) return false;
-    // Incoming objects are not counted yet, so they must not be removed. Closing a session that
-    // does not exist only advances the time, which hides expired objects from readers.
-    const mayRemove = this.slots.ledger.incoming.length === 0;
-    const command = mayRemove
-      ? encodeCommand({ kind: "expire", limit: due.length })
-      : encodeCommand({ kind: "close-session", session: "" });
-    this.proposeSweep(command);
-    return mayRemove;
-  }
-
-  /** The level ends rollback, so it is raised only where new formats are allowed. */
-  private mayRewind(): boolean {
-    return this.invocations.isCallFormatAllowed && this.group.reaches(COMMAND_LEVELS.rewind);
-  }
-
-  private proposeSweep(command: Rope): void {
-    this.isSweeping = true;
-    this.group.propose(command, () => {
-      this.isSweeping = false;
-    });
+    return this.lead.kind === "here" && this.sweeper.step(nowMs);
   }
 
   receive(): void {
