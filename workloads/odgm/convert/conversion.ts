@@ -19,7 +19,7 @@ const RESTORE_RETRY_MS = 1_000;
 /** Delay before any other blocked conversion is retried, which may read the whole partition. */
 const RETRY_MS = 60_000;
 const ELECTION_POLL_MS = 5;
-/** A group elects its one voter after an election timeout. After this time it has failed. */
+/** A group that has not elected its one voter within this time has failed. */
 const ELECTION_MS_MAX = 10_000;
 
 /** The parts of the member that a {@link Conversion} uses. */

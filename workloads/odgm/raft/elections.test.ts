@@ -7,6 +7,7 @@ import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { DEFAULT_SETTINGS } from "#workloads/core/grid/raft/index.ts";
 
 import type { Group } from "./group.ts";
+import { DEFAULT_GROUP_SETTINGS } from "./group.ts";
 import type { GridDelays } from "./testing/grid.ts";
 import { TestGrid } from "./testing/grid.ts";
 import { Words } from "./testing/words.ts";
@@ -53,5 +54,39 @@ describe("a leader that vanishes", () => {
       const ms = await vacancy(seed, delays);
       expect({ seed, isFirst: ms <= 2 * ELECTION_MS + workMs }).toEqual({ seed, isFirst: true });
     }
+  });
+});
+
+describe("the preferred leader at its start", () => {
+  function open(grid: TestGrid, id: MemberId, leaseReads = false): Group {
+    const wanted = { generation: 1n, members: ABC };
+    const raft = { ...DEFAULT_GROUP_SETTINGS.raft, leaseReads };
+    const options = { group: 7 as GroupId, name: "words", machine: new Words(), founders: ABC };
+    return grid.start(id).host.open({ ...options, wanted, settings: { raft } });
+  }
+
+  it.each([
+    { leaseReads: false, isElected: true },
+    { leaseReads: true, isElected: false },
+  ])("campaigns without a timeout after all have restarted: %j", async (given) => {
+    const grid = new TestGrid(seededRng(1));
+    const [before] = ABC.map((id) => open(grid, id, given.leaseReads));
+    await grid.time.until(() => before?.isLeading === true, "led by the preferred leader");
+    await grid.time.pass(ELECTION_MS);
+    for (const member of grid.members.values()) member.kill();
+    // The others grant their votes at once, as replicas whose promises have run out would.
+    const [after] = ABC.map((id) => open(grid, id, given.leaseReads && id === A));
+    await grid.time.pass(ELECTION_MS / 2);
+    expect(after?.isLeading).toBe(given.isElected);
+  });
+
+  it("begins no term while another member leads", async () => {
+    const grid = new TestGrid(seededRng(1));
+    const others = [B, C].map((id) => open(grid, id));
+    await grid.time.until(() => others.some((one) => one.isLeading), "led by another one");
+    const term = others[0]?.view().term;
+    const late = open(grid, A);
+    await grid.time.until(() => late.leader !== undefined, "it follows");
+    expect([late.isLeading, late.view().term]).toEqual([false, term]);
   });
 });

@@ -480,6 +480,7 @@ describe("damage", () => {
 it("a state that differs from the leader's is rebuilt", async () => {
   const town = await threeOf(16, { settings: { digestEntries: 50 } });
   await town.led(A);
+  await town.grid.time.until(() => town.group(A).level > 1, "the feature level of digests");
   for (let at = 0; at < 10; at += 1) await town.set(`n${at}=${at}`);
   const machine = town.machines.get(C);
   assert(machine !== undefined, "it is open");

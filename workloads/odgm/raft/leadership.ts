@@ -149,6 +149,11 @@ export class Leadership {
     this.replica.step({ kind: "election-delay", ticks: this.delayTicks });
   }
 
+  /** True if this member campaigns before all others. */
+  get isFirstCandidate(): boolean {
+    return this.delayTicks === 0;
+  }
+
   /** The preferred successor: the first desired member other than the current leader. */
   private get successor(): MemberId | undefined {
     const { leader } = this.replica;

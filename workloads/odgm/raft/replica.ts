@@ -107,6 +107,17 @@ export class Replica implements Group {
     if (dataLoss === undefined && this.storage.damagedAt === undefined) this.startCore();
     else this.recoverAtOpen(dataLoss);
     if (this.standing !== "failed") host.sweep(this.sparePrefix);
+    this.campaignAtOpen();
+  }
+
+  /**
+   * Saves the election timeout of a new group, and of one whose members have all restarted. The
+   * pre-vote does not disturb a running leader. With lease reads the replica waits, because it may
+   * have promised a lease just before its restart.
+   */
+  private campaignAtOpen(): void {
+    if (this.raftSettings.leaseReads || !this.leadership.isFirstCandidate) return;
+    this.step({ kind: "campaign" });
   }
 
   private makeApplier(): Applier {
