@@ -215,6 +215,16 @@ describe("a Hashed class", () => {
     expect(members[0].calls).toHaveLength(4);
   });
 
+  it("allows a short page over REST, and gives only its cursor on", async () => {
+    members[0].script = (call, respond) => {
+      expect(fromBinary(ListObjectsRequestSchema, call.request).allowShortPage).toBe(true);
+      const end = create(ObjectMetaEnvelopeSchema, { nextCursor: Buffer.from("abc") });
+      respond.ok([toBinary(ObjectMetaEnvelopeSchema, end)]);
+    };
+    const response = await fetch(`${gateway.url}/api/class/p.Hashed/objects`);
+    expect(await response.json()).toEqual({ objects: [], next_cursor: "YWJj" });
+  });
+
   it("asks one member for a page of all partitions, and gives its cursor on", async () => {
     const stored = ["a", "b", "c", "d", "e"];
     members[0].script = (call, respond) => {

@@ -291,13 +291,16 @@ function listObjects(call: RestCall, route: ObjectRoute<"list-objects">): void {
       request: encoded(ListObjectsRequestSchema, {
         ...scopeOf(route),
         limit,
+        allowShortPage: true,
         ...(prefix === "" ? {} : { objectIdPrefix: prefix }),
         ...(cursor === undefined ? {} : { cursor }),
       }),
       read: reader(ObjectMetaEnvelopeSchema),
     },
     (envelopes) => {
-      const objects = envelopes.map((envelope) => ({
+      // The last message of a short page has only the cursor.
+      const listed = envelopes.filter(({ objectId }) => objectId !== "");
+      const objects = listed.map((envelope) => ({
         object_id: envelope.objectId,
         version: envelope.version,
         entry_count: envelope.entryCount,

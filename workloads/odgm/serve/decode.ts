@@ -48,6 +48,8 @@ export interface Page {
   readonly prefix: string;
   readonly after: string | undefined;
   readonly limit: number;
+  /** See `allow_short_page` of oprc.ListObjectsRequest. */
+  readonly mayBeShort?: boolean;
 }
 
 /** A read of one object. `id` is checked, `request` as it came. */
@@ -103,7 +105,8 @@ export function decodeObjectList(bytes: Uint8Array): {
 } {
   const request = wellFormed(decodeListObjectsRequest(bytes));
   const spans = request.slots === undefined ? undefined : decodeSpans(request.slots);
-  return { request, page: pageOf(request, { kind: "objects" }), spans };
+  const mayBeShort = request.allowsShortPage === true;
+  return { request, page: { ...pageOf(request, { kind: "objects" }), mayBeShort }, spans };
 }
 
 /** The packed form of field `slots` of ListObjectsRequest. */

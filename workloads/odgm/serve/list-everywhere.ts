@@ -2,16 +2,12 @@
 // is asked for exactly the slots that it serves as far as known here; one that does not serve them
 // all refuses. So an object whose slot moves meanwhile is neither lost nor listed twice: the page
 // is asked for again, with the slots where they are.
-import { fromBinary } from "@bufbuild/protobuf";
-
 import { utf8Encode } from "#api/base/index.ts";
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { ObjectMetaEnvelopeSchema } from "#api/gen/oprc-data_pb.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
-import type { ObjectItem } from "#workloads/core/grid/store/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { encodeCursor } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
@@ -22,10 +18,10 @@ import { demandHere } from "../base/call.ts";
 import { toFailure } from "../base/errors.ts";
 import type { Owner, ServedCollection } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
-import type { Shard } from "../shards/shard.ts";
+import type { ObjectPage, Shard } from "../shards/shard.ts";
 import type { Page } from "./decode.ts";
 import { encodeSpans } from "./decode.ts";
-import { encodePage, listHere } from "./listings.ts";
+import { decodePage, encodePage, listHere } from "./listings.ts";
 
 /** Slots are on their way for a few round trips. */
 const AGAIN_MS = 20;
@@ -66,7 +62,7 @@ class EveryPartition {
   }
 
   /** Lists of all partitions, together all slots once. */
-  async run(): Promise<readonly (readonly ObjectItem[])[]> {
+  async run(): Promise<readonly ObjectPage[]> {
     for (;;) {
       const { owners } = this.#wanted.collection;
       const spans = this.#spans();
@@ -78,7 +74,7 @@ class EveryPartition {
       const failure = pages.find((page) => page instanceof GrpcFailure);
       if (failure === undefined) {
         return pages.filter(
-          (page): page is readonly ObjectItem[] => !(page instanceof GrpcFailure),
+          (page): page is ObjectPage => !(page instanceof GrpcFailure),
         );
       }
       const isLate = performance.now() + AGAIN_MS >= this.#endsAtMs;
@@ -114,7 +110,7 @@ class EveryPartition {
   async #list(
     owner: Owner,
     spans: readonly SlotSpan[],
-  ): Promise<readonly ObjectItem[] | GrpcFailure> {
+  ): Promise<ObjectPage | GrpcFailure> {
     const partition = owner.kind === "local" ? owner.shard.partition : owner.partition;
     try {
       return await (owner.kind === "local"
@@ -137,7 +133,7 @@ class EveryPartition {
     return moved.length > 0;
   }
 
-  #listLocal(shard: Shard, spans: readonly SlotSpan[]): Promise<readonly ObjectItem[]> {
+  #listLocal(shard: Shard, spans: readonly SlotSpan[]): Promise<ObjectPage> {
     return new Promise((resolve, reject) => {
       listHere({ ...this.#wanted, shard, spans }, (found) => {
         if (found instanceof GrpcFailure) reject(found);
@@ -150,7 +146,7 @@ class EveryPartition {
   async #listRemote(
     { member, others, partition }: Extract<Owner, { kind: "remote" }>,
     spans: readonly SlotSpan[],
-  ): Promise<readonly ObjectItem[]> {
+  ): Promise<ObjectPage> {
     const [first, ...rest] = [member, ...others];
     try {
       return await this.#ask(first ?? member, { partition, spans });
@@ -167,7 +163,7 @@ class EveryPartition {
   async #ask(
     member: CollectionMember,
     of: { readonly partition: number; readonly spans: readonly SlotSpan[] },
-  ): Promise<readonly ObjectItem[]> {
+  ): Promise<ObjectPage> {
     const { page, call, collection } = this.#wanted;
     const { partition, spans } = of;
     const request = new WireWriter()
@@ -176,6 +172,7 @@ class EveryPartition {
       .bytes(3, utf8Encode(page.prefix))
       .varint(4, page.limit);
     if (page.after !== undefined) request.bytes(5, encodeCursor({ kind: "objects" }, page.after));
+    if (page.mayBeShort === true) request.varint(1001, 1);
     const responses = await this.#member.peers.linkTo(member).request(
       {
         method: Method.LIST_OBJECTS,
@@ -188,13 +185,6 @@ class EveryPartition {
       },
       this.#signal,
     );
-    return responses.map((bytes) => {
-      const item = fromBinary(ObjectMetaEnvelopeSchema, bytes);
-      return {
-        id: item.objectId,
-        version: Number(item.version),
-        entryCount: Number(item.entryCount),
-      };
-    });
+    return decodePage(responses);
   }
 }

@@ -8,11 +8,11 @@ import { BasicShard } from "../shards/basic/basic-shard.ts";
 import { SKIPPED_MAX } from "../shards/listing.ts";
 import { countedStore } from "../shards/testing/row-beds.ts";
 import type { ObjectListing } from "./listings.ts";
-import { listHere } from "./listings.ts";
+import { decodePage, encodePage, listHere } from "./listings.ts";
 
 const OPTIONS = { mayGrow: true, view: false };
 
-async function listed({ timeoutMs = 600_000, isServed = true }) {
+async function listed({ timeoutMs = 600_000, isServed = true, mayBeShort = false }) {
   const { store, committer, traffic } = await countedStore();
   const shard = new BasicShard({ partition: 0, number: 0, incarnation: "i", store, committer });
   const gone = Array.from({ length: 3 * SKIPPED_MAX }, (_, at) => `gone${at}`);
@@ -26,7 +26,7 @@ async function listed({ timeoutMs = 600_000, isServed = true }) {
     shards: isServed ? [shard] : [],
     refusalOfSpans: () => undefined,
   };
-  const page = { prefix: "", after: undefined, limit: 2 };
+  const page = { prefix: "", after: undefined, limit: 2, mayBeShort };
   // Of a call and a collection, a listing needs only these fields.
   const listing = { call: { timeoutMs, headers: {} }, collection, page, shard };
   traffic.records = 0;
@@ -39,7 +39,7 @@ async function listed({ timeoutMs = 600_000, isServed = true }) {
 
 it("a listing continues in later turns until its page is full", async () => {
   const { readInFirstTurn, found } = await listed({});
-  expect(found).toMatchObject([{ id: "a" }, { id: "y" }]);
+  expect(found).toMatchObject({ items: [{ id: "a" }, { id: "y" }], resumeAfter: undefined });
   expect(readInFirstTurn).toBe(SKIPPED_MAX + 1);
 });
 
@@ -48,4 +48,22 @@ it.each([
   [{ isServed: false }, "SHARD_NOT_READY"],
 ])("a listing with %j fails with %s instead of giving a short page", async (given, code) => {
   expect((await listed(given)).found).toMatchObject({ code });
+});
+
+it("a page that may be short ends with its position when its time runs out", async () => {
+  const { found } = await listed({ timeoutMs: 0, mayBeShort: true });
+  expect(found).toMatchObject({ items: [{ id: "a" }], resumeAfter: expect.stringMatching(/^gone/) });
+});
+
+it.each([
+  { limit: 9, ids: "abc", resumeAfter: "d" },
+  { limit: 3, ids: "abc", resumeAfter: undefined },
+])("a merged page of $limit ends where the first short one does", ({ limit, ids, resumeAfter }) => {
+  const pageOf = (names: string, end?: string) => {
+    const items = names.split("").map((id) => ({ id, version: 1, entryCount: 0 }));
+    return { items, resumeAfter: end };
+  };
+  const pages = [pageOf("af", "g"), pageOf("b", "d"), pageOf("cez")];
+  const merged = encodePage(pages, { prefix: "", after: undefined, limit });
+  expect(decodePage(merged)).toEqual(pageOf(ids, resumeAfter));
 });

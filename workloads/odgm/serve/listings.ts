@@ -1,10 +1,15 @@
 // Pages of ListObjects (of all partitions of a hashed collection: list-everywhere.ts), and Stats.
 // If a member cannot be asked the answer is a failure, never a part.
+import { fromBinary } from "@bufbuild/protobuf";
+
+import { assert } from "#api/base/index.ts";
+import { ObjectMetaEnvelopeSchema } from "#api/gen/oprc-data_pb.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
 import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectItem } from "#workloads/core/grid/store/index.ts";
 import {
   compareText,
+  decodeCursor,
   encodeCursor,
   encodeObjectEnvelope,
   encodeStats,
@@ -22,6 +27,9 @@ import type { ObjectPage, PageOf, ReadWish, Shard } from "../shards/shard.ts";
 import { stillMoving } from "../shards/slots.ts";
 import type { Page } from "./decode.ts";
 import { wishOf } from "./readable.ts";
+
+/** The last message of a short page. */
+const NO_OBJECT: ObjectItem = { id: "", version: 0, entryCount: 0 };
 
 /** A page of one partition that is here. */
 export interface ObjectListing {
@@ -43,14 +51,16 @@ export function answerObjectList(listing: ObjectListing, respond: Responder): vo
 
 /**
  * Reads a page, and calls `done` once. A page behind many deleted objects takes one step per turn
- * of the event loop, each a read of its own, until the call's deadline.
+ * of the event loop, each a read of its own, until the call's deadline. One that may be short ends
+ * after half of that time, and has `resumeAfter`.
  */
 export function listHere(
   listing: ObjectListing,
-  done: (found: readonly ObjectItem[] | GrpcFailure) => void,
+  done: (found: ObjectPage | GrpcFailure) => void,
 ): void {
   const { shard, page, call } = listing;
   const endsAtMs = performance.now() + call.timeoutMs;
+  const halfTimeMs = endsAtMs - call.timeoutMs / 2;
   const items: ObjectItem[] = [];
   const step = (after: string | undefined): void => {
     shard.whenReadable(listWish(listing), (failure, holds) => {
@@ -62,7 +72,8 @@ export function listHere(
   };
   const accept = ({ items: more, resumeAfter }: ObjectPage): void => {
     for (const item of more) items.push(item);
-    if (resumeAfter === undefined) done(items);
+    const endsEarly = page.mayBeShort === true && performance.now() >= halfTimeMs;
+    if (resumeAfter === undefined || endsEarly) done({ items, resumeAfter });
     else nodeTimers.endOfTurn(() => resume(resumeAfter));
   };
   const resume = (after: string): void => {
@@ -139,25 +150,36 @@ export function answerStats(member: Member, call: DataCall, respond: Responder):
   return () => abort.abort();
 }
 
-/** A page of these lists in one order, with the cursor that goes on after it. */
-export function encodePage(
-  lists: readonly (readonly ObjectItem[])[],
-  page: Page,
-): readonly Uint8Array[] {
-  const [only, ...others] = lists;
-  const merged =
-    only !== undefined && others.length === 0
-      ? only
-      : lists
-          .flat()
-          .sort((a, b) => compareText(a.id, b.id))
-          .slice(0, page.limit);
-  const full = merged.length === page.limit;
-  return merged.map((item, at) => {
-    const last = full && at === merged.length - 1;
-    return encodeObjectEnvelope(
-      item,
-      last ? encodeCursor({ kind: "objects" }, item.id) : undefined,
-    );
-  });
+/**
+ * A page of these pages in one order, with the cursor that goes on after it. It ends where the
+ * first short one does, because that partition may have further objects from there on.
+ */
+export function encodePage(pages: readonly ObjectPage[], page: Page): readonly Uint8Array[] {
+  const [end] = pages.flatMap(({ resumeAfter }) => resumeAfter ?? []).sort(compareText);
+  const merged = pages
+    .flatMap(({ items }) => items)
+    .filter(({ id }) => end === undefined || compareText(id, end) <= 0)
+    .sort((a, b) => compareText(a.id, b.id))
+    .slice(0, page.limit);
+  const cursorAfter = (id: string): Uint8Array => encodeCursor({ kind: "objects" }, id);
+  const envelopes = merged.map((item, at) =>
+    encodeObjectEnvelope(item, at === page.limit - 1 ? cursorAfter(item.id) : undefined),
+  );
+  if (end === undefined || merged.length === page.limit) return envelopes;
+  return [...envelopes, encodeObjectEnvelope(NO_OBJECT, cursorAfter(end))];
+}
+
+/** The inverse of {@link encodePage} for one partition. Throws if a message is malformed. */
+export function decodePage(responses: readonly Uint8Array[]): ObjectPage {
+  const envelopes = responses.map((bytes) => fromBinary(ObjectMetaEnvelopeSchema, bytes));
+  const items = envelopes
+    .filter(({ objectId }) => objectId !== NO_OBJECT.id)
+    .map(({ objectId: id, version, entryCount }) => {
+      return { id, version: Number(version), entryCount: Number(entryCount) };
+    });
+  if (items.length === envelopes.length) return { items, resumeAfter: undefined };
+  const cursor = envelopes.at(-1)?.nextCursor;
+  const resumeAfter = cursor && decodeCursor({ kind: "objects" }, cursor);
+  assert(resumeAfter !== undefined, "a short page ends with a cursor");
+  return { items, resumeAfter };
 }

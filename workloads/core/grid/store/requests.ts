@@ -64,6 +64,8 @@ export interface ListRequest extends Addressed {
   readonly cursor: Uint8Array | undefined;
   /** ListObjects between members: packed numbers, pairs of first and last slot. */
   readonly slots: Uint8Array | undefined;
+  /** ListObjects: the page may end early, with a message that has only a cursor. */
+  readonly allowsShortPage?: boolean;
 }
 
 /** ListValues. */
@@ -224,6 +226,7 @@ export function decodeListObjectsRequest(bytes: Uint8Array): ListRequest | undef
     else if (fields.number === 4) request.limit = fields.varint;
     else if (fields.number === 5) request.cursor = fields.bytes();
     else if (fields.number === 1000) request.slots = fields.bytes();
+    else if (fields.number === 1001) request.allowsShortPage = fields.varint > 0;
   }
   return fields.isWhole ? request : undefined;
 }
