@@ -3,11 +3,12 @@ import { expect, it } from "@jest/globals";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { GroupId, SnapshotRequest } from "#workloads/core/grid/raft/index.ts";
 import { objectKey, parseKey } from "#workloads/core/grid/store/index.ts";
+import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import type { HostMessage } from "./frames.ts";
 import { keyText } from "./keys.ts";
 import type { SenderHost } from "./snapshot-out.ts";
-import { SnapshotSender } from "./snapshot-out.ts";
+import { CHANGED_KEYS_MAX, SnapshotSender } from "./snapshot-out.ts";
 import { TestDisk } from "./testing/grid.ts";
 
 it("a snapshot resends changed keys during its scan, so that they do not pile up", async () => {
@@ -32,4 +33,24 @@ it("a snapshot resends changed keys during its scan, so that they do not pile up
     new SnapshotSender(host).start(1 as GroupId, { to: "b" } as unknown as SnapshotRequest);
   });
   expect(chunks).toEqual(["ab", "cd", "30 changed", "ef"]);
+});
+
+it("a snapshot fails instead of reading too many changed keys in its last turn", async () => {
+  const state = {
+    number: 1,
+    follower: undefined as ((keys: readonly string[]) => void) | undefined,
+    settle: () => {
+      state.follower?.(Array.from({ length: CHANGED_KEYS_MAX + 1 }, (_, at) => `${at}`));
+      return Promise.resolve();
+    },
+  };
+  const replica = { id: 1, appliedState: state, leadsTerm: () => true, log: silentLogger };
+  const world = { store: new TestDisk(), rng: seededRng(1), links: {} };
+  const report = await new Promise((resolve) => {
+    const sent = (_group: GroupId, outcome: unknown): void => resolve(outcome);
+    const host = { world, sendAndWait: () => Promise.resolve(true), replica: () => replica, sent };
+    const sender = new SnapshotSender(host as unknown as SenderHost);
+    sender.start(1 as GroupId, { to: "b" } as unknown as SnapshotRequest);
+  });
+  expect(report).toMatchObject({ delivered: false });
 });

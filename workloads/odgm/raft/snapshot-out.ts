@@ -35,6 +35,8 @@ const ROUNDS_MAX = 20;
  * number does not grow with the size of the state.
  */
 const ROUND_FACTOR = 20;
+/** A snapshot fails when more keys wait for resending. This bounds memory and the last turn. */
+export const CHANGED_KEYS_MAX = 250_000;
 /** 64 KiB chunks under way to another cluster: 2 MiB, or 160 Mbit/s at a round trip of 100 ms. */
 const CHUNKS_MAX = 32;
 
@@ -94,11 +96,9 @@ export class SnapshotSender {
     if (replica === undefined) return undefined;
     const snapshot = nameOf(world.rng.bytes(12));
     const name = { group, snapshot };
-    const changed = new Set<string>();
     const state = replica.appliedState;
-    state.follower = (keys) => {
-      for (const key of keys) changed.add(key);
-    };
+    const { changed, isComplete } = followChanges(replica, request);
+    const isCurrent = (): boolean => isComplete() && this.isCurrent(replica, request, state);
     const isRemote = world.links.isRemote?.(request.to) ?? false;
     const window = isRemote ? new SendWindow(world.clock, CHUNKS_MAX) : undefined;
     let bytes = 0;
@@ -108,7 +108,7 @@ export class SnapshotSender {
         for (const items of parts) {
           const size = items.reduce((sum, item) => sum + itemBytes(item), 0);
           if (window !== undefined && !(await window.waitForRoom(size))) return false;
-          if (!this.isCurrent(replica, request, state)) return false;
+          if (!isCurrent()) return false;
           const reply = this.host.sendAndWait(request.to, { kind: "chunk", ...name, items });
           if (window !== undefined) window.add(reply, size);
           else if (!(await reply)) return false;
@@ -121,7 +121,7 @@ export class SnapshotSender {
       // Entries that changed nothing have left no trace in the record yet, such as the one by which
       // the other side became a member.
       await state.settle();
-      if (!this.isCurrent(replica, request, state)) return undefined;
+      if (!isCurrent()) return undefined;
       const last = this.lastTurn(replica, request, { changed, snapshot });
       if (!(await send(last.parts))) return undefined;
       const { record, frame, index } = last;
@@ -269,6 +269,20 @@ export class SnapshotSender {
     const frame = encodeFrame({ from: message.from, to: request.to, messages });
     return { parts, record, frame, index: base.index };
   }
+}
+
+/** Collects the keys that change from now on, until the state's `follower` is reset. */
+function followChanges({ appliedState: state, log }: Replica, { to }: SnapshotRequest) {
+  const changed = new Set<string>();
+  let isComplete = true;
+  state.follower = (keys) => {
+    for (const key of keys) changed.add(key);
+    if (changed.size <= CHANGED_KEYS_MAX) return;
+    isComplete = false;
+    state.follower = undefined;
+    log.warn("writes have outpaced a snapshot, which will begin again", { to });
+  };
+  return { changed, isComplete: () => isComplete };
 }
 
 function nameOf(bytes: Uint8Array): string {
