@@ -138,3 +138,18 @@ it("tells apart keys whose characters share their low byte", () => {
   const rootOf = (key: string) => treeOf(new Map([[key, "digest-0-1234567"]]), sha).root;
   expect(rootOf("\u0101")).not.toBe(rootOf("\u0201"));
 });
+
+it("hashes only the latest pages for the first digest after a load", () => {
+  const hashesFor = (keys: number): number => {
+    let hashes = 0;
+    const tree = new MerkleSearchTree((data) => {
+      hashes += 1;
+      return sha(data);
+    });
+    for (let at = 0; at < keys; at += 1) tree.set(`k${100_000 + at}`, "digest-0-1234567");
+    hashes = 0;
+    expect(tree.root).not.toBe(EMPTY_DIGEST);
+    return hashes;
+  };
+  expect(hashesFor(21_000)).toBeLessThan(2 * hashesFor(1_000));
+});

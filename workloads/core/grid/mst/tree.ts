@@ -18,6 +18,9 @@ export type Digester = (data: Uint8Array) => Digest;
 /** The digest of a range without keys. */
 export const EMPTY_DIGEST: Digest = "";
 
+/** The most changes whose pages wait for their hashes. */
+const UNHASHED_MAX = 2_000;
+
 /** Keys strictly between; undefined is no bound. */
 export interface KeyRange {
   readonly low: string | undefined;
@@ -46,6 +49,8 @@ export class MerkleSearchTree {
   readonly #digest: Digester;
   #root: Page | undefined;
   #count = 0;
+  /** Changes since `#noteChange` has last hashed the tree. */
+  #changes = 0;
   #scratch = new Uint8Array(4096);
 
   constructor(digest: Digester) {
@@ -76,6 +81,7 @@ export class MerkleSearchTree {
   /** Adds the key or replaces its digest. */
   set(key: string, digest: Digest): void {
     this.#root = this.#insert(this.#root, { key, digest, level: this.#levelOf(key) });
+    this.#noteChange();
   }
 
   /** Removes the key if it is there. */
@@ -84,6 +90,13 @@ export class MerkleSearchTree {
     this.#count -= 1;
     assert(this.#root !== undefined, "a tree with a key has a page");
     this.#root = remove(this.#root, key);
+    this.#noteChange();
+  }
+
+  /** Hashes now and then, or the first digest after a load would hash all pages in one turn. */
+  #noteChange(): void {
+    this.#changes = (this.#changes + 1) % UNHASHED_MAX;
+    if (this.#changes === 0) this.#hashOf(this.#root);
   }
 
   /** Keys of the range in order. */

@@ -186,11 +186,11 @@ export class MstObjects implements CommitMember {
     return this.#store.get(objectKey(this.#number, id))?.value;
   }
 
-  /** At most `limit` objects with a tombstone that is due at this cut, without those to keep. */
+  /** See {@link TombstoneIndex.due}. */
   due(
     cut: number,
     of: { readonly limit: number; readonly keeps: (id: string) => boolean },
-  ): readonly string[] {
+  ): readonly string[] | undefined {
     return this.#tombstones.due(cut, of.limit, of.keeps);
   }
 

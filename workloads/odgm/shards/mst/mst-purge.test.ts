@@ -32,6 +32,7 @@ it("takes what was on its way to the disk when it began, and nothing that is new
     },
     keeps: () => false,
     whenDurable: (done) => void disk.push(done),
+    endOfTurn: (run) => void disk.push(run),
     purged: (cut) => told.push(cut, [...tombstones.keys()]),
   });
   accept("old", deletedAt(CUT));
@@ -39,4 +40,21 @@ it("takes what was on its way to the disk when it began, and nothing that is new
   purge.begin(CUT);
   while (disk.length > 0) disk.shift()?.();
   expect(told).toEqual([CUT, ["new"]]);
+});
+
+it("continues in a later turn after a step that has found only objects to keep", () => {
+  const steps = [undefined, []];
+  const turns: (() => void)[] = [];
+  const cuts: number[] = [];
+  const purge = new MstPurge({
+    objects: { due: () => steps.shift(), newest: () => undefined, accept: () => undefined },
+    keeps: () => true,
+    whenDurable: (done) => done(),
+    endOfTurn: (run) => void turns.push(run),
+    purged: (cut) => cuts.push(cut),
+  });
+  purge.begin(CUT);
+  expect([turns.length, cuts]).toEqual([1, []]);
+  turns[0]?.();
+  expect(cuts).toEqual([CUT]);
 });

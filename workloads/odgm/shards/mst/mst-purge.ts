@@ -13,6 +13,7 @@ export class MstPurge {
   readonly #objects: PurgedObjects;
   readonly #keeps: (id: string) => boolean;
   readonly #whenDurable: (done: () => void) => void;
+  readonly #endOfTurn: (run: () => void) => void;
   readonly #purged: (cut: number) => void;
   #cut: number | undefined;
 
@@ -21,11 +22,13 @@ export class MstPurge {
     readonly objects: PurgedObjects;
     readonly keeps: (id: string) => boolean;
     readonly whenDurable: (done: () => void) => void;
+    readonly endOfTurn: (run: () => void) => void;
     readonly purged: (cut: number) => void;
   }) {
     this.#objects = options.objects;
     this.#keeps = options.keeps;
     this.#whenDurable = options.whenDurable;
+    this.#endOfTurn = options.endOfTurn;
     this.#purged = options.purged;
   }
 
@@ -52,6 +55,10 @@ export class MstPurge {
       const cut = this.#cut;
       if (cut === undefined) return;
       const due = this.#objects.due(cut, { limit: SLICE, keeps: this.#keeps });
+      if (due === undefined) {
+        this.#endOfTurn(() => this.#slice());
+        return;
+      }
       if (due.length === 0) {
         this.#cut = undefined;
         this.#purged(cut);

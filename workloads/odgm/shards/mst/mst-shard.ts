@@ -133,6 +133,7 @@ export class MstShard implements Shard {
       objects: this.#objects,
       keeps: (id) => this.places.keeps(id),
       whenDurable,
+      endOfTurn: (run) => this.#time.timers.endOfTurn(run),
       purged: (cut) => this.#run(this.#replica.purged(cut)),
     });
     this.handover = new MstHandover(options.node, options.group, {

@@ -10,5 +10,19 @@ it("gives the due objects by their latest entry, earliest first, past those to k
   index.set("purged", undefined);
   const keeps = (id: string): boolean => id.startsWith("kept");
   expect(index.due(16, 10, keeps)).toEqual(["first", "atCut"]);
-  expect(index.due(16, 1, keeps)).toEqual(["first"]);
+});
+
+it("passes the objects to keep in bounded steps, and misses none that comes meanwhile", () => {
+  const index = new TombstoneIndex();
+  for (let time = 1; time <= 5; time += 1) index.set(`kept${time}`, time);
+  const step = () => index.due(9, 2, (id) => id.startsWith("kept"));
+  expect([step(), step()]).toEqual([undefined, undefined]);
+  index.set("late", 4);
+  index.set("early", 0);
+  expect(step()).toEqual(["early"]);
+  index.set("early", undefined);
+  expect([step(), step(), step()]).toEqual([undefined, undefined, ["late"]]);
+  index.set("late", undefined);
+  expect(step()).toEqual([]);
+  expect(index.due(9, 2, () => false)).toEqual(["kept1", "kept2"]);
 });

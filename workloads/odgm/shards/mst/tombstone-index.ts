@@ -11,6 +11,8 @@ export class TombstoneIndex {
   /** The key of each object in `#byTime`. */
   readonly #keys = new Map<string, string>();
   readonly #byTime = new SortedMap<string>();
+  /** The running purge keeps all objects before this key. `due` moves it, and `set` lowers it. */
+  #start = "";
 
   /** Sets the object's earliest stamp time; undefined removes the object. */
   set(id: string, time: number | undefined): void {
@@ -24,20 +26,26 @@ export class TombstoneIndex {
     }
     this.#keys.set(id, key);
     this.#byTime.set(key, id);
+    if (key < this.#start) this.#start = key;
   }
 
-  /** At most `limit` objects that are due at this cut, earliest first, without those to keep. */
-  due(cut: number, limit: number, keeps: (id: string) => boolean): readonly string[] {
+  /**
+   * Reads at most `limit` objects that are due at this cut, earliest first, and returns those that
+   * are not to be kept. Undefined if all were to be kept and more follow. An empty list ends the
+   * purge; until then, an object that was kept once may be passed over.
+   */
+  due(cut: number, limit: number, keeps: (id: string) => boolean): readonly string[] | undefined {
+    const range = { start: this.#start, end: timeText(cut + 1) };
+    const page = this.#byTime.page(range, { limit, reverse: false });
     const due: string[] = [];
-    const end = timeText(cut + 1);
-    for (let start = ""; due.length < limit;) {
-      const page = this.#byTime.page({ start, end }, { limit, reverse: false });
-      const last = page.at(-1);
-      if (last === undefined) break;
-      for (const [, id] of page) if (!keeps(id)) due.push(id);
-      start = `${last[0]}\u0000`;
+    for (const [key, id] of page) {
+      if (!keeps(id)) due.push(id);
+      else if (due.length === 0) this.#start = `${key}\u0000`;
     }
-    return due.slice(0, limit);
+    if (due.length > 0) return due;
+    if (page.length === limit) return undefined;
+    this.#start = "";
+    return due;
   }
 }
 
