@@ -24,6 +24,8 @@ export class CheckpointWriter {
   readonly #transactions = new SerialQueue();
   #meta: CheckpointMeta;
   #target: { readonly position: number; readonly sequence: number };
+  /** The keys that commits wait for. Set by `awaitKeys`, lowered by `write`, reset by `aim`. */
+  #awaited: { keys: number; readonly done: () => void } | undefined;
   #count = 0;
   #stepMsMax = 0;
 
@@ -55,6 +57,14 @@ export class CheckpointWriter {
   /** What is written next makes the checkpoint complete up to this (durable) end of the log. */
   aim(end: { readonly position: number; readonly sequence: number }): void {
     this.#target = end;
+    this.#awaited = undefined;
+  }
+
+  /** Resolves when the running checkpoint has written this many more keys, if it has as many. */
+  awaitKeys(keys: number): Promise<void> {
+    return new Promise((done) => {
+      this.#awaited = { keys, done };
+    });
   }
 
   /** Durable when it resolves. Waits for old readers unless `isUrgent` says that it cannot. */
@@ -72,6 +82,7 @@ export class CheckpointWriter {
       await this.#transactions.run(() => this.#commit(writes));
       this.#meta = meta;
       start = slice.next;
+      this.#noteWritten(slice.writes.length);
     }
     this.#count += 1;
   }
@@ -94,6 +105,14 @@ export class CheckpointWriter {
       await this.#commit(page.map(({ key }) => ({ key, sealed: undefined })));
       return true;
     });
+  }
+
+  #noteWritten(keys: number): void {
+    if (this.#awaited === undefined) return;
+    this.#awaited.keys -= keys;
+    if (this.#awaited.keys > 0) return;
+    this.#awaited.done();
+    this.#awaited = undefined;
   }
 
   async #commit(writes: readonly SealedWrite[]): Promise<void> {
@@ -133,7 +152,8 @@ export class CheckpointWriter {
 
   async #readersGone(isUrgent: () => boolean): Promise<void> {
     const { checkpoint, limits, timers } = this.#parts;
-    while (checkpoint.readerAgeMs() > limits.readerAgeMaxMs && !isUrgent()) {
+    while (checkpoint.readerAgeMs() > limits.readerAgeMaxMs) {
+      if (isUrgent() || this.#awaited !== undefined) return;
       await new Promise<void>((resolve) => {
         timers.schedule(READER_RETRY_MS, resolve);
       });

@@ -14,6 +14,8 @@ export interface EngineLimits {
   readonly checkpointBytes: number;
   /** Commits wait while the log holds more than this and a checkpoint is being made. */
   readonly logBytesMax: number;
+  /** Commits keep pace with a checkpoint once this many keys have changed since it began. */
+  readonly unpacedKeysMax: number;
   /** Puts and bytes of one transaction of a checkpoint. */
   readonly putsMax: number;
   readonly putBytesMax: number;
@@ -29,6 +31,7 @@ export const ENGINE_LIMITS: EngineLimits = {
   frameBytes: 1024 * 1024,
   checkpointBytes: 8 * 1024 * 1024,
   logBytesMax: 64 * 1024 * 1024,
+  unpacedKeysMax: 20_000,
   putsMax: 500,
   putBytesMax: 4 * 1024 * 1024,
   markMs: 20,

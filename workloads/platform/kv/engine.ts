@@ -71,6 +71,8 @@ export class LogEngine implements KvEngine {
   #frozen: Overlay | undefined;
   /** Settled when nothing is frozen any more. */
   #thaw: { readonly promise: Promise<void>; readonly done: () => void } | undefined;
+  /** The next frame waits for this. Set by `#pace`, and reset by `#room`. */
+  #paced: Promise<void> | undefined;
   #queue: Pending[] = [];
   #inflight: readonly Pending[] = [];
   /** Indexes of what is accepted and cannot be read yet; built on first use. */
@@ -334,6 +336,7 @@ export class LogEngine implements KvEngine {
       const text = this.#active.apply(record);
       if (record.sealed !== undefined) this.#gaps.noteSet(text);
     }
+    this.#pace(records.length);
     this.#inflight = [];
     this.#accepted = undefined;
     for (const { applied } of commits) applied();
@@ -366,8 +369,20 @@ export class LogEngine implements KvEngine {
     this.#speed.note(this.#lastSyncMs, startedMs + this.#lastSyncMs, isInline);
   }
 
+  /**
+   * Slows down writers that outrun a checkpoint, so that the overlay stays small and no commit has
+   * to wait for a whole checkpoint.
+   */
+  #pace(keys: number): void {
+    if (this.#active.size <= this.#parts.limits.unpacedKeysMax || keys === 0) return;
+    if (this.#frozen === undefined || this.#thaw === undefined) return;
+    this.#paced = Promise.race([this.#thaw.promise, this.#writer.awaitKeys(PACE * keys)]);
+  }
+
   /** Waits while the log runs away from the checkpoint. */
   async #room(): Promise<void> {
+    if (this.#paced !== undefined) await this.#paced;
+    this.#paced = undefined;
     const { logBytesMax } = this.#parts.limits;
     if (this.#frozen !== undefined && this.#logBytes() > logBytesMax) await this.#thaw?.promise;
   }
@@ -548,6 +563,8 @@ const LAST_PAGE = 256;
  * checkpointed the first scan of their range steps over them.
  */
 const REMOVED_MAX = 20_000;
+/** Keys that a checkpoint writes for each paced one. Above 1, so the next one is smaller. */
+const PACE = 2;
 const ZERO = new Uint8Array(1);
 const NOTHING = (): void => undefined;
 
