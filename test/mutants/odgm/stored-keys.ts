@@ -39,6 +39,8 @@ export const STORED_KEY_MUTANTS: readonly Mutant[] = [
     file: `${RAFT}/stored-keys.ts`,
     find: "return isRequestKey(key) && ",
     replace: "return false && isRequestKey(key) && ",
-    killers: [inSweep("a partition with many keys purges the expired ones, and does not move them")],
+    killers: [
+      inSweep("a partition with many keys purges the expired ones, and does not move them"),
+    ],
   },
 ];

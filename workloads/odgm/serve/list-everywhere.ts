@@ -73,9 +73,7 @@ class EveryPartition {
       const pages = await Promise.all(asked);
       const failure = pages.find((page) => page instanceof GrpcFailure);
       if (failure === undefined) {
-        return pages.filter(
-          (page): page is ObjectPage => !(page instanceof GrpcFailure),
-        );
+        return pages.filter((page): page is ObjectPage => !(page instanceof GrpcFailure));
       }
       const isLate = performance.now() + AGAIN_MS >= this.#endsAtMs;
       if (isLate || this.#signal.aborted) throw failure;
@@ -107,10 +105,7 @@ class EveryPartition {
   }
 
   /** A page, or a failure after which asking again may help. Rejects with any other. */
-  async #list(
-    owner: Owner,
-    spans: readonly SlotSpan[],
-  ): Promise<ObjectPage | GrpcFailure> {
+  async #list(owner: Owner, spans: readonly SlotSpan[]): Promise<ObjectPage | GrpcFailure> {
     const partition = owner.kind === "local" ? owner.shard.partition : owner.partition;
     try {
       return await (owner.kind === "local"

@@ -52,7 +52,10 @@ it.each([
 
 it("a page that may be short ends with its position when its time runs out", async () => {
   const { found } = await listed({ timeoutMs: 0, mayBeShort: true });
-  expect(found).toMatchObject({ items: [{ id: "a" }], resumeAfter: expect.stringMatching(/^gone/) });
+  expect(found).toMatchObject({
+    items: [{ id: "a" }],
+    resumeAfter: expect.stringMatching(/^gone/),
+  });
 });
 
 it.each([
