@@ -103,9 +103,9 @@ export const MERGE_MUTANTS: readonly Mutant[] = [
     id: "write-that-cannot-win",
     breaks: "a write behind a stamp of the future is acknowledged and lost",
     file: WRITE,
-    find: "  if (stored !== undefined && compareStamps(stored.modified, stamp) >= 0) {",
-    replace: "  if (stored !== undefined && compareStamps(stored.modified, stamp) === 0) {",
-    killers: [inMerge("writes say how long they cannot win against a stamp of the future")],
+    find: "compareStamps(stored.modified, issued) >= 0;",
+    replace: "compareStamps(stored.modified, issued) === 0;",
+    killers: [inMerge("writes win against a stamp of the future")],
   },
   {
     id: "document-edits-overwrite",

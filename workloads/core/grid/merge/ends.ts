@@ -9,11 +9,10 @@ import { endCell, isLive, latestStamp } from "./cells.ts";
 import type { ObjectState } from "./object.ts";
 import { entryKeyOf, isEndKey, normalise, objectExists } from "./object.ts";
 import type { Stamp } from "./stamp.ts";
-import { laterStamp, msOfTime, timeOfMs } from "./stamp.ts";
+import { laterStamp, timeOfMs } from "./stamp.ts";
 
-/** The register that says when something written under this stamp ends. */
-export function endRegister(stamp: Stamp, ttlMs: number): Cell {
-  const endMs = msOfTime(stamp.time) + ttlMs;
+/** The register that says when an object or entry that is written under this stamp ends. */
+export function endRegister(stamp: Stamp, endMs: number): Cell {
   return { kind: "register", stamp, value: utf8Encode(String(endMs)) };
 }
 

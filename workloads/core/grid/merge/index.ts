@@ -30,5 +30,5 @@ export {
 } from "./stamp.ts";
 export type { VisibleEntry } from "./view.ts";
 export { visibleEntries } from "./view.ts";
-export type { EntrySet, MergeOutcome, MergeWrite } from "./write.ts";
+export type { EntrySet, MergeOutcome, MergeWrite, WriteTimes } from "./write.ts";
 export { applyMergeWrite } from "./write.ts";

@@ -11,15 +11,17 @@ import { laterStamp, msOfTime } from "./stamp.ts";
 /**
  * The join of what two replicas know of one object. Data that had expired on one side when the
  * other was last written is expired first: the writing replica may have purged it and no longer
- * lists it.
+ * lists it. A stamp in the future does not tell when that was, so data that expires after
+ * `latestMs` is kept.
  */
 export function mergeObjects(
   one: ObjectState,
   two: ObjectState,
   documents: Documents,
+  latestMs = Number.POSITIVE_INFINITY,
 ): ObjectState {
-  const a = objectAsOf(one, msOfTime(two.modified.time));
-  const b = objectAsOf(two, msOfTime(one.modified.time));
+  const a = objectAsOf(one, Math.min(msOfTime(two.modified.time), latestMs));
+  const b = objectAsOf(two, Math.min(msOfTime(one.modified.time), latestMs));
   const cells = new Map(a.cells);
   for (const [key, cell] of b.cells) {
     const other = cells.get(key);

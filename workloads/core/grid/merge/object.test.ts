@@ -289,15 +289,11 @@ describe("writes", () => {
     expect(objectExists(written(one, dropKey, 20))).toBe(true);
   });
 
-  it("say how long they cannot win against a stamp of the future", () => {
+  it("win against a stamp of the future", () => {
     const future = written(undefined, set("register", "x"), 1000, "b");
-    const outcome = applyMergeWrite(
-      future,
-      set("register", "y"),
-      { time: 500, node: "a" },
-      wordDocuments,
-    );
-    expect(outcome).toEqual({ kind: "clock-behind", untilTime: 1000 });
+    const later = written(future, set("register", "y"), 500);
+    expect(later.modified).toEqual({ time: 1001, node: "a" });
+    expect(join(future, later)).toEqual(later);
   });
 
   it("give a deleted object version 0 and its next life a higher one", () => {

@@ -41,34 +41,41 @@ export type MergeWrite =
   | { readonly kind: "add"; readonly key: string; readonly amount: number }
   | { readonly kind: "delete" };
 
+/** The wall-clock times of a write, which differ only while the clock is in doubt. */
+export interface WriteTimes {
+  /** The write deletes what has expired by this time. */
+  readonly expiredMs: number;
+  /** The write's own times to live begin at this time. */
+  readonly beginsMs: number;
+}
+
 /** What a write comes to. */
 export type MergeOutcome =
   | { readonly kind: "written"; readonly state: ObjectState }
   /** Nothing changes: a delete of what is not there. */
   | { readonly kind: "unchanged" }
   /** The value does not fit the entry's kind, or a count would leave the exact integers. */
-  | { readonly kind: "invalid"; readonly key: string; readonly why: string }
-  /**
-   * The object holds a stamp of the future, from a member whose clock ran ahead: this write could
-   * not win. It can be tried again once the clock is there.
-   */
-  | { readonly kind: "clock-behind"; readonly untilTime: number };
+  | { readonly kind: "invalid"; readonly key: string; readonly why: string };
 
-/** Applies a request. `stamp` is fresh; `stored` is the newest state, undefined if none. */
+/**
+ * Applies a request. `issued` is a fresh stamp; `stored` is the newest state, undefined if none.
+ * If a clock that was ahead has given the object a later stamp, the write follows that stamp.
+ */
 export function applyMergeWrite(
   stored: ObjectState | undefined,
   write: MergeWrite,
-  stamp: Stamp,
+  issued: Stamp,
   documents: Documents,
+  times?: WriteTimes,
 ): MergeOutcome {
-  if (stored !== undefined && compareStamps(stored.modified, stamp) >= 0) {
-    return { kind: "clock-behind", untilTime: stored.modified.time };
-  }
+  const { expiredMs = msOfTime(issued.time), beginsMs = expiredMs } = times ?? {};
+  const isBehind = stored !== undefined && compareStamps(stored.modified, issued) >= 0;
+  const stamp = isBehind ? { time: stored.modified.time + 1, node: issued.node } : issued;
   const base = stored ?? { deletedAt: undefined, existsAt: undefined, cells: new Map() };
   // What has ended by now is deleted by this very write.
-  const ended = stored && endedCells(stored, msOfTime(stamp.time), stamp);
+  const ended = stored && endedCells(stored, expiredMs, stamp);
   const cells = ended?.cells ?? new Map(base.cells);
-  const draft: Draft = { cells, stamp, documents, changed: false };
+  const draft: Draft = { cells, stamp, beginsMs, documents, changed: false };
   const exists = stored !== undefined && ended?.isOver !== true && objectExists(stored);
   if (write.kind === "delete") return exists ? deleteObject(draft) : { kind: "unchanged" };
   const failure = write.kind === "add" ? addTo(draft, write) : mutate(draft, write, exists);
@@ -83,6 +90,7 @@ export function applyMergeWrite(
 interface Draft {
   readonly cells: Map<string, Cell>;
   readonly stamp: Stamp;
+  readonly beginsMs: number;
   readonly documents: Documents;
   changed: boolean;
 }
@@ -123,7 +131,7 @@ function mutate(
 function setEnd(draft: Draft, entryKey: string, ttlMs: number | undefined): void {
   const key = endKey(entryKey);
   const known = draft.cells.get(key);
-  if (ttlMs !== undefined) draft.cells.set(key, endRegister(draft.stamp, ttlMs));
+  if (ttlMs !== undefined) draft.cells.set(key, endRegister(draft.stamp, draft.beginsMs + ttlMs));
   else if (known !== undefined) draft.cells.set(key, endCell(known, draft.stamp));
 }
 

@@ -3,8 +3,8 @@
 // tree", and a member whose wall clock is far from its peers' stops writing.
 import { assert } from "#api/base/index.ts";
 
-import type { Stamp } from "../merge/index.ts";
-import { STAMPS_PER_MS, timeOfMs } from "../merge/index.ts";
+import type { Stamp, WriteTimes } from "../merge/index.ts";
+import { msOfTime, STAMPS_PER_MS, timeOfMs } from "../merge/index.ts";
 
 /** Stamps further ahead of our wall clock than this do not move our clock. */
 export const CLOCK_BOUND_MS = 5_000;
@@ -109,6 +109,21 @@ export class HybridClock {
   }
 }
 
+/**
+ * The times by which a write with this stamp measures times to live. Stamps never go back, so a
+ * stamp far ahead of `nowMs` means that the clock was ahead or is behind. Unless a peer agrees with
+ * the clock, each of the two times is the one that deletes later. No time to live begins before the
+ * cut, because a purge removes all that expires up to the cut.
+ */
+export function writeTimesOf(
+  stamp: Stamp,
+  { nowMs, cut, isAgreed }: { nowMs: number; cut: number; isAgreed: boolean },
+): WriteTimes {
+  const stampMs = msOfTime(stamp.time);
+  if (stampMs <= nowMs + CLOCK_BOUND_MS) return { expiredMs: stampMs, beginsMs: stampMs };
+  return { expiredMs: nowMs, beginsMs: isAgreed ? Math.max(nowMs, msOfTime(cut)) : stampMs };
+}
+
 function timeSpan(ms: number): number {
   return ms * STAMPS_PER_MS;
 }
@@ -145,6 +160,11 @@ export class ClockSkew {
     const high = sorted[middle] ?? 0;
     const low = sorted.length % 2 === 1 ? high : (sorted[middle - 1] ?? 0);
     return Math.abs(low) < Math.abs(high) ? low : high;
+  }
+
+  /** Whether there are samples of peers, and they agree with our clock. */
+  isAgreed(): boolean {
+    return this.#offsets.size > 0 && !this.isSkewed();
   }
 
   /** True: no local writes (reason ClockSkew); merging goes on. */

@@ -2,7 +2,7 @@
 export { decodeMstMessage, encodeMstMessage } from "./codec.ts";
 export { AckTable } from "./acks.ts";
 export type { DurableMark, IncomingObject, MstEffect, PullFailure } from "./effects.ts";
-export { CLOCK_BOUND_MS, ClockSkew, HybridClock, RESERVE_AHEAD_MS } from "./hlc.ts";
+export { CLOCK_BOUND_MS, ClockSkew, HybridClock, RESERVE_AHEAD_MS, writeTimesOf } from "./hlc.ts";
 export type { IssueOutcome } from "./hlc.ts";
 export type {
   FetchReply,

@@ -12,7 +12,7 @@
 import { assert, assertNever } from "#api/base/index.ts";
 
 import type { Documents, ObjectState } from "../merge/index.ts";
-import { decodeObject, digestInput, purgeObject, STAMPS_PER_MS } from "../merge/index.ts";
+import { decodeObject, digestInput, purgeObject, STAMPS_PER_MS, timeOfMs } from "../merge/index.ts";
 import { AckTable } from "./acks.ts";
 import type {
   DurableMark,
@@ -250,7 +250,9 @@ export class MstReplica {
     // Without a mark ahead there is nothing to promise, and the cut of the group stands still.
     const highWater = this.clock.wantedReserve(now.wallMs);
     if (highWater !== undefined) effects.push({ kind: "reserve", highWater });
-    const cut = this.#acks.cut(this.#mark.ack, this.clock.promise(now.wallMs));
+    const acknowledged = this.#acks.cut(this.#mark.ack, this.clock.promise(now.wallMs));
+    // A purge also removes what expires up to the cut, and promises can be ahead of the time.
+    const cut = Math.min(acknowledged, timeOfMs(now.wallMs));
     const step = this.#times.cutStepMs * STAMPS_PER_MS;
     if (this.#mark.joined && cut >= this.#mark.cut + step) effects.push(...this.#wantPurge(cut));
     return effects;

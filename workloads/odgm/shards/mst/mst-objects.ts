@@ -10,6 +10,7 @@ import {
   earliestTombstoneOf,
   encodeObject,
   mergeObjects,
+  msOfTime,
   objectAsOf,
   objectExists,
   timeOfMs,
@@ -244,11 +245,17 @@ export class MstObjects implements CommitMember {
   /** Joins what another replica has with what is here; nothing happens if it is known. */
   merge(id: string, incoming: ObjectState): void {
     const newest = this.newest(id);
-    const state =
-      newest === undefined ? incoming : mergeObjects(newest, incoming, automergeDocuments);
+    const state = newest === undefined ? incoming : this.#join(newest, incoming);
     const isKnown =
       newest !== undefined && Buffer.compare(encodeObject(newest), encodeObject(state)) === 0;
     if (!isKnown) this.accept({ id, state, stamp: undefined });
+  }
+
+  /** No replica has purged data that expires after both its time and the cut. */
+  #join(one: ObjectState, two: ObjectState): ObjectState {
+    const cutMs = msOfTime(this.#counters.mark.cut);
+    const latestMs = Math.max(this.#time.clock.nowMs() + CLOCK_BOUND_MS, cutMs);
+    return mergeObjects(one, two, automergeDocuments, latestMs);
   }
 
   /**
@@ -306,7 +313,7 @@ export class MstObjects implements CommitMember {
       const key = asideKey(this.#number, id);
       // From another time when writes were lost.
       const earlier = this.#store.get(key);
-      const all = earlier && mergeObjects(decoded(earlier.value), state, automergeDocuments);
+      const all = earlier && this.#join(decoded(earlier.value), state);
       return { key, value: encodeObject(all ?? state) };
     });
     this.#add(writes);

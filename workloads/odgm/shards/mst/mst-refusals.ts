@@ -1,5 +1,4 @@
 // Why a replica of an Mst partition does not take a write.
-import type { MergeOutcome } from "#workloads/core/grid/merge/index.ts";
 import type { MstReplica } from "#workloads/core/grid/mst/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
@@ -49,15 +48,4 @@ export function refusalOfWrite(
   if (write.expectedVersion === undefined || checksVersions) return undefined;
   const message = "Mst replicas cannot check versions together; set cas: Local";
   return refuse("CAS_NOT_LOCAL", message);
-}
-
-/** Why the merge core has not carried the write out. */
-export function refusalOfOutcome(
-  outcome: Extract<MergeOutcome, { kind: "invalid" | "clock-behind" }>,
-): GrpcFailure {
-  if (outcome.kind === "invalid") {
-    return refuse("INVALID_REQUEST", `entry "${outcome.key}": ${outcome.why}`);
-  }
-  const text = "the object was written by a member whose clock is ahead; try again later";
-  return refuse("CLOCK_SKEW", text);
 }

@@ -38,6 +38,8 @@ export interface MstShardOptions {
   readonly writer?: string;
   /** The store has lost writes: what is left of the shard does not count as it is. */
   readonly isDamaged?: () => boolean;
+  /** While this is true the replica promises nothing, because a promise cannot be taken back. */
+  readonly awaitsClock?: () => boolean;
   /** Moves of slots are further than before. */
   readonly onChange?: () => void;
   readonly settings: MstSettings;

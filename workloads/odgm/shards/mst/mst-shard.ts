@@ -14,6 +14,7 @@ import {
   HybridClock,
   MST_TIMES,
   MstReplica,
+  writeTimesOf,
 } from "#workloads/core/grid/mst/index.ts";
 import type { ObjectWrite, TableFilter } from "#workloads/core/grid/store/index.ts";
 import { withoutTables } from "#workloads/core/grid/store/index.ts";
@@ -48,7 +49,7 @@ import { MstPurge } from "./mst-purge.ts";
 import { MstReads } from "./mst-reads.ts";
 import type { MstCounters } from "./mst-records.ts";
 import { firstCounters, isLeftover, mergeWriteOf, storedView, unmetBy } from "./mst-records.ts";
-import { refusalOfOutcome, refusalOfWrite } from "./mst-refusals.ts";
+import { refusalOfWrite } from "./mst-refusals.ts";
 import { MstRemains } from "./mst-remains.ts";
 import type { MstSettings, MstShardOptions } from "./mst-settings.ts";
 import { pullIntervalMs } from "./mst-settings.ts";
@@ -69,12 +70,13 @@ export class MstShard implements Shard {
   readonly #objects: MstObjects;
   readonly #time: Time;
   readonly #startedMs: number;
+  readonly #awaitsClock: () => boolean;
   /** Writes that wait for the clock's mark to be durable. */
   readonly #waiting: (() => void)[] = [];
   readonly #reads: MstReads;
   readonly #remains = new MstRemains({
     objects: () => this.#objects,
-    cut: () => Math.max(this.#replica.mark.cut, this.#purge.cut ?? 0),
+    cut: () => this.#cut,
     takes: (id) => this.places.takes(id),
     whenDurable: (done) => this.#committer.whenDurable(done),
     back: () => this.#pullSoon(),
@@ -95,6 +97,7 @@ export class MstShard implements Shard {
     this.number = options.number;
     this.#time = options.time ?? nodeTime;
     this.#startedMs = this.#time.clock.monotonicMs();
+    this.#awaitsClock = options.awaitsClock ?? (() => false);
     this.#committer = options.committer;
     this.#log = options.log.child({ partition: options.partition, shard: "Mst" });
     this.#node = options.node;
@@ -111,7 +114,7 @@ export class MstShard implements Shard {
     });
     const { number, store, committer } = options;
     this.#pulling = new MstPulling(this.#time.timers, {
-      isReady: () => this.#isLoaded,
+      isReady: () => this.#isLoaded && !this.#awaitsClock(),
       tick: () => this.#run(this.#replica.tick(nowOf(this.#time))),
       pull: () => this.#pullAll(),
     });
@@ -300,6 +303,7 @@ export class MstShard implements Shard {
     const message = decodeMstMessage(payload);
     if (message === undefined) throw refuse("INVALID_REQUEST", "malformed message of a replica");
     if (!this.#isLoaded) throw refuse("SHARD_NOT_READY", "loading stored data");
+    if (this.#awaitsClock()) throw refuse("SHARD_NOT_READY", "checking the clock");
     // A replica that syncs from a retiring one must get all of its writes.
     if (this.handover.isSettling)
       throw refuse("SHARD_NOT_READY", "the last writes are on their way");
@@ -350,7 +354,13 @@ export class MstShard implements Shard {
       return;
     }
     const merge: MergeWrite = mergeWriteOf(write, this.#settings.kinds);
-    const outcome = applyMergeWrite(stored, merge, stamp, automergeDocuments);
+    const isAgreed = this.#replica.skew.isAgreed();
+    const times = writeTimesOf(stamp, {
+      nowMs: this.#time.clock.nowMs(),
+      cut: this.#cut,
+      isAgreed,
+    });
+    const outcome = applyMergeWrite(stored, merge, stamp, automergeDocuments, times);
     switch (outcome.kind) {
       case "written":
         this.#objects.accept({
@@ -363,10 +373,11 @@ export class MstShard implements Shard {
       case "unchanged":
         this.#replica.clock.settled(stamp);
         break;
-      case "invalid":
-      case "clock-behind":
-        end({ kind: "refused", failure: refusalOfOutcome(outcome) });
+      case "invalid": {
+        const failure = refuse("INVALID_REQUEST", `entry "${outcome.key}": ${outcome.why}`);
+        end({ kind: "refused", failure });
         return;
+      }
       default:
         assertNever(outcome);
     }
@@ -374,6 +385,11 @@ export class MstShard implements Shard {
     const version = objectVersion(state);
     const object = work.view && state !== undefined ? storedView(state) : undefined;
     this.#committer.whenDurable(() => done({ kind: "done", version, object }));
+  }
+
+  /** The cut that is purged, or being purged. */
+  get #cut(): number {
+    return Math.max(this.#replica.mark.cut, this.#purge.cut ?? 0);
   }
 
   /** The tree has the digest of what is durable. */

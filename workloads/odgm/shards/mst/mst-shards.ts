@@ -5,7 +5,7 @@ import { MstShard } from "./mst-shard.ts";
 /** What all of them share. */
 export type MstShardHost = Pick<
   MstShardOptions,
-  "store" | "committer" | "log" | "node" | "isDamaged" | "onChange" | "time"
+  "store" | "committer" | "log" | "node" | "isDamaged" | "awaitsClock" | "onChange" | "time"
 >;
 
 /** One of them, as a generation has it. */
