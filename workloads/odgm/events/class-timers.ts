@@ -2,6 +2,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { timerDue } from "#api/oaas/v1alpha1/index.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import { eventTarget, readTimers } from "#workloads/core/grid/events/index.ts";
+import { AHEAD_MS_MAX } from "#workloads/core/grid/invocations/index.ts";
 
 import type { ClassEvents } from "../shards/class-events.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
@@ -28,6 +29,8 @@ export class ClassTimers {
     for (const timer of timers) {
       const { name } = timer;
       const last = known.get(name);
+      // A time that a wrong clock has stored is deleted below, and the timer begins to count again.
+      if (last !== undefined && last > nowMs + AHEAD_MS_MAX) continue;
       known.delete(name);
       const dueMs = last === undefined ? nowMs : timerDue(timer, last, nowMs);
       if (dueMs === undefined) continue;

@@ -50,6 +50,7 @@ export type {
   InvocationWork,
   StoredCall,
 } from "./invocation.ts";
+export { AHEAD_MS_MAX, isDue, mayBeDueEarly } from "./due.ts";
 export { isFinalStatus, planRetry } from "./retry-plan.ts";
 export { readSteps } from "./steps.ts";
 export type { RecordedStep } from "./steps.ts";

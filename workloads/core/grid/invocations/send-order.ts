@@ -52,6 +52,12 @@ export function sendQueueOf({ id, atMs }: ListedInvocation): string | undefined 
   return atMs < Number.parseInt(due, 16) ? undefined : queue;
 }
 
+/** Whether the id is that of a send without a delay. */
+export function isPromptSend(id: string): boolean {
+  const [, queue, due] = ORDERED_ID.exec(id) ?? [];
+  return queue !== undefined && due === undefined;
+}
+
 /** The highest position among the stored sends without a delay; 0 if there are none. */
 export function lastSendPosition(reader: RecordReader, queue: string): number {
   for (const { key } of reader.scan(rangeOf(reader, `${queue}now`), { reverse: true })) {
@@ -105,7 +111,7 @@ export function firstSend(
   if (prompt !== undefined && prompt.call.attempt > 0) return prompt;
   const delayed = firstPending(reader, `${queue}at`, marks);
   if (delayed === undefined) return prompt;
-  const hasJoined = delayed.call.atMs <= (prompt?.call.atMs ?? nowMs);
+  const hasJoined = delayed.call.atMs <= Math.min(prompt?.call.atMs ?? nowMs, nowMs);
   return hasJoined || delayed.call.attempt > 0 ? delayed : prompt;
 }
 

@@ -5,7 +5,7 @@ import type {
   InvocationCommand,
   InvocationOutcome,
 } from "#workloads/core/grid/invocations/index.ts";
-import { findInvocation, keyOfId } from "#workloads/core/grid/invocations/index.ts";
+import { findInvocation, isDue, keyOfId } from "#workloads/core/grid/invocations/index.ts";
 import { isFromTrustedTurn, isNested } from "#workloads/core/grid/turns/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
@@ -162,7 +162,7 @@ export class DurableMethods {
     if (durable.runningFingerprint(at) !== undefined || !collection.ownShards.includes(shard))
       return;
     const stored = this.#find(at);
-    if (stored?.durable === undefined || stored.atMs > time.clock.nowMs() + earlyMs) return;
+    if (stored?.durable === undefined || !isDue(stored, time.clock.nowMs() + earlyMs)) return;
     const call = { ...prepare(at, stored), ...at };
     const release = this.#host.queue.take(call) ?? (() => undefined);
     this.start(call, { kind: "start", id, atMs: stored.atMs }, release);

@@ -207,6 +207,27 @@ it("keeps the order of sends through a retry, a restart and a clock that is set 
   expect(bed.started.join("")).toBe("11123456");
 });
 
+it("starts the calls that a clock stored while it was ahead, except those with a delay", () => {
+  const trueMs = Date.now();
+  for (const object of labels(2_500)) bed.alarm(object, 3_600_000);
+  bed.send("a", "b", "delayed", 3_600_000);
+  bed.queue.close();
+  jest.setSystemTime(trueMs + 86_400_000);
+  bed.send("a", "b", "send");
+  bed.accept("c", "accepted");
+  bed.accept("d", "running", { begins: true });
+  bed.accept("e", "failed", { begins: true });
+  const retry = { kind: "retry", attempt: 1, failure: { why: "no" } } as const;
+  bed.shards[0].run({ command: { ...retry, id: "failed", dueMs: Date.now() + 1_000 } });
+  jest.setSystemTime(trueMs);
+  bed.accept("f", "pausing", { begins: true });
+  bed.shards[0].run({ command: { ...retry, id: "pausing", dueMs: trueMs + 3_600_000 } });
+  bed.restart();
+  pass(10_000);
+  bed.drain();
+  expect(bed.started.toSorted()).toEqual(["accepted", "failed", "running", "send"]);
+});
+
 it("keeps no timer for the calls of an incoming slot, and starts them when it has arrived", () => {
   const ledger = { arrivals: 0, isOnItsWay: (): boolean => ledger.arrivals === 0 };
   const markOf = () => ({ kind: ledger.arrivals === 0 ? "incoming" : "owned" });

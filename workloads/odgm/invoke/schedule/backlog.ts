@@ -4,6 +4,7 @@ import {
   findPendingCall,
   firstSend,
   INVOCATION_KINDS,
+  isDue,
   SendMarks,
   sendQueueOf,
 } from "#workloads/core/grid/invocations/index.ts";
@@ -120,7 +121,7 @@ export class Backlog {
     const nowMs = this.#host.time.clock.nowMs();
     if (name !== id) return firstSend(reader, name, nowMs, this.#marks);
     const call = findPendingCall(reader, id);
-    return call !== undefined && call.atMs <= nowMs ? { id, call } : undefined;
+    return call !== undefined && isDue(call, nowMs) ? { id, call } : undefined;
   }
 
   /** Forgets the call, and makes the next one of its lane ready. */

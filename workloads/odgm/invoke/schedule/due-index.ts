@@ -1,5 +1,10 @@
 import type { ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
-import { parseIndexKey, timeText } from "#workloads/core/grid/invocations/index.ts";
+import {
+  AHEAD_MS_MAX,
+  mayBeDueEarly,
+  parseIndexKey,
+  timeText,
+} from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 
@@ -28,6 +33,8 @@ export class DueIndex {
   #front = START;
   /** Circles over the due entries, for calls whose attempt ended without writing anything. */
   #patrol = START;
+  /** Circles over the entries in the future, for calls that a wrong clock has stored there. */
+  #ahead = START;
   readonly #refills = new Set<Refill>();
   #nextDueMs = 0;
 
@@ -90,15 +97,28 @@ export class DueIndex {
     this.#patrol = nextDueMs <= nowMs ? next : START;
   }
 
-  #page(from: ListedInvocation, nowMs: number) {
+  /** Looks at up to `limit` entries in the future, later ones each time. Returns their number. */
+  patrolAhead(nowMs: number, limit: number): number {
+    const first = { id: "", atMs: Math.floor(nowMs) + AHEAD_MS_MAX };
+    const page: ListedInvocation[] = [];
+    for (const { key } of this.#scan(this.#ahead.atMs < first.atMs ? first : this.#ahead)) {
+      if (page.push(parseIndexKey(key)) === limit) break;
+    }
+    this.#ahead = page.length === limit ? after(page, START) : START;
+    for (const listed of page) if (mayBeDueEarly(listed.id)) this.#offer(listed, false);
+    return page.length;
+  }
+
+  #scan(from: ListedInvocation): ReturnType<RecordReader["scan"]> {
     const { number } = this.#reader;
     const start = recordKeyOf(number, this.#kind, `${timeText(from.atMs)}${from.id}`);
+    return this.#reader.scan({ start, end: recordKeyOf(number, this.#kind + 1, "") });
+  }
+
+  #page(from: ListedInvocation, nowMs: number) {
     const page: ListedInvocation[] = [];
     let nextDueMs = Number.POSITIVE_INFINITY;
-    for (const { key } of this.#reader.scan({
-      start,
-      end: recordKeyOf(number, this.#kind + 1, ""),
-    })) {
+    for (const { key } of this.#scan(from)) {
       const listed = parseIndexKey(key);
       if (listed.atMs > nowMs || page.length === PAGE_MAX) {
         nextDueMs = listed.atMs;
@@ -107,7 +127,12 @@ export class DueIndex {
       page.push(listed);
     }
     for (const listed of page) this.#offer(listed, false);
-    const last = page.at(-1);
-    return { next: last ? { id: `${last.id}\0`, atMs: last.atMs } : from, nextDueMs };
+    return { next: after(page, from), nextDueMs };
   }
+}
+
+/** The position after the page, or `otherwise` if it is empty. */
+function after(page: readonly ListedInvocation[], otherwise: ListedInvocation): ListedInvocation {
+  const last = page.at(-1);
+  return last ? { id: `${last.id}\0`, atMs: last.atMs } : otherwise;
 }

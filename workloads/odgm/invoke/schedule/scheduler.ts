@@ -21,6 +21,8 @@ const TURN_MAX = 64;
 const RAMP_MS = 250;
 /** Held objects that are looked at in one poll, in rotation. */
 const HELD_MAX = 1_024;
+/** Index entries in the future that are looked at in one poll, for all partitions together. */
+const AHEAD_MAX = 1_024;
 
 /** What an attempt reports to the scheduler. */
 export interface AttemptEvents {
@@ -57,6 +59,8 @@ export class Scheduler {
   readonly #young = new Map<AttemptKind, Map<DueCall, number>>(
     KINDS.map((kind) => [kind, new Map()]),
   );
+  /** Counts the polls, so that each begins its look at the future with another index. */
+  #polls = 0;
   #stopTimer: CancelTimer | undefined;
   /** True from `wake` until its turn starts, so that wake-ups are coalesced. */
   #isScheduled = false;
@@ -80,8 +84,13 @@ export class Scheduler {
   poll(): void {
     const { guard, time } = this.#host;
     this.#followLeadership();
-    for (const { indexes } of this.#backlogs.values()) {
-      for (const index of indexes) guard.run(() => index.patrol(time.clock.nowMs()));
+    const nowMs = time.clock.nowMs();
+    const indexes = [...this.#backlogs.values()].flatMap((backlog) => backlog.indexes);
+    for (const index of indexes) guard.run(() => index.patrol(nowMs));
+    const first = this.#polls++ % Math.max(1, indexes.length);
+    let room = AHEAD_MAX;
+    for (const index of indexes.slice(first).concat(indexes.slice(0, first))) {
+      if (room > 0) room -= guard.run(() => index.patrolAhead(nowMs, room)) ?? 0;
     }
     let count = 0;
     for (const name of this.#held.keys()) {

@@ -1,0 +1,25 @@
+// Decides whether a pending call may start. A clock that was ahead leaves due times in the future,
+// so the time counts only for a call that was meant to wait.
+import type { Invocation } from "./invocation.ts";
+import { LATER_PREFIX, SEND_FUNCTION } from "./later.ts";
+import { isPromptSend } from "./send-order.ts";
+
+/** A stored time that is further ahead of the member's clock comes from a wrong clock. */
+export const AHEAD_MS_MAX = 60_000;
+
+/** Whether a call that is in no queue of sends may start. */
+export function isDue(call: Invocation, nowMs: number): boolean {
+  const { atMs, attempt, lastError } = call;
+  if (atMs <= nowMs) return true;
+  if (call.durable === undefined) return call.fn !== SEND_FUNCTION || attempt > 0;
+  if (attempt === 0 || call.state === "running") return true;
+  if (atMs <= nowMs + AHEAD_MS_MAX) return false;
+  // Call format 2 records the failure that begins a long pause. Its calls have an origin.
+  if (lastError === undefined) return call.origin !== undefined;
+  return lastError.atMs > nowMs + AHEAD_MS_MAX;
+}
+
+/** False for the ids of alarms and delayed sends, which wait for their time. */
+export function mayBeDueEarly(id: string): boolean {
+  return !id.startsWith(LATER_PREFIX) || isPromptSend(id);
+}
