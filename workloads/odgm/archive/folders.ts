@@ -93,7 +93,8 @@ export async function prune(
   const { history } = newest;
   if (history === undefined) return undefined;
   const own = folders.backups.filter((backup) => backup.history?.name === history.name);
-  const outdated = outdatedIn([...own, newest], keep);
+  // Backups that a wrong clock has dated in the future must not take the places of recent ones.
+  const outdated = outdatedIn([...own.filter(({ id }) => id < newest.id), newest], keep);
   const failures: string[] = [];
   for (const id of [...outdated, ...folders.unfinished].filter((one) => one !== newest.id)) {
     try {

@@ -70,6 +70,15 @@ export class Members {
     );
   }
 
+  /** The time of a member; undefined if its release does not tell it. */
+  async nowMs(): Promise<number | undefined> {
+    const { nowMs } = await this.#ask(
+      () => this.#job.members,
+      (client) => client.getCollection({ collection: this.collection }, CALL),
+    );
+    return nowMs === 0n ? undefined : Number(nowMs);
+  }
+
   /** Asks the replicas of the partition until the one that leads has answered. */
   async lead<T>(
     spec: CollectionSpec,

@@ -21,6 +21,7 @@ import {
 
 import type { FolderUser } from "./folders.ts";
 import { prune, readFolders, reserveFolder } from "./folders.ts";
+import { backupClock } from "./job-clock.ts";
 import type { Members } from "./members.ts";
 import { writePartition } from "./partition-file.ts";
 import { textChunks } from "./store.ts";
@@ -41,7 +42,8 @@ const ATTEMPTS_MAX = 3;
 const WITHOUT_CALLS = "pending calls are missing: a data pod of an older release served the backup";
 
 /** Makes one backup. If it throws, there is no new backup and no old one was removed. */
-export async function runBackup(run: BackupRun): Promise<JobReport & { readonly kind: "done" }> {
+export async function runBackup(given: BackupRun): Promise<JobReport & { readonly kind: "done" }> {
+  const run = { ...given, nowMs: await backupClock(given) };
   const { store, log, nowMs, owner, keep } = run;
   const startedMs = await reserveFolder(run);
   const id = idOf(startedMs);

@@ -19,6 +19,7 @@ import { GrpcFailure } from "#workloads/platform/index.ts";
 import { checkDistinct, chooseCollection, chooseManifest, RefusedError } from "./choice.ts";
 import { readFolders } from "./folders.ts";
 import { hold, release } from "./holds.ts";
+import { holdClock } from "./job-clock.ts";
 import type { Members } from "./members.ts";
 import { checkFile, readPartition } from "./partition-file.ts";
 import { awaitObjectIds, checkObjectIds } from "./restore-ids.ts";
@@ -55,7 +56,7 @@ export async function runRestore(run: RestoreRun): Promise<JobReport & { readonl
   log.info("backups found", { histories: describeHistories(folders.backups, Infinity) });
   const manifest = chooseManifest(folders, { ...run, place: store.place });
   checkDistinct(manifest, run.collections);
-  await hold(run, manifest.id);
+  await hold({ ...run, nowMs: await holdClock(run) }, manifest.id);
   try {
     const report = await restoreFrom(run, manifest);
     await release(run, manifest.id);

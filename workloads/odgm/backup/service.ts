@@ -12,6 +12,7 @@ import type { GrpcServices } from "#workloads/platform/index.ts";
 import { addService } from "#workloads/platform/index.ts";
 
 import { toFailure } from "../base/errors.ts";
+import { memberClock } from "../base/member-clock.ts";
 import type { Member } from "../member/member.ts";
 import { exportPartition } from "./export.ts";
 import { Imports } from "./import.ts";
@@ -25,7 +26,8 @@ export function addBackup(services: GrpcServices, member: Member): void {
         const served = member.collection(collection);
         if (wantedObjectIds !== "") served.wantObjectIds(objectIdsOf(wantedObjectIds));
         const { spec, gridPosition } = served;
-        return Promise.resolve(create(GetCollectionResponseSchema, { spec, gridPosition }));
+        const nowMs = BigInt(memberClock.nowMs());
+        return Promise.resolve(create(GetCollectionResponseSchema, { spec, gridPosition, nowMs }));
       }),
     export: (request) => exportPartition(member, request),
     checkImport: (request) =>
