@@ -10,7 +10,8 @@ const EPOCH_MS = 1_800_000_000_000;
 class Members {
   readonly errorsMs: number[];
   readonly clocks: MemberClock[];
-  private atMs = 0;
+  suspendedMs = 0;
+  atMs = 0;
 
   constructor(...errorsMs: number[]) {
     this.errorsMs = errorsMs;
@@ -19,7 +20,8 @@ class Members {
 
   start(at: number): MemberClock {
     const clock = new MemberClock({
-      nowMs: () => EPOCH_MS + this.atMs + (this.errorsMs[at] ?? 0),
+      nowMs: () => EPOCH_MS + this.atMs + this.suspendedMs + (this.errorsMs[at] ?? 0),
+      bootMs: () => this.atMs + this.suspendedMs,
       monotonicMs: () => this.atMs,
     });
     clock.guard();
@@ -41,7 +43,7 @@ class Members {
 
   /** How far each member's time is ahead of the true time. */
   get aheadMs(): readonly number[] {
-    return this.clocks.map((clock) => clock.nowMs() - EPOCH_MS - this.atMs);
+    return this.clocks.map((clock) => clock.nowMs() - EPOCH_MS - this.atMs - this.suspendedMs);
   }
 
   get skewsMs(): readonly number[] {
@@ -86,6 +88,16 @@ describe.each([DAY_MS, -DAY_MS])("a system clock that is %d ms ahead", (errorMs)
     expect(members.aheadMs).toEqual([0, 0]);
   });
 
+  it("yields to the only peer when it has also stepped since the start", () => {
+    const members = new Members(0, 0);
+    members.rounds(2);
+    members.errorsMs[0] = errorMs;
+    members.clocks[0] = members.start(0);
+    members.errorsMs[0] = 2 * errorMs;
+    members.rounds(1);
+    expect(members.aheadMs).toEqual([0, 0]);
+  });
+
   it("is corrected at once if a peer confirms the correction", () => {
     const members = new Members(errorMs, errorMs, 0);
     members.rounds(2);
@@ -103,6 +115,7 @@ it("takes the earlier time of two new members, and both report the skew", () => 
   members.rounds(2);
   expect(members.aheadMs).toEqual([0, 0]);
   expect(members.skewsMs).toEqual([DAY_MS, -DAY_MS]);
+  expect(members.clocks.map((clock) => clock.isGuessed)).toEqual([true, true]);
 });
 
 it("catches up with a lasting step without a jump when it is alone", () => {
@@ -116,7 +129,20 @@ it("catches up with a lasting step without a jump when it is alone", () => {
   expect([members.aheadMs, members.skewsMs]).toEqual([[0], [0]]);
 });
 
-it("follows a laptop that wakes from sleep unless it is guarded", () => {
+it.each([1, 5])("follows a laptop with %d members that wakes, but no later step", (count) => {
+  const zeros = Array<number>(count).fill(0);
+  const members = new Members(...zeros);
+  members.rounds(2);
+  members.atMs += 100;
+  members.suspendedMs = 8 * HOUR_MS;
+  members.clocks[0]?.sample("m1", members.clocks[1]?.reading(), members.atMs);
+  expect([members.aheadMs, members.skewsMs]).toEqual([zeros, zeros]);
+  members.errorsMs.fill(DAY_MS);
+  members.rounds(2);
+  expect(members.aheadMs).toEqual(zeros);
+});
+
+it("follows every step unless it is guarded", () => {
   let wallMs = EPOCH_MS;
   const clock = new MemberClock({ nowMs: () => wallMs, monotonicMs: () => 0 });
   wallMs += DAY_MS;

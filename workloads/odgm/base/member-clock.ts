@@ -1,6 +1,8 @@
 // The time by which a member stamps, expires and schedules stored data (docs/design/time.md).
 // It equals the system clock until that clock steps or disagrees with the other members. It then
 // runs on the monotonic clock, from the last good time or from the time of the other members.
+import { uptime } from "node:os";
+
 import type { Clock } from "#api/base/index.ts";
 import { CLOCK_BOUND_MS } from "#workloads/core/grid/mst/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
@@ -25,6 +27,12 @@ export interface ClockReading {
   readonly isConfirmed: boolean;
 }
 
+/** The clocks of a machine. */
+export interface MachineClocks extends Clock {
+  /** Time since boot. Unlike the monotonic clock, it counts while the machine is suspended. */
+  readonly bootMs?: () => number;
+}
+
 /** A peer's reading. All offsets in this file are relative to this member's monotonic clock. */
 interface Sample {
   readonly offsetMs: number;
@@ -34,18 +42,22 @@ interface Sample {
 
 /** A wall clock that resists a wrong system clock. It can go backwards when it is corrected. */
 export class MemberClock implements Clock {
-  readonly #system: Clock;
+  readonly #system: MachineClocks;
   readonly #samples = new Map<string, Sample>();
   #isGuarded = false;
   /** The offset of the time that `nowMs` returns. */
   #offsetMs = 0;
   /** The offset of the system clock at the last `nowMs`. */
   #systemOffsetMs = 0;
+  /** The offset of the boot clock at `guard` or at the last step of the system clock. */
+  #bootOffsetMs = 0;
+  /** Readings before this monotonic time are from before a suspension. */
+  #wokeAtMs = Number.NEGATIVE_INFINITY;
   /** The monotonic time of the last `nowMs`. */
   #readAtMs = 0;
   /** Set when the system clock steps away from this clock; reset when the two agree again. */
   #hasStepped = false;
-  /** Set when a majority agrees; reset when the clock slews without one. */
+  /** Set when a majority or a confirmed peer gives the time; reset when the clock slews. */
   #isConfirmed = false;
   /** Since when the system clock is overruled without a peer's support. Monotonic. */
   #heldSinceMs: number | undefined;
@@ -53,7 +65,7 @@ export class MemberClock implements Clock {
   #tiedSinceMs: number | undefined;
   #isUndecided = false;
 
-  constructor(system: Clock) {
+  constructor(system: MachineClocks) {
     this.#system = system;
   }
 
@@ -61,6 +73,7 @@ export class MemberClock implements Clock {
   guard(): void {
     this.#offsetMs = this.#system.nowMs() - this.#system.monotonicMs();
     this.#systemOffsetMs = this.#offsetMs;
+    this.#bootOffsetMs = this.#readBootOffsetMs();
     this.#isGuarded = true;
   }
 
@@ -75,7 +88,7 @@ export class MemberClock implements Clock {
     if (!this.#isGuarded) return wallMs;
     const atMs = this.#system.monotonicMs();
     const systemOffsetMs = wallMs - atMs;
-    if (!agree(systemOffsetMs, this.#systemOffsetMs)) this.#hasStepped = true;
+    if (!agree(systemOffsetMs, this.#systemOffsetMs)) this.#noteStep(systemOffsetMs, atMs);
     this.#systemOffsetMs = systemOffsetMs;
     if (!agree(systemOffsetMs, this.#offsetMs)) this.#holdOrSlew(atMs);
     this.#readAtMs = atMs;
@@ -85,6 +98,23 @@ export class MemberClock implements Clock {
     this.#heldSinceMs = undefined;
     return wallMs;
   };
+
+  /** The part of a step that the boot clock has made too is a suspension, and is followed. */
+  #noteStep(systemOffsetMs: number, atMs: number): void {
+    const stepMs = systemOffsetMs - this.#systemOffsetMs;
+    const bootOffsetMs = this.#readBootOffsetMs();
+    const suspendedMs = Math.min(stepMs, bootOffsetMs - this.#bootOffsetMs);
+    this.#bootOffsetMs = bootOffsetMs;
+    this.#hasStepped = true;
+    if (suspendedMs <= SAMPLE_ERROR_MS) return;
+    this.#offsetMs += suspendedMs;
+    this.#wokeAtMs = atMs;
+  }
+
+  #readBootOffsetMs(): number {
+    const { bootMs } = this.#system;
+    return bootMs === undefined ? 0 : bootMs() - this.#system.monotonicMs();
+  }
 
   #holdOrSlew(atMs: number): void {
     this.#heldSinceMs ??= atMs;
@@ -112,6 +142,11 @@ export class MemberClock implements Clock {
   /** True while a new member disagrees with a peer and waits for more readings. */
   get isUndecided(): boolean {
     return this.#isUndecided;
+  }
+
+  /** True while it disagrees with a peer, and neither of their times has ever been confirmed. */
+  get isGuessed(): boolean {
+    return !this.#isConfirmed && this.#tiedSinceMs !== undefined && this.#freshSamples().length > 0;
   }
 
   /** Undefined after a step, so that members whose clocks step together do not confirm it. */
@@ -144,11 +179,14 @@ export class MemberClock implements Clock {
 
   /** The offset to use without a majority; undefined if no peer supports one. */
   #breakTie(samples: readonly Sample[], atMs: number): number | undefined {
+    const confirmed = samples.find(({ isConfirmed }) => isConfirmed);
+    if (!this.#isConfirmed && confirmed !== undefined) {
+      this.#isConfirmed = true;
+      return confirmed.offsetMs;
+    }
     if (this.#isConfirmed || this.#hasStepped) {
       return samples.find(({ offsetMs }) => agree(offsetMs, this.#offsetMs))?.offsetMs;
     }
-    const confirmed = samples.find(({ isConfirmed }) => isConfirmed);
-    if (confirmed !== undefined) return confirmed.offsetMs;
     this.#isUndecided = atMs - (this.#tiedSinceMs ?? atMs) < TIE_WAIT_MS;
     if (this.#isUndecided) return undefined;
     // The earliest time expires the least.
@@ -158,14 +196,18 @@ export class MemberClock implements Clock {
   #freshSamples(): readonly Sample[] {
     const nowMs = this.monotonicMs();
     for (const [peer, { atMs }] of this.#samples) {
-      if (nowMs - atMs >= SAMPLE_AGE_MS) this.#samples.delete(peer);
+      if (nowMs - atMs >= SAMPLE_AGE_MS || atMs < this.#wokeAtMs) this.#samples.delete(peer);
     }
     return [...this.#samples.values()];
   }
 }
 
 /** The clock of this process. The program `odgm` guards it; under `oaas dev` it is not guarded. */
-export const memberClock = new MemberClock(systemClock);
+export const memberClock = new MemberClock({
+  nowMs: systemClock.nowMs,
+  monotonicMs: systemClock.monotonicMs,
+  bootMs: () => uptime() * 1_000,
+});
 
 function agree(aMs: number, bMs: number): boolean {
   return Math.abs(aMs - bMs) <= CLOCK_BOUND_MS;

@@ -108,7 +108,8 @@ export class ServedCollection {
     this.#spec = spec;
     this.#digest = "";
     const isDamaged = (): boolean => host.groups.damage !== undefined;
-    this.#mstShards = new MstShards({ ...host, node: host.incarnation, isDamaged });
+    const awaitsClock = (): boolean => host.groups.clockProbes.isAwaited;
+    this.#mstShards = new MstShards({ ...host, node: host.incarnation, isDamaged, awaitsClock });
     this.#conversions = new Conversions(host);
     this.apply(spec);
   }

@@ -24,6 +24,7 @@ import { MetaGroup } from "../meta/meta-group.ts";
 import type { ProposeOutcome } from "../meta/meta-log.ts";
 import { canLearnAnew } from "../meta/replicas.ts";
 import { contentDigest, decodeSpec, encodeSpec } from "../meta/spec.ts";
+import type { ClockCheck } from "../raft/clock-probes.ts";
 import { GroupHost } from "../raft/host.ts";
 import type { HostStats } from "../raft/stats.ts";
 import { loadDocuments } from "../shards/mst/documents.ts";
@@ -381,9 +382,9 @@ export class Member {
     this.#requireStore().host.groups.receive(from as MemberId, payload, answer);
   }
 
-  /** True while expiry, stored calls and events must wait for the first check of the clock. */
-  get awaitsClock(): boolean {
-    return this.#open?.host.groups.clockProbes.isAwaited === true;
+  /** How far peers have checked its clock; undefined before the store is open. */
+  get clockCheck(): ClockCheck | undefined {
+    return this.#open?.host.groups.clockProbes;
   }
 
   /** Numbers of the Raft groups here; undefined before the store is open. */
@@ -514,8 +515,8 @@ export class Member {
     return { format, host, engine: raw, guard, meta };
   }
 
-  #otherMembers(): readonly MemberId[] {
-    return (this.served?.members ?? [])
+  #otherMembers(): readonly MemberId[] | undefined {
+    return this.served?.members
       .map(({ incarnation }) => incarnation as MemberId)
       .filter((incarnation) => incarnation !== "" && incarnation !== this.incarnation);
   }

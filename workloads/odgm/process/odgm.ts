@@ -99,7 +99,8 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   for (const name of config.notServed) log.warn("setting without effect", { name });
   const { member, metrics, tls, fixed } = await startMember(options);
   observeMember(metrics, member);
-  const isHeld = (cls: string): boolean => member.awaitsClock || options.isHeld?.(cls) === true;
+  const isHeld = (cls: string): boolean =>
+    member.clockCheck?.isAwaited === true || options.isHeld?.(cls) === true;
   const mover = new SlotMover(member, log, nodeTimers);
   const stopSweeping = sweepExpired(member, nodeTime, log);
   const functions = new FunctionPool();

@@ -26,4 +26,18 @@ it.each([
     seen.push(clockProbes.isAwaited);
   }
   expect(seen).toEqual(want);
+  expect(clockProbes.isDoubted).toBe(peer === "is down");
+});
+
+it("waits from its first generation on, and holds calls only until its peers have failed", async () => {
+  const grid = new TestGrid(seededRng(1));
+  grid.clockErrorsMs.set(A, 0);
+  const generation: { others?: readonly MemberId[] } = {};
+  const { world } = grid.start(A).host;
+  const { clockProbes } = new GroupHost(A, { ...world, otherMembers: () => generation.others });
+  await grid.time.pass(60_000);
+  generation.others = [B];
+  expect([clockProbes.isAwaited, clockProbes.isImminent]).toEqual([true, true]);
+  await grid.time.pass(3_000);
+  expect([clockProbes.isAwaited, clockProbes.isImminent]).toEqual([true, false]);
 });

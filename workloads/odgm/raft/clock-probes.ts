@@ -10,23 +10,31 @@ import type { GroupWorld } from "./ports.ts";
 const ROUND_MS = 2_000;
 /** The interval until the member's time has been checked. */
 const FIRST_ROUND_MS = 250;
-/** How long after its start a member defers timed work for want of an answer. */
+/** How long a member that has begun to serve defers timed work for want of an answer. */
 const START_WAIT_MS = 10_000;
 /** A peer reads its clock at most half a round trip from the middle of that round trip. */
 const ROUND_TRIP_MS_MAX = 2 * SAMPLE_ERROR_MS;
 
+/** What waits for the check of a member's clock: removals, stored calls and events, and calls. */
+export type ClockCheck = Pick<ClockProbes, "isDoubted" | "isAwaited" | "isImminent">;
+
+type ProbeWorld = Pick<GroupWorld, "clock" | "links" | "log" | "otherMembers">;
+
 /** The rounds of questions of one member. */
 export class ClockProbes {
-  readonly #world: GroupWorld;
+  readonly #world: ProbeWorld;
   /** Undefined unless the host's clock is a guarded one. */
   readonly #clock: MemberClock | undefined;
-  readonly #startedAtMs: number;
+  /** Advanced by `tick` until the member knows the other members. */
+  #startedAtMs: number;
+  /** The peers that left a question unanswered before any peer had answered. */
+  readonly #silent = new Set<MemberId>();
   #askedAtMs = Number.NEGATIVE_INFINITY;
   #hasAnswer = false;
   /** Set by `tick` when it logs a skew, and reset when it logs the end of that skew. */
   #isSkewLogged = false;
 
-  constructor(world: GroupWorld) {
+  constructor(world: ProbeWorld) {
     const { clock } = world;
     this.#world = world;
     this.#startedAtMs = clock.monotonicMs();
@@ -38,11 +46,23 @@ export class ClockProbes {
     return this.#clock === undefined || (this.#hasAnswer && !this.#clock.isUndecided);
   }
 
+  /** True while there are peers that have not checked the time, or that cannot settle it. */
+  get isDoubted(): boolean {
+    if (this.isChecked) return this.#clock?.isGuessed === true;
+    return (this.#world.otherMembers?.()?.length ?? 0) > 0;
+  }
+
   /** True while a member that has just started expects its peers to check its clock. */
   get isAwaited(): boolean {
-    const { clock, otherMembers } = this.#world;
-    if (this.isChecked || clock.monotonicMs() - this.#startedAtMs >= START_WAIT_MS) return false;
-    return (otherMembers?.().length ?? 0) > 0;
+    if (this.isChecked || !this.isDoubted) return false;
+    return this.#world.clock.monotonicMs() - this.#startedAtMs < START_WAIT_MS;
+  }
+
+  /** As {@link isAwaited}, but false as soon as all peers have failed to answer. */
+  get isImminent(): boolean {
+    if (!this.isAwaited) return false;
+    const others = this.#world.otherMembers?.() ?? [];
+    return this.#hasAnswer || others.some((peer) => !this.#silent.has(peer));
   }
 
   /** The answer to a peer's question. */
@@ -56,7 +76,9 @@ export class ClockProbes {
     const clock = this.#clock;
     if (clock === undefined) return;
     if (nowMs - this.#askedAtMs < (this.isChecked ? ROUND_MS : FIRST_ROUND_MS)) return;
-    const peers = new Set([...raftPeers, ...(this.#world.otherMembers?.() ?? [])]);
+    const others = this.#world.otherMembers?.();
+    if (others === undefined) this.#startedAtMs = nowMs;
+    const peers = new Set([...raftPeers, ...(others ?? [])]);
     if (peers.size > 0) this.#askedAtMs = nowMs;
     for (const peer of peers) this.#ask(clock, peer, note());
     this.#logSkew(clock.skewMs);
@@ -68,7 +90,10 @@ export class ClockProbes {
     const sentAtMs = clock.monotonicMs();
     this.#world.links.send(peer, message, (answer) => {
       const roundTripMs = clock.monotonicMs() - sentAtMs;
-      if (answer === undefined || roundTripMs > ROUND_TRIP_MS_MAX) return;
+      if (answer === undefined || roundTripMs > ROUND_TRIP_MS_MAX) {
+        if (!this.#hasAnswer) this.#silent.add(peer);
+        return;
+      }
       this.#hasAnswer = true;
       clock.sample(peer, decodeClockAnswer(answer), sentAtMs + roundTripMs / 2);
     });

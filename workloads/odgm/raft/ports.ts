@@ -83,8 +83,11 @@ export interface GroupWorld {
   readonly links: GroupLinks;
   /** A guarded `MemberClock` is compared with the clocks of the other members. */
   readonly clock: Clock;
-  /** Members whose clocks are compared even if they share no group with this one. */
-  readonly otherMembers?: () => readonly MemberId[];
+  /**
+   * Members whose clocks are compared even if they share no group with this one. Returns undefined
+   * while this member serves no generation.
+   */
+  readonly otherMembers?: () => readonly MemberId[] | undefined;
   readonly timers: Timers;
   readonly rng: Rng;
   readonly hasher: Hasher;

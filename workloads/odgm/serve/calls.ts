@@ -60,6 +60,9 @@ import { answerStaged, stagingToken } from "./staged-data.ts";
 import { answerSteps } from "./steps.ts";
 import { handleTraced } from "./traced-calls.ts";
 
+/** How often a call looks whether the member's clock has been checked. */
+const CLOCK_WAIT_MS = 20;
+
 /** What is done on a replica here. */
 interface LocalWork {
   readonly collection: ServedCollection;
@@ -149,7 +152,16 @@ export class Calls {
   };
 
   #withRetries(call: DataCall, respond: Responder, run: Parameters<typeof withRetries>[3]): Cancel {
-    return withRetries(this.#waits, call, respond, (now, answer) => run(this.#admit(now), answer));
+    if (this.#member.clockCheck?.isImminent !== true) {
+      return withRetries(this.#waits, call, respond, (now, one) => run(this.#admit(now), one));
+    }
+    // By a wrong clock, a call would miss objects and keys that have not expired.
+    const timeoutMs = call.timeoutMs - CLOCK_WAIT_MS;
+    let cancel: Cancel;
+    const again = (): void => void (cancel = this.#answer({ ...call, timeoutMs }, respond));
+    if (timeoutMs > 0) cancel = this.#waits.begin(CLOCK_WAIT_MS, call.request.byteLength, again);
+    if (cancel === undefined) throw refuse("SHARD_NOT_READY", "checking the clock");
+    return () => cancel?.();
   }
 
   #admit(call: DataCall): DataCall {

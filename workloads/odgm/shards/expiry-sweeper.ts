@@ -15,7 +15,7 @@ const AGAIN_MS = 50;
 /** Runs until the answer is called. */
 export function sweepExpired(
   member: {
-    readonly awaitsClock?: boolean;
+    readonly clockCheck?: { readonly isDoubted: boolean } | undefined;
     readonly collections: readonly { readonly shards: readonly Pick<Shard, "purge" | "sweep">[] }[];
   },
   { clock, timers }: Time,
@@ -24,7 +24,7 @@ export function sweepExpired(
   const guard = new DamageGuard(log);
   let stop: CancelTimer;
   const look = (): void => {
-    const collections = member.awaitsClock === true ? [] : member.collections;
+    const collections = member.clockCheck?.isDoubted === true ? [] : member.collections;
     const shards = collections.flatMap((collection) => collection.shards);
     const busy = shards.filter((shard) => guard.run(() => shard.sweep(clock.nowMs())) === true);
     // One shard purges at a time, so a turn does not grow with their number.

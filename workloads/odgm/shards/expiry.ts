@@ -11,9 +11,6 @@ const EXPIRED_MAX = 200;
 /** A batch of them also ends with the object that brings it to this many entries. */
 const EXPIRED_ENTRIES_MAX = 10_000;
 
-/** A partition whose time is further ahead of the member's clock than this is set back to it. */
-export const REWIND_AFTER_MS = 60_000;
-
 /** A record that says to look at an object now. */
 export interface Due {
   readonly key: Uint8Array;

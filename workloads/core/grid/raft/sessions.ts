@@ -187,9 +187,19 @@ export class SessionTable {
     this.keys.clear();
   }
 
-  /** The time of the table: the latest that any entry carried. Never goes back. */
+  /** The time of the table: the latest that any entry carried since the last `rewind`. */
   get timeMs(): number {
     return this.nowMs;
+  }
+
+  /** Sets the time of the table and of its sessions back. The table must hold no keys. */
+  rewind(entryMs: number): void {
+    this.nowMs = Math.min(this.nowMs, entryMs);
+    for (const [id, session] of this.sessions) {
+      if (session.lastMs <= this.nowMs) continue;
+      session.lastMs = this.nowMs;
+      this.journal.session(id, { settledBelow: session.settledBelow, lastMs: session.lastMs });
+    }
   }
 
   /** An entry of this time is applied. What has been idle for too long is forgotten first. */

@@ -5,7 +5,7 @@ import type { ConversionState } from "#api/gen/oaas-admin_pb.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
 import { entriesBefore, hasTriggers } from "#workloads/core/grid/events/index.ts";
 import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
-import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
+import { AHEAD_MS_MAX, RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type {
   ObjectReader,
   ObjectRecord,
@@ -22,7 +22,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { refuse } from "../../base/errors.ts";
 import { memberClock } from "../../base/member-clock.ts";
 import type { CommitMember, Committer } from "../../storage/committer.ts";
-import { dueBatch, REWIND_AFTER_MS, timedSource } from "../expiry.ts";
+import { dueBatch, timedSource } from "../expiry.ts";
 import { tokenStale } from "../invocations.ts";
 import { listObjects } from "../listing.ts";
 import type { EventWrite } from "../local-events.ts";
@@ -567,7 +567,7 @@ function sourceOf(store: Store, number: number): ObjectSource {
     // A small step back revives no expired object. A large one corrects a clock that was ahead.
     get nowMs() {
       const nowMs = memberClock.nowMs();
-      if (nowMs > newestMs || newestMs - nowMs > REWIND_AFTER_MS) newestMs = nowMs;
+      if (nowMs > newestMs || newestMs - nowMs > AHEAD_MS_MAX) newestMs = nowMs;
       return newestMs;
     },
   };

@@ -3,7 +3,7 @@ import { expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
+import type { GroupId, MemberId, RequestIdentity } from "#workloads/core/grid/raft/index.ts";
 
 import { TestGrid } from "../../raft/testing/grid.ts";
 import type { WriteOutcome } from "../shard.ts";
@@ -48,18 +48,32 @@ class Partition {
 
   /** Writes an object at `A` as soon as that member leads. */
   async write(id: string, ttlMs: number): Promise<void> {
+    expect(await this.outcomeOf(id, { ttlMs })).toMatchObject({ kind: "done" });
+  }
+
+  /** Whether a write of the object is accepted under this idempotency key. */
+  async isAccepted(id: string, key: string): Promise<boolean> {
+    const outcome = await this.outcomeOf(id, {}, { kind: "key", key, fingerprint: id, slot: 0 });
+    return outcome?.kind === "done";
+  }
+
+  private async outcomeOf(
+    id: string,
+    terms: { readonly ttlMs?: number },
+    identity?: RequestIdentity,
+  ): Promise<WriteOutcome | undefined> {
     const { time } = this.grid;
     const shard = this.shards.get(A);
     assert(shard !== undefined, "A is a member");
     await time.until(() => shard.lead.kind === "here" && shard.view().level >= 4, "A leads");
     let outcome: WriteOutcome | undefined;
     shard.write(
-      { kind: "mutate", id, sets: [], deletes: [], create: true, terms: { ttlMs } },
-      { mayGrow: true, view: false },
+      { kind: "mutate", id, sets: [], deletes: [], create: true, terms },
+      { mayGrow: true, view: false, ...(identity && { identity }) },
       (told) => (outcome = told),
     );
     await time.until(() => outcome !== undefined, "the outcome of a write");
-    expect(outcome).toMatchObject({ kind: "done" });
+    return outcome;
   }
 
   /** For each replica, whether the object is visible. */
@@ -111,4 +125,17 @@ it.each([
   await partition.write("second", 2_000);
   await partition.grid.time.pass(4_000);
   expect(partition.has("second")).toEqual([given.isLeft]);
+});
+
+it("keys expire again after a clock that was ahead is corrected, and none is lost", async () => {
+  const partition = new Partition([A]);
+  partition.start(A, 30 * DAY_MS);
+  await partition.isAccepted("first", "wrong");
+  partition.start(A, 0);
+  await partition.grid.time.pass(5_000);
+  await partition.isAccepted("first", "right");
+  expect(await partition.isAccepted("second", "right")).toBe(false);
+  partition.start(A, 2 * DAY_MS);
+  expect(await partition.isAccepted("second", "right")).toBe(true);
+  expect(await partition.isAccepted("second", "wrong")).toBe(false);
 });

@@ -64,7 +64,7 @@ export type PartitionCommand =
   | { readonly kind: "token"; readonly id: string }
   /** Slots come or go. */
   | { readonly kind: "move"; readonly command: MoveCommand }
-  /** Sets the partition's time back to that of this command. */
+  /** Sets the times of objects, sessions and keys back to its own. Implies `store-keys`. */
   | { readonly kind: "rewind" }
   /** Idempotency keys are read from the store from now on. */
   | { readonly kind: "store-keys" }

@@ -107,6 +107,11 @@ export class RaftMachine implements GroupMachine {
     return this.timeMs;
   }
 
+  /** The later of {@link nowMs} and the time of sessions and keys. */
+  get latestMs(): number {
+    return Math.max(this.timeMs, this.sessions.timeMs);
+  }
+
   /** Objects that exist. */
   get objects(): number {
     return this.count;
@@ -168,8 +173,10 @@ export class RaftMachine implements GroupMachine {
         this.sessions.close(timeMs, asked.session);
         return DONE;
       case "rewind":
-        // Sessions and keys keep their time. That only delays their end, and their order stays.
         this.timeMs = Math.min(this.timeMs, timeMs);
+        // Keys in memory expire in the order of their arrival, so a future one would keep the rest.
+        this.storeKeys();
+        this.sessions.rewind(timeMs);
         return DONE;
       case "store-keys":
         this.storeKeys();

@@ -1,7 +1,9 @@
 // The commands that a Raft leader proposes by itself. Time advances only through the log, so that
 // all replicas remove an expired object at the same entry.
+import { AHEAD_MS_MAX } from "#workloads/core/grid/invocations/index.ts";
+
 import type { Group } from "../../raft/group.ts";
-import { dueBatch, REWIND_AFTER_MS, timedSource } from "../expiry.ts";
+import { dueBatch, timedSource } from "../expiry.ts";
 import { reportingDamage } from "./damage-reports.ts";
 import type { PartitionCommand } from "./raft-commands.ts";
 import { COMMAND_LEVELS, encodeCommand } from "./raft-commands.ts";
@@ -12,7 +14,7 @@ import { STORED_KEYS_MIN } from "./stored-keys.ts";
 /** The shard, as far as its sweep needs it. */
 export interface RaftSweepHost {
   readonly group: Group;
-  readonly machine: Pick<RaftMachine, "loadedKeys" | "moves" | "nowMs">;
+  readonly machine: Pick<RaftMachine, "latestMs" | "loadedKeys" | "moves" | "nowMs">;
   readonly invocations: Pick<RaftInvocations, "isCallFormatAllowed">;
 }
 
@@ -37,7 +39,7 @@ export class RaftSweep {
 
   #next(nowMs: number): PartitionCommand | undefined {
     const { group, machine } = this.#host;
-    const isAhead = machine.nowMs - nowMs > REWIND_AFTER_MS;
+    const isAhead = machine.latestMs - nowMs > AHEAD_MS_MAX;
     if (isAhead && this.#mayPropose("rewind")) return { kind: "rewind" };
     const hasManyKeys = machine.loadedKeys >= STORED_KEYS_MIN;
     if (hasManyKeys && this.#mayPropose("store-keys")) return { kind: "store-keys" };
