@@ -1,14 +1,16 @@
 // Bugs in the defence against wrong system clocks.
 import type { Mutant } from "#hack/mutants/model.ts";
 
+import { story } from "../calls/story.ts";
 import { testsOf } from "../killer.ts";
 
 const CLOCK = "workloads/odgm/base/member-clock.ts";
 const inPartition = testsOf("workloads/odgm/shards/raft/raft-clocks.test.ts");
+const inQueue = testsOf("workloads/odgm/invoke/durable/queue.test.ts");
+const inMst = testsOf("workloads/odgm/shards/mst/mst-clocks.test.ts");
 const ON_TIME = inPartition("objects end on time when the leader");
-const SEEDS = testsOf("test/simulation/odgm/grid.test.ts")(
-  "a grid of whole shard groups stamps nothing in the future",
-);
+const inGrid = testsOf("test/simulation/odgm/grid.test.ts");
+const SEEDS = inGrid("a grid of whole shard groups stamps nothing in the future");
 
 /** The member's clock, and the time of partitions. */
 export const CLOCK_MUTANTS: readonly Mutant[] = [
@@ -18,7 +20,7 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: CLOCK,
     find: "return Math.floor(atMs + this.#offsetMs);",
     replace: "return wallMs;",
-    killers: [ON_TIME, SEEDS],
+    killers: [ON_TIME, SEEDS, story("clock-step-before-an-alarm")],
   },
   {
     id: "clock-of-peers-ignored",
@@ -63,5 +65,88 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
         "clocks of a member that is switched off stop no writes",
       ),
     ],
+  },
+  {
+    id: "suspension-ignored",
+    breaks: "a laptop that wakes stays behind by its sleep",
+    file: CLOCK,
+    find: "    this.#offsetMs += suspendedMs;\n",
+    replace: "",
+    killers: [testsOf("workloads/odgm/base/member-clock.test.ts")("follows a laptop")],
+  },
+  {
+    id: "future-calls-not-sought",
+    breaks: "a send that a wrong clock has stored waits for that time",
+    file: "workloads/odgm/invoke/schedule/due-index.ts",
+    find: "if (mayBeDueEarly(listed.id))",
+    replace: "if (!mayBeDueEarly(listed.id))",
+    killers: [
+      inQueue("starts the calls that a clock stored"),
+      story("clock-corrected-by-a-restart"),
+    ],
+  },
+  {
+    id: "delayed-send-joins-early",
+    breaks: "a send with a time in the future releases a delayed one",
+    file: "workloads/core/grid/invocations/send-order.ts",
+    find: "Math.min(prompt?.call.atMs ?? nowMs, nowMs)",
+    replace: "(prompt?.call.atMs ?? nowMs)",
+    killers: [inQueue("starts the calls that a clock stored")],
+  },
+  {
+    id: "calls-before-clock-check",
+    breaks: "a member that restarts with a wrong clock runs a keyed call again",
+    file: "workloads/odgm/serve/calls.ts",
+    find: "if (this.#member.clockCheck?.isImminent !== true) {",
+    replace: "if (CLOCK_WAIT_MS > 0) {",
+    killers: [story("restart-with-a-wrong-clock")],
+  },
+  {
+    id: "expiry-by-stamp",
+    breaks: "a write with a stamp in the future deletes live entries",
+    file: "workloads/core/grid/mst/hlc.ts",
+    find: "{ expiredMs: nowMs, ",
+    replace: "{ expiredMs: stampMs, ",
+    killers: [inMst("both replicas write")],
+  },
+  {
+    id: "cut-in-the-future",
+    breaks: "promises of wrong clocks let a purge remove live objects",
+    file: "workloads/core/grid/mst/replica.ts",
+    find: "Math.min(acknowledged, timeOfMs(now.wallMs))",
+    replace: "acknowledged",
+    killers: [inMst("both replicas write")],
+  },
+  {
+    id: "expiry-before-the-cut",
+    breaks: "a new object is purged because the cut is in the future",
+    file: "workloads/core/grid/mst/hlc.ts",
+    find: "Math.max(nowMs, msOfTime(cut))",
+    replace: "nowMs",
+    killers: [inMst("an object ends late instead of early")],
+  },
+  {
+    id: "unchecked-clock-promises",
+    breaks: "an Mst replica that starts with a wrong clock stamps in the future",
+    file: "workloads/odgm/shards/mst/mst-shard.ts",
+    find: "this.#isLoaded && !this.#awaitsClock()",
+    replace: "this.#isLoaded",
+    killers: [inMst("a clock that awaits its check")],
+  },
+  {
+    id: "merge-expires-by-stamp",
+    breaks: "a merge with a stamp in the future deletes live entries",
+    file: "workloads/odgm/shards/mst/mst-objects.ts",
+    find: "automergeDocuments, latestMs)",
+    replace: "automergeDocuments)",
+    killers: [inMst("both replicas write"), inGrid("replicas that merge expire nothing early")],
+  },
+  {
+    id: "session-time-stays-ahead",
+    breaks: "keys do not expire after a clock that was ahead is corrected",
+    file: "workloads/odgm/shards/raft/raft-machine.ts",
+    find: "        this.sessions.rewind(timeMs);\n",
+    replace: "",
+    killers: [inPartition("keys expire again")],
   },
 ];

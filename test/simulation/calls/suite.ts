@@ -69,6 +69,8 @@ async function runSeed(options: SeedOptions): Promise<SeedReport> {
 
 /** The simulation for the runner. Loading it takes over the timers and sockets of its process. */
 export const suite: Suite = {
-  faultsPerThousand: Object.fromEntries(FAULT_KINDS.map((kind) => [kind, 50])),
+  faultsPerThousand: Object.fromEntries(
+    FAULT_KINDS.map((kind) => [kind, kind === "clock-restart" ? 15 : 50]),
+  ),
   runSeed,
 };

@@ -7,8 +7,9 @@ import type { GroupId } from "#workloads/core/grid/raft/index.ts";
 
 import type { ReadMachine } from "./grid/events.ts";
 import { EventWatch } from "./grid/events.ts";
+import { Grid } from "./grid/grid.ts";
 import { runMstGrid } from "./grid/mst-grid.ts";
-import { runGrid } from "./grid/run.ts";
+import { runGrid, tuningOf } from "./grid/run.ts";
 import { Recorder } from "./recorder.ts";
 
 /** Each is the first to see at least one of those bugs. */
@@ -28,7 +29,13 @@ describe("a grid of whole shard groups", () => {
   );
 
   it("stamps nothing in the future while the clock of a leader jumps", async () => {
-    expect(await runGrid({ seed: 372 }, new Recorder({ keepsAll: false }))).toEqual([]);
+    const faults = { everyMs: 400, share: 1, beyondRepair: false, among: ["clock-jump"] };
+    for (let seed = 1; seed <= 10; seed += 1) {
+      const tuning = { ...tuningOf(seed), oldShare: 0, faults };
+      const grid = new Grid(seed, tuning, new Recorder({ keepsAll: false }));
+      await grid.run();
+      expect([seed, grid.violations]).toEqual([seed, []]);
+    }
   });
 });
 
@@ -87,15 +94,21 @@ describe("replicas that merge", () => {
   });
 
   it("keep their promises when writes are missing in the store of one of them", async () => {
-    for (const seed of [59, 203]) {
+    for (const seed of [23, 57]) {
       const recorder = new Recorder({ keepsAll: false });
       expect([seed, await runMstGrid(seed, recorder)]).toEqual([seed, []]);
       expect(recorder.faults["damage-mended"]).toBe(1);
     }
   });
 
+  it("expire nothing early after one of them has written by a wrong clock", async () => {
+    for (const seed of [32, 59]) {
+      expect(await runMstGrid(seed, new Recorder({ keepsAll: false }))).toEqual([]);
+    }
+  });
+
   it("keep their promises while one of them leaves for good or for a while", async () => {
-    for (const seed of [35, 71]) {
+    for (const seed of [35, 67]) {
       const recorder = new Recorder({ keepsAll: false });
       expect([seed, await runMstGrid(seed, recorder)]).toEqual([seed, []]);
       expect(recorder.faults["evacuated"]).toBe(1);

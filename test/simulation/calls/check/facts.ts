@@ -75,9 +75,10 @@ export class Facts {
   /** Whether a failover or a fault, except those `ignored`, can have affected this period. */
   isDisturbed(fromMs: number, toMs: number, ignored: readonly Fault["kind"][] = []): boolean {
     if (this.history.failovers.some((atMs) => fromMs <= atMs && atMs <= toMs)) return true;
+    const harmless = ["clock-step", ...ignored];
     return this.history.faults.some(
       ({ kind, startMs, endMs = Infinity }) =>
-        !ignored.includes(kind) && startMs <= toMs && fromMs <= endMs + AFTERMATH_MS,
+        !harmless.includes(kind) && startMs <= toMs && fromMs <= endMs + AFTERMATH_MS,
     );
   }
 

@@ -21,8 +21,10 @@ function problemOf(facts: Facts, sender: Run, send: Send): string | undefined {
   const runs = facts.runsOf(path);
   if (facts.positionOf(sender) < 0)
     return runs.length > 0 ? "ran without its sender's commit" : undefined;
-  // Stored times are whole milliseconds.
-  if (runs.some(({ startMs }) => startMs + 1 < sender.startMs + send.delayMs)) return "ran early";
+  // Stored times are whole milliseconds. The time of a peer is read within a round trip.
+  const errorMs = facts.hasFault("clock-restart") ? 20 : facts.hasFault("clock-step") ? 2 : 1;
+  if (runs.some(({ startMs }) => startMs + errorMs < sender.startMs + send.delayMs))
+    return "ran early";
   if (facts.commitsOf(path).length > 0 || facts.history.cancelled.has(path)) return undefined;
   const letter = facts.history.listed.find((one) => one.path === path);
   if (letter !== undefined) {

@@ -41,6 +41,9 @@ const STANDALONE_PORTS = { data: portOf(0, "data"), link: 0 };
 /** A standalone member has stored its classes after this many syncs. */
 const STANDALONE_SYNCS = 10;
 
+/** See `Plan.startsAhead`. */
+const AHEAD_MS = 86_400_000;
+
 /** The credential of a class is its name. */
 const GATEWAY_CALLERS: Embedding["callers"] = {
   credentialOf: (cls) => cls,
@@ -149,7 +152,10 @@ export class Cluster {
       [ODGM_ENV.listen]: endpointOf(index, "data", ordinal),
       [ODGM_ENV.storageCapacityBytes]: String(2 ** 30),
     };
-    return new Pod(`member ${index}.${ordinal}`, () => this.#startMember(env, folder), disk);
+    const pod = new Pod(`member ${index}.${ordinal}`, () => this.#startMember(env, folder), disk);
+    const { startsAhead, classes } = this.#plan;
+    if (startsAhead === true && classes[index]?.members === 1) pod.process.clockErrorMs = AHEAD_MS;
+    return pod;
   }
 
   async #startMember(env: Env, folder: object): Promise<void> {
@@ -157,6 +163,7 @@ export class Cluster {
     const { isDev } = this.#plan;
     const parsed = product.parseOdgmEnv(env);
     if (parsed.kind === "invalid") throw new Error(parsed.problems.join("; "));
+    if (!isDev) product.guardClock();
     // The program locks its folder before its first await.
     Object.assign(product.DataDir, { lock: () => folder });
     const odgm = await product.startOdgm({

@@ -9,6 +9,7 @@ import type { Client } from "./client.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Pod } from "./pod.ts";
 import { orFailure } from "./polling.ts";
+import { clockOf } from "./product.ts";
 
 /** Longer than every time for which a result is kept without an owner. */
 const OUTAGE_MS = 9 * 24 * 3_600_000;
@@ -16,6 +17,10 @@ const OUTAGE_MS = 9 * 24 * 3_600_000;
 const SWEEP_MS = 2_500;
 /** Longer than an election. */
 const ISOLATION_MS = 1_600;
+/** Longer than the time for which results are kept, and than the retries of a durable call. */
+const JUMP_MS = 2 * 24 * 3_600_000;
+/** A wrong clock lasts at least as long as two sweeps. */
+const WRONG_CLOCK_MS = 2_000;
 
 /** The faults of one seed. */
 export class Faults {
@@ -114,6 +119,14 @@ export class Faults {
         return orFailure(this.#client.cancel(object));
       case "direct-write":
         return this.#client.write(object);
+      case "clock-step":
+      case "clock-restart": {
+        if (kind === "clock-restart" && members.length > 1 && members.every(hasConfirmedClock)) {
+          member.kill();
+          member.start();
+        }
+        return jumpClock(member, WRONG_CLOCK_MS + lastsMs);
+      }
       case "upgrade":
         return this.#cluster.upgrade(lastsMs);
       case "outage":
@@ -131,6 +144,19 @@ async function restart(pods: readonly Pod[], meanwhile: () => Promise<void>): Pr
   for (const pod of pods) pod.kill();
   await meanwhile();
   for (const pod of pods) pod.start();
+}
+
+function hasConfirmedClock({ process }: Pod): boolean {
+  return clockOf(process)?.reading()?.isConfirmed === true;
+}
+
+/** Sets the system clock of the pod's current life forwards or backwards, and corrects it. */
+async function jumpClock({ process }: Pod, ms: number): Promise<void> {
+  const { kernel } = machine();
+  const jumpMs = kernel.rng.next() < 0.5 ? JUMP_MS : -JUMP_MS;
+  process.clockErrorMs += jumpMs;
+  await kernel.sleep(ms);
+  process.clockErrorMs -= jumpMs;
 }
 
 /** The pod goes on serving, but its answers are lost until its connections break. */

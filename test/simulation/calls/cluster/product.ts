@@ -8,6 +8,7 @@ import type * as GatewayEnv from "#api/workload/gateway.ts";
 import type * as OdgmEnv from "#api/workload/odgm.ts";
 import type * as Gateway from "#workloads/gateway/program.ts";
 import type * as Table from "#workloads/gateway/routing/table.ts";
+import type * as MemberTime from "#workloads/odgm/base/member-clock.ts";
 import type * as RandomText from "#workloads/odgm/base/random-text.ts";
 import type * as Odgm from "#workloads/odgm/process/odgm.ts";
 import type * as Ballast from "#workloads/odgm/storage/ballast.ts";
@@ -20,7 +21,7 @@ import type * as Expose from "#workloads/sdk/classes/testing/expose.ts";
 import type * as Serve from "#workloads/sdk/serve.ts";
 
 import { machine } from "../machine/globals.ts";
-import type { Task } from "../machine/kernel.ts";
+import type { Process, Task } from "../machine/kernel.ts";
 
 /** The entry points of one version. */
 export type Product = Awaited<ReturnType<typeof loadProduct>>;
@@ -44,6 +45,10 @@ export async function loadProduct(root: string) {
   const ballast = await load<typeof Ballast>("workloads/odgm/storage/ballast.ts");
   ballast.Ballast.prototype.load = () => Promise.resolve();
   divideDeadlines(await load<typeof Clock>("workloads/platform/clock/index.ts"));
+  // Releases up to 28b0dd5a go by the system clock.
+  const clockPath = "workloads/odgm/base/member-clock.ts";
+  const time = existsSync(join(root, clockPath)) && (await load<typeof MemberTime>(clockPath));
+  if (time !== false) divideClock(time);
   const { randomText } = await load<typeof RandomText>("workloads/odgm/base/random-text.ts");
   return {
     ...(await load<typeof OdgmEnv>("api/workload/odgm.ts")),
@@ -57,9 +62,39 @@ export async function loadProduct(root: string) {
     ...(await load<typeof Host>("workloads/sdk/classes/host/host.ts")),
     ...(await load<typeof World>("workloads/sdk/classes/host/grid-world.ts")),
     ...(await load<typeof Expose>("workloads/sdk/classes/testing/expose.ts")),
+    /** Guards the clock of the current process, as the program `odgm` does at its start. */
+    guardClock: (): void => {
+      if (time !== false) time.memberClock.guard();
+    },
     /** Discards the pooled random bytes of the last seed. */
     emptyPools: (): void => void randomText(4096),
   };
+}
+
+const clocks = new WeakMap<Process, MemberTime.MemberClock>();
+
+/** The member's clock of a process that has used it. */
+export function clockOf(process: Process): MemberTime.MemberClock | undefined {
+  return clocks.get(process);
+}
+
+/** The member's clock is one per real process, so it is made to forward to that of the caller. */
+function divideClock({ memberClock, MemberClock }: typeof MemberTime): void {
+  const systemOf = (process: Process) => ({
+    nowMs: () => Date.now() - machine().kernel.current.clockErrorMs + process.clockErrorMs,
+    monotonicMs: () => performance.now(),
+  });
+  const names = [...Object.keys(memberClock), ...Object.getOwnPropertyNames(MemberClock.prototype)];
+  for (const name of names) {
+    const get = (): unknown => {
+      const { current } = machine().kernel;
+      const clock = clocks.get(current) ?? new MemberClock(systemOf(current));
+      clocks.set(current, clock);
+      const value: unknown = Reflect.get(clock, name);
+      return typeof value === "function" ? value.bind(clock) : value;
+    };
+    Object.defineProperty(memberClock, name, { get });
+  }
 }
 
 const TASK = Symbol("task");

@@ -75,7 +75,10 @@ function replaceTime(): void {
     setTimeout(() => controller.abort(new DOMException("timed out", "TimeoutError")), ms);
     return controller.signal;
   };
-  Date.now = () => EPOCH_MS + Math.floor(machine().kernel.nowMs);
+  Date.now = () => {
+    const { nowMs, current } = machine().kernel;
+    return EPOCH_MS + Math.floor(nowMs) + current.clockErrorMs;
+  };
   performance.now = () => machine().kernel.nowMs;
 }
 

@@ -18,6 +18,8 @@ export class Process {
   isAlive = true;
   /** Its tasks wait until then, as under SIGSTOP. */
   pausedUntilMs = 0;
+  /** How far its system clock is ahead. */
+  clockErrorMs = 0;
   /** Its packets wait until then, except those from and to the processes that `reaches` accepts. */
   isolation: { readonly untilMs: number; reaches(peer: Process): boolean } | undefined;
 

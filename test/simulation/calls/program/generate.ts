@@ -5,7 +5,7 @@ import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 
 import type { Action, Call, ClassPlan, Fault, Plan, Request, StepAction } from "./plan.ts";
-import { callsOf, CLASSES, FAULT_KINDS, OBJECTS } from "./plan.ts";
+import { actionsOf, callsOf, CLASSES, FAULT_KINDS, OBJECTS } from "./plan.ts";
 
 type Kind = Action["kind"];
 
@@ -48,8 +48,36 @@ export function asUpgrade(plan: Plan): Plan {
   return {
     ...plan,
     isDev: false,
+    startsAhead: false,
     requests: plan.requests.map((request, at) => ({ ...request, key: `key-${at}` })),
     faults: [{ kind: "upgrade", call: 1, on, delayMs, lastsMs, hitsCaller: false }],
+  };
+}
+
+/** Leaves out the wrong clocks that docs/design/time.md lists among its limits. */
+function withinClockLimits(plan: Plan): Plan {
+  const { isDev, awaitsExpiry, requests, faults } = plan;
+  const actions = requests
+    .flatMap(({ call }) => callsOf(call))
+    .flatMap(({ body }) => actionsOf(body));
+  const hasDelays = actions.some(
+    (one) => one.kind === "alarm" || (one.kind === "send" && one.ms > 0),
+  );
+  const count = (...kinds: Fault["kind"][]): number =>
+    faults.filter(({ kind }) => kinds.includes(kind)).length;
+  // `oaas dev` follows the system clock, and a member yields to a step that lasts for days.
+  const mayJump = !isDev && count("outage") === 0;
+  // A member that restarts with a wrong clock needs a peer that answers.
+  const mayRestart = count("kill-member", "isolate", "pause", "lose-answers") === 0;
+  const first = faults.find(({ kind }) => kind.startsWith("clock-"));
+  return {
+    ...plan,
+    startsAhead: plan.startsAhead === true && !hasDelays && !awaitsExpiry,
+    faults: faults.flatMap((fault): Fault[] => {
+      if (!fault.kind.startsWith("clock-")) return [fault];
+      if (fault !== first || !mayJump) return [];
+      return [mayRestart ? fault : { ...fault, kind: "clock-step" }];
+    }),
   };
 }
 
@@ -85,7 +113,7 @@ class Generator {
     }
     const calls = requests.flatMap(({ call }) => callsOf(call));
     const isDev = this.#chance(0.15);
-    return {
+    const plan = {
       seed,
       isDev,
       classes: CLASSES.map(() => this.#class(isDev)),
@@ -97,6 +125,7 @@ class Generator {
         ({ kind }) => !isDev || (kind !== "move" && kind !== "resign"),
       ),
     };
+    return withinClockLimits({ ...plan, startsAhead: this.#chance(0.3) });
   }
 
   #class(isDev: boolean): ClassPlan {

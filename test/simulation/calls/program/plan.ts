@@ -85,6 +85,8 @@ export const FAULT_KINDS = [
   "cancel",
   "direct-write",
   "outage",
+  "clock-step",
+  "clock-restart",
 ] as const;
 
 /** A fault that begins `delayMs` after the first run of a call has started or ended. */
@@ -120,6 +122,8 @@ export interface Plan {
   readonly hasTinyLimits: boolean;
   /** Whether the seed ends by waiting for all receipts to expire. */
   readonly awaitsExpiry: boolean;
+  /** Whether members without peers have a clock that is a day ahead until their first restart. */
+  readonly startsAhead?: boolean;
   readonly requests: readonly Request[];
   readonly faults: readonly Fault[];
 }

@@ -9,6 +9,9 @@ interface Story {
   readonly interleaves?: true;
   readonly syncMs?: number;
   readonly awaitsExpiry?: true;
+  readonly startsAhead?: true;
+  /** A Basic class has two members. */
+  readonly hasPeer?: true;
 }
 
 const call = (id: number, object: number, ...body: Action[]): Call => ({
@@ -181,6 +184,22 @@ export const STORIES: Readonly<Record<string, Story>> = {
     requests: [at(0, call(1, 0, send(call(2, 1))))],
     faults: [fault("outage", "start", 2, AT_CALLER)],
   },
+  "clock-corrected-by-a-restart": {
+    requests: [at(0, call(1, 0, send(call(2, 1, SLEEP)))), at(0, durable(3, 2, step(4, 2)))],
+    faults: [fault("kill-member", "start", 2, AT_CALLER)],
+    startsAhead: true,
+  },
+  "clock-step-before-an-alarm": {
+    requests: [at(0, call(1, 0, { kind: "alarm", call: call(2, 0), ms: 1_500 }))],
+    faults: [fault("clock-step", "end", 1, { delayMs: 50 })],
+  },
+  "restart-with-a-wrong-clock": {
+    requests: [500, 600].map((atMs) =>
+      at(atMs, call(1, 0, { kind: "alarm", call: call(2, 0), ms: 1_500 })),
+    ),
+    faults: [fault("clock-restart", "end", 1, { delayMs: 90 })],
+    hasPeer: true,
+  },
   "crash-in-a-pipeline": {
     requests: [at(0, call(1, 0, SLEEP)), at(15, call(2, 0, tick(3, 1)))],
     faults: [fault("kill-member", "end", 1, { delayMs: 3 })],
@@ -209,7 +228,7 @@ export function storyPlan(name: string, seed: number): Plan {
   const isRaft = seed % 3 === 0;
   const cls = {
     shardType: isRaft ? "Raft" : "Basic",
-    members: isRaft ? 3 : 1,
+    members: isRaft ? 3 : story.hasPeer === true ? 2 : 1,
     partitions: 1 + (seed % 2),
     holds: !interleaves,
     isIsolated: true,
@@ -221,6 +240,7 @@ export function storyPlan(name: string, seed: number): Plan {
     syncMs,
     hasTinyLimits: false,
     awaitsExpiry,
+    startsAhead: story.startsAhead === true,
     requests,
     faults,
   };

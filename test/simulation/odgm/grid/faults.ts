@@ -28,6 +28,8 @@ export interface FaultTuning {
   readonly share: number;
   /** Acknowledged data of a majority may be destroyed. */
   readonly beyondRepair: boolean;
+  /** The kinds to choose from; absent: all. */
+  readonly among?: readonly string[];
 }
 
 /** One kind of fault; false if it was not possible just now. */
@@ -53,7 +55,7 @@ export class Faults {
   constructor(around: FaultWorld, tuning: FaultTuning) {
     this.around = around;
     this.tuning = tuning;
-    const all = Object.entries(KINDS);
+    const all = Object.entries(KINDS).filter(([name]) => tuning.among?.includes(name) ?? true);
     const some = all.filter(() => around.rng.next() < tuning.share);
     this.kinds = some.length === 0 ? all : some;
   }

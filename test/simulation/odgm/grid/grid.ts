@@ -11,6 +11,7 @@ import type { Recorder } from "../recorder.ts";
 import type { ClientTuning } from "./clients.ts";
 import { Clients } from "./clients.ts";
 import { EventWatch, unrotten } from "./events.ts";
+import { ExpiryWatch, LATE_MS_MAX } from "./expiry.ts";
 import type { FaultTuning } from "./faults.ts";
 import { Faults } from "./faults.ts";
 import { EPOCH_MS } from "./loop.ts";
@@ -75,6 +76,7 @@ export class Grid {
   private readonly faults: Faults;
   private readonly clients: Clients;
   private readonly events: EventWatch | undefined;
+  private readonly expiry: ExpiryWatch;
   private readonly around: Surroundings;
   private readonly outsiders = new Map<MemberId, Machine>();
   readonly violations: string[] = [];
@@ -93,6 +95,7 @@ export class Grid {
     this.events = tuning.hasEvents ? new EventWatch(rng, violation) : undefined;
     const plan = firstPlan(tuning);
     const machines = (): readonly Machine[] => [...this.machines.values()];
+    this.expiry = new ExpiryWatch(world, machines);
     this.around = {
       world,
       network: this.network,
@@ -216,6 +219,12 @@ export class Grid {
       await world.pass(BOOT_MS, () => this.isRaised());
       if (!this.isRaised()) this.violation("liveness: a new grid does not learn of its release");
     }
+    // The release before knows no times to live. The first one makes a partition keep its time.
+    if (tuning.oldShare === 0 && story === undefined) {
+      this.expiry.start();
+      const { groups } = this.operator.plan;
+      await world.pass(BOOT_MS, () => groups.every(({ number }) => this.expiry.has(number)));
+    }
     this.trace(`up; faults: ${faults.names.join(" ")}`);
     clients.start();
     if (story !== undefined) await story.tell(this.stage);
@@ -224,6 +233,7 @@ export class Grid {
     if (this.violations.length > 0) return;
     this.trace("the faults end");
     clients.stop();
+    this.expiry.stop();
     faults.stop();
     await this.heal();
     this.tell();
@@ -246,6 +256,7 @@ export class Grid {
     if (!beyondRepair && clients.seen.unanswered > unanswered) {
       this.violation("liveness: a last read was not answered");
     }
+    if (healed && !beyondRepair) await this.checkExpiry();
     if (healed && this.events !== undefined) await this.checkEvents(this.events);
     if (healed) this.compareStates();
     this.checkHistory();
@@ -283,6 +294,18 @@ export class Grid {
         return group?.isLeading === true && group.level === FEATURE_LEVEL;
       }),
     );
+  }
+
+  private async checkExpiry(): Promise<void> {
+    const wrong = (): readonly string[] =>
+      this.operator.plan.groups.flatMap(({ number, members }) => {
+        const machines = members.flatMap((member) => this.machines.get(member) ?? []);
+        return this.expiry.misjudged(number, machines);
+      });
+    const endMs = this.world.nowMs + LATE_MS_MAX;
+    while (wrong().length > 0 && this.world.nowMs < endMs) await this.world.pass(500);
+    for (const text of wrong()) this.violation(`expiry: ${text}`);
+    await this.world.pass(HEAL_MS, () => this.isWell());
   }
 
   /** As many events as changes, once there was time to hand them out. */

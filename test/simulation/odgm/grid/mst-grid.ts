@@ -8,6 +8,7 @@ import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { Recorder } from "../recorder.ts";
+import { MstExpiry } from "./mst-expiry.ts";
 import { MOVED, MstMachine } from "./mst-machine.ts";
 import { MstOperator } from "./mst-operator.ts";
 import type { Owned } from "./mst-owned.ts";
@@ -25,6 +26,7 @@ const CUT_MS = 75_000;
 /** A move ends in this time once nothing is in its way. */
 const MOVE_MS = 60_000;
 const SKEW_MS = 1_500;
+const JUMPS_MS = [15_000, 2 * 86_400_000, 2 * 86_400_000];
 const moves = slotSet(MOVED);
 const SHARED = ["s0", "s1", "s2"];
 const OWNED_MAX = 24;
@@ -46,6 +48,9 @@ export class MstGrid {
   private readonly readers: MstReaders;
   private readonly shared = new Map<string, Set<number>>();
   private readonly operator: MstOperator;
+  private readonly expiry: MstExpiry;
+  /** The one machine whose clock jumps. Set by the first jump. */
+  private jumping: MstMachine | undefined;
   private values = 0;
   private isCalm = false;
   readonly violations: string[] = [];
@@ -64,6 +69,8 @@ export class MstGrid {
     const { world, machines } = this;
     const around = { world, rng: this.rng, machines: () => machines.values() };
     this.operator = new MstOperator(around, members);
+    const all = (): readonly MstMachine[] => [...machines.values()];
+    this.expiry = new MstExpiry({ world, rng: this.rng, machines: all, violation });
     for (const node of members) this.add(node);
   }
 
@@ -96,6 +103,7 @@ export class MstGrid {
       network,
       rng,
       machine: (other: string) => this.machines.get(other),
+      nodes: () => [...this.machines.keys()],
       trace: (line: string) => this.trace(line),
       violation: (text: string) => this.violation(text),
       count: (what: string) => this.recorder.fault(what),
@@ -121,6 +129,7 @@ export class MstGrid {
     };
     story?.prepare(stage);
     await world.pass(BOOT_MS);
+    this.expiry.watch();
     for (let client = 0; client < 4; client += 1) this.think();
     if (story !== undefined) await story.tell(stage);
     this.fault();
@@ -140,6 +149,7 @@ export class MstGrid {
     // Long enough for deletions to be purged, in some of the runs.
     await world.pass(this.pick(4) === 0 ? CUT_MS : SETTLE_MS, () => this.violations.length > 0);
     if (this.violations.length === 0) this.check();
+    if (this.violations.length === 0) await this.expiry.check(SHARED);
   }
 
   private heal(): void {
@@ -246,6 +256,7 @@ export class MstGrid {
       if (luck < 0.25) this.writeShared();
       else if (luck < 0.5 && this.owned.length < OWNED_MAX) this.writeOwned(this.own());
       else if (luck < 0.85) this.touchOwned();
+      else if (luck < 0.88) this.expiry.write(this.anyMachine);
       else this.readers.look(this.anyMachine);
       this.think();
     });
@@ -390,13 +401,22 @@ export class MstGrid {
         machine.loop?.pause(100 + this.pick(2_000));
         return;
       case "clock-jump":
-        machine.clock.wallOffsetMs += (this.rng.next() - 0.5) * 30_000;
+        this.jump((this.jumping ??= machine));
         return;
       case "slow-disk":
         Object.assign(machine.backend.speed, { fromMs: 5, toMs: 300 });
         later(() => Object.assign(machine.backend.speed, { fromMs: 0.3, toMs: 2 }));
         return;
     }
+  }
+
+  private jump(machine: MstMachine): void {
+    const sizeMs = JUMPS_MS[this.pick(JUMPS_MS.length)] ?? 0;
+    machine.clock.wallOffsetMs = (this.rng.next() - 0.5) * 2 * sizeMs;
+    if (this.pick(2) === 0) return;
+    // A process that starts with the wrong clock takes writes by it while it is cut off.
+    machine.end("kill");
+    if (this.pick(3) > 0) this.cut(machine.node, true, (run) => void this.world.after(4_000, run));
   }
 
   private cut(node: string, isBothWays: boolean, later: (run: () => void) => void): void {

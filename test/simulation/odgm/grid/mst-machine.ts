@@ -20,6 +20,7 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 import { Backend } from "./disk.ts";
 import type { MachineClock } from "./loop.ts";
 import { Loop } from "./loop.ts";
+import { MstClock } from "./mst-clock.ts";
 import type { Network } from "./network.ts";
 import type { World } from "./world.ts";
 
@@ -29,6 +30,8 @@ export interface MstSurroundings {
   readonly network: Network;
   readonly rng: Rng;
   machine(node: string): MstMachine | undefined;
+  /** The machines that are members, with or without a replica. */
+  nodes(): readonly string[];
   trace(line: string): void;
   violation(text: string): void;
   /** Something happened that runs are for. */
@@ -90,6 +93,7 @@ export class MstMachine {
   /** While a process runs. */
   shards: readonly (MstShard | undefined)[] = [];
   loop: Loop | undefined;
+  time: MstClock | undefined;
   membership: MstMembership;
   /** It was taken out of the group. */
   isGone = false;
@@ -139,7 +143,17 @@ export class MstMachine {
     const committer = new Committer(store, { observer, log: silentLogger, timers });
     const isDamaged = (): boolean => engine.damage !== undefined;
     const host = { store, committer, log: silentLogger, node: this.node, isDamaged };
-    const shards = new MstShards({ ...host, time: { clock: loop, timers: loop } });
+    const time = new MstClock(loop, {
+      others: () => this.around.nodes().filter((node) => node !== this.node),
+      send: (to, payload, answered) => this.send({ loop, to, payload }, answered),
+    });
+    this.time = time;
+    const awaitsClock = (): boolean => time.probes.isAwaited;
+    const shards = new MstShards({
+      ...host,
+      time: { clock: time.member, timers: loop },
+      awaitsClock,
+    });
     this.opened = { loop, store, shards };
     this.serve();
     if (!isDamaged()) return;
@@ -209,6 +223,7 @@ export class MstMachine {
       trace(`${this.node} ends: ${how}`);
       this.loop.isOver = true;
       this.loop = undefined;
+      this.time = undefined;
       this.shards = [];
       this.opened = undefined;
       world.after(RESTART_MS.from + rng.next() * (RESTART_MS.to - RESTART_MS.from), () =>
@@ -270,8 +285,9 @@ export class MstMachine {
     }: {
       readonly loop: Loop;
       readonly to: string;
-      readonly partition: number;
-      readonly isMove: boolean;
+      /** Absent: it asks for the clock. */
+      readonly partition?: number;
+      readonly isMove?: boolean;
       readonly payload: Uint8Array;
     },
     answered: (payload: Uint8Array | undefined) => void,
@@ -295,7 +311,11 @@ export class MstMachine {
     network.carry({ from: this.node, to }, loop.atMs, () => {
       const peer = this.around.machine(to);
       const there = peer?.loop;
-      if (there === undefined || peer?.shards[partition] === undefined) {
+      if (partition === undefined && there !== undefined) {
+        there.arrive(() => back(there.atMs, peer?.time?.answer()));
+        return;
+      }
+      if (there === undefined || partition === undefined || peer?.shards[partition] === undefined) {
         back(world.nowMs, undefined);
         return;
       }
@@ -303,7 +323,7 @@ export class MstMachine {
         const shard = peer.shards[partition];
         const answer = (reply: Uint8Array): void => back(there.atMs, reply.slice());
         try {
-          if (isMove) shard?.places.receive(this.node, bytes.slice(), answer);
+          if (isMove === true) shard?.places.receive(this.node, bytes.slice(), answer);
           else shard?.receive(this.node, bytes.slice(), answer);
         } catch {
           // A refusal; the other side hears of it as of any other.

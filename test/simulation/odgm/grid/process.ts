@@ -8,6 +8,7 @@ import type { Group, GroupOptions } from "#workloads/odgm/raft/group.ts";
 import { DEFAULT_GROUP_SETTINGS } from "#workloads/odgm/raft/group.ts";
 import { GroupHost } from "#workloads/odgm/raft/host.ts";
 import type { GroupLinks } from "#workloads/odgm/raft/ports.ts";
+import { sweepExpired } from "#workloads/odgm/shards/expiry-sweeper.ts";
 import type { RaftShardSettings } from "#workloads/odgm/shards/raft/raft-shard.ts";
 import { historyOf, RaftShard } from "#workloads/odgm/shards/raft/raft-shard.ts";
 import { historyProblem } from "#workloads/core/grid/meta/index.ts";
@@ -116,6 +117,7 @@ export class Process {
       committer: this.committer,
       links,
       clock,
+      otherMembers: () => this.otherMembers(),
       timers: loop,
       rng,
       hasher: xxh3,
@@ -128,6 +130,25 @@ export class Process {
         snapshot: () => undefined,
       },
     });
+    this.startSweeping(log);
+  }
+
+  private otherMembers(): readonly MemberId[] {
+    const members = new Set(this.plan.groups.flatMap((group) => group.members));
+    return [...members].filter((member) => member !== this.options.member);
+  }
+
+  /** Without purges, which would raise the versions that clients expect of new objects. */
+  private startSweeping(log: Logger): void {
+    const { host, shards } = this;
+    const member = {
+      clockCheck: host.clockProbes,
+      get collections() {
+        const swept = [...shards.values()].map((shard) => ({ sweep: shard.sweep.bind(shard) }));
+        return [{ shards: swept }];
+      },
+    };
+    sweepExpired(member, host.world, log);
   }
 
   /** Opens what is on the disk; `first` is the plan of a disk that holds none. */
@@ -191,7 +212,7 @@ export class Process {
     const isHere = members.includes(member);
     const sites = { length: this.plan.sites?.count ?? 0 };
     const wanted = wantedGroupOf({ generation: BigInt(generation), sites }, members);
-    const settings = { wanted, leaseReads: tuning.leaseReads };
+    const settings = { wanted, leaseReads: tuning.leaseReads, hasCallFormat: true };
     const known = this.shards.get(number);
     if (known !== undefined) {
       known.configure(settings);
