@@ -1,3 +1,5 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+
 import { expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
@@ -11,28 +13,70 @@ import type { SenderHost } from "./snapshot-out.ts";
 import { CHANGED_KEYS_MAX, SnapshotSender } from "./snapshot-out.ts";
 import { TestDisk } from "./testing/grid.ts";
 
-it("a snapshot resends changed keys during its scan, so that they do not pile up", async () => {
+const CLOCK = { monotonicMs: () => 0 };
+
+/**
+ * Sends a snapshot of these objects, of which a step of the scan reads two. `onChunk` gets the ids
+ * of each chunk, and returns those that change meanwhile, or undefined to refuse the chunk. A reply
+ * takes one turn of the event loop.
+ */
+async function sendSnapshot(
+  ids: readonly string[],
+  messageBytes: number,
+  onChunk: (ids: readonly string[]) => readonly string[] | undefined,
+): Promise<void> {
   const store = new TestDisk();
-  const value = new Uint8Array(1);
-  store.apply("abcdefgh".split("").map((id) => ({ key: objectKey(1, id), value, index: 1 })));
+  store.apply(ids.map((id) => ({ key: objectKey(1, id), value: new Uint8Array(1), index: 1 })));
   const state: { number: number; follower?: (keys: readonly string[]) => void } = { number: 1 };
   const replica = { id: 1, appliedState: state, leadsTerm: () => true };
-  const chunks: string[] = [];
   const sendAndWait = (_to: unknown, message: HostMessage): Promise<boolean> => {
     if (message.kind !== "chunk") return Promise.resolve(true);
-    const ids = message.items.map(({ key }) => parseKey(key).id);
-    chunks.push(ids.length > 2 ? `${ids.length} changed` : ids.join(""));
-    const written = Array.from({ length: 15 }, (_, at) => objectKey(1, `${chunks.length} ${at}`));
-    if (ids.length <= 2) state.follower?.(written.map(keyText));
-    return Promise.resolve(chunks.length < 4);
+    const written = onChunk(message.items.map(({ key }) => parseKey(key).id));
+    state.follower?.((written ?? []).map((id) => keyText(objectKey(1, id))));
+    return nextTurn(written !== undefined);
   };
-  const portions = { messageBytes: 10_000, turnRecords: 2, lastKeys: 1 };
-  const world = { store, rng: seededRng(1), portions, links: {} };
+  const portions = { messageBytes, turnRecords: 2, lastKeys: 1 };
+  const world = { store, rng: seededRng(1), portions, links: {}, clock: CLOCK };
   await new Promise((sent) => {
     const host = { world, sendAndWait, replica: () => replica, sent } as unknown as SenderHost;
     new SnapshotSender(host).start(1 as GroupId, { to: "b" } as unknown as SnapshotRequest);
   });
-  expect(chunks).toEqual(["ab", "cd", "30 changed", "ef"]);
+}
+
+it("a snapshot resends changed keys during its scan, so that they do not pile up", async () => {
+  const chunks: string[] = [];
+  await sendSnapshot("abcdefgh".split(""), 10_000, (ids) => {
+    chunks.push(ids.length > 2 ? `${ids.length} changed` : ids.join(""));
+    if (chunks.length >= 4) return undefined;
+    return ids.length > 2 ? [] : Array.from({ length: 15 }, (_, at) => `${chunks.length} ${at}`);
+  });
+  expect(chunks.slice(0, 4)).toEqual(["ab", "cd", "30 changed", "ef"]);
+});
+
+it("the scan of a snapshot ends although keys change faster than they are sent", async () => {
+  const ids = Array.from({ length: 100 }, (_, at) => `object ${100 + at}`);
+  const busy = Array.from({ length: 30 }, (_, at) => `busy ${at}`);
+  let chunks = 0;
+  let isScanned = false;
+  // Each chunk holds one record.
+  await sendSnapshot(ids, 1, ([id]) => {
+    chunks += 1;
+    isScanned ||= id === ids.at(-1);
+    return isScanned ? undefined : busy;
+  });
+  expect(chunks).toBeLessThan(5 * ids.length);
+});
+
+it("a snapshot within a cluster sends several chunks for each sync of the receiver", async () => {
+  const ids = Array.from({ length: 100 }, (_, at) => `object ${100 + at}`);
+  const unanswered = { now: 0, most: 0 };
+  await sendSnapshot(ids, 1, ([id]) => {
+    unanswered.now += 1;
+    unanswered.most = Math.max(unanswered.most, unanswered.now);
+    setImmediate(() => (unanswered.now -= 1));
+    return id === ids.at(-1) ? undefined : [];
+  });
+  expect(unanswered.most).toBe(8);
 });
 
 it("a snapshot fails instead of reading too many changed keys in its last turn", async () => {
@@ -45,7 +89,7 @@ it("a snapshot fails instead of reading too many changed keys in its last turn",
     },
   };
   const replica = { id: 1, appliedState: state, leadsTerm: () => true, log: silentLogger };
-  const world = { store: new TestDisk(), rng: seededRng(1), links: {} };
+  const world = { store: new TestDisk(), rng: seededRng(1), links: {}, clock: CLOCK };
   const report = await new Promise((resolve) => {
     const sent = (_group: GroupId, outcome: unknown): void => resolve(outcome);
     const host = { world, sendAndWait: () => Promise.resolve(true), replica: () => replica, sent };

@@ -37,8 +37,15 @@ const ROUNDS_MAX = 20;
 const ROUND_FACTOR = 20;
 /** A snapshot fails when more keys wait for resending. This bounds memory and the last turn. */
 export const CHANGED_KEYS_MAX = 250_000;
+/**
+ * After a round, the scan sends at least one message for this many of the round. So it reaches its
+ * end even if keys change faster than they are sent.
+ */
+const SCAN_SHARE = 3;
 /** 64 KiB chunks under way to another cluster: 2 MiB, or 160 Mbit/s at a round trip of 100 ms. */
-const CHUNKS_MAX = 32;
+const REMOTE_CHUNKS_MAX = 32;
+/** Within a cluster: 512 KiB for each sync of the receiver, or 50 MB/s at 10 ms per sync. */
+const LOCAL_CHUNKS_MAX = 8;
 
 /** What a sender needs of its host. */
 export interface SenderHost {
@@ -100,22 +107,20 @@ export class SnapshotSender {
     const { changed, isComplete } = followChanges(replica, request);
     const isCurrent = (): boolean => isComplete() && this.isCurrent(replica, request, state);
     const isRemote = world.links.isRemote?.(request.to) ?? false;
-    const window = isRemote ? new SendWindow(world.clock, CHUNKS_MAX) : undefined;
+    const window = new SendWindow(world.clock, isRemote ? REMOTE_CHUNKS_MAX : LOCAL_CHUNKS_MAX);
     let bytes = 0;
     try {
       if (!(await this.host.sendAndWait(request.to, { kind: "begin", ...name }))) return undefined;
       const send = async (parts: Iterable<readonly SnapshotItem[]>): Promise<boolean> => {
         for (const items of parts) {
           const size = items.reduce((sum, item) => sum + itemBytes(item), 0);
-          if (window !== undefined && !(await window.waitForRoom(size))) return false;
+          if (!(await window.waitForRoom(size))) return false;
           if (!isCurrent()) return false;
-          const reply = this.host.sendAndWait(request.to, { kind: "chunk", ...name, items });
-          if (window !== undefined) window.add(reply, size);
-          else if (!(await reply)) return false;
+          window.add(this.host.sendAndWait(request.to, { kind: "chunk", ...name, items }), size);
           bytes += size;
         }
         // A key occurs once in these parts, but may occur again in the next ones.
-        return window?.drain() ?? true;
+        return window.drain();
       };
       if (!(await this.sendRecords(send, changed, state.number))) return undefined;
       // Entries that changed nothing have left no trace in the record yet, such as the one by which
@@ -148,17 +153,25 @@ export class SnapshotSender {
     number: number,
   ): Promise<boolean> {
     const { lastKeys } = this.portions;
+    const scan = { isOver: false, owed: 0 };
+    function* counted<Part>(parts: Iterable<Part>): Iterable<Part> {
+      for (const part of parts) {
+        scan.owed += 1;
+        yield part;
+      }
+    }
     const resend = (): Promise<boolean> => {
       const keys = [...changed];
       changed.clear();
-      return send(this.valuesOf(keys, number));
+      scan.owed = 0;
+      return send(counted(this.valuesOf(keys, number)));
     };
     const records = this.records(number)[Symbol.iterator]();
-    const scan = { isOver: false };
     function* untilRound(): Iterable<readonly SnapshotItem[]> {
       for (let next = records.next(); next.done !== true; next = records.next()) {
         yield next.value;
-        if (changed.size > lastKeys * ROUND_FACTOR) return;
+        scan.owed -= SCAN_SHARE;
+        if (scan.owed <= 0 && changed.size > lastKeys * ROUND_FACTOR) return;
       }
       scan.isOver = true;
     }
