@@ -1,6 +1,6 @@
 // A page that lies behind more deleted objects than one step skips.
 import { create } from "@bufbuild/protobuf";
-import { expect, it } from "@jest/globals";
+import { expect, it, jest } from "@jest/globals";
 
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 
@@ -24,23 +24,30 @@ async function listed({ timeoutMs = 600_000, isServed = true, mayBeShort = false
   const collection = {
     spec: create(CollectionSpecSchema),
     shards: isServed ? [shard] : [],
+    isRebalancing: true,
     refusalOfSpans: () => undefined,
   };
   const page = { prefix: "", after: undefined, limit: 2, mayBeShort };
   // Of a call and a collection, a listing needs only these fields.
   const listing = { call: { timeoutMs, headers: {} }, collection, page, shard };
   traffic.records = 0;
+  const reads = jest.spyOn(shard, "whenReadable");
   const found = new Promise<unknown>((resolve) => {
     listHere(listing as unknown as ObjectListing, resolve);
   });
   const readInFirstTurn = traffic.records;
-  return { readInFirstTurn, found: await found };
+  return { readInFirstTurn, found: await found, wishes: reads.mock.calls.map(([wish]) => wish) };
 }
 
 it("a listing continues in later turns until its page is full", async () => {
   const { readInFirstTurn, found } = await listed({});
   expect(found).toMatchObject({ items: [{ id: "a" }, { id: "y" }], resumeAfter: undefined });
   expect(readInFirstTurn).toBe(SKIPPED_MAX + 1);
+});
+
+it("a strong listing asks the other replicas only once, however many steps it takes", async () => {
+  const { wishes } = await listed({});
+  expect(wishes.map(({ strong }) => strong)).toEqual([true, false, false, false]);
 });
 
 it.each([

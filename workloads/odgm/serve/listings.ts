@@ -51,8 +51,9 @@ export function answerObjectList(listing: ObjectListing, respond: Responder): vo
 
 /**
  * Reads a page, and calls `done` once. A page behind many deleted objects takes one step per turn
- * of the event loop, each a read of its own, until the call's deadline. One that may be short ends
- * after half of that time, and has `resumeAfter`.
+ * of the event loop, until the call's deadline. One that may be short ends after half of that time,
+ * and has `resumeAfter`. Only the first step waits for other replicas: the state that it has read
+ * is recent enough, and so is every later one.
  */
 export function listHere(
   listing: ObjectListing,
@@ -62,8 +63,9 @@ export function listHere(
   const endsAtMs = performance.now() + call.timeoutMs;
   const halfTimeMs = endsAtMs - call.timeoutMs / 2;
   const items: ObjectItem[] = [];
+  let wish = listWish(listing);
   const step = (after: string | undefined): void => {
-    shard.whenReadable(listWish(listing), (failure, holds) => {
+    shard.whenReadable(wish, (failure, holds) => {
       const found = failure ?? listStep(listing, { after, limit: page.limit - items.length });
       if (found instanceof GrpcFailure) done(found);
       else if (holds?.() === false) step(after);
@@ -73,8 +75,12 @@ export function listHere(
   const accept = ({ items: more, resumeAfter }: ObjectPage): void => {
     for (const item of more) items.push(item);
     const endsEarly = page.mayBeShort === true && performance.now() >= halfTimeMs;
-    if (resumeAfter === undefined || endsEarly) done({ items, resumeAfter });
-    else nodeTimers.endOfTurn(() => resume(resumeAfter));
+    if (resumeAfter === undefined || endsEarly) {
+      done({ items, resumeAfter });
+      return;
+    }
+    wish = { strong: false, boundMs: undefined, marks: [shard.mark], waitMs: wish.waitMs };
+    nodeTimers.endOfTurn(() => resume(resumeAfter));
   };
   const resume = (after: string): void => {
     const where = `partition ${shard.partition}`;
