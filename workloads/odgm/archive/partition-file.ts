@@ -53,6 +53,7 @@ export async function writePartition(
     store.write(path, sum.of(chunks)),
   );
   const { bytes, sha256 } = sum.result();
+  const versionFloor = Number(end?.versionFloor ?? 0n);
   const file = {
     bytes,
     sha256,
@@ -63,6 +64,7 @@ export async function writePartition(
       : {}),
     ...(durableCalls > 0 ? { durableCalls } : {}),
     ...(callFormat > 1 ? { callFormat } : {}),
+    ...(versionFloor > 0 ? { versionFloor } : {}),
   };
   await checkFile(store, path, file);
   return file;

@@ -44,6 +44,7 @@ export interface RestoreTargetOptions {
   readonly withCalls: boolean;
   readonly withDurableCalls: boolean;
   readonly withCallFormat: boolean;
+  readonly versionFloor: number;
 }
 
 /** One collection during one attempt of a restore. */
@@ -95,8 +96,9 @@ export class RestoreTarget {
   /** Takes every partition out of service and empties it. */
   async begin(): Promise<void> {
     const { members, spec, replace, withCalls } = this.#options;
+    const versionFloor = BigInt(this.#options.versionFloor);
     for (const partition of this.#partitions) {
-      const request = { ...this.#at(partition), replace, withCalls };
+      const request = { ...this.#at(partition), replace, withCalls, versionFloor };
       const answer = await members.lead(spec, partition.number, (client) =>
         client.beginImport(request, { timeoutMs: BEGIN_MS }),
       );

@@ -128,6 +128,8 @@ async function targetOf(
     withCalls,
     withDurableCalls: hasDurableCalls(found),
     withCallFormat: found.files.some(hasCallFormat),
+    // A partition can get the slots of any file.
+    versionFloor: found.files.reduce((most, file) => Math.max(most, file.versionFloor ?? 0), 0),
   };
   await checkObjectIds(members, spec, objectIdsOf(found.objectIds), () =>
     new RestoreTarget({ ...options, replace: false }).check(),

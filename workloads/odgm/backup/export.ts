@@ -12,7 +12,9 @@ import type { StoreSnapshot, StoreWrite } from "#workloads/core/grid/store/index
 import {
   afterShard,
   decodeRecord,
+  decodeVersionFloor,
   firstObject,
+  isVersionFloorKey,
   parseKey,
   RECORD_KIND,
 } from "#workloads/core/grid/store/index.ts";
@@ -45,8 +47,15 @@ export async function* exportPartition(
   // Each Mst replica has its own events, and Mst partitions have no invocations.
   const snapshot = await copyOf(member, { collection, shard, withCalls: withCalls && !isMst });
   try {
-    const end = { withCalls, records: 0n, objects: 0n, callRecords: 0n, pendingCalls: 0n };
-    for await (const part of partsOf(snapshot, (item) => belongsTo(shard, item))) {
+    const counts = { records: 0n, objects: 0n, callRecords: 0n, pendingCalls: 0n };
+    const end = { withCalls, ...counts, versionFloor: 0n };
+    // Older releases cannot restore the floor as a record, so it goes into the last part.
+    const isWanted = (item: StoreWrite): boolean => {
+      if (!isVersionFloorKey(item.key.subarray(NUMBER_BYTES))) return belongsTo(shard, item);
+      end.versionFloor = BigInt(decodeVersionFloor(valueOf(item)));
+      return false;
+    };
+    for await (const part of partsOf(snapshot, isWanted)) {
       const calls = part.filter(isOwnRecord);
       end.records += BigInt(part.length);
       end.objects += BigInt(part.filter((item) => isObject(item, isMst)).length);

@@ -31,6 +31,7 @@ import {
   firstObject,
   parseKey,
   RECORD_KIND,
+  versionFloorRecord,
 } from "#workloads/core/grid/store/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -47,6 +48,8 @@ import { refuseAt, requireEmpty } from "./refusals.ts";
 /** Restores are moves with numbers that the operator never comes to. */
 const FIRST_ID = 2 ** 52;
 const RESTORE_MAX = 2n ** 48n;
+/** Versions above a floor must remain exact numbers. */
+const FLOOR_MAX = 2n ** 52n;
 const ALL_SLOTS: readonly SlotSpan[] = [{ first: 0, last: ODGM_SLOTS.count - 1 }];
 /** Objects or entries that one command removes. A replica applies it in one turn. */
 const WIPE_MAX = 1_000;
@@ -133,7 +136,9 @@ class Target {
     this.#chain = Number(place.attempt);
   }
 
-  check({ replace, withCalls, withDurableCalls, withCallFormat }: BeginImportRequest): void {
+  check(request: BeginImportRequest): void {
+    const { replace, withCalls, withDurableCalls, withCallFormat, versionFloor } = request;
+    if (versionFloor > FLOOR_MAX) throw refuse("INVALID_REQUEST", "the version floor is too high");
     const { ledger } = this.#slots;
     if (ledger.hasArrived(this.#id)) return;
     const isMoving =
@@ -169,7 +174,14 @@ class Target {
       requireEmpty(this.#place, objects);
     }
     const move = { id: this.#id, chain: this.#chain, spans: this.#spans() };
-    return { done: false, parts: await this.#clear(move) };
+    const parts = await this.#clear(move);
+    const floor = Number(request.versionFloor);
+    // A floor would end the rollback that a class keeps by deferring new formats.
+    if (floor === 0 || this.#shard.invocations?.hasCallFormat() !== true) {
+      return { done: false, parts };
+    }
+    await this.take(parts + 1, [{ kind: "put", ...versionFloorRecord(floor) }]);
+    return { done: false, parts: parts + 1 };
   }
 
   async take(part: number, changes: readonly PartChange[]): Promise<void> {

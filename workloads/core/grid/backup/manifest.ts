@@ -31,6 +31,8 @@ export interface BackupFile {
   readonly durableCalls?: number;
   /** The format of its records of calls. Absent: 1. */
   readonly callFormat?: number;
+  /** The partition's version floor, which stands for its purged objects. Absent: it has none. */
+  readonly versionFloor?: number;
   /** RFC 3339: every write that was answered before is in it. */
   readonly at: string;
 }
@@ -191,7 +193,8 @@ function isFile(value: unknown): boolean {
     isInside &&
     typeof sha256 === "string" &&
     /^[0-9a-f]{64}$/.test(sha256) &&
-    numbers.every((key) => Number.isSafeInteger(value[key]))
+    numbers.every((key) => Number.isSafeInteger(value[key])) &&
+    Number.isSafeInteger(value["versionFloor"] ?? 0)
   );
 }
 

@@ -25,12 +25,12 @@ export function isVersionFloorKey(key: Uint8Array): boolean {
 /** The partition's floor; 0 if it has none. */
 export function readVersionFloor(reader: FloorReader): number {
   const stored = reader.get(floorKey(reader.number));
-  return stored === undefined ? 0 : decodeFloor(stored.value);
+  return stored === undefined ? 0 : decodeVersionFloor(stored.value);
 }
 
 /** Raises the floor to that of another partition, whose slots arrive with this record. */
 export function adoptVersionFloor(record: Uint8Array, writer: FloorWriter): void {
-  raiseFloor(decodeFloor(record), writer);
+  raiseFloor(decodeVersionFloor(record), writer);
 }
 
 /**
@@ -52,14 +52,27 @@ export function purgeTombstones(ids: readonly string[], writer: FloorWriter): vo
 
 function raiseFloor(floor: number, writer: FloorWriter): void {
   if (floor <= readVersionFloor(writer)) return;
-  writer.set(floorKey(writer.number), new WireWriter().varint(1, floor).finish());
+  writer.set(floorKey(writer.number), encodeVersionFloor(floor));
+}
+
+/** The record of a floor, with a key that has no shard number. */
+export function versionFloorRecord(floor: number): {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+} {
+  return { key: floorKey(0).subarray(4), value: encodeVersionFloor(floor) };
+}
+
+function encodeVersionFloor(floor: number): Uint8Array {
+  return new WireWriter().varint(1, floor).finish();
 }
 
 function floorKey(shard: number): Uint8Array {
   return recordKey(shard, "", RECORD_KIND.versionFloor);
 }
 
-function decodeFloor(record: Uint8Array): number {
+/** The floor that a record holds. */
+export function decodeVersionFloor(record: Uint8Array): number {
   let floor = 0;
   scanFields(record, (number, varint) => {
     if (number === 1) floor = varint;

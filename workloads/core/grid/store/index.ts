@@ -9,9 +9,11 @@ export { firstEndMs, hasEnded, planEnding, recordAsOf } from "./expiry.ts";
 export type { Ending } from "./expiry.ts";
 export {
   adoptVersionFloor,
+  decodeVersionFloor,
   isVersionFloorKey,
   purgeTombstones,
   readVersionFloor,
+  versionFloorRecord,
 } from "./floor.ts";
 export {
   afterObject,
