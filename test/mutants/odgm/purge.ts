@@ -9,6 +9,9 @@ const inPurge = testsOf(`${SHARDS}/purge.test.ts`);
 const VERSIONS = inPurge("a Basic partition repeats no version of a purged object");
 const CREATED = "keeps an object that is created again before or after the purge is decided";
 const METHODS = inPurge("a Raft leader commits the methods that run beside each step of a purge");
+const SEEDS = testsOf("test/simulation/odgm/grid.test.ts")(
+  "a grid that purges repeats no version and no token",
+);
 
 /** Purges on Basic and Raft shards. */
 export const PURGE_MUTANTS: readonly Mutant[] = [
@@ -18,7 +21,7 @@ export const PURGE_MUTANTS: readonly Mutant[] = [
     file: `${STORE}/object.ts`,
     find: "stored?.version ?? reader.versionFloor()",
     replace: "stored?.version ?? 0",
-    killers: [VERSIONS],
+    killers: [VERSIONS, SEEDS],
   },
   {
     id: "version-floor-falls",
@@ -67,6 +70,22 @@ export const PURGE_MUTANTS: readonly Mutant[] = [
     find: "storedToken(id, state).term <= this.tokenFloor",
     replace: "true",
     killers: [inPurge("a Raft leader keeps a token that is issued just before the purge")],
+  },
+  {
+    id: "token-floor-lost-at-restart",
+    breaks: "replicas issue different tokens after a restart or a snapshot",
+    file: `${SHARDS}/raft/raft-machine.ts`,
+    find: "this.tokenFloor = counters.tokenFloor;",
+    replace: "",
+    killers: [SEEDS],
+  },
+  {
+    id: "purged-token-counts-again",
+    breaks: "a superseded call commits once the newer token is purged",
+    file: `${SHARDS}/raft/raft-machine.ts`,
+    find: "return this.tokenFloor > 0 && token.term <= this.tokenFloor;",
+    replace: "return false;",
+    killers: [SEEDS],
   },
   {
     id: "lease-reads-a-token-being-purged",

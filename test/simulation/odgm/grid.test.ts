@@ -39,6 +39,20 @@ describe("a grid of whole shard groups", () => {
   });
 });
 
+describe("a grid that purges", () => {
+  it(
+    "repeats no version and no token",
+    async () => {
+      for (const seed of [18, 21, 63]) {
+        const recorder = new Recorder({ keepsAll: false });
+        expect([seed, await runGrid({ seed }, recorder)]).toEqual([seed, []]);
+        expect(recorder.faults["version-floor"]).toBeGreaterThan(0);
+      }
+    },
+    TIMEOUT_MS,
+  );
+});
+
 describe("the count of events", () => {
   it("is compared with a replica of which nothing has rotted unread", () => {
     const group = 1 as GroupId;

@@ -63,6 +63,8 @@ export const suite: Suite = {
     "left-out": 10,
     "begins-anew": 10,
     purged: 200,
+    "version-floor": 20,
+    "token-floor": 20,
     "session-read": 1_000,
     "bounded-read": 600,
     "slots-moved": 40,

@@ -11,6 +11,7 @@ import type * as Table from "#workloads/gateway/routing/table.ts";
 import type * as MemberTime from "#workloads/odgm/base/member-clock.ts";
 import type * as RandomText from "#workloads/odgm/base/random-text.ts";
 import type * as Odgm from "#workloads/odgm/process/odgm.ts";
+import type * as Purges from "#workloads/odgm/shards/purge.ts";
 import type * as Ballast from "#workloads/odgm/storage/ballast.ts";
 import type * as DataDir from "#workloads/odgm/storage/data-dir.ts";
 import type * as Clock from "#workloads/platform/clock/index.ts";
@@ -49,6 +50,9 @@ export async function loadProduct(root: string) {
   const clockPath = "workloads/odgm/base/member-clock.ts";
   const time = existsSync(join(root, clockPath)) && (await load<typeof MemberTime>(clockPath));
   if (time !== false) divideClock(time);
+  const purges = { areFrequent: false };
+  // Releases up to 28b0dd5a do not purge.
+  if (existsSync(join(root, PURGES))) pacePurges(await load<typeof Purges>(PURGES), purges);
   const { randomText } = await load<typeof RandomText>("workloads/odgm/base/random-text.ts");
   return {
     ...(await load<typeof OdgmEnv>("api/workload/odgm.ts")),
@@ -66,6 +70,8 @@ export async function loadProduct(root: string) {
     guardClock: (): void => {
       if (time !== false) time.memberClock.guard();
     },
+    /** Each seed sets `areFrequent` before its pods start. */
+    purges,
     /** Discards the pooled random bytes of the last seed. */
     emptyPools: (): void => void randomText(4096),
   };
@@ -95,6 +101,26 @@ function divideClock({ memberClock, MemberClock }: typeof MemberTime): void {
     };
     Object.defineProperty(memberClock, name, { get });
   }
+}
+
+const PURGES = "workloads/odgm/shards/purge.ts";
+const PURGE_STEP_MS = 30;
+
+/** With `areFrequent`, one pass follows the other, so that purges meet calls and faults. */
+function pacePurges(
+  { Purge: { prototype }, PURGE_PAUSE_MS }: typeof Purges,
+  pace: { readonly areFrequent: boolean },
+): void {
+  const step = Reflect.get(prototype, "step");
+  const started = new WeakSet<Purges.Purge>();
+  prototype.step = function (this: Purges.Purge, monotonicMs: number): boolean {
+    if (!pace.areFrequent) return step.call(this, monotonicMs);
+    const speed = PURGE_PAUSE_MS / PURGE_STEP_MS;
+    if (!started.has(this))
+      setInterval(() => step.call(this, performance.now() * speed), PURGE_STEP_MS);
+    started.add(this);
+    return false;
+  };
 }
 
 const TASK = Symbol("task");

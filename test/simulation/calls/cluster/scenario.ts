@@ -37,7 +37,10 @@ export async function runPlan(
     if (showsLogs && cause instanceof Error) history.note(cause.stack ?? "");
   });
   enter({ kernel, network: new Network(kernel) });
-  for (const product of new Set([versions.first, versions.own])) product.emptyPools();
+  for (const product of new Set([versions.first, versions.own])) {
+    product.emptyPools();
+    product.purges.areFrequent = plan.hasTinyLimits;
+  }
   await kernel
     .run(() => director(versions, plan, history, showsLogs))
     .catch((cause: unknown) => history.problems.push(`ending: ${errorReasons(cause)}`));

@@ -20,6 +20,8 @@ export interface ClientWorld {
   readonly network: Network;
   readonly rng: Rng;
   readonly groups: readonly GroupId[];
+  /** Clients then delete more often, and a deleted object can show version 0. */
+  readonly hasPurges: boolean;
   /** Machines that may answer. */
   machines(): readonly Machine[];
   violation(text: string): void;
@@ -166,6 +168,7 @@ export class Clients {
     const { rng } = this.around;
     client.requests += 1;
     const value = `${client.name}.${client.requests}`;
+    if (this.around.hasPurges && rng.next() < 0.25) return { kind: "delete" };
     const dice = rng.next();
     if (dice < 0.4) return { kind: "read" };
     if (dice < 0.75) return { kind: "write", value };
@@ -437,7 +440,8 @@ export class Clients {
             return;
           }
           this.seen.followerReads += 1;
-          if (found.version < own.version) {
+          const isPurged = this.around.hasPurges && found.version === 0;
+          if (found.version < own.version && !isPurged) {
             const text = `${machine.member} shows version ${found.version} of ${group}/${own.id}`;
             this.around.violation(
               `read your writes: ${text} to ${client.name}, which wrote ${own.version}`,

@@ -6,6 +6,7 @@ import { FEATURE_LEVEL, FEATURE_LEVEL_FIRST } from "#workloads/core/grid/raft/in
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { stateRanges } from "#workloads/odgm/raft/keys.ts";
 
+import type { Verdict } from "../../../support/linearizability.ts";
 import { checkLinearizable, tellViolation } from "../../../support/linearizability.ts";
 import type { Recorder } from "../recorder.ts";
 import type { ClientTuning } from "./clients.ts";
@@ -18,10 +19,13 @@ import { EPOCH_MS } from "./loop.ts";
 import type { Surroundings } from "./machine.ts";
 import { Machine } from "./machine.ts";
 import { Network } from "./network.ts";
+import type { ObjectOutput } from "./objects.ts";
 import { OBJECT_MODEL } from "./objects.ts";
 import { Operator } from "./operator.ts";
 import type { Plan } from "./plan.ts";
 import type { GroupTuning } from "./process.ts";
+import { PURGED_MODEL, withAnswers } from "./purged-objects.ts";
+import { PurgeWatch } from "./purges.ts";
 import type { Stage, Story } from "./stage.ts";
 import { Watch } from "./watch.ts";
 import { World } from "./world.ts";
@@ -44,6 +48,8 @@ export interface GridTuning {
   readonly drift: number;
   /** Every change calls a function. */
   readonly hasEvents: boolean;
+  /** Leaders purge tombstones and tokens. Versions then jump, so events cannot be counted. */
+  readonly hasPurges: boolean;
   /** Absent: the generations have no sites. */
   readonly sites?: number;
 }
@@ -77,6 +83,7 @@ export class Grid {
   private readonly clients: Clients;
   private readonly events: EventWatch | undefined;
   private readonly expiry: ExpiryWatch;
+  private readonly purges: PurgeWatch | undefined;
   private readonly around: Surroundings;
   private readonly outsiders = new Map<MemberId, Machine>();
   readonly violations: string[] = [];
@@ -93,6 +100,7 @@ export class Grid {
     this.network = new Network(world, rng, count);
     this.watch = new Watch(violation, () => EPOCH_MS + world.nowMs);
     this.events = tuning.hasEvents ? new EventWatch(rng, violation) : undefined;
+    this.purges = tuning.hasPurges ? new PurgeWatch({ rng, violation, count }) : undefined;
     const plan = firstPlan(tuning);
     const machines = (): readonly Machine[] => [...this.machines.values()];
     this.expiry = new ExpiryWatch(world, machines);
@@ -113,7 +121,7 @@ export class Grid {
     );
     const groups = plan.groups.map(({ number }) => number);
     const clientWorld = { world, network: this.network, rng, groups, machines, violation };
-    this.clients = new Clients(clientWorld, tuning.clients);
+    this.clients = new Clients({ ...clientWorld, hasPurges: tuning.hasPurges }, tuning.clients);
     for (let at = 0; at < tuning.machines; at += 1) this.newMachine();
   }
 
@@ -192,7 +200,10 @@ export class Grid {
         }
       },
       changed: (group) => this.watch.changed(group),
-      opened: (group, shard, loop) => this.events?.follow(group, shard, loop),
+      opened: (group, shard, loop) => {
+        this.events?.follow(group, shard, loop);
+        this.purges?.follow(group, shard, loop);
+      },
       watched: (who, options) => this.watch.watched(who, options),
     };
   }
@@ -235,6 +246,7 @@ export class Grid {
     clients.stop();
     this.expiry.stop();
     faults.stop();
+    this.purges?.stop();
     await this.heal();
     this.tell();
   }
@@ -258,6 +270,8 @@ export class Grid {
     }
     if (healed && !beyondRepair) await this.checkExpiry();
     if (healed && this.events !== undefined) await this.checkEvents(this.events);
+    // The last purge can be committed after the replicas were equal.
+    if (healed && this.purges !== undefined) await world.pass(HEAL_MS, isWell);
     if (healed) this.compareStates();
     this.checkHistory();
   }
@@ -350,7 +364,10 @@ export class Grid {
   }
 
   private checkHistory(): void {
-    const found = checkLinearizable(this.clients.finalHistory(), OBJECT_MODEL);
+    const history = this.clients.finalHistory();
+    const found: Verdict<unknown, ObjectOutput> = this.tuning.hasPurges
+      ? checkLinearizable(withAnswers(history), PURGED_MODEL)
+      : checkLinearizable(history, OBJECT_MODEL);
     if (found.kind === "linearizable") return;
     if (found.kind === "undecided") this.violation(`linearizability: undecided for ${found.key}`);
     else this.violation(`linearizability: ${tellViolation(found).join("\n    ")}`);

@@ -8,6 +8,8 @@ import { Grid } from "./grid.ts";
 /** One in so many is large, and one in so many goes beyond repair. */
 const LARGE_EVERY = 60;
 const BEYOND_EVERY = 12;
+/** The seeds with these remainders by 7 purge. */
+const PURGING = [0, 4];
 /** Keeps the draws that choose a grid apart from those in it. */
 const APART = 3_000_000_000;
 
@@ -43,8 +45,14 @@ export function tuningOf(seed: number, steps?: number): GridTuning {
     oldShare: [0, 0.5, 1][pick(3)] ?? 0,
     drift: pick(2) === 0 ? 0 : 0.02,
   };
+  if (PURGING.includes(seed % 7)) {
+    // Purges need the newest release, and a leader that lasts for a few passes between faults.
+    const faults = { ...tuning.faults, everyMs: tuning.faults.everyMs + 500 };
+    const calmer = { faults, faultMs: steps ?? faultMs + 4_000, oldShare: 0 };
+    return { ...tuning, ...calmer, hasPurges: true, hasEvents: false };
+  }
   // The release before knows no events: what is written while it takes part calls nothing.
-  return { ...tuning, hasEvents: tuning.oldShare === 0 && seed % 2 === 0 };
+  return { ...tuning, hasPurges: false, hasEvents: tuning.oldShare === 0 && seed % 2 === 0 };
 }
 
 /** Runs one; what was violated. */

@@ -68,6 +68,7 @@ async function runRaft(
     // No earlier release serves sites.
     oldShare: 0,
     hasEvents: true,
+    hasPurges: false,
   };
   recorder.line(`${plot}, round trip ${map.roundTripMs} ms, ${JSON.stringify(tuning)}`);
   const grid = new Grid(seed, tuning, recorder);
