@@ -10,6 +10,7 @@ const MOVER = "workloads/odgm/moves/slot-mover.ts";
 const inMoves = testsOf(`${MOVES}/moves.test.ts`);
 const inMover = testsOf("workloads/odgm/moves/slot-mover.test.ts");
 const REOPENS = "serves the slots again if the leader changes after the cut-over";
+const FULL = "serves the slots again if the target is full after the cut-over and the leader";
 const ORDER: Killer = inMoves("a ledger takes parts of the newest attempt only, in their order");
 const AGAIN: Killer = inMoves("a move of slots sends again what is written behind the copy");
 
@@ -94,6 +95,34 @@ export const MOVES_MUTANTS: readonly Mutant[] = [
     find: "    await this.#sendPart([]);\n",
     replace: "    if (isCutOver) await this.#reopen();\n    await this.#sendPart([]);\n",
     killers: [inMover("a move that mirrors calls is not reopened once the target serves")],
+  },
+  {
+    id: "events-not-swept",
+    breaks: "an event that was delivered or cancelled between two attempts returns at the target",
+    file: "workloads/odgm/shards/slots.ts",
+    find: "ranges: callRanges,",
+    replace: "ranges: (shard) => callRanges(shard).slice(1),",
+    killers: [
+      inMover(
+        "a move that mirrors calls does not bring back an event that the source has delivered after reopening",
+      ),
+    ],
+  },
+  {
+    id: "slots-closed-while-the-target-is-full",
+    breaks: "callers wait until the target's disk has room",
+    file: MOVER,
+    find: "isMirrored ? this.#sendLastOrReopen(copy) : this.#sendLast(copy)",
+    replace: "this.#sendLast(copy)",
+    killers: [inMover(`a move that mirrors calls ${FULL} stays`)],
+  },
+  {
+    id: "full-target-cannot-be-fenced",
+    breaks: "after a leader change, callers wait until the target's disk has room",
+    file: "workloads/odgm/moves/move-target.ts",
+    find: " && command.changes.length > 0",
+    replace: "",
+    killers: [inMover(`a move that mirrors calls ${FULL} changes`)],
   },
   {
     id: "late-sweep-applied",

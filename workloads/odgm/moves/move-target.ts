@@ -94,7 +94,7 @@ export class MoveTarget {
     const local = collection.shards.find((shard) => shard.partition === partition);
     if (local?.slots !== undefined && local.lead.kind === "here") {
       const { slots } = local;
-      if (command.kind === "take" && !member.mayGrow) return Promise.resolve(diskFull(partition));
+      if (needsRoom(command) && !member.mayGrow) return Promise.resolve(diskFull(partition));
       return new Promise((resolve) => slots.run(command, resolve));
     }
     const replicas = replicasOf(collection.spec, partition);
@@ -165,12 +165,17 @@ export function answerMove(member: Member, call: DataCall, respond: Responder): 
   if (lead.kind !== "here") {
     return toLeader(member, { call, collection, partition, lead }, respond);
   }
-  if (command.kind === "take" && !member.mayGrow) throw diskFull(partition);
+  if (needsRoom(command) && !member.mayGrow) throw diskFull(partition);
   slots.run(command, (outcome) => {
     if (outcome instanceof GrpcFailure) respond.fail(outcome);
     else respond.ok([encodeMoveOutcome(outcome)]);
   });
   return undefined;
+}
+
+/** An empty part passes on a full disk, because the source cannot reopen its slots without it. */
+export function needsRoom(command: MoveCommand): boolean {
+  return command.kind === "take" && command.changes.length > 0;
 }
 
 function diskFull(partition: number): GrpcFailure {

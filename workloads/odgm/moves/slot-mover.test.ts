@@ -39,6 +39,7 @@ import { COMMAND_LEVELS } from "../shards/raft/raft-commands.ts";
 import { RaftShard } from "../shards/raft/raft-shard.ts";
 import type { WriteOutcome } from "../shards/shard.ts";
 import type { MoveCollection } from "./move-target.ts";
+import { needsRoom } from "./move-target.ts";
 import type { MoverHost } from "./slot-mover.ts";
 import { moveProgressOf, SlotMover } from "./slot-mover.ts";
 
@@ -124,6 +125,8 @@ class Town {
   spec = specOf(undefined, 1n);
   /** Hears of each command before a partition runs it. The command is lost if this is false. */
   lets: (command: MoveCommand) => boolean = () => true;
+  /** False while the target's disk is full. */
+  mayGrow = true;
   private readonly hasCallFormat: boolean;
   private readonly supports: (member: MemberId) => number;
 
@@ -177,9 +180,12 @@ class Town {
         return spec();
       },
     };
+    const mayGrow = (): boolean => this.mayGrow;
     const member: MoverHost = {
       incarnation: id,
-      mayGrow: true,
+      get mayGrow() {
+        return mayGrow();
+      },
       owner: { ordinal: ABC.indexOf(id) },
       collections: [collection],
       peers: { linkTo: (to) => ({ call: (call, done) => this.carry(id, to, call, done) }) },
@@ -212,6 +218,10 @@ class Town {
       assert(command !== undefined, "a command that can be read");
       if (shard?.lead.kind !== "here") {
         reply({ code: status.UNAVAILABLE, reason: "NO_LEADER" });
+        return;
+      }
+      if (needsRoom(command) && !this.mayGrow) {
+        reply({ code: status.RESOURCE_EXHAUSTED, reason: "STORAGE_FULL" });
         return;
       }
       shard.slots.run(command, (outcome) => {
@@ -571,6 +581,75 @@ describe("a move that mirrors calls", () => {
     await town.reach(SlotMoveProgress.CLEANED);
     await led(town);
     expect(alarmsAtTarget(town)).toHaveLength(ALARMS - 1);
+  });
+
+  /** Sets a value at the source, which fires an event that waits. */
+  async function fire(town: Town): Promise<void> {
+    town.listener.isAway = true;
+    const sets = [{ key: "v", value: utf8Encode("1") }];
+    let isDone = false;
+    town.shard(0)?.write({ kind: "mutate", id, sets, deletes: [], create: true }, OPTIONS, () => {
+      isDone = true;
+    });
+    await town.grid.time.until(() => isDone, "the write");
+  }
+
+  it("does not bring back an event that the source has delivered after reopening", async () => {
+    const town = await copied();
+    await fire(town);
+    await crashAt(town, "arrive", () => Promise.resolve());
+    town.say(SlotMoveState.COPYING);
+    town.lets = () => true;
+    await town.grid.time.until(() => town.leader(0) !== undefined && !isClosed(town), "reopened");
+    town.listener.isAway = false;
+    await town.grid.time.until(() => town.listener.heard.has(id), "the event", 60_000);
+    await town.grid.time.pass(1_000);
+    town.say(SlotMoveState.CUT_OVER);
+    await town.reach(SlotMoveProgress.CLEANED);
+    await town.grid.time.pass(1_000);
+    expect(town.listener.heard.get(id)?.from).toEqual(new Set([0]));
+  });
+
+  it.each(["stays", "changes"])(
+    "serves the slots again if the target is full after the cut-over and the leader %s",
+    async (what) => {
+      const town = await copied();
+      await fire(town);
+      town.lets = ({ kind }) => {
+        if (kind === "cut-over") town.mayGrow = false;
+        return true;
+      };
+      town.say(SlotMoveState.CUT_OVER);
+      await town.grid.time.until(() => isClosed(town), "the cut-over");
+      town.lets = () => true;
+      const leader = town.leader(0);
+      if (what === "changes" && leader !== undefined) await town.crash(leader);
+      await town.grid.time.pass(10_000);
+      expect(await queue(town, [cancel("7")])).toBe("done");
+      town.mayGrow = true;
+      await town.reach(SlotMoveProgress.CLEANED);
+      expect(alarmsAtTarget(town)).toHaveLength(ALARMS - 1);
+    },
+  );
+
+  it("does not cut over while the target is silent", async () => {
+    const town = await copied();
+    town.lets = ({ kind }) => kind !== "take" && kind !== "arrive";
+    town.say(SlotMoveState.CUT_OVER);
+    await town.grid.time.pass(1_000);
+    expect(isClosed(town)).toBe(false);
+  });
+
+  it("begins while a replica is down", async () => {
+    const town = new Town(3, undefined, true);
+    await led(town);
+    const leader = town.leader(0);
+    assert(leader !== undefined, "a leader");
+    town.grid.members.get(leader)?.kill();
+    town.running.delete(leader);
+    town.say(SlotMoveState.CUT_OVER);
+    await town.reach(SlotMoveProgress.CLEANED);
+    expect(town.shard(1)?.slots.markOf(id).kind).toBe("owned");
   });
 
   it("is not reopened once the target serves", async () => {

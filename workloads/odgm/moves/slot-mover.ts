@@ -44,6 +44,8 @@ const CUT_OVER_BACKLOG = 2_000;
 const ROUNDS_MAX = 100;
 /** The pause between catch-up rounds while cut-over is not allowed yet. */
 const ROUND_PAUSE_MS = 50;
+/** The slots are reopened if the target accepts no part for this long. It exceeds an election. */
+const STALL_MS = 5_000;
 /** The page size for deleting the source's pending events of the moved slots. */
 const EVENTS_MAX = 1_000;
 /** The page size for deleting the source's queued calls of the moved slots, one command each. */
@@ -162,6 +164,9 @@ export class SlotMover {
 /** Aborts an attempt for an expected reason, such as a leader change. A new attempt follows. */
 class Interrupted extends Error {}
 
+/** The target has not accepted a part within `STALL_MS`. */
+class Stalled extends Interrupted {}
+
 interface AttemptContext {
   readonly member: MoverHost;
   readonly timers: Timers;
@@ -193,6 +198,8 @@ class MoveAttempt {
    * slots; never reset. Nothing more is sent to the target then.
    */
   #isTargetServing = false;
+  /** Set by `#sendLastOrReopen`, and never reset. Each part must then be accepted in `STALL_MS`. */
+  #isTimed = false;
 
   constructor(context: AttemptContext, move: SlotMove) {
     this.#context = context;
@@ -219,6 +226,8 @@ class MoveAttempt {
         log.info("a move of slots is restarted", { reason: cause.message });
       }
     } finally {
+      // This ends the retries of a stalled part.
+      this.stop();
       slots.watch(undefined);
       copiedMoves.delete(shard);
       member.noteChange();
@@ -271,7 +280,8 @@ class MoveAttempt {
     });
     await this.#catchUp(copy);
     if (!isCutOver || isMirrored) await this.#cutOver(copy);
-    await this.#activateTarget(copy);
+    await (isMirrored ? this.#sendLastOrReopen(copy) : this.#sendLast(copy));
+    await this.#activateTarget();
   }
 
   async #reopen(): Promise<void> {
@@ -280,7 +290,7 @@ class MoveAttempt {
     this.#context.member.noteChange();
   }
 
-  /** Deletes the calls that earlier attempts have copied, because they may have ended since. */
+  /** Deletes the calls and events that earlier attempts have copied, which may have ended since. */
   async #sweepTarget(): Promise<void> {
     const head = { id: this.#id, chain: this.#chain };
     for (let start: Uint8Array = new Uint8Array(0); ;) {
@@ -299,13 +309,15 @@ class MoveAttempt {
     const { shard, member } = this.#context;
     for (let slowRounds = 0; ;) {
       await this.#catchUp(copy);
+      const mayCutOver = this.#desiredState() !== SlotMoveState.COPYING;
+      // A round without changes sends nothing, so the target may have failed unnoticed.
+      if (mayCutOver) await this.#sendPart([]);
       slowRounds = copy.changes < CUT_OVER_BACKLOG ? 0 : slowRounds + 1;
       const isCaughtUp = slowRounds === 0 || slowRounds > ROUNDS_MAX;
       if (isCaughtUp && copiedMoves.get(shard) === undefined) {
         copiedMoves.set(shard, new Set([this.#id]));
         member.noteChange();
       }
-      const mayCutOver = this.#desiredState() !== SlotMoveState.COPYING;
       if (mayCutOver && isCaughtUp) break;
       await this.#pause(slowRounds === 0 ? ROUND_PAUSE_MS : 1);
       this.#assertActive();
@@ -314,11 +326,29 @@ class MoveAttempt {
     if (outcome.kind !== "done") throw new Interrupted("another attempt has begun");
   }
 
-  /** Sends the remaining records, which cannot change any more, and tells the target to serve. */
-  async #activateTarget(copy: SlotCopy): Promise<void> {
+  /** Sends the remaining records, which cannot change any more. */
+  async #sendLast(copy: SlotCopy): Promise<void> {
     const { slots } = this.#context;
     await this.#catchUp(copy);
     for (let more = true; more;) more = await this.#sendStep(() => copy.last(slots.reader));
+  }
+
+  /**
+   * As `#sendLast`, but gives the slots back to the source if the target is down or full. That is
+   * safe because no attempt can activate the target before this one has sent `arrive`.
+   */
+  async #sendLastOrReopen(copy: SlotCopy): Promise<void> {
+    this.#isTimed = true;
+    try {
+      await this.#sendLast(copy);
+    } catch (cause: unknown) {
+      if (cause instanceof Stalled) await this.#reopen();
+      throw cause;
+    }
+  }
+
+  async #activateTarget(): Promise<void> {
+    const { slots } = this.#context;
     const head = { id: this.#id, chain: this.#chain, parts: this.#partsSent };
     const outcome = await this.#target.run({ kind: "arrive", ...head, term: slots.tokenTerm });
     if (outcome.kind !== "arrived") throw new Interrupted("the target has seen a newer attempt");
@@ -330,6 +360,7 @@ class MoveAttempt {
     const isMoving = slotSet(this.#move.slots);
     let page: readonly StoredEvent[] = [];
     do {
+      if (page.length > 0) await this.#yieldTurn();
       this.#assertActive();
       page = readEvents(events.reader, page.at(-1)?.id, EVENTS_MAX);
       const moved = page.filter(({ event: { object } }) => {
@@ -446,10 +477,18 @@ class MoveAttempt {
     const { from, slots: spans } = this.#move;
     const part = this.#partsSent + 1;
     const head = { id: this.#id, from, spans, chain: this.#chain, part };
-    const { kind } = await this.#target.run({ kind: "take", ...head, changes });
+    const answer = this.#target.run({ kind: "take", ...head, changes });
+    const { kind } = await (this.#isTimed ? this.#unlessStalled(answer) : answer);
     if (kind === "arrived") this.#isTargetServing = true;
     else if (kind !== "done") throw new Interrupted("the target has seen a newer attempt");
     this.#partsSent = part;
+  }
+
+  #unlessStalled(answer: Promise<MoveOutcome>): Promise<MoveOutcome> {
+    return new Promise((resolve, reject) => {
+      const stall = (): void => reject(new Stalled("the target accepts no more records"));
+      void answer.finally(this.#context.timers.schedule(STALL_MS, stall)).then(resolve, reject);
+    });
   }
 
   #runOnSource(command: MoveCommand): Promise<MoveOutcome> {

@@ -1,6 +1,7 @@
 // What a shard whose slots can move offers to the moves: the state's own knowledge of where slots
 // are, commands that change it, and the records to copy.
 import { assertNever } from "#api/base/index.ts";
+import { callRanges, slotOfCall } from "#workloads/core/grid/backup/index.ts";
 import type {
   MoveCommand,
   MoveOutcome,
@@ -8,12 +9,20 @@ import type {
   RecordSlots,
   SlotLedger,
   SlotMark,
+  SweptRecords,
 } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectChange } from "#workloads/core/grid/store/index.ts";
 import { isVersionFloorKey } from "#workloads/core/grid/store/index.ts";
+import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
+
+/** Calls and waiting events, which can end at the source after an attempt has copied them. */
+export const SWEPT_CALLS: SweptRecords = {
+  ranges: callRanges,
+  slotOf: (key, value) => slotOfCall(xxh3, key, value),
+};
 
 /** Hears of every change as it is decided, before it can be read. */
 export interface SlotWatcher {
@@ -76,7 +85,7 @@ export interface ShardSlots extends SlotPlaces {
   /**
    * Whether moves from this shard mirror the records of calls and may be reopened. Once a `begin`
    * has been applied while this is "on", it stays so. "awaited" means that the generation allows
-   * it, but not all replicas have confirmed their support. Asking raises the feature level.
+   * it, but the group has not logged the feature level yet. Asking raises the feature level.
    */
   mirroring(): "on" | "awaited" | "deferred";
   /** The last term of the exclusive tokens that do not move as records; 0 if there are none. */

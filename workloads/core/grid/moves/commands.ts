@@ -26,11 +26,12 @@ export type MoveCommand =
   | { readonly kind: "cut-over"; readonly id: number; readonly chain: number }
   /**
    * At the source: serves the slots again after a cut-over. The target must have accepted a part of
-   * the attempt `chain`, so that no earlier attempt can activate it. It needs feature level 12.
+   * the attempt `chain`, so that no earlier attempt can activate it, and that attempt must not have
+   * sent `arrive`. It needs feature level 12.
    */
   | { readonly kind: "reopen"; readonly id: number; readonly chain: number }
   /**
-   * At the target, after the first part of an attempt: deletes one batch of the mirrored records
+   * At the target, after the first part of an attempt: deletes one batch of the calls and events
    * that earlier attempts have left. `start` is a key without its shard prefix, or empty for the
    * first batch. It needs feature level 12.
    */

@@ -20,4 +20,10 @@ export type {
   SlotSpan,
 } from "./ledger.ts";
 export { LEDGER_KIND, ledgerKey, recordKeyOf, SlotMoves } from "./machine.ts";
-export type { MirroredRecords, MoveHost, RecordReader, RecordWriter } from "./machine.ts";
+export type {
+  MirroredRecords,
+  MoveHost,
+  RecordReader,
+  RecordWriter,
+  SweptRecords,
+} from "./machine.ts";

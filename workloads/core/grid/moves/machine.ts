@@ -53,9 +53,17 @@ export interface MirroredRecords {
   slotOf(key: Uint8Array, value: Uint8Array): number;
 }
 
+/** The records that a source may delete between two attempts of a move, such as ended calls. */
+export interface SweptRecords {
+  /** The ranges that hold them, in key order. */
+  ranges(shard: number): readonly StoreRange[];
+  /** Undefined for a record that belongs to no slot. */
+  slotOf(key: Uint8Array, value: Uint8Array): number | undefined;
+}
+
 /** The hooks through which a shard type handles its own bookkeeping records during a move. */
 export interface MoveHost {
-  readonly mirrored: MirroredRecords;
+  readonly swept: SweptRecords;
   /**
    * Offers an incoming bookkeeping record to the shard. Returns true if the shard has handled the
    * record itself, and false if the record should be stored unchanged.
@@ -187,25 +195,22 @@ export class SlotMoves {
     const move = this.currentLedger.incoming.find(({ id }) => id === command.id);
     // A delayed command must not delete the records that later parts have brought.
     if (move?.chain !== command.chain || move.parts !== 1) return { kind: "superseded" as const };
-    const { mirrored } = this.host;
-    const { number } = writer;
-    const first = recordKeyOf(number, mirrored.first, "");
-    const given = withShardPrefix(number, command.start);
-    const start = compareBytes(given, first) > 0 ? given : first;
-    const end = recordKeyOf(number, mirrored.last + 1, "");
+    const { swept } = this.host;
+    const start = withShardPrefix(writer.number, command.start);
     const isMoving = slotSet(move.spans);
     const stale: Uint8Array[] = [];
     let next: Uint8Array | undefined;
     let keys = 0;
     let bytes = 0;
-    for (const { key, value } of writer.scan({ start, end })) {
+    for (const { key, value } of scanFrom(writer, swept.ranges(writer.number), start)) {
       if (keys === SWEEP_KEYS || bytes >= SWEEP_BYTES) {
         next = Uint8Array.from(key.subarray(4));
         break;
       }
       keys += 1;
       bytes += value.byteLength;
-      if (isMoving(mirrored.slotOf(key, value))) stale.push(Uint8Array.from(key));
+      const slot = swept.slotOf(key, value);
+      if (slot !== undefined && isMoving(slot)) stale.push(Uint8Array.from(key));
     }
     for (const key of stale) writer.set(key, undefined);
     return next === undefined ? { kind: "done" as const } : { kind: "swept" as const, next };
@@ -292,6 +297,17 @@ function objectsAfter(reader: RecordReader, after: string) {
     return { ids, last: next === undefined ? undefined : id };
   }
   return { ids, last: undefined };
+}
+
+function* scanFrom(
+  reader: RecordReader,
+  ranges: readonly StoreRange[],
+  from: Uint8Array,
+): Iterable<StoreItem> {
+  for (const { start, end } of ranges) {
+    if (compareBytes(from, end) >= 0) continue;
+    yield* reader.scan({ start: compareBytes(from, start) > 0 ? from : start, end });
+  }
 }
 
 const PLAIN: SlotMark = { kind: "plain" };

@@ -41,9 +41,11 @@ const REMEMBERED = 6;
 const WAITING = 9;
 const SESSION = 4;
 const CALL = 16;
-const MIRRORED = {
-  first: CALL,
-  last: CALL,
+const SWEPT = {
+  ranges: (shard: number) =>
+    [WAITING, CALL].map((kind) => {
+      return { start: recordKeyOf(shard, kind, ""), end: recordKeyOf(shard, kind + 1, "") };
+    }),
   slotOf: (_: Uint8Array, value: Uint8Array) => (value[0] ?? 0) * 16,
 };
 const NO_RECORDS: CopyRules = {
@@ -64,7 +66,7 @@ class Partition implements RecordWriter {
   }
 
   private newMachine(): SlotMoves {
-    return new SlotMoves(xxh3, { mirrored: MIRRORED, adopt: () => false, beside: () => [] });
+    return new SlotMoves(xxh3, { swept: SWEPT, adopt: () => false, beside: () => [] });
   }
 
   /** As after a restart: what is in memory is made anew from the records. */
@@ -402,6 +404,7 @@ it("a sweep deletes the moving slots' records in batches, and only before part 2
   const keyOf = (name: string): Uint8Array => recordKeyOf(1, CALL, name);
   for (let at = 0; at < 1_500; at += 1) target.set(keyOf(`${at}`), moving);
   target.set(keyOf("own"), staying);
+  target.set(recordKeyOf(1, WAITING, "event"), moving);
   const head = { id: MOVE.id, from: 0, spans: SPANS, chain: 2 };
   const sweep = (start: Uint8Array = new Uint8Array(0), chain = 2): MoveOutcome =>
     target.run({ kind: "sweep", id: MOVE.id, chain, start });
@@ -415,6 +418,7 @@ it("a sweep deletes the moving slots' records in batches, and only before part 2
   expect(sweep()).toEqual({ kind: "superseded" });
   const left = Array.from(target.scan({ start: keyOf(""), end: END }), ({ key }) => parseKey(key));
   expect(left.map(({ entryKey: name }) => name)).toEqual(["new", "own"]);
+  expect(target.get(recordKeyOf(1, WAITING, "event"))).toBeUndefined();
 });
 
 describe("a ledger", () => {

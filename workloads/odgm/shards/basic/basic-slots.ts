@@ -3,7 +3,6 @@ import {
   bringsCallFormat,
   bringsDurableCalls,
   isInvocationRecord,
-  MIRRORED_CALLS,
   slotOfInvocationRecord,
 } from "#workloads/core/grid/invocations/index.ts";
 import type {
@@ -25,7 +24,7 @@ import { memberClock } from "../../base/member-clock.ts";
 import { callFormatDeferred } from "../invocations.ts";
 import type { LocalEvents } from "../local-events.ts";
 import type { ShardSlots, SlotWatcher } from "../slots.ts";
-import { bringsVersionFloor } from "../slots.ts";
+import { bringsVersionFloor, SWEPT_CALLS } from "../slots.ts";
 import type { CallFormatGate, FormatGate } from "./format-gate.ts";
 import {
   isIdempotencyRecord,
@@ -70,7 +69,7 @@ export class BasicSlots implements ShardSlots {
     this.reader = reader;
     this.#host = host;
     this.#moves = new SlotMoves(xxh3, {
-      mirrored: MIRRORED_CALLS,
+      swept: SWEPT_CALLS,
       adopt: (key, value) => this.#adopt(key, value),
       beside: () => [],
     });

@@ -7,7 +7,6 @@ import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
 import {
   deleteMovedInvocation,
   isQueueKey,
-  MIRRORED_CALLS,
   queueLater,
   refusalOfCommit,
   runInvocation,
@@ -28,6 +27,7 @@ import { failedCondition, keepChange, objectReader } from "../objects.ts";
 import type { PurgeBatch } from "../purge.ts";
 import { isMoving } from "../purge.ts";
 import type { SlotWatcher } from "../slots.ts";
+import { SWEPT_CALLS } from "../slots.ts";
 import type {
   LoggedProposal,
   PartitionCommand,
@@ -93,7 +93,7 @@ export class RaftMachine implements GroupMachine {
       },
     });
     this.moves = new SlotMoves(xxh3, {
-      mirrored: MIRRORED_CALLS,
+      swept: SWEPT_CALLS,
       adopt: (key, value) => this.adopt(key, value),
       beside: (shard, id) => [tokenKey(shard, id)],
     });

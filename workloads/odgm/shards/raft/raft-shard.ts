@@ -189,7 +189,8 @@ export class RaftShard implements Shard {
       earlyKinds: EARLY_KINDS,
       mirroring: () => {
         if (!this.invocations.hasCallFormat()) return "deferred";
-        return group.reaches(MIRROR_LEVEL) ? "on" : "awaited";
+        // A generation allows call format 2 only after every member has confirmed its release.
+        return group.reaches(MIRROR_LEVEL, true) ? "on" : "awaited";
       },
       get tokenTerm() {
         return machine.tokenFloor;
