@@ -12,6 +12,7 @@ import { KV_MUTANTS } from "./kv.ts";
 import { LINKS_MUTANTS } from "./links.ts";
 import { MERGE_MUTANTS } from "./merge.ts";
 import { MOVES_MUTANTS } from "./moves.ts";
+import { MOVING_EVENT_MUTANTS } from "./moving-events.ts";
 import { MST_MUTANTS } from "./mst.ts";
 import { PURGE_MUTANTS } from "./purge.ts";
 import { RAFT_MUTANTS } from "./raft.ts";
@@ -32,6 +33,7 @@ export const ODGM_MUTANTS: readonly Mutant[] = [
   ...LINKS_MUTANTS,
   ...MERGE_MUTANTS,
   ...MOVES_MUTANTS,
+  ...MOVING_EVENT_MUTANTS,
   ...MST_MUTANTS,
   ...PURGE_MUTANTS,
   ...RAFT_MUTANTS,

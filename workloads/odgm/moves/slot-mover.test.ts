@@ -11,7 +11,7 @@ import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts
 import { CollectionSpecSchema, SlotMoveProgress, SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import { GroupMessageSchema } from "#api/gen/oaas-stream_pb.ts";
 import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
-import { rulesText } from "#workloads/core/grid/events/index.ts";
+import { readEvents, rulesText } from "#workloads/core/grid/events/index.ts";
 import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
 import {
   dueReceipts,
@@ -594,6 +594,47 @@ describe("a move that mirrors calls", () => {
     await town.grid.time.until(() => isDone, "the write");
   }
 
+  it("neither sends nor deletes a queue of events while the slots are closed", async () => {
+    const EVENTS = 30;
+    const town = await copied();
+    for (let at = 0; at < EVENTS; at += 1) await fire(town);
+    await town.grid.time.pass(1_000);
+    const seen = { changesWhileClosed: 0, eventsAtActivation: 0 };
+    const waiting = (): number => {
+      const reader = town.shard(0)?.events.reader;
+      assert(reader !== undefined, "a leader");
+      return readEvents(reader, undefined, EVENTS).length;
+    };
+    town.lets = (command) => {
+      if (command.kind === "take" && isClosed(town))
+        seen.changesWhileClosed += command.changes.length;
+      if (command.kind !== "activated") return true;
+      seen.eventsAtActivation = waiting();
+      town.listener.isAway = false;
+      return true;
+    };
+    town.say(SlotMoveState.CUT_OVER);
+    await town.reach(SlotMoveProgress.CLEANED);
+    await town.grid.time.pass(10_000);
+    expect([seen, waiting()]).toEqual([{ changesWhileClosed: 0, eventsAtActivation: EVENTS }, 0]);
+    const { orders = [], from } = town.listener.heard.get(id) ?? {};
+    expect([orders.length, from]).toEqual([EVENTS, new Set([1])]);
+    expect(orders).toEqual(orders.toSorted((a, b) => a - b));
+  });
+
+  it("does not move an event that was delivered during the copy", async () => {
+    const town = await copied();
+    await fire(town);
+    await town.grid.time.pass(1_000);
+    town.listener.isAway = false;
+    await town.grid.time.until(() => town.listener.heard.has(id), "the event", 60_000);
+    await town.grid.time.pass(1_000);
+    town.say(SlotMoveState.CUT_OVER);
+    await town.reach(SlotMoveProgress.CLEANED);
+    await town.grid.time.pass(1_000);
+    expect(town.listener.heard.get(id)?.from).toEqual(new Set([0]));
+  });
+
   it("does not bring back an event that the source has delivered after reopening", async () => {
     const town = await copied();
     await fire(town);
@@ -614,7 +655,8 @@ describe("a move that mirrors calls", () => {
     "serves the slots again if the target is full after the cut-over and the leader %s",
     async (what) => {
       const town = await copied();
-      await fire(town);
+      // Sessions are sent after the cut-over.
+      town.shard(0)?.openSession("s", (failure) => expect(failure).toBeUndefined());
       town.lets = ({ kind }) => {
         if (kind === "cut-over") town.mayGrow = false;
         return true;

@@ -9,7 +9,6 @@ import {
   EARLY_CALL_KINDS,
   findInvocation,
   leftBehindFrom,
-  MIRRORED_CALLS,
   queuedInvocationsAfter,
 } from "#workloads/core/grid/invocations/index.ts";
 import type {
@@ -30,6 +29,7 @@ import { MstShard } from "../shards/mst/mst-shard.ts";
 import type { ShardEvents } from "../shards/shard-events.ts";
 import type { Shard } from "../shards/shard.ts";
 import type { ShardSlots } from "../shards/slots.ts";
+import { MIRRORED_CALLS } from "../shards/slots.ts";
 import type { MoveCollection, MoveTargetHost } from "./move-target.ts";
 import { MoveTarget } from "./move-target.ts";
 
@@ -248,10 +248,12 @@ class MoveAttempt {
     if (begun.state === "copying" || begun.state === "cut-over") {
       log.info("slots are copied", { chain: begun.chain, state: begun.state });
       await this.#handOver(begun.state === "cut-over");
-      await this.#deleteMovedEvents();
+      // A leader of an older release would deliver them after the activation.
+      if (slots.mirroring() !== "on") await this.#deleteMovedEvents();
       await this.#runOnSource({ kind: "activated", id: this.#id });
     }
     slots.watch(undefined);
+    if (slots.mirroring() === "on") await this.#deleteMovedEvents();
     await this.#discardLeftBehind();
     await this.#deleteMovedCalls();
     await this.#clean();
@@ -369,7 +371,7 @@ class MoveAttempt {
       const acknowledged = eventRanges(moved.map(({ id }) => id));
       if (acknowledged.length > 0) {
         await this.#runOutboxCommand({ kind: "settle", acknowledged, dead: [], evicted: [] });
-      }
+      } else if (page.length === EVENTS_MAX) await this.#yieldTurn();
     } while (page.length === EVENTS_MAX);
   }
 

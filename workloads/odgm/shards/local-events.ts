@@ -31,6 +31,8 @@ export interface LocalEventHost {
   triggersOf(id: string): Uint8Array | undefined;
   /** False while the object's slot is moving; see {@link ShardEvents.mayDeliver}. */
   mayDeliver(object: string): boolean;
+  /** Basic only: see `SlotWatcher.recordWritten`. */
+  recordWritten?(key: Uint8Array, value: Uint8Array | undefined): void;
 }
 
 /** An object write that the shard is about to apply. */
@@ -103,7 +105,7 @@ export class LocalEvents implements ShardEvents {
     if (!this.mayFire(hasTriggers)) return NO_WRITES;
     const newTriggers = write.kind === "mutate" ? write.event : undefined;
     const triggers = hasTriggers ? (newTriggers ?? this.#host.triggersOf(write.id)) : undefined;
-    const buffer = new WriteBuffer(this.reader);
+    const buffer = new WriteBuffer(this.reader, this.#host);
     const at = { index, timeMs: this.#host.clock.nowMs() };
     const pending = { write, before: before(), triggers, depth };
     this.#outbox.appendForWrite(pending, at, buffer);
@@ -117,7 +119,7 @@ export class LocalEvents implements ShardEvents {
 
   /** Stores events that arrived with a moved slot, and calls `done` when they are durable. */
   importEvents(events: readonly StoredEvent[], done: () => void): void {
-    const buffer = new WriteBuffer(this.reader);
+    const buffer = new WriteBuffer(this.reader, this.#host);
     for (const event of events) this.#outbox.importEvent(event, buffer);
     this.#outbox.storeOrderBase(buffer);
     this.#host.add(buffer.writes);
@@ -155,7 +157,7 @@ export class LocalEvents implements ShardEvents {
       done(refusal);
       return;
     }
-    const buffer = new WriteBuffer(this.reader);
+    const buffer = new WriteBuffer(this.reader, this.#host);
     const at = { index: this.#host.nextIndex(), timeMs: this.#host.clock.nowMs() };
     const hasNew = this.#outbox.run(command, at, buffer, (id) => this.#host.triggersOf(id));
     if (buffer.writes.length > 0) this.#host.add(buffer.writes);
@@ -180,8 +182,10 @@ class WriteBuffer implements OutboxWriter {
   readonly number: number;
   readonly writes: EventWrite[] = [];
   readonly #reader: OutboxReader;
+  readonly #host: Pick<LocalEventHost, "recordWritten">;
 
-  constructor(reader: OutboxReader) {
+  constructor(reader: OutboxReader, host: Pick<LocalEventHost, "recordWritten">) {
+    this.#host = host;
     this.number = reader.number;
     this.#reader = reader;
   }
@@ -191,6 +195,7 @@ class WriteBuffer implements OutboxWriter {
   }
 
   set(key: Uint8Array, value: Uint8Array | undefined): void {
+    this.#host.recordWritten?.(key, value);
     this.writes.push({ key, value });
   }
 }

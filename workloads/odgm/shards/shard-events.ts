@@ -18,8 +18,8 @@ export interface ShardEvents {
   /** Reads the outbox. It shows only committed records, which cannot be rolled back. */
   readonly reader: OutboxReader;
   /**
-   * False while the object's slot is moving between partitions. The partition that receives the
-   * slot delivers the object's events.
+   * False while the object's slot is moving, and at its source until it is cleaned. The partition
+   * that receives the slot delivers the object's events.
    */
   mayDeliver(object: string): boolean;
   /** Sets the trigger rules for all later writes. `text` is the output of `rulesText`. */

@@ -2,7 +2,10 @@
 // are, commands that change it, and the records to copy.
 import { assertNever } from "#api/base/index.ts";
 import { callRanges, slotOfCall } from "#workloads/core/grid/backup/index.ts";
+import { EVENT_RECORD } from "#workloads/core/grid/events/index.ts";
+import { INVOCATION_KINDS } from "#workloads/core/grid/invocations/index.ts";
 import type {
+  MirroredRecords,
   MoveCommand,
   MoveOutcome,
   RecordReader,
@@ -21,6 +24,14 @@ import { refuse } from "../base/errors.ts";
 /** Calls and waiting events, which can end at the source after an attempt has copied them. */
 export const SWEPT_CALLS: SweptRecords = {
   ranges: callRanges,
+  slotOf: (key, value) => slotOfCall(xxh3, key, value),
+};
+
+/** The same records, for a move that mirrors them. */
+export const MIRRORED_CALLS: MirroredRecords = {
+  hasKind: (kind) =>
+    kind === EVENT_RECORD.waiting ||
+    (kind >= INVOCATION_KINDS.first && kind <= INVOCATION_KINDS.last),
   slotOf: (key, value) => slotOfCall(xxh3, key, value),
 };
 

@@ -130,8 +130,8 @@ export function isOutboxItem(key: Uint8Array): boolean {
 }
 
 /**
- * With which slot such a record moves: as one of the last, for it may be taken at any time until
- * then. Undefined: it is of the class, and stays.
+ * The slot with which a waiting event moves. Unless the move mirrors it, it goes after the
+ * cut-over, because it can be delivered until then. Undefined for an event without an object.
  */
 export function slotOfEvent(
   hasher: Hasher,

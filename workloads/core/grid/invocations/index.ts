@@ -25,7 +25,6 @@ export {
   isDurableRecord,
   isInvocationRecord,
   leftBehindFrom,
-  MIRRORED_CALLS,
   slotOfInvocationRecord,
 } from "./moving.ts";
 export { dueReceipts, RECEIPTS_MAX } from "./receipts.ts";

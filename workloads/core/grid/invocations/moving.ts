@@ -1,6 +1,5 @@
 // How the records of invocations take part in moves and backups, and which releases can read them.
 import type {
-  MirroredRecords,
   MoveCommand,
   RecordReader,
   RecordWriter,
@@ -21,13 +20,6 @@ import { deleteQueued } from "./records.ts";
 const SEND_ID = /^later \S+ send /;
 /** Most records that one page of `leftBehindFrom` reads. Their keys fit into one command. */
 const PAGE_RECORDS = 500;
-
-/** All records of invocations, for a move that mirrors them. */
-export const MIRRORED_CALLS: MirroredRecords = {
-  first: INVOCATION_KINDS.first,
-  last: INVOCATION_KINDS.last,
-  slotOf: storedSlotOf,
-};
 
 /** The kinds whose records {@link slotOfInvocationRecord} never leaves until the cut-over. */
 export const EARLY_CALL_KINDS: readonly number[] = [KIND.expiry, KIND.receipt, KIND.finished];

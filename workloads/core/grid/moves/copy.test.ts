@@ -18,7 +18,7 @@ function newCopy(): SlotCopy {
     {
       slotOfRecord: (key, value) => (key[5] === TOKEN ? value[0] : { last: value[0] ?? 0 }),
       earlyKinds: [TOKEN],
-      mirrored: { first: CALL, last: CALL, slotOf: (_, value) => value[0] ?? 0 },
+      mirrored: { hasKind: (kind) => kind === CALL, slotOf: (_, value) => value[0] ?? 0 },
     },
   );
 }

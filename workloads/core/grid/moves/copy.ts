@@ -243,8 +243,7 @@ export class SlotCopy {
   }
 
   private isMirrored(kind = 0): boolean {
-    const { mirrored } = this.rules;
-    return mirrored !== undefined && kind >= mirrored.first && kind <= mirrored.last;
+    return this.rules.mirrored?.hasKind(kind) === true;
   }
 
   private movesWithSlots(key: Uint8Array, value: Uint8Array): boolean {

@@ -154,10 +154,21 @@ export class SlotLedger {
    * not activated yet. Pending work for such a slot is left to its next owner.
    */
   isOnItsWay(slot: number): boolean {
+    return this.isArrivingOrLeft(slot, ["cut-over"]);
+  }
+
+  /** As {@link isOnItsWay}, and also until the source has deleted its copy of the slot. */
+  isInMove(slot: number): boolean {
+    return this.isArrivingOrLeft(slot, ["cut-over", "activated"]);
+  }
+
+  private isArrivingOrLeft(slot: number, states: readonly OutgoingMove["state"][]): boolean {
     const mark = this.marks[slot];
     if (mark !== GONE) return mark === INCOMING;
     return [...this.outgoingById.values()].some(({ state, spans }) => {
-      return state === "cut-over" && spans.some(({ first, last }) => first <= slot && slot <= last);
+      return (
+        states.includes(state) && spans.some(({ first, last }) => first <= slot && slot <= last)
+      );
     });
   }
 

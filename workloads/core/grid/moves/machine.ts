@@ -45,12 +45,11 @@ export interface RecordWriter extends RecordReader {
 
 /**
  * The bookkeeping records that a move can mirror: copy before the cut-over, with their deletions.
- * They are those of the kinds `first` to `last`, and each belongs to one slot.
  */
 export interface MirroredRecords {
-  readonly first: number;
-  readonly last: number;
-  slotOf(key: Uint8Array, value: Uint8Array): number;
+  hasKind(kind: number): boolean;
+  /** Undefined for a record that belongs to no slot. */
+  slotOf(key: Uint8Array, value: Uint8Array): number | undefined;
 }
 
 /** The records that a source may delete between two attempts of a move, such as ended calls. */
@@ -112,9 +111,9 @@ export class SlotMoves {
     return this.currentLedger.markOf(slotOf(this.hasher, id));
   }
 
-  /** True if the object's slot is in transit; see {@link SlotLedger.isOnItsWay}. */
-  isOnItsWay(id: string): boolean {
-    return !this.currentLedger.isPlain && this.currentLedger.isOnItsWay(slotOf(this.hasher, id));
+  /** See {@link SlotLedger.isInMove}, for the object's slot. */
+  isInMove(id: string): boolean {
+    return !this.currentLedger.isPlain && this.currentLedger.isInMove(slotOf(this.hasher, id));
   }
 
   /** Applies a command. `objects` is the change in the number of objects this partition serves. */

@@ -158,7 +158,8 @@ export class BasicShard implements Shard, CommitMember {
       add: (writes) => this.#add(writes),
       whenDurable: (done) => this.#committer.whenDurable(done),
       triggersOf: (id) => this.#newestTriggers(id, this.#newestRecord(id)),
-      mayDeliver: (id) => !this.slots.isOnItsWay(id),
+      mayDeliver: (id) => !this.slots.isInMove(id),
+      recordWritten: (key, value) => this.slots.watcher?.recordWritten(key, value, this.#source),
     });
     const format = new FormatGate(options.allowExtendedFormat);
     this.callFormat = new CallFormatGate(options.allowCallFormat);

@@ -108,9 +108,9 @@ export class BasicSlots implements ShardSlots {
     return this.#moves.markOf(id);
   }
 
-  /** See {@link SlotLedger.isOnItsWay}. */
-  isOnItsWay(id: string): boolean {
-    return this.#moves.isOnItsWay(id);
+  /** See {@link SlotLedger.isInMove}. */
+  isInMove(id: string): boolean {
+    return this.#moves.isInMove(id);
   }
 
   watch(watcher: SlotWatcher | undefined): void {

@@ -70,7 +70,7 @@ export class RaftMachine implements GroupMachine {
   watcher: SlotWatcher | undefined;
   /** See `ShardInvocations.onQueued`. */
   onQueued: ((key: Uint8Array) => void) | undefined;
-  readonly events = new MachineEvents((id) => !this.moves.isOnItsWay(id));
+  readonly events = new MachineEvents((id) => !this.moves.isInMove(id));
   /** See `SealedCounters.tokenFloor`. Set by `load`, and raised by purges and arriving slots. */
   tokenFloor = 0;
   /** Set by `load` or by the command `store-keys`. From then on, `sessions` holds no keys. */
@@ -158,7 +158,7 @@ export class RaftMachine implements GroupMachine {
       const object = event.kind === "ended" ? event.object : undefined;
       const away = object === undefined ? undefined : this.elsewhere(object);
       if (away !== undefined) return encodeOutcome(away);
-      this.events.run(event, command, state);
+      this.events.run(event, command, this.recordWriter(state));
       return DONE;
     }
     const asked = decodeCommand(unwrapped.data);
@@ -298,7 +298,8 @@ export class RaftMachine implements GroupMachine {
     const plan = planWrite(objectReader(state), write, this.timeMs);
     if (plan.kind !== "planned") return plan;
     this.count += plan.objects;
-    this.events.appendForWrite({ write, plan, depth: at.depth, nowMs: this.timeMs }, at, state);
+    const planned = { write, plan, depth: at.depth, nowMs: this.timeMs };
+    this.events.appendForWrite(planned, at, this.recordWriter(state));
     for (const change of plan.changes) keepChange(change, state);
     if (plan.changes.length > 0) this.watcher?.objectWritten(write.id, plan.changes);
     const later = termsOf(write)?.later;
@@ -332,7 +333,7 @@ export class RaftMachine implements GroupMachine {
       if (written.kind !== "done") return written;
     }
     if (fence !== undefined) this.issue(term, place, state, fence.after);
-    for (const one of outbox) this.events.run(one, at, state);
+    for (const one of outbox) this.events.run(one, at, this.recordWriter(state));
     const outcome = runInvocation(command, this.recordWriter(state), timeMs);
     return { kind: "invocation", outcome };
   }
