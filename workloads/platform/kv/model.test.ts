@@ -17,6 +17,7 @@ const LIMITS = {
   checkpointBytes: 3_000,
   logBytesMax: 9_000,
   putsMax: 4,
+  unpacedKeysMax: 2,
   putBytesMax: 400,
 };
 const EVERYTHING = { start: new Uint8Array(1), end: new Uint8Array(2).fill(255) };
