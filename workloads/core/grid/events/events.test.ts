@@ -108,6 +108,7 @@ it.each([true, false])("what has ended is no entry before a write, inline: %s", 
     record: () => record,
     entry: (_id: string, name: string) => stored.find(({ key }) => key === name)?.value,
     keys: () => stored.map(({ key }) => key),
+    versionFloor: () => 0,
   };
   const seen = [999, 1_000, 2_000].map((nowMs) => {
     const before = entriesBefore(reader, "x", nowMs);
