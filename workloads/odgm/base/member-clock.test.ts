@@ -32,12 +32,14 @@ class Members {
   rounds(count: number, roundMs = 2_000): void {
     for (let round = 0; round < count; round += 1) {
       this.atMs += roundMs;
-      for (const clock of this.clocks) {
-        clock.nowMs();
-        for (const [at, peer] of this.clocks.entries()) {
-          if (peer !== clock) clock.sample(`m${at}`, peer.reading(), this.atMs);
-        }
-      }
+      for (const clock of this.clocks) this.#askPeers(clock);
+    }
+  }
+
+  #askPeers(clock: MemberClock): void {
+    clock.nowMs();
+    for (const [at, peer] of this.clocks.entries()) {
+      if (peer !== clock) clock.sample(`m${at}`, peer.reading(), this.atMs);
     }
   }
 
