@@ -319,3 +319,29 @@ describe("a table that is kept as records", () => {
     );
   });
 });
+
+it.each([
+  { name: "a key", next: (table: SessionTable) => counted(table).apply(215, keyed("own")) },
+  { name: "a session", next: (table: SessionTable) => table.keepAlive(115, "own") },
+  {
+    name: "the idlest session",
+    next: (table: SessionTable) => {
+      for (const name of ["third", "fourth"]) table.register(20, name);
+      return table.keepAlive(20, "own");
+    },
+  },
+])("forgets $name like a restarted table, behind records from a clock that was ahead", (given) => {
+  const { journal, records } = recorder();
+  const steady = new SessionTable(settings, journal);
+  steady.take({
+    timeMs: 0,
+    sessions: [["moved", { settledBelow: 1, lastMs: 50 }]],
+    results: [],
+    keys: [["moved", { fingerprint: "", slot: 0, atMs: 50, result: new Uint8Array(0) }]],
+  });
+  steady.register(10, "own");
+  counted(steady).apply(10, keyed("own"));
+  const restarted = new SessionTable(settings);
+  restarted.restore(records(steady.timeMs));
+  expect(given.next(steady)).toEqual(given.next(restarted));
+});

@@ -116,8 +116,11 @@ export class SessionTable {
   /** Oldest first. */
   private readonly keys = new Map<string, PackedKey>();
   private nowMs = 0;
-  /** Something was taken in: both maps are to be sorted before they are looked through. */
-  private isUnsorted = false;
+  /**
+   * When both maps must be sorted again; undefined while new records keep them in order. `take`
+   * and `rewind` set it to 0, and `sort` plans the next time.
+   */
+  private sortAtMs: number | undefined;
   private readonly journal: SessionJournal;
 
   constructor(settings: SessionSettings, journal: SessionJournal = UNHEARD) {
@@ -137,9 +140,7 @@ export class SessionTable {
       this.sessions.get(id)?.results.set(sequence, result);
     }
     for (const [key, record] of records.keys) this.keys.set(key, packKey(record));
-    // Most recently used last; within one millisecond the name decides, on every replica alike.
-    reorder(this.sessions, (session) => session.lastMs);
-    reorder(this.keys, timeOfPacked);
+    this.sort();
   }
 
   /**
@@ -161,7 +162,7 @@ export class SessionTable {
       this.keys.set(key, packKey(record));
       this.journal.key(key, record);
     }
-    this.isUnsorted = true;
+    this.sortAtMs = 0;
   }
 
   private takeSession(id: string, { settledBelow, lastMs }: SessionHeader): void {
@@ -195,6 +196,7 @@ export class SessionTable {
   /** Sets the time of the table and of its sessions back. The table must hold no keys. */
   rewind(entryMs: number): void {
     this.nowMs = Math.min(this.nowMs, entryMs);
+    this.sortAtMs = 0;
     for (const [id, session] of this.sessions) {
       if (session.lastMs <= this.nowMs) continue;
       session.lastMs = this.nowMs;
@@ -205,7 +207,7 @@ export class SessionTable {
   /** An entry of this time is applied. What has been idle for too long is forgotten first. */
   advance(entryMs: number): void {
     this.nowMs = Math.max(this.nowMs, entryMs);
-    this.sort();
+    if (this.sortAtMs !== undefined && this.sortAtMs <= this.nowMs) this.sort();
     for (const [id, session] of this.sessions) {
       if (this.nowMs - session.lastMs < this.settings.sessionTtlMs) break;
       this.forget(id, session);
@@ -217,12 +219,18 @@ export class SessionTable {
     }
   }
 
-  /** As {@link restore} leaves them: a replica back from its records has the same order. */
+  /**
+   * Puts the oldest records first, so that a running and a restarted replica forget the same ones.
+   * A record that came with a slot can be ahead of the table's time. New records are then appended
+   * out of order, and must be sorted before the first of them expires.
+   */
   private sort(): void {
-    if (!this.isUnsorted) return;
-    this.isUnsorted = false;
-    reorder(this.sessions, (session) => session.lastMs);
-    reorder(this.keys, timeOfPacked);
+    const latestMs = Math.max(
+      reorder(this.sessions, (session) => session.lastMs),
+      reorder(this.keys, timeOfPacked),
+    );
+    const ttlMs = Math.min(this.settings.sessionTtlMs, this.settings.keyTtlMs);
+    this.sortAtMs = latestMs > this.nowMs ? this.nowMs + ttlMs : undefined;
   }
 
   /** Of those that were idle longest the one with the smallest name: the same on every replica. */
@@ -230,8 +238,9 @@ export class SessionTable {
     let idlest: readonly [string, Session] | undefined;
     for (const each of this.sessions) {
       const [id, session] = each;
-      if (idlest !== undefined && session.lastMs > idlest[1].lastMs) break;
-      if (idlest === undefined || id < idlest[0]) idlest = each;
+      const laterMs = idlest === undefined ? -1 : session.lastMs - idlest[1].lastMs;
+      if (laterMs > 0 && this.sortAtMs === undefined) break;
+      if (laterMs < 0 || (laterMs === 0 && id < (idlest?.[0] ?? ""))) idlest = each;
     }
     if (idlest !== undefined) this.forget(...idlest);
   }
@@ -386,8 +395,7 @@ export class SessionTable {
       if (!this.keys.has(key)) this.keys.set(key, packKey(record));
     }
     this.nowMs = Math.max(this.nowMs, other.nowMs);
-    reorder(this.sessions, (session) => session.lastMs);
-    reorder(this.keys, timeOfPacked);
+    this.sort();
     return true;
   }
 }
@@ -404,8 +412,8 @@ function settle(session: Session, settledBelow: number): readonly number[] {
   return forgotten;
 }
 
-/** Oldest first again; of equal times the smaller name first. */
-function reorder<T>(map: Map<string, T>, timeMs: (value: T) => number): void {
+/** Sorts by time and then by name. Returns the latest time, or 0 for an empty map. */
+function reorder<T>(map: Map<string, T>, timeMs: (value: T) => number): number {
   // Sorting positions allocates no object per item, of which there may be a million.
   const names = [...map.keys()];
   const values = [...map.values()];
@@ -417,6 +425,7 @@ function reorder<T>(map: Map<string, T>, timeMs: (value: T) => number): void {
     const value = values[at];
     if (value !== undefined) map.set(names[at] ?? "", value);
   }
+  return times.reduce((latestMs, atMs) => Math.max(latestMs, atMs), 0);
 }
 
 interface Table {
