@@ -14,6 +14,7 @@ import { MERGE_MUTANTS } from "./merge.ts";
 import { MOVES_MUTANTS } from "./moves.ts";
 import { MOVING_EVENT_MUTANTS } from "./moving-events.ts";
 import { MST_MUTANTS } from "./mst.ts";
+import { PROMISE_MUTANTS } from "./promises.ts";
 import { PURGE_MUTANTS } from "./purge.ts";
 import { RAFT_MUTANTS } from "./raft.ts";
 import { RUNNER_CALL_MUTANTS } from "./runner-calls.ts";
@@ -35,6 +36,7 @@ export const ODGM_MUTANTS: readonly Mutant[] = [
   ...MOVES_MUTANTS,
   ...MOVING_EVENT_MUTANTS,
   ...MST_MUTANTS,
+  ...PROMISE_MUTANTS,
   ...PURGE_MUTANTS,
   ...RAFT_MUTANTS,
   ...RUNNER_CALL_MUTANTS,

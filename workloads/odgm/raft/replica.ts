@@ -80,6 +80,8 @@ export class Replica implements Group {
    * `onPersisted` and `stopCore`.
    */
   isRestoring = false;
+  /** Set by `keepLeases`, so that `startCore` can tell a new core; never reset. */
+  private keepsLeases = false;
 
   constructor(host: ReplicaHost<Replica>, options: GroupOptions) {
     this.host = host;
@@ -107,17 +109,9 @@ export class Replica implements Group {
     if (dataLoss === undefined && this.storage.damagedAt === undefined) this.startCore();
     else this.recoverAtOpen(dataLoss);
     if (this.standing !== "failed") host.sweep(this.sparePrefix);
-    this.campaignAtOpen();
-  }
-
-  /**
-   * Saves the election timeout of a new group, and of one whose members have all restarted. The
-   * pre-vote does not disturb a running leader. With lease reads the replica waits, because it may
-   * have promised a lease just before its restart.
-   */
-  private campaignAtOpen(): void {
-    if (this.raftSettings.leaseReads || !this.leadership.isFirstCandidate) return;
-    this.step({ kind: "campaign" });
+    // This saves the election timeout of a new group, and of one whose members have all restarted.
+    // The pre-vote does not disturb a running leader.
+    if (this.leadership.isFirstCandidate) this.step({ kind: "campaign" });
   }
 
   private makeApplier(): Applier {
@@ -236,6 +230,7 @@ export class Replica implements Group {
       applied: this.storage.state.applied,
       settings: this.raftSettings,
     });
+    if (this.keepsLeases) this.keepLeases();
     this.host.configChanged();
     this.leadership.updateElectionDelay();
     this.updateStanding();
@@ -280,6 +275,11 @@ export class Replica implements Group {
   private finishLeaseRead(ready: ReadReady, done: (outcome: ReadReady) => void): void {
     if (ready.kind === "ready" && ready.stillHolds?.() === false) this.read("quorum", done);
     else done(ready);
+  }
+
+  keepLeases(): void {
+    this.keepsLeases = true;
+    this.step({ kind: "keep-leases" });
   }
 
   setWanted(wanted: WantedGroup): void {

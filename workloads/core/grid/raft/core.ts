@@ -77,6 +77,8 @@ export class GroupCore {
   levelAssured = 0;
   /** Since a message of a leader was heard, or since the start. */
   sinceLeader = 0;
+  /** Whether a leader may read by lease. Set by `leaseReads` or by `keep-leases`; never reset. */
+  keepsLeases: boolean;
   idleTicks = 0;
 
   // Candidate.
@@ -132,6 +134,7 @@ export class GroupCore {
     readonly base: LogBase;
   }) {
     this.self = options.self;
+    this.keepsLeases = options.settings.leaseReads;
     this.settings = options.settings;
     this.rng = options.rng;
     this.log = options.log;

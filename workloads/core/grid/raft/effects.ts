@@ -84,6 +84,8 @@ export type Input =
   | { readonly kind: "compact"; readonly index: LogIndex }
   /** Election timeouts of this replica are longer by this many ticks; 0 for a preferred leader. */
   | { readonly kind: "election-delay"; readonly ticks: number }
+  /** Other replicas may be opened with `leaseReads` from now on, so this one keeps their leases. */
+  | { readonly kind: "keep-leases" }
   /** The digest of the state after applying `index`, a multiple of DIGEST_INTERVAL_ENTRIES. */
   | { readonly kind: "digest"; readonly index: LogIndex; readonly digest: Uint8Array };
 

@@ -13,9 +13,18 @@ export function isPromotable(core: GroupCore): boolean {
   return isVoter(core.config, core.self) && !core.suspect && !core.log.isRestoring;
 }
 
+/**
+ * True if this replica may start an election. A candidate votes for itself, so it waits for the end
+ * of a lease like any voter. In term 0 it lacks the first entry of a leader that has a lease, and
+ * cannot win against it.
+ */
+export function mayCampaign(core: GroupCore): boolean {
+  return isPromotable(core) && (core.term === 0 || !hasPromisedLease(core));
+}
+
 /** Starts an election if this replica may; a pre-vote comes first where that is set. */
 export function campaign(core: GroupCore): void {
-  if (core.role === "leader" || !isPromotable(core)) return;
+  if (core.role === "leader" || !mayCampaign(core)) return;
   if (core.settings.preVote) startPreVote(core);
   else startVote(core, false);
 }
@@ -64,15 +73,19 @@ function voters(core: GroupCore): readonly MemberId[] {
 }
 
 /**
- * True if a leader was heard so recently that no vote may be granted. With lease reads a replica
- * that has just started may have promised that before, so it waits as long; and what it heard last
- * counts whatever became of the leader since.
+ * True for an election timeout after a leader was heard, also if that leader is considered down.
+ * The start of a replica counts too, because it may have answered a leader just before.
  */
+function hasPromisedLease(core: GroupCore): boolean {
+  return core.keepsLeases && core.sinceLeader < core.settings.electionTicks;
+}
+
+/** True if a leader was heard so recently that no vote may be granted. */
 export function isInLease(core: GroupCore): boolean {
-  const { checkQuorum, leaseReads, electionTicks } = core.settings;
+  const { checkQuorum, electionTicks } = core.settings;
   if (!checkQuorum) return false;
   if (core.role === "leader") return true;
-  if (leaseReads && core.sinceLeader < electionTicks) return true;
+  if (hasPromisedLease(core)) return true;
   return core.lead !== undefined && core.electionElapsed < electionTicks;
 }
 
@@ -118,7 +131,7 @@ function maybeYield(core: GroupCore, other: MemberId): void {
  */
 function maybeRunInstead(core: GroupCore): void {
   const hasLost = core.role === "follower" && core.electionElapsed >= core.settings.electionTicks;
-  if (!hasLost || !isPromotable(core)) return;
+  if (!hasLost || !mayCampaign(core)) return;
   core.electionElapsed = 0;
   campaign(core);
 }

@@ -96,6 +96,16 @@ describe("lease reads", () => {
     expect(solo.said()).toEqual([]);
   });
 
+  it.each([
+    { name: "has declared its leader down", input: { kind: "peer-down", member: N2 } as const },
+    { name: "is told to campaign", input: { kind: "campaign" } as const },
+  ])("delay the campaign of a follower that $name", ({ input }) => {
+    const solo = new Solo({ settings: LEASES }).step({ kind: "election-delay", ticks: 0 });
+    solo.hear(N2, "heartbeat", heartbeat).step(input).tick(9);
+    expect(solo.status.role).toBe("follower");
+    expect(solo.tick(11).status.role).toBe("candidate");
+  });
+
   it("are kept by who has just started, for it may have answered before", () => {
     const solo = new Solo({ settings: LEASES });
     solo.hear(N3, "vote", vote);

@@ -13,7 +13,7 @@ import type {
   RoleChange,
   SnapshotRequest,
 } from "./effects.ts";
-import { campaign, isPromotable, recordVote, tickPreCandidate } from "./election.ts";
+import { campaign, mayCampaign, recordVote, tickPreCandidate } from "./election.ts";
 import { healIfWhole } from "./follower.ts";
 import {
   handleSnapshotSent,
@@ -167,6 +167,9 @@ export class RaftGroup {
         core.electionDelay = input.ticks;
         core.randomizeTimeout();
         return;
+      case "keep-leases":
+        core.keepsLeases = true;
+        return;
       case "digest":
         noteOwnDigest(core, input.index, input.digest);
         return;
@@ -258,7 +261,7 @@ export class RaftGroup {
     }
     core.abortReads(core.reads.tick(electionTicks));
     core.electionElapsed += 1;
-    if (core.electionElapsed < core.electionTimeout || !isPromotable(core)) {
+    if (core.electionElapsed < core.electionTimeout || !mayCampaign(core)) {
       tickPreCandidate(core);
       return;
     }

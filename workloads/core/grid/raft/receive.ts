@@ -31,7 +31,7 @@ export function receive(core: GroupCore, message: Message): void {
   } else if (message.term < core.term) {
     answerOlderTerm(core, message);
     return;
-  } else if (isVoteRequest(message) && core.settings.leaseReads && keepsLease(core, message)) {
+  } else if (isVoteRequest(message) && core.keepsLeases && keepsLease(core, message)) {
     ignore(core, message, "a leader was heard");
     return;
   }

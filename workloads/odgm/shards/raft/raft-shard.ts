@@ -233,6 +233,7 @@ export class RaftShard implements Shard {
   /** Serves by this generation from now on. */
   configure(settings: RaftShardSettings): void {
     this.leaseReads = settings.leaseReads;
+    if (settings.leaseReads) this.group.keepLeases();
     this.group.setWanted(settings.wanted);
     this.allowCallFormat(settings);
   }
