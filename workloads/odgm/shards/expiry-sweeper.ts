@@ -23,14 +23,18 @@ export function sweepExpired(
 ): () => void {
   const guard = new DamageGuard(log);
   let stop: CancelTimer;
+  let purging: Pick<Shard, "purge" | "sweep"> | undefined;
   const look = (): void => {
     const collections = member.clockCheck?.isDoubted === true ? [] : member.collections;
     const shards = collections.flatMap((collection) => collection.shards);
     const busy = shards.filter((shard) => guard.run(() => shard.sweep(clock.nowMs())) === true);
-    // One shard purges at a time, so a turn does not grow with their number.
-    const isPurging = shards.some(
+    // One shard purges at a time, so a turn does not grow with their number. It finishes its pass
+    // and is followed by the next shard, so that long passes of the first ones starve no other.
+    const first = purging === undefined ? 0 : Math.max(0, shards.indexOf(purging));
+    purging = [...shards.slice(first), ...shards.slice(0, first)].find(
       ({ purge }) => guard.run(() => purge?.step(clock.monotonicMs())) === true,
     );
+    const isPurging = purging !== undefined;
     stop = timers.schedule(busy.length > 0 || isPurging ? AGAIN_MS : LOOK_MS, look);
   };
   stop = timers.schedule(LOOK_MS, look);
