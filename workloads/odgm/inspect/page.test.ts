@@ -123,6 +123,18 @@ it("keeps the keys of other objects out of the cursors of an object", () => {
   );
 });
 
+it("skips the alarms of other objects that are due in one millisecond", () => {
+  const partition = new Partition();
+  for (let at = 0; at < 2 * PAGE_WORK_MAX; at += 1) partition.later(`cart-${at}`, "alarm a", 0);
+  for (const key of ["a", "z"]) partition.queue("mine", key, NOW_MS);
+  const pages = partition.pages({ object: "mine" });
+  expect(pages.flatMap(({ calls }) => calls)).toHaveLength(2);
+  expect(Math.max(...pages.map(({ work }) => work))).toBe(PAGE_WORK_MAX);
+  expect(pages.map(({ next }) => Buffer.from(next?.name ?? []).toString()).join()).not.toContain(
+    "cart",
+  );
+});
+
 it("finds a call only under its object, and not after it was replaced", () => {
   const partition = new Partition();
   partition.later("a", "alarm remind", HOUR_MS, Uint8Array.of(1));

@@ -79,8 +79,10 @@ function readSection(
   let previous = section.range.start.subarray(KEY_HEAD);
   for (const item of at.invocations.reader.scan(section.range)) {
     const name = item.key.subarray(KEY_HEAD);
-    const shown = name.subarray(0, section.timeBytes);
-    if (page.work >= PAGE_WORK_MAX && compareBytes(shown, previous) > 0) return shown;
+    if (page.work >= PAGE_WORK_MAX) {
+      const cursor = section.cursorNear?.(name) ?? name;
+      if (compareBytes(cursor, previous) > 0) return cursor;
+    }
     previous = name;
     const found = section.read(item);
     page.work += workOf(item, found);

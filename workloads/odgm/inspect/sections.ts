@@ -1,5 +1,6 @@
 // The ranges of a partition's records that a listing reads, in its order. A filter narrows them, so
 // that alarms which are not due are read only by a listing that may show them.
+import { joined } from "#api/base/index.ts";
 import type { CallKind, CallState } from "#api/workload/call-inspection.ts";
 import { decodeEvent, EVENT_RECORD, eventIdOf } from "#workloads/core/grid/events/index.ts";
 import {
@@ -18,7 +19,7 @@ import {
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
-import { parseKey } from "#workloads/core/grid/store/index.ts";
+import { byteText, parseKey, textBytes } from "#workloads/core/grid/store/index.ts";
 
 import type { Found, Listed } from "./found.ts";
 import { foundDeadEvent, foundLetter, foundPending } from "./found.ts";
@@ -36,8 +37,8 @@ export interface Section {
   readonly range: StoreRange;
   /** False if the filter admits none of its calls. */
   readonly isWanted: boolean;
-  /** If its keys name calls of other objects: the length of the time with which each begins. */
-  readonly timeBytes?: number | undefined;
+  /** If its keys name calls of other objects: a position near this name that reveals no call. */
+  readonly cursorNear?: ((name: Uint8Array) => Uint8Array) | undefined;
   read(item: StoreItem): Listed | undefined;
 }
 
@@ -57,7 +58,7 @@ export function sectionsOf(
   const wantsDead = states.includes("dead");
   const wantsPending = states.some((state) => state !== "dead" && state !== "finished");
   const isOfObject = object !== "";
-  const timeBytes = isOfObject ? TIME_DIGITS : undefined;
+  const cursorNear = isOfObject ? timeCursorNear : undefined;
   const readsLaterByTime = !isOfObject && has("send", "alarm");
   const queue = kindRange(number, waiting);
   const due = { ...queue, end: recordKeyOf(number, waiting, timeText(nowMs + SKEW_MS)) };
@@ -65,7 +66,7 @@ export function sectionsOf(
     {
       range: kindRange(number, durableWaiting),
       isWanted: wantsPending && has("durable"),
-      timeBytes,
+      cursorNear,
       read: ({ key }) => readIndexed(reader, key, false),
     },
     {
@@ -94,7 +95,7 @@ export function sectionsOf(
     {
       range: readsLaterByTime && states.includes("waiting") ? queue : due,
       isWanted: wantsPending && (readsLaterByTime || has("queued")),
-      timeBytes,
+      cursorNear,
       read: ({ key }) => readIndexed(reader, key, readsLaterByTime),
     },
     {
@@ -112,6 +113,16 @@ export function sectionsOf(
 export function prefixRange(shard: number, prefix: string): StoreRange {
   const keyOf = (id: string): Uint8Array => recordKeyOf(shard, INVOCATION_KINDS.first, id);
   return { start: keyOf(prefix), end: keyOf(`${prefix.slice(0, -1)}!`) };
+}
+
+/**
+ * The time of an index entry. For an alarm or send it is the position after all those of that time,
+ * of which there can be millions, and which the listing of an object reads from another section.
+ */
+function timeCursorNear(name: Uint8Array): Uint8Array {
+  const time = name.subarray(0, TIME_DIGITS);
+  const prefix = byteText(name.subarray(TIME_DIGITS, TIME_DIGITS + LATER_PREFIX.length));
+  return prefix === LATER_PREFIX ? joined([time, textBytes(`${prefix.slice(0, -1)}!`)]) : time;
 }
 
 function readIndexed(reader: RecordReader, key: Uint8Array, withLater: boolean): Found | undefined {
