@@ -4,8 +4,17 @@ import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { STORED_CALLS_OPTION } from "#api/workload/options.ts";
-import type { Invocation, InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
-import { queueLater, runInvocation, timeText } from "#workloads/core/grid/invocations/index.ts";
+import type {
+  Invocation,
+  InvocationCommand,
+  InvocationOutcome,
+} from "#workloads/core/grid/invocations/index.ts";
+import {
+  hasExpired,
+  queueLater,
+  runInvocation,
+  timeText,
+} from "#workloads/core/grid/invocations/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import type {
   LaterCall,
@@ -29,6 +38,8 @@ const NOTHING = new Uint8Array(0);
 /** The record kind of the expiry index. */
 const EXPIRY = 17;
 
+type OnOutcome = (outcome: InvocationOutcome) => void;
+
 /** A shard with its records, which counts what is read. */
 class Partition {
   readonly number = 0;
@@ -36,6 +47,11 @@ class Partition {
   readonly standing = { kind: "ready" };
   readonly invocations = this;
   readonly reader = this;
+  readonly slots = this;
+  readonly ledger = { arrivals: 0, isPlain: false, isOnItsWay: () => false };
+  /** The places whose slots have moved away. */
+  readonly gone = new Set<string>();
+  commands = 0;
   lead = { kind: "here" };
   onQueued: ((key: Uint8Array) => void) | undefined;
   reads = 0;
@@ -64,8 +80,18 @@ class Partition {
     this.onQueued?.(key);
   }
 
-  run({ command }: { command: InvocationCommand }) {
-    return runInvocation(command, this, Date.now());
+  markOf(place: string) {
+    return { kind: this.gone.has(place) ? "gone" : "plain" };
+  }
+
+  run({ command, place }: { command: InvocationCommand; place?: string }, done?: OnOutcome) {
+    const isGone = place !== undefined && this.gone.has(place);
+    const outcome: InvocationOutcome = isGone
+      ? { kind: "superseded" }
+      : runInvocation(command, this, Date.now());
+    this.commands += 1;
+    done?.(outcome);
+    return outcome;
   }
 
   #rank(key: Uint8Array): number {
@@ -260,7 +286,7 @@ it("lets a delayed send join the order when it is due", () => {
 it("does not reread the ended sends of a queue, and finds one that is queued again", () => {
   const [shard] = bed.shards;
   // The sweep reaches ended sends only after all results that have expired earlier.
-  for (const id of labels(12_000)) shard.set(recordKeyOf(0, EXPIRY, timeText(1) + id), NOTHING);
+  for (const id of labels(20_000)) shard.set(recordKeyOf(0, EXPIRY, timeText(1) + id), NOTHING);
   const deliver = (label: string) => {
     bed.send("a", "b", label);
     pass(5);
@@ -271,7 +297,8 @@ it("does not reread the ended sends of a queue, and finds one that is queued aga
   const [first = ""] = labels(150).map(deliver);
   shard.reads = 0;
   deliver("last");
-  expect(shard.reads).toBeLessThan(400);
+  // The sweeps make most of these reads. Rereading the ended sends would add at least 150.
+  expect(shard.reads).toBeLessThan(540);
   const again = { name: first.replace("later a ", ""), afterMs: 0, request: requestOf("b", "old") };
   bed.send("a", "b", "new");
   queueLater([again], { object: "a", slot: 0 }, shard, Date.now());
@@ -391,3 +418,14 @@ it("starts nothing after it has lost the lead, and goes on when it has it again"
   pass(1_000);
   expect(bed.started).toEqual(["1", "2"]);
 });
+
+it.each([{ gone: [] }, { gone: ["", "0", "1"] }])(
+  "deletes the expired results of an idle partition without the slots of $gone",
+  ({ gone }) => {
+    const [shard] = bed.shards;
+    for (const place of gone) shard.gone.add(place);
+    for (const id of labels(3_200)) shard.set(recordKeyOf(0, EXPIRY, timeText(1) + id), NOTHING);
+    pass(5_000);
+    expect([hasExpired(shard, Date.now()), shard.commands]).toEqual([false, 100]);
+  },
+);

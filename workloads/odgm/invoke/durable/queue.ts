@@ -1,7 +1,6 @@
 import type { CancelTimer } from "#api/base/index.ts";
 import { STORED_CALLS_OPTION } from "#api/workload/options.ts";
 import { lockNames } from "#workloads/core/grid/demand/index.ts";
-import { hasExpired } from "#workloads/core/grid/invocations/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
@@ -22,6 +21,7 @@ import { SendPositions } from "../sends/send-positions.ts";
 import type { Leaders } from "../turns/leaders.ts";
 import { runKey } from "./durable-invocations.ts";
 import type { DurableCall, NewDurableCall } from "./durable-call.ts";
+import { ExpiredResults } from "./expired-results.ts";
 
 export type { QueuedAt };
 
@@ -45,6 +45,7 @@ export class InvocationQueue {
   readonly #budget: Budget;
   readonly #scheduler: Scheduler;
   readonly #receipts: Receipts;
+  readonly #results: ExpiredResults;
   readonly #acknowledgements: Acknowledgements;
   readonly #positions = new SendPositions();
   readonly #stopPolling: CancelTimer;
@@ -58,6 +59,7 @@ export class InvocationQueue {
     this.#guard = guard;
     this.#budget = new Budget(time.clock);
     this.#receipts = new Receipts(ownerAsker(leaders), time, guard);
+    this.#results = new ExpiredResults(time, guard);
     this.#acknowledgements = new Acknowledgements({ durable, time, receipts: this.#receipts });
     this.#scheduler = new Scheduler({
       time,
@@ -133,6 +135,7 @@ export class InvocationQueue {
   close(): void {
     this.#isClosed = true;
     this.#stopPolling();
+    this.#results.close();
     this.#scheduler.turn();
     this.#acknowledgements.close();
   }
@@ -141,14 +144,8 @@ export class InvocationQueue {
     this.#scheduler.poll();
     for (const at of this.#led()) {
       this.#guard.run(() => this.#receipts.sweep(at));
-      this.#guard.run(() => this.#sweepResults(at));
+      this.#results.sweep(at.shard);
     }
-  }
-
-  /** The outcome is ignored: the next poll sweeps any expired records that remain. */
-  #sweepResults({ invocations }: LedPartition): void {
-    if (!hasExpired(invocations.reader, this.#host.time.clock.nowMs())) return;
-    invocations.run({ command: { kind: "sweep" }, place: "" }, () => undefined);
   }
 
   /** Also applies the current settings of the classes to the budget. */
