@@ -47,7 +47,7 @@ export class ProposedObject {
     const writer: RecordWriter = {
       number: state.number,
       get: (key) => state.get(key),
-      scan: (range) => state.scan(range),
+      scan: (range, order) => state.scan(range, order),
       set: (key, value) => {
         state.set(key, value);
         commit.records.push([key, value]);

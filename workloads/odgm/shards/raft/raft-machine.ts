@@ -17,7 +17,12 @@ import type { RequestOutcome, SessionSettings } from "#workloads/core/grid/raft/
 import { DEFAULT_SESSION_SETTINGS, SessionTable } from "#workloads/core/grid/raft/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import type { ObjectWrite, StoreRange } from "#workloads/core/grid/store/index.ts";
-import { planEnding, planWrite, purgeTombstones } from "#workloads/core/grid/store/index.ts";
+import {
+  keysIn,
+  planEnding,
+  planWrite,
+  purgeTombstones,
+} from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import type { GroupCommand, GroupMachine, GroupReader, GroupWriter } from "../../raft/group.ts";
@@ -356,7 +361,8 @@ export class RaftMachine implements GroupMachine {
     return {
       number: state.number,
       get: (key) => state.get(key),
-      scan: (range) => state.scan(range),
+      scan: (range, order) => state.scan(range, order),
+      keysIn: (range) => keysIn(state, range),
       set: (key, value) => {
         this.watcher?.recordWritten(key, value, state);
         state.set(key, value);
