@@ -20,7 +20,7 @@ const USAGE = `usage: npm run bench -- scale [PHASE...] [OPTIONS]
 PHASE is one of ${[...PHASES.keys()].join(", ")}; all but soak by default.
   --objects 1000000        size of the class
   --partitions 3           partitions of a newly loaded class
-  --rate 200               calls per second
+  --rate 50                calls per second
   --keep FOLDER            keeps the data there, and continues with data that is there
   --soak-seconds 3600      length of the phase soak
   --timeout-seconds 14400  limit of each phase
@@ -36,7 +36,7 @@ function parseCommandLine() {
   const options = {
     objects: { type: "string", default: "1000000" },
     partitions: { type: "string", default: "3" },
-    rate: { type: "string", default: "200" },
+    rate: { type: "string", default: "50" },
     keep: { type: "string" },
     "soak-seconds": { type: "string", default: "3600" },
     "timeout-seconds": { type: "string", default: "14400" },
