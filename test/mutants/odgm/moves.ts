@@ -156,6 +156,18 @@ export const MOVES_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    id: "wipe-misses-own-part",
+    breaks: "a wipe misses the records that its own part has written before it",
+    file: `${MOVES}/object-scan.ts`,
+    find: "if (!isAbove) return [];",
+    replace: "",
+    killers: [
+      testsOf(`${MOVES}/object-scan.test.ts`)(
+        "a part replaces and counts its objects, in any order and among others of any size",
+      ),
+    ],
+  },
+  {
     id: "moves-logged-for-the-release-before",
     breaks: "a member of the release before finds a command that it cannot read",
     file: "workloads/odgm/shards/raft/move-levels.ts",

@@ -4,7 +4,7 @@ import type { LogIndex } from "#workloads/core/grid/raft/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import type { Store, StoreItem, StoreRange, StoreValue } from "#workloads/core/grid/store/index.ts";
 import type { ScanOrder, StoreWrite } from "#workloads/core/grid/store/index.ts";
-import { scanWithChanges, shardKey } from "#workloads/core/grid/store/index.ts";
+import { ChangeMap, scanWithChanges, shardKey } from "#workloads/core/grid/store/index.ts";
 
 import type { GroupWriter } from "./group.ts";
 import { copyOf, keyText } from "./keys.ts";
@@ -68,7 +68,7 @@ export interface StateOptions {
 export class GroupState implements GroupWriter, GroupCommitMember {
   readonly number: number;
   private readonly options: StateOptions;
-  private readonly pending = new Map<string, Pending>();
+  private readonly pending = new ChangeMap<Pending>();
   private readonly batches = new Map<number, string[]>();
   private readonly sealedAt = new Map<number, LogIndex>();
   private writes: StoreWrite[] = [];
@@ -146,8 +146,7 @@ export class GroupState implements GroupWriter, GroupCommitMember {
       const found = this.pending.get(text);
       return found?.value === undefined ? undefined : { key: found.key, ...found.value };
     };
-    const changes = { keys: () => this.pending.keys(), itemOf };
-    return scanWithChanges(this.options.store, changes, range, order);
+    return scanWithChanges(this.options.store, { changes: this.pending, itemOf }, range, order);
   }
 
   /** Keys that were changed and are not durable yet. */

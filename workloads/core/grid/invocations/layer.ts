@@ -5,7 +5,12 @@ import type {
   StoreRange,
   StoreValue,
 } from "#workloads/core/grid/store/index.ts";
-import { byteText, scanWithChanges, textBytes } from "#workloads/core/grid/store/index.ts";
+import {
+  byteText,
+  ChangeMap,
+  scanWithChanges,
+  textBytes,
+} from "#workloads/core/grid/store/index.ts";
 
 /** The newest value of a key, and how many of its changes the records beneath still lack. */
 interface Change {
@@ -20,7 +25,7 @@ interface Change {
 export class RecordLayer implements RecordWriter {
   readonly number: number;
   private readonly base: RecordReader;
-  private readonly changed = new Map<string, Change>();
+  private readonly changed = new ChangeMap<Change>();
 
   constructor(base: RecordReader) {
     this.base = base;
@@ -39,7 +44,7 @@ export class RecordLayer implements RecordWriter {
       const value = this.changed.get(text)?.value;
       return value === undefined ? undefined : { key: textBytes(text), value, index: 0 };
     };
-    return scanWithChanges(this.base, { keys: () => this.changed.keys(), itemOf }, range, order);
+    return scanWithChanges(this.base, { changes: this.changed, itemOf }, range, order);
   }
 
   set(key: Uint8Array, value: Uint8Array | undefined): void {

@@ -1,5 +1,5 @@
 import type { Hasher } from "#api/base/index.ts";
-import { assertNever } from "#api/base/index.ts";
+import { assertNever, shortLivedBytes, shortLivedCopy } from "#api/base/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import type {
   ScanOrder,
@@ -28,6 +28,8 @@ import {
 import type { MoveCommand, MoveOutcome, PartChange } from "./commands.ts";
 import type { SlotMark } from "./ledger.ts";
 import { SlotLedger, slotSet } from "./ledger.ts";
+import type { ScannedObject } from "./object-scan.ts";
+import { scanObjects, scanWiped } from "./object-scan.ts";
 
 /** Read access to a partition's records. `number` is the shard prefix of their keys. */
 export interface RecordReader {
@@ -154,11 +156,19 @@ export class SlotMoves {
     }
   }
 
-  /** The ids of the objects that the command will wipe if it is accepted. Changes nothing. */
+  /**
+   * The ids of the objects that the command will wipe if it is accepted, without those that are
+   * known to be small. Changes nothing.
+   */
   wipedBy(command: MoveCommand, reader: RecordReader): readonly string[] {
-    if (command.kind === "clean") return this.nextCleanBatch(command.id, reader)?.ids ?? [];
+    if (command.kind === "clean") {
+      const batch = this.nextCleanBatch(command.id, reader);
+      return batch?.ids.filter((id) => !batch.objects.has(id)) ?? [];
+    }
     if (command.kind !== "take") return [];
-    return command.changes.filter((change) => change.kind === "wipe").map(({ id }) => id);
+    const small = scanWiped(reader, command.changes);
+    const wipes = command.changes.filter((change) => change.kind === "wipe");
+    return wipes.map(({ id }) => id).filter((id) => !small.has(id));
   }
 
   private saveLedger(writer: RecordWriter, outcome: MoveOutcome, objects = 0) {
@@ -176,7 +186,11 @@ export class SlotMoves {
         return { outcome: { kind: verdict }, objects: 0 };
       case "next": {
         let objects = 0;
-        for (const change of command.changes) objects += this.applyChange(change, writer);
+        const scanned = scanWiped(writer, command.changes);
+        for (const change of command.changes) {
+          if (change.kind === "wipe") objects -= wipe(writer, change.id, scanned.get(change.id));
+          else objects += this.applyChange(change, writer);
+        }
         // A restore can also delete objects that it did not copy here. Those were counted as
         // served, so any deficit is subtracted from the served objects instead of the move's count.
         const copiedObjects =
@@ -216,31 +230,27 @@ export class SlotMoves {
   }
 
   /** Applies one change of a part, and returns the change in the number of live objects. */
-  private applyChange(applyChange: PartChange, writer: RecordWriter): number {
+  private applyChange(change: Exclude<PartChange, { kind: "wipe" }>, writer: RecordWriter): number {
     const { number } = writer;
-    if (applyChange.kind === "wipe") {
-      const existed = exists(writer, objectKey(number, applyChange.id));
-      wipe(writer, applyChange.id);
-      return -existed;
-    }
-    const key = withShardPrefix(number, applyChange.key);
-    if (applyChange.kind === "remove") {
+    const key = withShardPrefix(number, change.key);
+    if (change.kind === "remove") {
       writer.set(key, undefined);
       return 0;
     }
-    if (applyChange.kind === "append") {
+    if (change.kind === "append") {
       const before = writer.get(key)?.value ?? new Uint8Array(0);
-      writer.set(key, concat(before, applyChange.value));
+      writer.set(key, concat(before, change.value));
       return 0;
     }
-    if (isVersionFloorKey(applyChange.key)) {
-      adoptVersionFloor(applyChange.value, writer);
+    if (isVersionFloorKey(change.key)) {
+      adoptVersionFloor(change.value, writer);
       return 0;
     }
-    const value = new Uint8Array(applyChange.value);
-    const isShardRecord = applyChange.key[0] === 0;
+    const isShardRecord = change.key[0] === 0;
+    // The shard may keep one of its own records in memory for long.
+    const value = isShardRecord ? new Uint8Array(change.value) : shortLivedCopy(change.value);
     if (isShardRecord && this.host.adopt(key, value)) return 0;
-    const replaced = applyChange.kind === "replace" ? exists(writer, key) : 0;
+    const replaced = change.kind === "replace" ? countLive(writer.get(key)?.value) : 0;
     writer.set(key, value);
     if (isShardRecord) return 0;
     const { kind, id } = parseKey(key);
@@ -253,18 +263,21 @@ export class SlotMoves {
   }
 
   private clean(id: number, writer: RecordWriter) {
-    const found = this.nextCleanBatch(id, writer);
-    if (found === undefined) return this.saveLedger(writer, { kind: "done" });
+    const batch = this.nextCleanBatch(id, writer);
+    if (batch === undefined) return this.saveLedger(writer, { kind: "done" });
     const { number } = writer;
+    const { cutId } = batch;
+    const [next] = cutId === undefined ? [] : writer.scan(objectsAfter(number, cutId));
+    const last = next === undefined ? undefined : cutId;
     let objects = 0;
-    for (const objectId of found.ids) {
-      objects -= exists(writer, objectKey(number, objectId));
-      wipe(writer, objectId);
-      for (const key of this.host.beside(number, objectId)) writer.set(key, undefined);
+    for (const objectId of batch.ids) {
+      objects -= wipe(writer, objectId, batch.objects.get(objectId));
+      for (const key of this.host.beside(number, objectId)) {
+        if (writer.get(key) !== undefined) writer.set(key, undefined);
+      }
     }
-    this.currentLedger.cleaned(id, found.last);
-    const outcome = { kind: found.last === undefined ? "done" : "more" } as const;
-    return this.saveLedger(writer, outcome, objects);
+    this.currentLedger.cleaned(id, last);
+    return this.saveLedger(writer, { kind: last === undefined ? "done" : "more" }, objects);
   }
 
   /** The next batch of an outgoing move to clean; undefined if the move is in another state. */
@@ -272,30 +285,17 @@ export class SlotMoves {
     const move = this.currentLedger.outgoing.find((one) => one.id === id);
     if (move?.state !== "activated") return undefined;
     const isMoving = slotSet(move.spans);
-    const { ids, last } = objectsAfter(reader, move.cleanedAfter);
-    return { ids: ids.filter((object) => isMoving(slotOf(this.hasher, object))), last };
+    const range = objectsAfter(reader.number, move.cleanedAfter);
+    const { objects, cutId } = scanObjects(reader, range, { keys: CLEAN_KEYS, bytes: Infinity });
+    const all = cutId === undefined ? [...objects.keys()] : [...objects.keys(), cutId];
+    return { objects, cutId, ids: all.filter((object) => isMoving(slotOf(this.hasher, object))) };
   }
 }
 
-/**
- * The ids of the objects in one batch of keys after the object `after`, or from the first if that
- * is empty. `last` is the last of them, or undefined if no object follows it.
- */
-function objectsAfter(reader: RecordReader, after: string) {
-  const { number } = reader;
-  const start = after === "" ? firstObject(number, "") : afterObject(number, after);
-  const end = afterShard(number);
-  const ids: string[] = [];
-  let keys = 0;
-  for (const { key } of reader.scan({ start, end })) {
-    const { id } = parseKey(key);
-    if (id !== ids.at(-1)) ids.push(id);
-    keys += 1;
-    if (keys < CLEAN_KEYS) continue;
-    const [next] = reader.scan({ start: afterObject(number, id), end });
-    return { ids, last: next === undefined ? undefined : id };
-  }
-  return { ids, last: undefined };
+/** The keys of the objects after the object `after`, or of all objects if that is empty. */
+function objectsAfter(shard: number, after: string): StoreRange {
+  const start = after === "" ? firstObject(shard, "") : afterObject(shard, after);
+  return { start, end: afterShard(shard) };
 }
 
 function* scanFrom(
@@ -321,18 +321,24 @@ export function recordKeyOf(shard: number, kind: number, name: string): Uint8Arr
   return recordKey(shard, "", kind, name);
 }
 
-function exists(reader: RecordReader, key: Uint8Array): 0 | 1 {
-  const stored = reader.get(key);
-  return stored === undefined || decodeRecord(stored.value).tombstone ? 0 : 1;
+function countLive(record: Uint8Array | undefined): 0 | 1 {
+  return record === undefined || decodeRecord(record).tombstone ? 0 : 1;
 }
 
-function wipe(writer: RecordWriter, id: string): void {
+/** Deletes an object's records, which are read unless `scanned` has them. Returns 1 if it lived. */
+function wipe(writer: RecordWriter, id: string, scanned: ScannedObject | undefined): 0 | 1 {
+  if (scanned !== undefined) {
+    for (const key of scanned.keys) writer.set(key, undefined);
+    return countLive(scanned.record);
+  }
+  const lived = countLive(writer.get(objectKey(writer.number, id))?.value);
   clearRange(writer, objectRange(writer.number, id));
+  return lived;
 }
 
 function withShardPrefix(shard: number, rest: Uint8Array): Uint8Array {
-  const key = new Uint8Array(4 + rest.byteLength);
-  new DataView(key.buffer).setUint32(0, shard);
+  const key = shortLivedBytes(4 + rest.byteLength);
+  for (let at = 0; at < 4; at += 1) key[at] = shard >>> (24 - 8 * at);
   key.set(rest, 4);
   return key;
 }

@@ -1,7 +1,7 @@
 // Public face of object storage: keys, records, semantics and wire forms. Pure.
 export { ALL_TABLES, isInBounds, tableBounds, tableOf, withoutTables } from "./bounds.ts";
 export type { TableFilter } from "./bounds.ts";
-export { scanWithChanges } from "./changed-scan.ts";
+export { ChangeMap, scanWithChanges } from "./changed-scan.ts";
 export { decodeCursor, encodeCursor, pageLimit } from "./cursor.ts";
 export type { CursorScope } from "./cursor.ts";
 export type { ObjectChange, ObjectReader } from "./changes.ts";

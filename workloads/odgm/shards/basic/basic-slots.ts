@@ -16,7 +16,7 @@ import type {
 } from "#workloads/core/grid/moves/index.ts";
 import { SlotMoves } from "#workloads/core/grid/moves/index.ts";
 import type { StoreWrite } from "#workloads/core/grid/store/index.ts";
-import { isVersionFloorKey, RECORD_KIND } from "#workloads/core/grid/store/index.ts";
+import { byteText, isVersionFloorKey, RECORD_KIND } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -155,15 +155,15 @@ export class BasicSlots implements ShardSlots {
     const writer: RecordWriter = {
       number: reader.number,
       get: (key) => {
-        const name = key.join();
+        const name = byteText(key);
         if (!newest.has(name)) return reader.get(key);
         const value = newest.get(name);
         return value === undefined ? undefined : { value, index: 0 };
       },
       // No command looks in a range for what it has changed itself.
-      scan: (range) => reader.scan(range),
+      scan: (range, order) => reader.scan(range, order),
       set: (key, value) => {
-        newest.set(key.join(), value);
+        newest.set(byteText(key), value);
         this.#staged.push({ key, value });
       },
     };
