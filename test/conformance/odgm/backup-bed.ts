@@ -33,7 +33,11 @@ export interface BedShape {
   /** Default: the newest. */
   readonly callFormat?: number;
   /** Functions of the class. */
-  readonly functions?: readonly { readonly name: string; readonly url: string }[];
+  readonly functions?: readonly {
+    readonly name: string;
+    readonly url: string;
+    readonly concurrency?: string;
+  }[];
 }
 
 /** What differs from job to job. */

@@ -112,8 +112,8 @@ export const TURNS_MUTANTS: readonly Mutant[] = [
     id: "call-before-its-slot",
     breaks: "A method runs at the target of a move before its holder has arrived.",
     file: "workloads/odgm/invoke/invocations.ts",
-    find: "if (elsewhere !== undefined) throw elsewhere;",
-    replace: "",
+    find: "if (elsewhere !== undefined) {",
+    replace: "if (elsewhere === null) {",
     killers: [story("send-into-a-move")],
   },
 ];

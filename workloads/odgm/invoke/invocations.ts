@@ -227,7 +227,9 @@ export class Invocations {
     const objectJob = { ...job, ...bindToShard(job, { collection, shard, object }) };
     const isLeaderRequired = isPrimaryOnly(collection, fn) && shard.lead.kind === "elsewhere";
     if (runsOnAnyReplica(call, fn, collection) && !isLeaderRequired) {
-      return runPlain(this.#host, objectJob, respond);
+      // A follower may lag behind a move or a restore, so only the leader refuses such an object.
+      const isServed = object === undefined || collection.refusalAt(shard, object) === undefined;
+      if (isServed) return runPlain(this.#host, objectJob, respond);
     }
     if (shard.lead.kind !== "here") {
       const { lead } = shard;
@@ -248,7 +250,11 @@ export class Invocations {
       return runReentrant(host, given, turn, respond);
     // The target of a move cannot tell by itself that it lacks the object, its holder and receipts.
     const elsewhere = at.collection.refusalAt(at.shard, at.object ?? at.key);
-    if (elsewhere !== undefined) throw elsewhere;
+    if (elsewhere !== undefined) {
+      // A thrown refusal would reach a direct caller at once, without waiting for the slot.
+      respond.fail(elsewhere);
+      return undefined;
+    }
     if (!needsTurn) return this.#runDurable(given, at, respond);
     const headers = chained(call.headers);
     const job = { ...given, call: { ...call, headers } };
