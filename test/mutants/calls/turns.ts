@@ -116,4 +116,12 @@ export const TURNS_MUTANTS: readonly Mutant[] = [
     replace: "if (elsewhere === null) {",
     killers: [story("send-into-a-move")],
   },
+  {
+    id: "calls-before-clock-check",
+    breaks: "a member that restarts with a wrong clock runs a keyed call again",
+    file: "workloads/odgm/serve/calls.ts",
+    find: "if (this.#member.clockCheck?.isImminent !== true) {",
+    replace: "if (CLOCK_WAIT_MS > 0) {",
+    killers: [story("restart-with-a-wrong-clock")],
+  },
 ];

@@ -1,7 +1,6 @@
 // Bugs in the defence against wrong system clocks.
 import type { Mutant } from "#hack/mutants/model.ts";
 
-import { story } from "../calls/story.ts";
 import { testsOf } from "../killer.ts";
 
 const CLOCK = "workloads/odgm/base/member-clock.ts";
@@ -20,7 +19,7 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: CLOCK,
     find: "return Math.floor(atMs + this.#offsetMs);",
     replace: "return wallMs;",
-    killers: [ON_TIME, SEEDS, story("clock-step-before-an-alarm")],
+    killers: [ON_TIME, SEEDS],
   },
   {
     id: "clock-of-peers-ignored",
@@ -80,10 +79,7 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: "workloads/odgm/invoke/schedule/due-index.ts",
     find: "if (mayBeDueEarly(listed.id))",
     replace: "if (!mayBeDueEarly(listed.id))",
-    killers: [
-      inQueue("starts the calls that a clock stored"),
-      story("clock-corrected-by-a-restart"),
-    ],
+    killers: [inQueue("starts the calls that a clock stored")],
   },
   {
     id: "delayed-send-joins-early",
@@ -92,14 +88,6 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     find: "Math.min(prompt?.call.atMs ?? nowMs, nowMs)",
     replace: "(prompt?.call.atMs ?? nowMs)",
     killers: [inQueue("starts the calls that a clock stored")],
-  },
-  {
-    id: "calls-before-clock-check",
-    breaks: "a member that restarts with a wrong clock runs a keyed call again",
-    file: "workloads/odgm/serve/calls.ts",
-    find: "if (this.#member.clockCheck?.isImminent !== true) {",
-    replace: "if (CLOCK_WAIT_MS > 0) {",
-    killers: [story("restart-with-a-wrong-clock")],
   },
   {
     id: "expiry-by-stamp",
