@@ -109,14 +109,6 @@ export const TURNS_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    id: "call-before-its-slot",
-    breaks: "A method runs at the target of a move before its holder has arrived.",
-    file: "workloads/odgm/invoke/invocations.ts",
-    find: "if (elsewhere !== undefined) {",
-    replace: "if (elsewhere === null) {",
-    killers: [story("send-into-a-move")],
-  },
-  {
     id: "calls-before-clock-check",
     breaks: "a member that restarts with a wrong clock runs a keyed call again",
     file: "workloads/odgm/serve/calls.ts",

@@ -7,9 +7,19 @@ const CLOCK = "workloads/odgm/base/member-clock.ts";
 const inPartition = testsOf("workloads/odgm/shards/raft/raft-clocks.test.ts");
 const inQueue = testsOf("workloads/odgm/invoke/durable/queue.test.ts");
 const inMst = testsOf("workloads/odgm/shards/mst/mst-clocks.test.ts");
-const ON_TIME = inPartition("objects end on time when the leader");
+const onTime = (how: string) =>
+  inPartition(`objects end on time when the leader ${how} with a clock 86400000 ms ahead`);
+const BOTH_WRITE = [0, 86_400_000].map((b) => {
+  const errors = JSON.stringify({ a: 86_400_000, b });
+  return inMst(`both replicas write, and objects end on time, after clock errors of ${errors}`);
+});
+const STORED_AHEAD = inQueue(
+  "starts the calls that a clock stored while it was ahead, except those with a delay",
+);
 const inGrid = testsOf("test/simulation/odgm/grid.test.ts");
-const SEEDS = inGrid("a grid of whole shard groups stamps nothing in the future");
+const SEEDS = inGrid(
+  "a grid of whole shard groups stamps nothing in the future while the clock of a leader jumps",
+);
 
 /** The member's clock, and the time of partitions. */
 export const CLOCK_MUTANTS: readonly Mutant[] = [
@@ -19,7 +29,7 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: CLOCK,
     find: "return Math.floor(atMs + this.#offsetMs);",
     replace: "return wallMs;",
-    killers: [ON_TIME, SEEDS],
+    killers: [onTime("steps"), SEEDS],
   },
   {
     id: "clock-of-peers-ignored",
@@ -27,7 +37,7 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: CLOCK,
     find: "> SAMPLE_ERROR_MS) this.#offsetMs = chosenMs;",
     replace: "< 0) this.#offsetMs = chosenMs;",
-    killers: [ON_TIME],
+    killers: [onTime("restarts")],
   },
   {
     id: "clock-step-votes",
@@ -35,7 +45,11 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: CLOCK,
     find: "if (!this.#isGuarded || this.#hasStepped) return undefined;",
     replace: "if (!this.#isGuarded) return undefined;",
-    killers: [testsOf("workloads/odgm/base/member-clock.test.ts")("a system clock that is")],
+    killers: [
+      testsOf("workloads/odgm/base/member-clock.test.ts")(
+        "a system clock that is 86400000 ms ahead is ignored and reported when 3 of 3 step",
+      ),
+    ],
   },
   {
     id: "clock-unchecked-stamps",
@@ -51,7 +65,11 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: "workloads/odgm/shards/raft/raft-machine.ts",
     find: "        this.timeMs = Math.min(this.timeMs, timeMs);\n",
     replace: "",
-    killers: [inPartition("a partition's time is set back")],
+    killers: [
+      inPartition(
+        'a partition\'s time is set back if new formats are allowed: {"hasCallFormat":true,"isLeft":false}',
+      ),
+    ],
   },
   {
     id: "skew-sample-kept",
@@ -71,7 +89,11 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: CLOCK,
     find: "    this.#offsetMs += suspendedMs;\n",
     replace: "",
-    killers: [testsOf("workloads/odgm/base/member-clock.test.ts")("follows a laptop")],
+    killers: [
+      testsOf("workloads/odgm/base/member-clock.test.ts")(
+        "follows a laptop with 1 members that wakes, but no later step",
+      ),
+    ],
   },
   {
     id: "future-calls-not-sought",
@@ -79,7 +101,7 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: "workloads/odgm/invoke/schedule/due-index.ts",
     find: "if (mayBeDueEarly(listed.id))",
     replace: "if (!mayBeDueEarly(listed.id))",
-    killers: [inQueue("starts the calls that a clock stored")],
+    killers: [STORED_AHEAD],
   },
   {
     id: "delayed-send-joins-early",
@@ -87,7 +109,7 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: "workloads/core/grid/invocations/send-order.ts",
     find: "Math.min(prompt?.call.atMs ?? nowMs, nowMs)",
     replace: "(prompt?.call.atMs ?? nowMs)",
-    killers: [inQueue("starts the calls that a clock stored")],
+    killers: [STORED_AHEAD],
   },
   {
     id: "expiry-by-stamp",
@@ -95,7 +117,7 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: "workloads/core/grid/mst/hlc.ts",
     find: "{ expiredMs: nowMs, ",
     replace: "{ expiredMs: stampMs, ",
-    killers: [inMst("both replicas write")],
+    killers: BOTH_WRITE,
   },
   {
     id: "cut-in-the-future",
@@ -103,7 +125,7 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: "workloads/core/grid/mst/replica.ts",
     find: "Math.min(acknowledged, timeOfMs(now.wallMs))",
     replace: "acknowledged",
-    killers: [inMst("both replicas write")],
+    killers: BOTH_WRITE,
   },
   {
     id: "expiry-before-the-cut",
@@ -111,7 +133,7 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: "workloads/core/grid/mst/hlc.ts",
     find: "Math.max(nowMs, msOfTime(cut))",
     replace: "nowMs",
-    killers: [inMst("an object ends late instead of early")],
+    killers: [inMst("an object ends late instead of early if the cut is in the future")],
   },
   {
     id: "unchecked-clock-promises",
@@ -119,7 +141,7 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: "workloads/odgm/shards/mst/mst-shard.ts",
     find: "this.#isLoaded && !this.#awaitsClock()",
     replace: "this.#isLoaded",
-    killers: [inMst("a clock that awaits its check")],
+    killers: [inMst("a clock that awaits its check leaves no stamps in the future")],
   },
   {
     id: "merge-expires-by-stamp",
@@ -127,7 +149,12 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: "workloads/odgm/shards/mst/mst-objects.ts",
     find: "automergeDocuments, latestMs)",
     replace: "automergeDocuments)",
-    killers: [inMst("both replicas write"), inGrid("replicas that merge expire nothing early")],
+    killers: [
+      ...BOTH_WRITE,
+      inGrid(
+        "replicas that merge expire nothing early after one of them has written by a wrong clock",
+      ),
+    ],
   },
   {
     id: "session-time-stays-ahead",
@@ -135,6 +162,8 @@ export const CLOCK_MUTANTS: readonly Mutant[] = [
     file: "workloads/odgm/shards/raft/raft-machine.ts",
     find: "        this.sessions.rewind(timeMs);\n",
     replace: "",
-    killers: [inPartition("keys expire again")],
+    killers: [
+      inPartition("keys expire again after a clock that was ahead is corrected, and none is lost"),
+    ],
   },
 ];

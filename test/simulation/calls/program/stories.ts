@@ -168,10 +168,16 @@ export const STORIES: Readonly<Record<string, Story>> = {
     requests: [at(0, durable(1, 0, { ...step(2, 1), isCaught: true }, fail(3)))],
   },
   "replaced-alarm": {
-    requests: [
-      at(0, call(1, 0, alarm(durable(2, 0, step(3), step(4, 2))))),
-      at(150, call(5, 0, alarm(durable(6, 0)))),
-    ],
+    // The second alarm must be set while the first waits for a retry. Members look for due alarms
+    // once a second, so the objects cover different moments.
+    requests: [150, 450, 750, 1_050].flatMap((atMs, object) => {
+      const id = 10 * object;
+      const first = durable(id + 2, object, step(id + 3), step(id + 4, 2));
+      return [
+        at(0, call(id + 1, object, alarm(first))),
+        at(atMs, call(id + 5, object, alarm(durable(id + 6, object)))),
+      ];
+    }),
     interleaves: true,
   },
   "four-sends": {
