@@ -640,11 +640,18 @@ describe("a move that mirrors calls", () => {
     await fire(town);
     await crashAt(town, "arrive", () => Promise.resolve());
     town.say(SlotMoveState.COPYING);
-    town.lets = () => true;
+    // The event ends while no attempt tracks changes, so only a sweep can delete its copy.
+    town.lets = ({ kind }) => kind !== "sweep";
     await town.grid.time.until(() => town.leader(0) !== undefined && !isClosed(town), "reopened");
     town.listener.isAway = false;
     await town.grid.time.until(() => town.listener.heard.has(id), "the event", 60_000);
     await town.grid.time.pass(1_000);
+    town.lets = () => true;
+    // The lost sweep is never answered, so a new leader makes the next attempt.
+    for (const member of ABC) if (!town.running.has(member)) town.start(member);
+    const leader = town.leader(0);
+    assert(leader !== undefined, "a leader");
+    await town.crash(leader);
     town.say(SlotMoveState.CUT_OVER);
     await town.reach(SlotMoveProgress.CLEANED);
     await town.grid.time.pass(1_000);
