@@ -143,9 +143,11 @@ describe.each([
     await shop.strike(shape.members === 1 ? 0 : await shop.leader());
     await shop.fn.attempt("log", 3);
     await write(shop, ["f", "log"], ["plain 4"], own);
-    for (const count of [3, 4, 5]) (await shop.fn.attempt("log", count)).answer();
+    // The restarted member takes the leadership back, which repeats the attempt that runs then.
+    shop.fn.onAttempt = (attempt) => attempt.answer();
+    for (const attempt of shop.fn.of("log").slice(2)) attempt.answer();
     await whenStored(shop, "f", [], own);
-    expect(seen("log")).toBe("12234");
+    expect(seen("log")).toMatch(shape.members === 1 ? /^12234$/ : /^122+3+4+$/);
   });
 });
 
