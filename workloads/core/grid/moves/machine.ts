@@ -78,6 +78,8 @@ export interface MoveHost {
 export const LEDGER_KIND = 8;
 /** One `clean` command stops at the first object boundary after scanning this many keys. */
 const CLEAN_KEYS = 1_000;
+/** A cleaned object with more bytes of values is not small, however few keys it has. */
+const SMALL_BYTES_MAX = 64 * 1024;
 /** One `sweep` command stops after reading this many records, or this many bytes of values. */
 const SWEEP_KEYS = 1_000;
 const SWEEP_BYTES = 4 * 1024 * 1024;
@@ -163,7 +165,7 @@ export class SlotMoves {
   wipedBy(command: MoveCommand, reader: RecordReader): readonly string[] {
     if (command.kind === "clean") {
       const batch = this.nextCleanBatch(command.id, reader);
-      return batch?.ids.filter((id) => !batch.objects.has(id)) ?? [];
+      return batch?.ids.filter((id) => !batch.small.has(id)) ?? [];
     }
     if (command.kind !== "take") return [];
     const small = scanWiped(reader, command.changes);
@@ -271,7 +273,7 @@ export class SlotMoves {
     const last = next === undefined ? undefined : cutId;
     let objects = 0;
     for (const objectId of batch.ids) {
-      objects -= wipe(writer, objectId, batch.objects.get(objectId));
+      objects -= wipe(writer, objectId, batch.small.get(objectId));
       for (const key of this.host.beside(number, objectId)) {
         if (writer.get(key) !== undefined) writer.set(key, undefined);
       }
@@ -288,7 +290,8 @@ export class SlotMoves {
     const range = objectsAfter(reader.number, move.cleanedAfter);
     const { objects, cutId } = scanObjects(reader, range, { keys: CLEAN_KEYS, bytes: Infinity });
     const all = cutId === undefined ? [...objects.keys()] : [...objects.keys(), cutId];
-    return { objects, cutId, ids: all.filter((object) => isMoving(slotOf(this.hasher, object))) };
+    const small = new Map([...objects].filter(([, { bytes }]) => bytes <= SMALL_BYTES_MAX));
+    return { small, cutId, ids: all.filter((object) => isMoving(slotOf(this.hasher, object))) };
   }
 }
 

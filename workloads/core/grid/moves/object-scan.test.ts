@@ -49,6 +49,10 @@ class Partition extends RecordLayer {
     return this.#moves.run(command, this);
   }
 
+  wipedBy(command: MoveCommand) {
+    return this.#moves.wipedBy(command, this);
+  }
+
   /** Returns the number of objects that the move has brought so far. */
   take(part: number, changes: readonly PartChange[]) {
     this.run({ kind: "take", id: 1, from: 0, spans: SPANS, chain: 1, part, changes });
@@ -108,5 +112,19 @@ it("the source deletes a batch with three scans, and the object at its end compl
   expect(partition.scans).toBe(3);
   expect(partition.content()).toHaveLength(3 * 166);
   expect(clean()).toEqual({ outcome: { kind: "done" }, objects: -166 });
+  expect(partition.content()).toEqual([]);
+});
+
+it("an object with few keys and many bytes is announced, so that Raft reads it in steps", () => {
+  const partition = new Partition();
+  const value = new Uint8Array(1024 * 1024);
+  for (const id of ["large", "small"]) partition.set(objectKey(1, id), RECORD);
+  for (let at = 0; at < 900; at += 1) partition.set(entryKey(1, "large", `e${at}`), value);
+  partition.run({ kind: "begin", id: 1, to: 2, spans: SPANS });
+  partition.run({ kind: "cut-over", id: 1, chain: 1 });
+  partition.run({ kind: "activated", id: 1 });
+  const clean = { kind: "clean", id: 1 } as const;
+  expect(partition.wipedBy(clean)).toEqual(["large"]);
+  expect(partition.run(clean)).toEqual({ outcome: { kind: "done" }, objects: -2 });
   expect(partition.content()).toEqual([]);
 });

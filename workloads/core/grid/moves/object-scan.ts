@@ -25,6 +25,8 @@ export interface ScannedObject {
   readonly keys: Uint8Array[];
   /** The value of its main record, if it has one. */
   record: Uint8Array | undefined;
+  /** The size of all its values. */
+  bytes: number;
 }
 
 /** The result of a scan. */
@@ -51,9 +53,10 @@ export function scanObjects(
       objects.delete(id);
       return { objects, cutId: id };
     }
-    const object = objects.get(id) ?? { keys: [], record: undefined };
+    const object = objects.get(id) ?? { keys: [], record: undefined, bytes: 0 };
     objects.set(id, object);
     object.keys.push(key);
+    object.bytes += value.byteLength;
     if (kind === RECORD_KIND.object) object.record = value;
   }
   return { objects, cutId: undefined };
@@ -77,7 +80,7 @@ export function scanWiped(
   return new Map(passed.map((id) => [id, objects.get(id) ?? ABSENT]));
 }
 
-const ABSENT: ScannedObject = { keys: [], record: undefined };
+const ABSENT: ScannedObject = { keys: [], record: undefined, bytes: 0 };
 
 /**
  * The ids of the part's wipes, if each lies above all keys that the part has changed before it.
