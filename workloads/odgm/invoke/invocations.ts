@@ -227,9 +227,13 @@ export class Invocations {
     const objectJob = { ...job, ...bindToShard(job, { collection, shard, object }) };
     const isLeaderRequired = isPrimaryOnly(collection, fn) && shard.lead.kind === "elsewhere";
     if (runsOnAnyReplica(call, fn, collection) && !isLeaderRequired) {
-      // A follower may lag behind a move or a restore, so only the leader refuses such an object.
-      const isServed = object === undefined || collection.refusalAt(shard, object) === undefined;
-      if (isServed) return runPlain(this.#host, objectJob, respond);
+      const refusal = object === undefined ? undefined : collection.refusalAt(shard, object);
+      if (refusal === undefined) return runPlain(this.#host, objectJob, respond);
+      // A follower may lag behind a move or a restore, so it asks a leader that may run the call.
+      if (shard.lead.kind === "here" || fn.standby || collection.functions.isPartial(fn.name)) {
+        respond.fail(refusal);
+        return undefined;
+      }
     }
     if (shard.lead.kind !== "here") {
       const { lead } = shard;
