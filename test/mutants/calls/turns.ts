@@ -109,6 +109,19 @@ export const TURNS_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    id: "call-before-its-slot",
+    breaks: "A method runs at a new partition that has not received its first part.",
+    file: "workloads/odgm/invoke/invocations.ts",
+    find: "if (elsewhere !== undefined) {",
+    replace: "if (elsewhere === null) {",
+    killers: [
+      {
+        file: "workloads/odgm/invoke/invocations.test.ts",
+        test: "a method does not begin at a new partition that only the generation knows to be empty",
+      },
+    ],
+  },
+  {
     id: "calls-before-clock-check",
     breaks: "a member that restarts with a wrong clock runs a keyed call again",
     file: "workloads/odgm/serve/calls.ts",
