@@ -8,7 +8,7 @@ const UNSORTED_MAX = 64;
 
 /**
  * Changes by the {@link byteText} of their keys. A scan that meets many of them builds a sorted
- * index, so that a command with a scan per change takes linear time. Without scans there is none.
+ * index, so that a command with a scan per change takes linear time.
  */
 export class ChangeMap<Change> {
   readonly #changes = new Map<string, Change>();
