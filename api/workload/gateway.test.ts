@@ -1,7 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { GatewayConfig } from "./gateway.ts";
-import { formatHostPort, parseGatewayEnv, parseHostPort } from "./gateway.ts";
+import { parseGatewayEnv } from "./gateway.ts";
+import { formatHostPort, parseHostPort } from "./host-port.ts";
 
 function parsed(env: Record<string, string>): GatewayConfig {
   const result = parseGatewayEnv(env);

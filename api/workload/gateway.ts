@@ -5,6 +5,8 @@
 
 import { ANY_HOST } from "#api/base/index.ts";
 
+import type { HostPort } from "./host-port.ts";
+import { formatHostPort, isLoopbackHost, parseHostPort } from "./host-port.ts";
 import type { Variables } from "./issuer-provider.ts";
 import { proxyVariablesOf } from "./issuer-provider.ts";
 
@@ -69,12 +71,6 @@ const PLAIN_NAMES: ReadonlySet<string> = new Set([
   GATEWAY_ENV.retryBackoffMs,
   GATEWAY_ENV.logFormat,
 ]);
-
-/** `host:port`, split. IPv6 hosts are written in brackets and kept without them here. */
-export interface HostPort {
-  readonly host: string;
-  readonly port: number;
-}
 
 /** How the gateway finds out where classes are served. Exactly one of the two forms. */
 export type GatewayTargets =
@@ -157,26 +153,6 @@ export type GatewayEnvResult =
   | { readonly kind: "invalid"; readonly problems: readonly string[] };
 
 type Env = Readonly<Record<string, string | undefined>>;
-
-/** True for 127.0.0.0/8, ::1 and localhost. */
-export function isLoopbackHost(host: string): boolean {
-  return host === "localhost" || host === "::1" || /^127(\.\d{1,3}){3}$/.test(host);
-}
-
-/** `host:port`, `:port` (all addresses) or `[v6]:port`; undefined if it is none of them. */
-export function parseHostPort(text: string): HostPort | undefined {
-  const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^\s:/[\]]*)):(\d{1,5})$/.exec(text);
-  if (match === null) return undefined;
-  const port = Number(match[3]);
-  if (port > 65535) return undefined;
-  const host = match[1] ?? match[2] ?? "";
-  return { host: host === "" ? ANY_HOST : host, port };
-}
-
-/** The inverse of {@link parseHostPort}. */
-export function formatHostPort(at: HostPort): string {
-  return at.host.includes(":") ? `[${at.host}]:${at.port}` : `${at.host}:${at.port}`;
-}
 
 /** Reads the values of {@link GATEWAY_ENV}, and collects their problems. */
 export class GatewayEnvReader {

@@ -3,8 +3,8 @@
 // flags are turned into the same names (flags win), so there is one schema. Upstream's names are
 // honoured under their own spelling; what is not is in ODGM_ENV_NOT_SERVED with a reason.
 import { ANY_HOST } from "#api/base/index.ts";
-import type { HostPort } from "./gateway.ts";
-import { isLoopbackHost, parseHostPort } from "./gateway.ts";
+import type { HostPort } from "./host-port.ts";
+import { isLoopbackHost, parseHostPort } from "./host-port.ts";
 
 /** Ports of the odgm container. */
 export const ODGM_PORTS = {

@@ -4,7 +4,7 @@
 import { ANY_HOST, assertNever } from "#api/base/index.ts";
 
 import { parseQuantity } from "../meta/quantity.ts";
-import { formatHostPort } from "./gateway.ts";
+import { formatHostPort } from "./host-port.ts";
 
 /** Rawstor protocol; HTTP for health, status and metrics; mutual TLS for `/closed`. */
 export const ostPorts = { protocol: 7777, health: 9090, admin: 9443 } as const;

@@ -6,7 +6,7 @@
 // nothing. A member has the same address everywhere, its name in the DNS of its own cluster. Other
 // clusters reach it through the relay of that cluster, and put the address into the server name.
 import { isNamespace } from "./class-address.ts";
-import { parseHostPort } from "./gateway.ts";
+import { parseHostPort } from "./host-port.ts";
 import { relayServerName } from "./relay.ts";
 
 /** Key in a TLS Secret, and file in its folder. Absent in a cluster that never had peers. */

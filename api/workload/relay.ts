@@ -3,14 +3,10 @@
 // if the operator has listed that member. It holds no key and sees no plaintext.
 import { ANY_HOST } from "#api/base/index.ts";
 
-import type { GatewayConfig, HostPort } from "./gateway.ts";
-import {
-  GATEWAY_ENV,
-  GATEWAY_ENV_PREFIX,
-  GatewayEnvReader,
-  parseHostPort,
-  readLogging,
-} from "./gateway.ts";
+import type { GatewayConfig } from "./gateway.ts";
+import type { HostPort } from "./host-port.ts";
+import { GATEWAY_ENV, GATEWAY_ENV_PREFIX, GatewayEnvReader, readLogging } from "./gateway.ts";
+import { parseHostPort } from "./host-port.ts";
 
 /** Ports of the relay's container. */
 export const RELAY_PORTS = {

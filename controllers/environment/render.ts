@@ -1,4 +1,4 @@
-import { parseHostPort } from "#api/workload/gateway.ts";
+import { parseHostPort } from "#api/workload/host-port.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { invalid } from "#controllers/objects/index.ts";
 

@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 
 import { Command, InvalidArgumentError } from "commander";
 
-import { formatHostPort } from "#api/workload/gateway.ts";
+import { formatHostPort } from "#api/workload/host-port.ts";
 import type { Variables } from "#api/workload/issuer-provider.ts";
 import { proxyVariablesOf } from "#api/workload/issuer-provider.ts";
 import type { Collector, TracingEnv } from "#api/workload/tracing.ts";

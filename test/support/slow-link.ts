@@ -5,7 +5,7 @@ import { once } from "node:events";
 import type { AddressInfo, Server, Socket } from "node:net";
 import { connect, createServer } from "node:net";
 
-import type { HostPort } from "#api/workload/gateway.ts";
+import type { HostPort } from "#api/workload/host-port.ts";
 
 /** What a link does to the bytes of each direction. */
 export interface LinkShape {

@@ -3,7 +3,7 @@
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 import type { GatewayConfig } from "#api/workload/gateway.ts";
-import { formatHostPort } from "#api/workload/gateway.ts";
+import { formatHostPort } from "#api/workload/host-port.ts";
 import { ByteBudget } from "#workloads/platform/bytes/index.ts";
 import { FunctionPool } from "#workloads/platform/functions/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";

@@ -21,7 +21,7 @@ import type {
   IssuerRoute,
 } from "#api/gen/oprc-route_pb.ts";
 import { ClsRoutingSchema, RoutingService } from "#api/gen/oprc-route_pb.ts";
-import { parseHostPort } from "#api/workload/gateway.ts";
+import { parseHostPort } from "#api/workload/host-port.ts";
 import { AnonymousConnections } from "#controllers/runtime/index.ts";
 
 import { sameIssuers } from "../issuers/routes.ts";

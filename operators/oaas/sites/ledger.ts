@@ -7,7 +7,7 @@ import {
   isGivenUp,
   RESTORE_TRUST_ANNOTATION,
 } from "#api/oaas/v1alpha1/index.ts";
-import { parseHostPort } from "#api/workload/gateway.ts";
+import { parseHostPort } from "#api/workload/host-port.ts";
 import type { Peer } from "#api/workload/peers.ts";
 import { byAge } from "#controllers/environment/plan/site.ts";
 import { compareText } from "#controllers/objects/index.ts";

@@ -6,8 +6,8 @@ import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec, ShardStatus } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, OdgmAdmin, RaftRole, ShardState } from "#api/gen/oaas-admin_pb.ts";
-import type { HostPort } from "#api/workload/gateway.ts";
-import { formatHostPort } from "#api/workload/gateway.ts";
+import type { HostPort } from "#api/workload/host-port.ts";
+import { formatHostPort } from "#api/workload/host-port.ts";
 import { firstOrdinalOf } from "#api/workload/odgm-sites.ts";
 import { CALL_FORMAT } from "#api/workload/call-format.ts";
 import { freePortRange } from "#test/support/free-ports.ts";

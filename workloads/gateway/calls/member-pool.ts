@@ -1,5 +1,5 @@
 import type { Logger } from "#api/base/index.ts";
-import { isLoopbackHost, parseHostPort } from "#api/workload/gateway.ts";
+import { isLoopbackHost, parseHostPort } from "#api/workload/host-port.ts";
 import { StreamClient } from "#workloads/platform/stream/index.ts";
 import type { TlsFolder } from "#workloads/platform/tls/index.ts";
 

@@ -6,7 +6,7 @@ import { createServer } from "node:net";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons, hostToBind } from "#api/base/index.ts";
-import type { HostPort } from "#api/workload/gateway.ts";
+import type { HostPort } from "#api/workload/host-port.ts";
 import type { FieldList, Stream, StreamListener } from "#workloads/core/net/http2/index.ts";
 import { PREFACE } from "#workloads/core/net/http2/index.ts";
 import type { OnStream, Reader } from "#workloads/platform/http2/index.ts";

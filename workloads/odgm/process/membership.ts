@@ -3,8 +3,8 @@ import { randomUUID } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
 import { ANY_HOST, PlatformError } from "#api/base/index.ts";
-import type { HostPort } from "#api/workload/gateway.ts";
-import { formatHostPort, isLoopbackHost, parseHostPort } from "#api/workload/gateway.ts";
+import type { HostPort } from "#api/workload/host-port.ts";
+import { formatHostPort, isLoopbackHost, parseHostPort } from "#api/workload/host-port.ts";
 import type { OdgmRole } from "#api/workload/odgm.ts";
 import { ODGM_ENV } from "#api/workload/odgm.ts";
 

@@ -4,8 +4,8 @@ import { Command, InvalidArgumentError } from "commander";
 import { Registry } from "prom-client";
 
 import { errorReasons } from "#api/base/index.ts";
-import type { HostPort } from "#api/workload/gateway.ts";
-import { parseHostPort } from "#api/workload/gateway.ts";
+import type { HostPort } from "#api/workload/host-port.ts";
+import { parseHostPort } from "#api/workload/host-port.ts";
 import { NBD_COMMAND, nbdPorts } from "#api/workload/nbd.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";

@@ -4,8 +4,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Clock, Logger } from "#api/base/index.ts";
 import { backoffMs } from "#api/base/index.ts";
-import type { HostPort } from "#api/workload/gateway.ts";
-import { formatHostPort } from "#api/workload/gateway.ts";
+import type { HostPort } from "#api/workload/host-port.ts";
+import { formatHostPort } from "#api/workload/host-port.ts";
 import type { SessionSettings } from "#workloads/core/net/zenoh/index.ts";
 
 import { systemClock, systemRng } from "../clock/index.ts";

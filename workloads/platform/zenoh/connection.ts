@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 
 import type { Clock } from "#api/base/index.ts";
 import { assertNever, utf8Encode } from "#api/base/index.ts";
-import type { HostPort } from "#api/workload/gateway.ts";
+import type { HostPort } from "#api/workload/host-port.ts";
 import type {
   ClientEvent,
   ClientMessage,

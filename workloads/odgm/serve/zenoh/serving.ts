@@ -1,6 +1,6 @@
 import type { CancelTimer, Logger } from "#api/base/index.ts";
 import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { HostPort } from "#api/workload/gateway.ts";
+import type { HostPort } from "#api/workload/host-port.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GRPC_MESSAGE_BYTES_MAX } from "#workloads/platform/index.ts";
 import type {
