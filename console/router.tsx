@@ -1,7 +1,7 @@
 // Chooses the page for an address.
 import { Component, type ReactNode } from "react";
 
-import { parseId } from "#api/workload/object-ids.ts";
+import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 
 import type { Route } from "./model/routes.ts";
 import { BucketsPage } from "./pages/buckets.tsx";

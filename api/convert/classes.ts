@@ -8,7 +8,7 @@ import type {
   StateType,
   Storage,
 } from "../oaas/v1alpha1/index.ts";
-import { conditionProblem } from "../workload/condition.ts";
+import { conditionProblem } from "../workload/oaas/classes/condition.ts";
 
 import { classRef, namedValues, nonEmpty, outputClassOf, present } from "./parts.ts";
 import type { Field, Fields } from "./reader.ts";

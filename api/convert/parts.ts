@@ -8,7 +8,7 @@ import type {
   Requirements,
   Telemetry,
 } from "../oaas/v1alpha1/index.ts";
-import { unknownOptionWarning } from "../workload/options.ts";
+import { unknownOptionWarning } from "../workload/oaas/programs/options.ts";
 
 import { withoutExponent } from "./numbers.ts";
 import type { Field, Fields } from "./reader.ts";

@@ -281,7 +281,7 @@ export type FailingConnection = Message<"oaas.FailingConnection"> & {
   error: string;
 
   /**
-   * Every attempt has failed for the time that api/workload/connection-checks.ts names.
+   * Every attempt has failed for the time that api/workload/oaas/programs/connection-checks.ts names.
    *
    * @generated from field: bool lasting = 4;
    */
@@ -844,7 +844,7 @@ export type CollectionSpec = Message<"oaas.CollectionSpec"> & {
   moves: SlotMove[];
 
   /**
-   * "Exact", or empty for Folded (api/workload/object-ids.ts).
+   * "Exact", or empty for Folded (api/workload/oaas/classes/object-ids.ts).
    *
    * @generated from field: string object_ids = 17;
    */
@@ -890,7 +890,7 @@ export type CollectionSpec = Message<"oaas.CollectionSpec"> & {
   founder: string;
 
   /**
-   * The format in which members may store calls (api/workload/call-format.ts); 0 means 1. It never
+   * The format in which members may store calls (api/workload/oaas/calls/call-format.ts); 0 means 1. It never
    * decreases. On a grid, each class has its own.
    *
    * @generated from field: uint32 call_format = 71;

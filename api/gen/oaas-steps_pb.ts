@@ -121,7 +121,7 @@ export type ListStepsRequest = Message<"oaas.ListStepsRequest"> & {
 
   /**
    * A long poll that lists no steps. It is answered when the call is being cancelled, when the
-   * attempt ends, or after CANCEL_POLL_MS (api/workload/attempts.ts).
+   * attempt ends, or after CANCEL_POLL_MS (api/workload/oaas/calls/attempts.ts).
    *
    * @generated from field: bool await_cancel = 5;
    */

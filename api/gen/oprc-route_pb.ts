@@ -283,7 +283,7 @@ export const SiteRouteSchema: GenMessage<SiteRoute> = /*@__PURE__*/
   messageDesc(file_oprc_route, 3);
 
 /**
- * The rules of a class, in CEL (api/workload/rules.ts). An empty rule refuses.
+ * The rules of a class, in CEL (api/workload/oaas/access/rules.ts). An empty rule refuses.
  *
  * @generated from message oprc.Protection
  */

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import type { BuildOptions, Message, Metafile } from "esbuild";
 
-import { BUNDLE_BYTES_MAX, bundleSizeProblem } from "#api/workload/bundle.ts";
+import { BUNDLE_BYTES_MAX, bundleSizeProblem } from "#api/workload/oaas/classes/bundle.ts";
 import { compileClass, problemOf } from "#workloads/runner/compile.ts";
 import { withSourceName } from "#workloads/runner/source-name.ts";
 

@@ -3,9 +3,9 @@ import { createHash } from "node:crypto";
 import { constants, gzipSync } from "node:zlib";
 
 import type { CodeBundle } from "#api/oaas/v1alpha1/index.ts";
-import type { BundleOwner, BundlePartConfigMap } from "#api/workload/bundle.ts";
-import { renderBundlePart, splitBundle } from "#api/workload/bundle.ts";
-import type { CodeMethod } from "#api/workload/code.ts";
+import type { BundleOwner, BundlePartConfigMap } from "#api/workload/oaas/classes/bundle.ts";
+import { renderBundlePart, splitBundle } from "#api/workload/oaas/classes/bundle.ts";
+import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 
 /** The byte of a gzip header that names the operating system, and its value for "unknown". */
 const SYSTEM_BYTE = { at: 9, unknown: 255 };

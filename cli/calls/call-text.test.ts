@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import type { CallDetail } from "#api/workload/call-inspection.ts";
+import type { CallDetail } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { renderCall, renderCalls } from "./call-text.ts";
 

@@ -5,8 +5,8 @@ import type {
   CallStep,
   CallSummary,
   CallValue,
-} from "#api/workload/call-inspection.ts";
-import { absenceOf, durationOf, hasSucceeded } from "#api/workload/call-inspection.ts";
+} from "#api/workload/oaas/calls/call-inspection.ts";
+import { absenceOf, durationOf, hasSucceeded } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { printable, printableLines } from "../printable.ts";
 

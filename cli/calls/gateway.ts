@@ -8,7 +8,7 @@ import { text as readText } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 
 import { errorMessage } from "#api/base/index.ts";
-import { NAMESPACE_HEADER } from "#api/workload/class-address.ts";
+import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 import { IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { STATUS_HEADER } from "#workloads/core/net/rest/headers.ts";
 

@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { InvalidArgumentError, Option } from "commander";
 
-import { CALL_KINDS, CALL_STATES } from "#api/workload/call-inspection.ts";
+import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { printable } from "../printable.ts";
 import { renderCall, renderCalls } from "./call-text.ts";

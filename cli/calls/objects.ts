@@ -1,5 +1,5 @@
 // Objects as their author knows them: fields with JSON values.
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 
 import { Problem } from "../problem.ts";
 import type { GatewayClient } from "./gateway.ts";

@@ -1,5 +1,9 @@
 // The gateway's routes that list, show, cancel and retry stored calls.
-import type { CallDetail, CallPage, CallSummary } from "#api/workload/call-inspection.ts";
+import type {
+  CallDetail,
+  CallPage,
+  CallSummary,
+} from "#api/workload/oaas/calls/call-inspection.ts";
 import { LIST_LIMIT_MAX } from "#workloads/core/net/rest/query.ts";
 
 import { command } from "../command.ts";

@@ -9,7 +9,7 @@ import { ApiException, CoreV1Api, PortForward } from "@kubernetes/client-node";
 
 import { errorMessage } from "#api/base/index.ts";
 import { LABELS, OAAS_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
-import { GATEWAY_PORTS } from "#api/workload/gateway.ts";
+import { GATEWAY_PORTS } from "#api/workload/oaas/programs/gateway.ts";
 
 import { Problem } from "../problem.ts";
 

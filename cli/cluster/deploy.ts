@@ -14,8 +14,8 @@ import { stringify } from "yaml";
 
 import { ANNOTATIONS, conditions, LABELS, labelValue } from "#api/meta/index.ts";
 import { durableCallsWarning } from "#api/oaas/v1alpha1/index.ts";
-import type { BundlePartConfigMap } from "#api/workload/bundle.ts";
-import type { CodeMethod } from "#api/workload/code.ts";
+import type { BundlePartConfigMap } from "#api/workload/oaas/classes/bundle.ts";
+import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { CHECK_CONTAINER } from "#controllers/class-runtime/plan/reports.ts";
 import { codeFunctionName } from "#controllers/opackage/plan/code.ts";
 

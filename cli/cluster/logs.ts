@@ -13,7 +13,7 @@ import type { KubeConfig, V1ContainerStatus, V1Pod } from "@kubernetes/client-no
 import { ApiException, CoreV1Api } from "@kubernetes/client-node";
 
 import { LABELS, labelValue } from "#api/meta/index.ts";
-import { RUNNER_PATHS } from "#api/workload/runner.ts";
+import { RUNNER_PATHS } from "#api/workload/oaas/programs/runner.ts";
 import { codeFunctionName } from "#controllers/opackage/plan/code.ts";
 
 import { command } from "../command.ts";

@@ -1,7 +1,7 @@
 // Keeps `oaas deploy` from replacing a class by a version with fewer migrations, such as the one
 // that `git revert` restores.
 import type { ClassStatus } from "#api/oaas/v1alpha1/index.ts";
-import { removedMigrationsText, RESTORE_MIGRATIONS } from "#api/workload/code.ts";
+import { removedMigrationsText, RESTORE_MIGRATIONS } from "#api/workload/oaas/classes/code.ts";
 
 import { Problem } from "../problem.ts";
 

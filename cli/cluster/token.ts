@@ -2,7 +2,7 @@
 import type { KubeConfig } from "@kubernetes/client-node";
 import { ApiException, CoreV1Api } from "@kubernetes/client-node";
 
-import { SERVICE_ACCOUNT_AUDIENCE } from "#api/workload/principal.ts";
+import { SERVICE_ACCOUNT_AUDIENCE } from "#api/workload/oaas/access/principal.ts";
 
 import { Problem } from "../problem.ts";
 import { clusterProblem } from "./connection.ts";

@@ -12,7 +12,7 @@ import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { pipeline } from "node:stream/promises";
 
-import { isNamespace, NAMESPACE_HEADER } from "#api/workload/class-address.ts";
+import { isNamespace, NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 import { STATUS_HEADER } from "#workloads/core/net/rest/headers.ts";
 
 import { explanationOf, Refusal } from "./refusal.ts";

@@ -1,5 +1,5 @@
 // `oaas console`: chooses between the cluster and `oaas dev` as `oaas invoke` does, and serves.
-import { isNamespace } from "#api/workload/class-address.ts";
+import { isNamespace } from "#api/workload/oaas/classes/class-address.ts";
 
 import { chosenToken } from "../calls/credential.ts";
 import type { TargetOptions } from "../calls/target.ts";

@@ -7,7 +7,7 @@ import {
   encodePrincipal,
   parsePrincipal,
   principalOf,
-} from "#api/workload/principal.ts";
+} from "#api/workload/oaas/access/principal.ts";
 import type { Authenticated } from "#workloads/gateway/access/authenticate.ts";
 import { authenticate } from "#workloads/gateway/access/authenticate.ts";
 import type { RefusedToken } from "#workloads/gateway/identity/tokens.ts";

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { dirname } from "node:path";
 
-import type { CodeMethod } from "#api/workload/code.ts";
+import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 
 import { startClass, startHost } from "./class-process.ts";
 import { withModuleFile } from "./module-file.ts";

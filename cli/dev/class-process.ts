@@ -4,9 +4,9 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 
-import { FUNCTION_ENV } from "#api/workload/function.ts";
-import type { CodeMethod } from "#api/workload/code.ts";
-import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { FUNCTION_ENV } from "#api/workload/oaas/programs/function.ts";
+import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
+import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 
 import type { ClassOrder, ClassReport } from "./class/messages.ts";
 import { ENDING_MESSAGES, SERVED_MESSAGE } from "./class/messages.ts";

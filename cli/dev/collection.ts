@@ -6,11 +6,11 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionFunctionSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { DurableCalls } from "#api/oaas/v1alpha1/index.ts";
 import { DEFAULT_FUNCTION_TIMEOUT_MS, effectiveHold } from "#api/oaas/v1alpha1/index.ts";
-import { callTimeoutOf } from "#api/workload/code.ts";
-import type { CodeMethod } from "#api/workload/code.ts";
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
-import type { ObjectIds } from "#api/workload/object-ids.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { callTimeoutOf } from "#api/workload/oaas/classes/code.ts";
+import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
+import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { withMethods } from "#controllers/class-runtime/plan/methods.ts";
 
 /** What is served under the name of a class. */

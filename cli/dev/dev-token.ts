@@ -1,12 +1,12 @@
 // The tokens of `--as`. They are unsigned and name any caller, so only `callers.ts` reads them,
 // which `oaas dev` passes to its own gateway. The image of a cluster's gateway does not contain it.
-import type { Principal } from "#api/workload/principal.ts";
+import type { Principal } from "#api/workload/oaas/access/principal.ts";
 import {
   BUILT_IN_ISSUERS,
   encodePrincipal,
   PRINCIPAL_BYTES_MAX,
   principalOf,
-} from "#api/workload/principal.ts";
+} from "#api/workload/oaas/access/principal.ts";
 
 import { Problem } from "../problem.ts";
 

@@ -6,8 +6,8 @@ import { join } from "node:path";
 
 import type { Logger } from "#api/base/index.ts";
 import type { ClassBody, OPackageClass } from "#api/oaas/v1alpha1/index.ts";
-import { S3_ENV } from "#api/workload/backup.ts";
-import { S3_REGION } from "#api/workload/s3.ts";
+import { S3_ENV } from "#api/workload/oaas/programs/backup.ts";
+import { S3_REGION } from "#api/workload/s3/s3.ts";
 
 /** What the grid is told about the files of a class. */
 export type ClassFiles = Pick<ClassBody, "keys" | "files">;

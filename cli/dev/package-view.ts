@@ -3,7 +3,7 @@ import type { Condition } from "#api/meta/index.ts";
 import { apiVersionOf, REASONS } from "#api/meta/index.ts";
 import type { DeploymentStatus, OPackageSpec, OPackageStatus } from "#api/oaas/v1alpha1/index.ts";
 import { OPACKAGE } from "#api/oaas/v1alpha1/index.ts";
-import { classPath } from "#api/workload/class-address.ts";
+import { classPath } from "#api/workload/oaas/classes/class-address.ts";
 import { withCode } from "#controllers/opackage/plan/code.ts";
 
 import type { Resource } from "../console/protocol.ts";

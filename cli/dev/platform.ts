@@ -7,8 +7,12 @@ import { errorMessage } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { DurableCalls, OPackageSpec } from "#api/oaas/v1alpha1/index.ts";
-import { GATEWAY_ENV, GATEWAY_ENV_PREFIX, parseGatewayEnv } from "#api/workload/gateway.ts";
-import { ODGM_ENV, parseOdgmEnv } from "#api/workload/odgm.ts";
+import {
+  GATEWAY_ENV,
+  GATEWAY_ENV_PREFIX,
+  parseGatewayEnv,
+} from "#api/workload/oaas/programs/gateway.ts";
+import { ODGM_ENV, parseOdgmEnv } from "#api/workload/oaas/programs/odgm.ts";
 import type { Embedding, Gateway } from "#workloads/gateway/program.ts";
 import { startGateway } from "#workloads/gateway/program.ts";
 import { RouteTable } from "#workloads/gateway/routing/table.ts";

@@ -6,7 +6,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
 import { ClsRoutingSchema, Partitioning } from "#api/gen/oprc-route_pb.ts";
 import type { ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
-import { accessOf } from "#api/workload/class-access.ts";
+import { accessOf } from "#api/workload/oaas/access/class-access.ts";
 
 import { rulesOf } from "../rules/file.ts";
 import type { ProjectRules } from "../rules/parse.ts";

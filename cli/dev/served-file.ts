@@ -3,7 +3,7 @@
 import type { ChildProcess } from "node:child_process";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { CodeMethod } from "#api/workload/code.ts";
+import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
 import { buildClass } from "../bundle/build.ts";

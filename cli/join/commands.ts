@@ -7,7 +7,7 @@ import { InvalidArgumentError, Option } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
 import { OAAS_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
-import { isNamespace } from "#api/workload/class-address.ts";
+import { isNamespace } from "#api/workload/oaas/classes/class-address.ts";
 
 import { Problem } from "../problem.ts";
 import type { Join } from "./manifests.ts";

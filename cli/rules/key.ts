@@ -3,7 +3,11 @@ import { createHash, randomBytes } from "node:crypto";
 
 import { stringify } from "yaml";
 
-import { API_KEY_PREFIX, BUILT_IN_ISSUERS, principalOf } from "#api/workload/principal.ts";
+import {
+  API_KEY_PREFIX,
+  BUILT_IN_ISSUERS,
+  principalOf,
+} from "#api/workload/oaas/access/principal.ts";
 
 import { command } from "../command.ts";
 import { Problem } from "../problem.ts";

@@ -4,7 +4,7 @@ import { isAlias, isNode, isScalar, LineCounter, parseAllDocuments, Scalar, visi
 import type { Document, Node } from "yaml";
 
 import type { SyntaxProblem } from "#api/convert/source.ts";
-import { ruleProblem } from "#api/workload/rules.ts";
+import { ruleProblem } from "#api/workload/oaas/access/rules.ts";
 
 const ADVICE = "put the rule in quotes ('...')";
 const RULE_LINE = /\b(call|read|write)\s*:|\ballow\s*:\s*[^\s{#]/i;

@@ -1,5 +1,5 @@
 // Lists the calls of several classes as one sequence of pages.
-import type { CallPage, CallSummary } from "#api/workload/call-inspection.ts";
+import type { CallPage, CallSummary } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { classKeyOf, type ClassRef } from "../model/classes.ts";
 import type { Query } from "../model/routes.ts";

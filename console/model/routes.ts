@@ -1,5 +1,5 @@
 // The addresses of pages. They are in the URL's fragment, so the server needs no routes for them.
-import { unescapeId } from "#api/workload/object-ids.ts";
+import { unescapeId } from "#api/workload/oaas/classes/object-ids.ts";
 
 import type { ClassRef } from "./classes.ts";
 import type { Item } from "./cluster.ts";

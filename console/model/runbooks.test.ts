@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it } from "@jest/globals";
 
 import { REASONS, type Reason } from "#api/meta/index.ts";
-import { ostExitCodes, refusalOfExitCode } from "#api/workload/ost.ts";
+import { ostExitCodes, refusalOfExitCode } from "#api/workload/rawstor/ost.ts";
 
 import { entryOf, REASONS_PAGE } from "./runbooks.ts";
 

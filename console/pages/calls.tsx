@@ -11,7 +11,7 @@ import {
   type CallDetail,
   type CallError,
   type CallValue,
-} from "#api/workload/call-inspection.ts";
+} from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { gatewayUrl, POLL_MS, useJson } from "../client/gateway.ts";
 import { HttpError } from "../client/http.ts";

@@ -3,7 +3,7 @@ import { Group, Stack, Switch, TextInput } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
 import { useMemo, useState, type ReactNode } from "react";
 
-import { ROW_SEPARATOR, TABLE_MARKER } from "#api/workload/tables.ts";
+import { ROW_SEPARATOR, TABLE_MARKER } from "#api/workload/oaas/classes/tables.ts";
 
 import { gatewayUrl, useJson } from "../client/gateway.ts";
 import { HttpError } from "../client/http.ts";

@@ -3,7 +3,7 @@ import { Alert, Button, Group, Modal, Text } from "@mantine/core";
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState, type ReactNode } from "react";
 
-import { hasSucceeded } from "#api/workload/call-inspection.ts";
+import { hasSucceeded } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import type { PlacedCall } from "../client/calls.ts";
 import { gatewayUrl, request } from "../client/gateway.ts";

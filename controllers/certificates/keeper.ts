@@ -1,8 +1,8 @@
 import type { Clock, Logger } from "#api/base/index.ts";
 import { errorReasons, PlatformError } from "#api/base/index.ts";
 import { ANNOTATIONS, CERTIFICATE_ANNOTATIONS, LABELS } from "#api/meta/index.ts";
-import type { Peer } from "#api/workload/peers.ts";
-import { encodePeers, PEERS_FILE } from "#api/workload/peers.ts";
+import type { Peer } from "#api/workload/oaas/programs/peers.ts";
+import { encodePeers, PEERS_FILE } from "#api/workload/oaas/programs/peers.ts";
 
 import type { AuthorityPolicy, AuthorityState } from "./authority.ts";
 import type { LeafFiles } from "./secret-data.ts";

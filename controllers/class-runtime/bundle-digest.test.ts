@@ -3,7 +3,7 @@ import { gzipSync } from "node:zlib";
 
 import { expect, it } from "@jest/globals";
 
-import { BUNDLE_BYTES_MAX, BUNDLE_MODULE_BYTES_MAX } from "#api/workload/bundle.ts";
+import { BUNDLE_BYTES_MAX, BUNDLE_MODULE_BYTES_MAX } from "#api/workload/oaas/classes/bundle.ts";
 
 import { computeModuleDigest } from "./bundle-digest.ts";
 

@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { createGunzip } from "node:zlib";
 
 import { errorMessage } from "#api/base/index.ts";
-import { BUNDLE_MODULE_BYTES_MAX } from "#api/workload/bundle.ts";
+import { BUNDLE_MODULE_BYTES_MAX } from "#api/workload/oaas/classes/bundle.ts";
 
 /** The SHA-256 of the uncompressed module, or why there is none. */
 export type ModuleDigest =

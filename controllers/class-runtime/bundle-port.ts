@@ -6,7 +6,7 @@ import type { ConfigMap } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS, apiVersionOf, FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import { CLASS_RUNTIME } from "#api/oaas/v1alpha1/index.ts";
-import { BUNDLE_PART_BYTES, BUNDLE_PART_KEY } from "#api/workload/bundle.ts";
+import { BUNDLE_PART_BYTES, BUNDLE_PART_KEY } from "#api/workload/oaas/classes/bundle.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 import { metadataOf } from "#controllers/objects/index.ts";
 import type { Client } from "#controllers/runtime/index.ts";

@@ -4,7 +4,7 @@
 
 import type { ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
-import { fileStoreOf } from "#api/workload/files.ts";
+import { fileStoreOf } from "#api/workload/oaas/classes/files.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import {
   RAFT_PERSISTENT,

@@ -17,7 +17,7 @@ import {
   ENVIRONMENT,
   ODGM_COLLECTION,
 } from "#api/oaas/v1alpha1/index.ts";
-import { classAddressName, parseClassAddress } from "#api/workload/class-address.ts";
+import { classAddressName, parseClassAddress } from "#api/workload/oaas/classes/class-address.ts";
 import type { FunctionUrlSettings } from "#controllers/objects/index.ts";
 import { SERVICE_NAME_LABEL } from "#controllers/objects/index.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";

@@ -21,7 +21,7 @@ import {
   effectiveFunction,
   provisionProtocol,
 } from "#api/oaas/v1alpha1/index.ts";
-import { FUNCTION_PORTS } from "#api/workload/function.ts";
+import { FUNCTION_PORTS } from "#api/workload/oaas/programs/function.ts";
 import type { Collector } from "#api/workload/tracing.ts";
 import type { FunctionUrlSettings, Halt, Problem } from "#controllers/objects/index.ts";
 import {

@@ -18,11 +18,11 @@ import {
 } from "#api/oaas/v1alpha1/index.ts";
 import { apiVersionOf, LABELS, labelValue, REASONS } from "#api/meta/index.ts";
 import { ODGM_COLLECTION, requiredVariablesOf } from "#api/oaas/v1alpha1/index.ts";
-import { callTimeoutOf } from "#api/workload/code.ts";
-import { renderFunctionEnv } from "#api/workload/function.ts";
-import { dataServiceAddress } from "#api/workload/odgm-names.ts";
+import { callTimeoutOf } from "#api/workload/oaas/classes/code.ts";
+import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
+import { dataServiceAddress } from "#api/workload/oaas/programs/odgm-names.ts";
 import { OTEL_ENV, renderTracingEnv } from "#api/workload/tracing.ts";
-import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/call-format.ts";
+import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { Rendered, RenderedHalt, RenderResult } from "#controllers/objects/index.ts";
 import {
   haltAt,

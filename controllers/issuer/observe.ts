@@ -2,7 +2,7 @@
 
 import type { Issuer } from "#api/oaas/v1alpha1/index.ts";
 import { ISSUER } from "#api/oaas/v1alpha1/index.ts";
-import { discoveryUrlOf } from "#api/workload/issuer-provider.ts";
+import { discoveryUrlOf } from "#api/workload/oaas/access/issuer-provider.ts";
 import type { ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind } from "#controllers/runtime/index.ts";
 

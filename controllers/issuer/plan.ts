@@ -3,9 +3,9 @@
 
 import { REASONS } from "#api/meta/index.ts";
 import type { Issuer, IssuerSpec } from "#api/oaas/v1alpha1/index.ts";
-import type { ProviderAddress } from "#api/workload/issuer-provider.ts";
-import { discoveryUrlOf, isAllowedKeysUrl } from "#api/workload/issuer-provider.ts";
-import { BUILT_IN_ISSUERS } from "#api/workload/principal.ts";
+import type { ProviderAddress } from "#api/workload/oaas/access/issuer-provider.ts";
+import { discoveryUrlOf, isAllowedKeysUrl } from "#api/workload/oaas/access/issuer-provider.ts";
+import { BUILT_IN_ISSUERS } from "#api/workload/oaas/access/principal.ts";
 
 /** A parsed JSON document, or why it could not be read and what to do about that. */
 export type Fetched =

@@ -1,6 +1,6 @@
 // What the Issuer controller needs from outside Kubernetes objects.
 
-import type { ProviderAddress } from "#api/workload/issuer-provider.ts";
+import type { ProviderAddress } from "#api/workload/oaas/access/issuer-provider.ts";
 
 import type { Fetched } from "./plan.ts";
 

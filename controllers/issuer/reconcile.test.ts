@@ -1,7 +1,7 @@
 import { afterEach, expect, it } from "@jest/globals";
 
 import type { Issuer, IssuerSpec } from "#api/oaas/v1alpha1/index.ts";
-import type { ProviderAddress } from "#api/workload/issuer-provider.ts";
+import type { ProviderAddress } from "#api/workload/oaas/access/issuer-provider.ts";
 import { Manager } from "#controllers/runtime/index.ts";
 import {
   FakeApiServer,

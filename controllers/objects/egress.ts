@@ -3,7 +3,7 @@
 import type { NetworkPolicyEgressRule } from "kubernetes-types/networking/v1.js";
 
 import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
-import { S3_COMPONENT, S3_NAMESPACE } from "#api/workload/s3.ts";
+import { S3_COMPONENT, S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 
 import { peer } from "./network.ts";
 

@@ -1,6 +1,6 @@
 // What a class with File keys needs, for every kind that carries a class.
 import type { ClassBody } from "#api/oaas/v1alpha1/index.ts";
-import { FILE_BYTES_MAX, fileBytesMaxOf } from "#api/workload/files.ts";
+import { FILE_BYTES_MAX, fileBytesMaxOf } from "#api/workload/oaas/classes/files.ts";
 
 import type { Problem } from "./problems.ts";
 import { invalid } from "./problems.ts";

@@ -17,9 +17,9 @@ import {
 } from "#api/oaas/v1alpha1/index.ts";
 import type { FieldProblem } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
-import { conditionProblem } from "#api/workload/condition.ts";
-import { ENTRY_WANTED, entryValueOfJson } from "#api/workload/entry-values.ts";
-import { readFlow } from "#api/workload/flow/index.ts";
+import { conditionProblem } from "#api/workload/oaas/classes/condition.ts";
+import { ENTRY_WANTED, entryValueOfJson } from "#api/workload/oaas/classes/entry-values.ts";
+import { readFlow } from "#api/workload/oaas/flow/index.ts";
 
 /** A problem that validation finds in the user's document. */
 export interface Problem extends FieldProblem {

@@ -3,7 +3,7 @@
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { CallerSettings, ClassBody, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
-import { ruleProblem } from "#api/workload/rules.ts";
+import { ruleProblem } from "#api/workload/oaas/access/rules.ts";
 
 import type { Problem } from "./problems.ts";
 import { invalid } from "./problems.ts";

@@ -12,7 +12,7 @@ import type {
   OPackage,
   Telemetry,
 } from "#api/oaas/v1alpha1/index.ts";
-import { ODGM_ENV } from "#api/workload/odgm.ts";
+import { ODGM_ENV } from "#api/workload/oaas/programs/odgm.ts";
 import type { Collector } from "#api/workload/tracing.ts";
 import { parseTracingEnv, samplingRatioOf } from "#api/workload/tracing.ts";
 import { plan as planRuntime } from "#controllers/class-runtime/plan.ts";

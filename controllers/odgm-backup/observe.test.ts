@@ -2,8 +2,8 @@ import { expect, it } from "@jest/globals";
 import { Registry } from "prom-client";
 
 import type { OdgmBackup, OdgmBackupSpec } from "#api/oaas/v1alpha1/index.ts";
-import { parseJob } from "#api/workload/backup.ts";
-import { memberAddresses } from "#api/workload/odgm-names.ts";
+import { parseJob } from "#api/workload/oaas/programs/backup.ts";
+import { memberAddresses } from "#api/workload/oaas/programs/odgm-names.ts";
 import type { Reader } from "#controllers/runtime/index.ts";
 
 import { exposeBackupAges } from "./metrics.ts";

@@ -17,8 +17,8 @@ import {
   ODGM_COLLECTION,
   ODGM_RESTORE,
 } from "#api/oaas/v1alpha1/index.ts";
-import type { JobReport } from "#api/workload/backup.ts";
-import { BACKUP_COMPONENT, parseReport } from "#api/workload/backup.ts";
+import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
+import { BACKUP_COMPONENT, parseReport } from "#api/workload/oaas/programs/backup.ts";
 import { podTrouble, refusedPods } from "#controllers/objects/index.ts";
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "@jest/globals";
 
 import type { OdgmBackupSpec, OdgmRestoreSpec } from "#api/oaas/v1alpha1/index.ts";
-import type { JobReport } from "#api/workload/backup.ts";
-import { parseJob } from "#api/workload/backup.ts";
+import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
+import { parseJob } from "#api/workload/oaas/programs/backup.ts";
 
 import type { Observed, ObservedRun } from "./plan.ts";
 import { plan } from "./plan.ts";

@@ -8,7 +8,7 @@ import type {
 } from "#api/oaas/v1alpha1/index.ts";
 import { isTimeZone, latestDue, nextDue, parseSchedule } from "#api/oaas/v1alpha1/index.ts";
 import type { BackupTarget, FailedRun, FinishedBackup } from "#api/oaas/v1alpha1/index.ts";
-import type { JobReport } from "#api/workload/backup.ts";
+import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
 
 /** What an object of either kind asks for. */
 export type Task =

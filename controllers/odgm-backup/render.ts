@@ -12,7 +12,7 @@ import {
   DEFAULT_S3_CA_KEY,
   DEFAULT_S3_REGION,
 } from "#api/oaas/v1alpha1/index.ts";
-import type { BackupJob, JobCollection, JobTarget } from "#api/workload/backup.ts";
+import type { BackupJob, JobCollection, JobTarget } from "#api/workload/oaas/programs/backup.ts";
 import {
   BACKUP_COMPONENT,
   BACKUP_JOB_ENV,
@@ -20,10 +20,14 @@ import {
   BACKUP_REFUSED_CODE,
   S3_ENV,
   S3_SESSION_TOKEN_ENV,
-} from "#api/workload/backup.ts";
-import { collectionIdentity, collectionNames, memberAddresses } from "#api/workload/odgm-names.ts";
-import { firstOrdinalOf } from "#api/workload/odgm-sites.ts";
-import { ODGM_RESOURCES } from "#api/workload/odgm-sizing.ts";
+} from "#api/workload/oaas/programs/backup.ts";
+import {
+  collectionIdentity,
+  collectionNames,
+  memberAddresses,
+} from "#api/workload/oaas/programs/odgm-names.ts";
+import { firstOrdinalOf } from "#api/workload/oaas/programs/odgm-sites.ts";
+import { ODGM_RESOURCES } from "#api/workload/oaas/programs/odgm-sizing.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 import { container, mergeResources, metadataOf, podTemplate } from "#controllers/objects/index.ts";
 

@@ -9,7 +9,7 @@ import { parse } from "yaml";
 
 import { MemberStatusSchema, StoreState } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { explainField, findUnsupported } from "#controllers/runtime/index.ts";
 
 import { served, unserved } from "./fields.ts";

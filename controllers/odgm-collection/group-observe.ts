@@ -4,7 +4,7 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { LABELS } from "#api/meta/index.ts";
 import type { GroupSite, OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_GROUP } from "#api/oaas/v1alpha1/index.ts";
-import { collectionIdentity, memberAddresses } from "#api/workload/odgm-names.ts";
+import { collectionIdentity, memberAddresses } from "#api/workload/oaas/programs/odgm-names.ts";
 import type { FunctionUrlSettings } from "#controllers/objects/index.ts";
 import { withExternalRoutes } from "#controllers/objects/index.ts";
 import type {

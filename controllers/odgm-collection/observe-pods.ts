@@ -1,7 +1,7 @@
 // What the controller reads from a data pod.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-import { ODGM_PORTS } from "#api/workload/odgm.ts";
+import { ODGM_PORTS } from "#api/workload/oaas/programs/odgm.ts";
 import { lastingCrash, podTrouble } from "#controllers/objects/index.ts";
 import type { Live } from "#controllers/runtime/index.ts";
 

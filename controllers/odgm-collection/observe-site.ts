@@ -4,8 +4,8 @@ import type { Node, Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS } from "#api/meta/index.ts";
 import type { GroupMember, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { collectionIdentity, memberAddresses } from "#api/workload/odgm-names.ts";
-import { firstOrdinalOf, siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { collectionIdentity, memberAddresses } from "#api/workload/oaas/programs/odgm-names.ts";
+import { firstOrdinalOf, siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 

@@ -8,8 +8,8 @@ import { MemberStatusSchema, ShardState, StoreState } from "#api/gen/oaas-admin_
 import { LABELS } from "#api/meta/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
-import { encodeClassAddress } from "#api/workload/class-address.ts";
-import { collectionNames } from "#api/workload/odgm-names.ts";
+import { encodeClassAddress } from "#api/workload/oaas/classes/class-address.ts";
+import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 import { Manager } from "#controllers/runtime/lifecycle/operator-process.ts";

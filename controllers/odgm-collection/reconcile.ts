@@ -12,8 +12,8 @@ import type { StorageClass } from "kubernetes-types/storage/v1.js";
 import { assertNever } from "#api/base/index.ts";
 import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS, LABELS, REASONS } from "#api/meta/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { CLASS_ADDRESS_SELECTOR } from "#api/workload/class-address.ts";
-import { collectionNames } from "#api/workload/odgm-names.ts";
+import { CLASS_ADDRESS_SELECTOR } from "#api/workload/oaas/classes/class-address.ts";
+import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import { withTelemetry } from "#controllers/objects/telemetry.ts";
 import type {
   AnyController,

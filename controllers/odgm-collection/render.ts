@@ -6,17 +6,17 @@ import type { ResourceRequirements } from "#api/meta/index.ts";
 import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { EffectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { gatewayAddress } from "#api/workload/gateway.ts";
-import type { CollectionNames } from "#api/workload/odgm-names.ts";
-import { clientIdentity, collectionNames } from "#api/workload/odgm-names.ts";
+import { gatewayAddress } from "#api/workload/oaas/programs/gateway.ts";
+import type { CollectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
+import { clientIdentity, collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import {
   ODGM_PATHS,
   ODGM_PORT_NAMES,
   ODGM_PORTS,
   ODGM_PROBES,
   renderOdgmEnv,
-} from "#api/workload/odgm.ts";
-import { ODGM_RESOURCES } from "#api/workload/odgm-sizing.ts";
+} from "#api/workload/oaas/programs/odgm.ts";
+import { ODGM_RESOURCES } from "#api/workload/oaas/programs/odgm-sizing.ts";
 import type { Collector } from "#api/workload/tracing.ts";
 import { renderTracingEnv } from "#api/workload/tracing.ts";
 import type { Rendered } from "#controllers/objects/index.ts";

@@ -5,9 +5,13 @@ import { conditions, REASONS } from "#api/meta/index.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";
 import type { OdgmCollectionStatus } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { collectionNames } from "#api/workload/odgm-names.ts";
-import { SITE_ORDINALS } from "#api/workload/odgm-sites.ts";
-import { CALL_FORMAT, FIRST_CALL_FORMAT, hasCallFormat } from "#api/workload/call-format.ts";
+import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
+import { SITE_ORDINALS } from "#api/workload/oaas/programs/odgm-sites.ts";
+import {
+  CALL_FORMAT,
+  FIRST_CALL_FORMAT,
+  hasCallFormat,
+} from "#api/workload/oaas/calls/call-format.ts";
 import type { FieldRefusal } from "#controllers/objects/index.ts";
 import {
   nonEmpty,

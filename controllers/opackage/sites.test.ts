@@ -12,7 +12,7 @@ import type {
   OPackageSpec,
 } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNameOf, GIVE_UP_ANNOTATION } from "#api/oaas/v1alpha1/index.ts";
-import { renderBundlePart } from "#api/workload/bundle.ts";
+import { renderBundlePart } from "#api/workload/oaas/classes/bundle.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { keyOf, KINDS, Manager } from "#controllers/runtime/index.ts";
 import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";

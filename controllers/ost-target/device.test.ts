@@ -6,7 +6,7 @@ import { expect, it } from "@jest/globals";
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { parse } from "yaml";
 
-import type { OstRefusal } from "#api/workload/ost.ts";
+import type { OstRefusal } from "#api/workload/rawstor/ost.ts";
 
 import type { Observed, ObservedTarget, TargetDefaults, TargetRecord } from "./plan/plan.ts";
 import { plan } from "./plan/plan.ts";

@@ -9,7 +9,12 @@ import type {
 import { ANNOTATIONS, LABELS, labelValue, REASONS } from "#api/meta/index.ts";
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET } from "#api/rawstor/v1alpha1/index.ts";
-import { ostHealthPaths, ostPorts, refusalOfExitCode, settingsOfEnv } from "#api/workload/ost.ts";
+import {
+  ostHealthPaths,
+  ostPorts,
+  refusalOfExitCode,
+  settingsOfEnv,
+} from "#api/workload/rawstor/ost.ts";
 import { lastingCrash } from "#controllers/objects/index.ts";
 import type { Kind, Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";

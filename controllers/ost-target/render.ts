@@ -12,7 +12,7 @@ import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import { ANY_HOST, utf8Encode } from "#api/base/index.ts";
 import { childName, LABELS, labelValue, REASONS, sha256Hex } from "#api/meta/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
-import { rawstorKeySecret } from "#api/workload/mds.ts";
+import { rawstorKeySecret } from "#api/workload/rawstor/mds.ts";
 import {
   ostDataDir,
   ostKeyDir,
@@ -21,7 +21,7 @@ import {
   ostTerminationGraceSeconds,
   ostTls,
   renderOstEnv,
-} from "#api/workload/ost.ts";
+} from "#api/workload/rawstor/ost.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 import {
   canonicalQuantity,

@@ -2,7 +2,7 @@
 // have no RawstorVolume that could show them, so the targets do.
 import type { RawstorMap, TargetSnapshots } from "#api/rawstor/v1alpha1/index.ts";
 import { RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { Reader, Tally } from "#controllers/runtime/index.ts";
 import { defineKind } from "#controllers/runtime/index.ts";
 

@@ -5,8 +5,8 @@ import { describe, expect, it } from "@jest/globals";
 import { parse } from "yaml";
 
 import type { Condition } from "#api/meta/index.ts";
-import type { OstRefusal, OstStatus } from "#api/workload/ost.ts";
-import { ostExitCodes } from "#api/workload/ost.ts";
+import type { OstRefusal, OstStatus } from "#api/workload/rawstor/ost.ts";
+import { ostExitCodes } from "#api/workload/rawstor/ost.ts";
 import { computeConditions } from "#controllers/runtime/conditions/conditions.ts";
 import type { KStatus } from "#controllers/runtime/conditions/kstatus.ts";
 import { computeKstatus } from "#controllers/runtime/conditions/kstatus.ts";

@@ -4,8 +4,8 @@ import { conditions, REASONS } from "#api/meta/index.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";
 import type { OstTargetStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveOstTarget, effectiveTopology } from "#api/rawstor/v1alpha1/index.ts";
-import type { OstStatus } from "#api/workload/ost.ts";
-import { ostPorts } from "#api/workload/ost.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
+import { ostPorts } from "#api/workload/rawstor/ost.ts";
 import type { Warning } from "#controllers/objects/index.ts";
 import { present, warningsOf } from "#controllers/objects/index.ts";
 

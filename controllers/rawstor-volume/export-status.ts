@@ -5,7 +5,7 @@ import type { ConditionDraft } from "#api/meta/index.ts";
 import { ANNOTATIONS, conditions, REASONS } from "#api/meta/index.ts";
 import type { NbdExport } from "#api/rawstor/v1alpha1/index.ts";
 import { DEFAULT_NBD_PORT } from "#api/rawstor/v1alpha1/index.ts";
-import { attachmentOf } from "#api/workload/volume-attachment.ts";
+import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import { podTrouble, present } from "#controllers/objects/index.ts";
 
 import type { ObservedExport } from "./plan/export-model.ts";

@@ -3,8 +3,8 @@
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { OstTarget, RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_MAP, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
-import { attachmentOf } from "#api/workload/volume-attachment.ts";
-import { isLaterStripe } from "#api/workload/volume-stripes.ts";
+import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { isLaterStripe } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { Index, Kind, Live, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, index } from "#controllers/runtime/index.ts";
 

@@ -2,8 +2,8 @@
 import type { Node, PersistentVolume } from "kubernetes-types/core/v1.js";
 
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { attachmentOf } from "#api/workload/volume-attachment.ts";
-import { stripeIdsOf } from "#api/workload/volume-stripes.ts";
+import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { stripeIdsOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { keyOf, KINDS } from "#controllers/runtime/index.ts";
 

@@ -1,7 +1,7 @@
 // What the plan of a volume reads of a map.
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { isPaused } from "#api/workload/volume-pause.ts";
+import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
 import type { Live } from "#controllers/runtime/index.ts";
 
 import type { ObservedMap } from "./plan/plan.ts";

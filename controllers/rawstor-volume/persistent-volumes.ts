@@ -1,8 +1,8 @@
 // Which claim uses which map, read from the PersistentVolumes of the CSI driver.
 import type { PersistentVolume, SecretReference } from "kubernetes-types/core/v1.js";
 
-import { MAP_ATTRIBUTE, parseVolumeHandle } from "#api/workload/claim-volume.ts";
-import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
+import { MAP_ATTRIBUTE, parseVolumeHandle } from "#api/workload/rawstor/claim-volume.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import type { Index, Kind, Live, Reader } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 

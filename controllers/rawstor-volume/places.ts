@@ -3,7 +3,7 @@
 import { conditions } from "#api/meta/index.ts";
 import type { MapCopy, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
-import { copyBytesOf } from "#api/workload/volume-space.ts";
+import { copyBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
 import type { Live, Reader, Tally } from "#controllers/runtime/index.ts";
 
 import { MAP, TARGET } from "./indexes.ts";

@@ -10,8 +10,8 @@ import {
   MDS_TOKEN_FILE,
   mdsPorts,
   mdsTls,
-} from "#api/workload/mds.ts";
-import { NBD_COMMAND, nbdKey, nbdPorts } from "#api/workload/nbd.ts";
+} from "#api/workload/rawstor/mds.ts";
+import { NBD_COMMAND, nbdKey, nbdPorts } from "#api/workload/rawstor/nbd.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 import {
   container,

@@ -2,7 +2,7 @@
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { MapSource, VolumeSnapshotStatus } from "#api/rawstor/v1alpha1/index.ts";
-import { isNoRoomFailure, snapshotOf } from "#api/workload/volume-snapshots.ts";
+import { isNoRoomFailure, snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { present } from "#controllers/objects/index.ts";
 
 import { sizeText } from "./plan/placement.ts";

@@ -1,7 +1,7 @@
 // Finds the source of a clone, and the clones of a source, in the caches.
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
-import { stripeIdsOf, volumeBytesOf } from "#api/workload/volume-stripes.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { stripeIdsOf, volumeBytesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { keyOf } from "#controllers/runtime/index.ts";
 

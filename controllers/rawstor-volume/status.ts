@@ -7,12 +7,12 @@ import type {
   RawstorMapSpec,
   RawstorVolumeStatus,
 } from "#api/rawstor/v1alpha1/index.ts";
-import { isDataDeleted } from "#api/workload/claim-volume.ts";
-import { isImmutable, isSealed } from "#api/workload/immutable-volume.ts";
-import { attachmentOf } from "#api/workload/volume-attachment.ts";
-import { copiesIn, IO_WAITS } from "#api/workload/volume-map.ts";
-import { PAUSED_MESSAGE } from "#api/workload/volume-pause.ts";
-import { snapshotsMissingOn } from "#api/workload/volume-snapshots.ts";
+import { isDataDeleted } from "#api/workload/rawstor/claim-volume.ts";
+import { isImmutable, isSealed } from "#api/workload/rawstor/volume/immutable-volume.ts";
+import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { copiesIn, IO_WAITS } from "#api/workload/rawstor/volume/volume-map.ts";
+import { PAUSED_MESSAGE } from "#api/workload/rawstor/volume/volume-pause.ts";
+import { snapshotsMissingOn } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { Warning } from "#controllers/objects/index.ts";
 import { canonicalQuantity, present, warningsOf } from "#controllers/objects/index.ts";
 

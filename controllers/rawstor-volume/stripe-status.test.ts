@@ -2,7 +2,7 @@
 import { expect, it } from "@jest/globals";
 
 import type { RawstorMapSpec, RawstorVolumeSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { stripeIdOf } from "#api/workload/volume-stripes.ts";
+import { stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
 import type { Place } from "./plan/placement.ts";
 import type { Observed, ObservedMap } from "./plan/plan.ts";

@@ -3,7 +3,7 @@
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { MapStripe, RedundancyCounts } from "#api/rawstor/v1alpha1/index.ts";
-import { stripeIdOf, volumeBytesOf } from "#api/workload/volume-stripes.ts";
+import { stripeIdOf, volumeBytesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { canonicalQuantity, present, warningsOf } from "#controllers/objects/index.ts";
 
 import { leastDiskFree } from "./plan/full-disks.ts";

@@ -1,7 +1,7 @@
 // Which volumes a change of a target wakes. Targets report their space every few seconds while
 // volumes heal, so each kind of change wakes only the volumes that it concerns.
 import type { OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { keyOf, watch } from "#controllers/runtime/index.ts";
 

@@ -6,7 +6,7 @@ import type { Secret } from "kubernetes-types/core/v1.js";
 import { assertNever } from "#api/base/index.ts";
 import { FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import { S3_KEY } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_NAMESPACE, s3Master } from "#api/workload/s3.ts";
+import { S3_NAMESPACE, s3Master } from "#api/workload/s3/s3.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 import type { Client, Kind, KubeObject, ObjectKey } from "#controllers/runtime/index.ts";
 import { isStatus, KINDS } from "#controllers/runtime/index.ts";

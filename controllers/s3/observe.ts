@@ -19,8 +19,8 @@ import {
   S3_KEY,
   S3_STORE,
 } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_NAMESPACE } from "#api/workload/s3.ts";
-import type { S3BucketReport, S3StoreReport } from "#api/workload/s3-admin.ts";
+import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
+import type { S3BucketReport, S3StoreReport } from "#api/workload/s3/s3-admin.ts";
 import { oneLine } from "#controllers/objects/index.ts";
 import type { Live, ObjectKey, Reader } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS } from "#controllers/runtime/index.ts";

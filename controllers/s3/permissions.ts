@@ -1,5 +1,5 @@
 // What these controllers may do beside what follows from their declarations, as data.
-import { S3_NAMESPACE } from "#api/workload/s3.ts";
+import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 
 interface Rule {
   readonly apiGroups: readonly string[];

@@ -1,5 +1,5 @@
 // What these controllers ask of the world beside children and status.
-import type { S3BucketReport, S3KeyReport, S3StoreReport } from "#api/workload/s3-admin.ts";
+import type { S3BucketReport, S3KeyReport, S3StoreReport } from "#api/workload/s3/s3-admin.ts";
 import type { ObjectKey } from "#controllers/runtime/index.ts";
 
 import type { KeySecret } from "./plan/key.ts";

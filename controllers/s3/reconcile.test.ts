@@ -5,8 +5,8 @@ import type { Secret } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_ENV } from "#api/workload/backup.ts";
-import { S3_NAMESPACE } from "#api/workload/s3.ts";
+import { S3_ENV } from "#api/workload/oaas/programs/backup.ts";
+import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 
 import { BUCKETS, INDEX_KINDS, KEYS, MAPS, STORES, VOLUMES } from "./observe.ts";

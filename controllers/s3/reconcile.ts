@@ -1,6 +1,6 @@
 // Declarations of the S3Store, S3Bucket and S3Key controllers for the framework.
 import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS } from "#api/meta/index.ts";
-import { S3_NAMESPACE } from "#api/workload/s3.ts";
+import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import { renderHalt } from "#controllers/objects/index.ts";
 import type { AnyController } from "#controllers/runtime/index.ts";
 import { defineController, KINDS } from "#controllers/runtime/index.ts";

@@ -9,7 +9,7 @@ import type {
   S3Key,
   S3Store,
 } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_COMPONENT, S3_NAMESPACE } from "#api/workload/s3.ts";
+import { S3_COMPONENT, S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import type { Kind, Live, ObjectKey, WatchedKind } from "#controllers/runtime/index.ts";
 import { keyOf, KINDS, watch } from "#controllers/runtime/index.ts";
 

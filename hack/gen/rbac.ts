@@ -2,7 +2,7 @@
 // rights of the framework follow from kind, children, watches and finalizer; to these come the few
 // rules for ports and for the operator itself, each with its reason. Rules are split by where they
 // are needed: in the operator's namespace, in the namespaces that it serves, or cluster-wide.
-import { S3_NAMESPACE } from "#api/workload/s3.ts";
+import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import {
   CLUSTER_UID_PERMISSIONS,
   EVENT_PERMISSIONS,

@@ -6,12 +6,12 @@ import { errorMessage } from "#api/base/index.ts";
 import { FIELD_MANAGERS } from "#api/meta/index.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_RUNTIME, ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
-import type { ClassAddress } from "#api/workload/class-address.ts";
+import type { ClassAddress } from "#api/workload/oaas/classes/class-address.ts";
 import {
   CLASS_ADDRESS_SELECTOR,
   encodeClassAddress,
   parseClassAddress,
-} from "#api/workload/class-address.ts";
+} from "#api/workload/oaas/classes/class-address.ts";
 import type { CacheView, Client, Manager, Timers } from "#controllers/runtime/index.ts";
 import { defineKind, KINDS, sleep, systemTimers } from "#controllers/runtime/index.ts";
 

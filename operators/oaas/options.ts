@@ -4,8 +4,8 @@ import { isIP } from "node:net";
 import { Command, InvalidArgumentError } from "commander";
 
 import { formatHostPort } from "#api/workload/host-port.ts";
-import type { Variables } from "#api/workload/issuer-provider.ts";
-import { proxyVariablesOf } from "#api/workload/issuer-provider.ts";
+import type { Variables } from "#api/workload/oaas/access/issuer-provider.ts";
+import { proxyVariablesOf } from "#api/workload/oaas/access/issuer-provider.ts";
 import type { Collector, TracingEnv } from "#api/workload/tracing.ts";
 import { collectorOf, parseTracingEnv } from "#api/workload/tracing.ts";
 import type { FunctionUrlSettings } from "#controllers/objects/index.ts";

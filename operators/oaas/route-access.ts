@@ -9,8 +9,8 @@ import {
   FunctionRouteSchema,
   ProtectionSchema,
 } from "#api/gen/oprc-route_pb.ts";
-import type { ClassAccess } from "#api/workload/class-access.ts";
-import { accessOf } from "#api/workload/class-access.ts";
+import type { ClassAccess } from "#api/workload/oaas/access/class-access.ts";
+import { accessOf } from "#api/workload/oaas/access/class-access.ts";
 
 import type { WantedAccess } from "./routed.ts";
 import { isValidAccess } from "./routed.ts";

@@ -7,7 +7,7 @@ import type { ClsRouting, FunctionRoute } from "#api/gen/oprc-route_pb.ts";
 import { ClsRoutingSchema, FunctionRouteSchema, SiteRouteSchema } from "#api/gen/oprc-route_pb.ts";
 import { LABELS } from "#api/meta/index.ts";
 import { DEFAULT_ENVIRONMENT } from "#api/oaas/v1alpha1/index.ts";
-import { siteIdentityOf, siteNumberOf, siteOf } from "#api/workload/odgm-sites.ts";
+import { siteIdentityOf, siteNumberOf, siteOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import { withAccess } from "./route-access.ts";
 import type { RoutedClass, RoutedCollection, RoutedFunctions } from "./routed.ts";

@@ -3,8 +3,8 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { ClassRuntime, OdgmCollection, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveClassRuntime, effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { FUNCTION_PORTS } from "#api/workload/function.ts";
-import { gridClassOf } from "#api/workload/grid.ts";
+import { FUNCTION_PORTS } from "#api/workload/oaas/programs/function.ts";
+import { gridClassOf } from "#api/workload/oaas/programs/grid.ts";
 import { bindingsOf } from "#controllers/class-runtime/plan.ts";
 import { functionUrl, knativeUrl } from "#controllers/class-runtime/render/names.ts";
 import { accessProblems } from "#controllers/objects/index.ts";

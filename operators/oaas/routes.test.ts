@@ -6,9 +6,9 @@ import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { ClsRoutingTable } from "#api/gen/oprc-route_pb.ts";
 import { AccessModifier, Partitioning } from "#api/gen/oprc-route_pb.ts";
 import type { ClassRuntime, OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { accessOf, rulesDigest } from "#api/workload/class-access.ts";
-import type { ClassAddress } from "#api/workload/class-address.ts";
-import { FUNCTION_PORTS } from "#api/workload/function.ts";
+import { accessOf, rulesDigest } from "#api/workload/oaas/access/class-access.ts";
+import type { ClassAddress } from "#api/workload/oaas/classes/class-address.ts";
+import { FUNCTION_PORTS } from "#api/workload/oaas/programs/function.ts";
 import { functionUrl } from "#controllers/class-runtime/render/names.ts";
 import { initialSlots } from "#controllers/odgm-collection/plan/slots.ts";
 

@@ -22,9 +22,9 @@ import {
   provisionProtocol,
   requiredVariablesOf,
 } from "#api/oaas/v1alpha1/index.ts";
-import { routeName } from "#api/workload/class-address.ts";
-import { collectionNames, podOwnerName } from "#api/workload/odgm-names.ts";
-import { ODGM_PORTS, ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { routeName } from "#api/workload/oaas/classes/class-address.ts";
+import { collectionNames, podOwnerName } from "#api/workload/oaas/programs/odgm-names.ts";
+import { ODGM_PORTS, ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 import { samplingRatioOf } from "#api/workload/tracing.ts";
 import { bindingsOf, concurrencyOf, latencyGoalOf } from "#controllers/class-runtime/plan.ts";
 import { wakeTimeoutOf } from "#controllers/class-runtime/plan/sleep.ts";

@@ -2,7 +2,7 @@
 // goes by maps, so that retained volumes are included. Pods are not cached: those of such a node
 // are listed on demand, and nothing is asked of the API server while all nodes are well.
 import { errorMessage } from "#api/base/index.ts";
-import { attachmentOf } from "#api/workload/volume-attachment.ts";
+import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import { PERSISTENT_VOLUMES } from "#controllers/rawstor-volume/persistent-volumes.ts";
 import { lostFromMs, nodeStateOf } from "#controllers/rawstor-volume/plan/handover.ts";

@@ -5,7 +5,7 @@ import { expect, it } from "@jest/globals";
 import type { Secret } from "kubernetes-types/core/v1.js";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import { mdsTls } from "#api/workload/mds.ts";
+import { mdsTls } from "#api/workload/rawstor/mds.ts";
 import { KINDS, Manager } from "#controllers/runtime/index.ts";
 import { FakeApiServer, fakeWorld, memoryLogger } from "#controllers/runtime/testing/index.ts";
 

@@ -3,9 +3,9 @@
 import type { Secret } from "kubernetes-types/core/v1.js";
 
 import { MANAGED_BY } from "#api/meta/index.ts";
-import { mdsClientIdentity, mdsIdentity, mdsTls } from "#api/workload/mds.ts";
-import { ostIdentity, ostTls, rawstorOperatorIdentity } from "#api/workload/ost.ts";
-import { S3_NAMESPACE, s3AdminTls, s3GatewayIdentity } from "#api/workload/s3.ts";
+import { mdsClientIdentity, mdsIdentity, mdsTls } from "#api/workload/rawstor/mds.ts";
+import { ostIdentity, ostTls, rawstorOperatorIdentity } from "#api/workload/rawstor/ost.ts";
+import { S3_NAMESPACE, s3AdminTls, s3GatewayIdentity } from "#api/workload/s3/s3.ts";
 import { defaultAuthorityPolicy } from "#controllers/certificates/authority.ts";
 import { exposeExpiry } from "#controllers/certificates/expiry.ts";
 import type { KeptLeaf } from "#controllers/certificates/keeper.ts";

@@ -1,6 +1,6 @@
 // What the rawstor operator runs: the list of its controllers and their ports.
 import { assert } from "#api/base/index.ts";
-import { ostIdentity } from "#api/workload/ost.ts";
+import { ostIdentity } from "#api/workload/rawstor/ost.ts";
 import type { TargetPort } from "#controllers/ost-target/port.ts";
 import { ostTargetController } from "#controllers/ost-target/reconcile.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";

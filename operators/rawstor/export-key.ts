@@ -7,7 +7,7 @@ import { randomBytes } from "node:crypto";
 import { PlatformError } from "#api/base/index.ts";
 import { FIELD_MANAGERS, LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import type { MapVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { nbdKey } from "#api/workload/nbd.ts";
+import { nbdKey } from "#api/workload/rawstor/nbd.ts";
 import type { CreateExportKey } from "#controllers/rawstor-volume/plan/export-model.ts";
 import type { Client, KubeObject } from "#controllers/runtime/index.ts";
 import { isStatus, KINDS } from "#controllers/runtime/index.ts";

@@ -3,7 +3,7 @@
 import { randomBytes } from "node:crypto";
 
 import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
-import { rawstorKeySecret } from "#api/workload/mds.ts";
+import { rawstorKeySecret } from "#api/workload/rawstor/mds.ts";
 import type { Client, KubeObject } from "#controllers/runtime/index.ts";
 import { isStatus, KINDS } from "#controllers/runtime/index.ts";
 

@@ -2,8 +2,8 @@
 // have no RawstorVolume, so no controller keeps them.
 import type { Clock, Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import { stripeIdsOf } from "#api/workload/volume-stripes.ts";
-import { isReleasing } from "#api/workload/volume-release.ts";
+import { stripeIdsOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
+import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 import { MAP, placesOf, TARGET } from "#controllers/rawstor-volume/observe.ts";
 import { planCopies } from "#controllers/rawstor-volume/plan/copies.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";

@@ -9,8 +9,8 @@ import type {
   S3KeyList,
   S3KeyReport,
   S3StoreReport,
-} from "#api/workload/s3-admin.ts";
-import { s3AdminPaths } from "#api/workload/s3-admin.ts";
+} from "#api/workload/s3/s3-admin.ts";
+import { s3AdminPaths } from "#api/workload/s3/s3-admin.ts";
 import { uriNames } from "#controllers/certificates/peer-names.ts";
 import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
 import type { AdminCall } from "#controllers/s3/plan/model.ts";

@@ -1,6 +1,6 @@
 // What the operator runs with --s3: the controllers of S3Store, S3Bucket and S3Key, with ports.
 import { assert } from "#api/base/index.ts";
-import { s3GatewayIdentity, s3Ports } from "#api/workload/s3.ts";
+import { s3GatewayIdentity, s3Ports } from "#api/workload/s3/s3.ts";
 import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
 import type { AnyController, OperatorParts } from "#controllers/runtime/index.ts";
 import { readOwnImage, requireImageBeside } from "#controllers/runtime/index.ts";

@@ -2,8 +2,8 @@
 // the RawstorVolume of a clone or of its source may be gone while the copy runs.
 import { errorMessage } from "#api/base/index.ts";
 import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
-import { READERS_MAX } from "#api/workload/volume-source.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { READERS_MAX } from "#api/workload/rawstor/volume/volume-source.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
 import { wasAllocated } from "#controllers/rawstor-volume/plan/plan.ts";

@@ -3,8 +3,8 @@
 // A stripe 0 that is missing deletes nothing: its map may be lost while its data is not.
 import { errorMessage } from "#api/base/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { isReleasing } from "#api/workload/volume-release.ts";
-import { isLaterStripe } from "#api/workload/volume-stripes.ts";
+import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
+import { isLaterStripe } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { MAP } from "#controllers/rawstor-volume/observe.ts";
 import type { VolumeCall } from "#controllers/rawstor-volume/plan/plan.ts";
 import type { VolumePort } from "#controllers/rawstor-volume/port.ts";

@@ -7,8 +7,8 @@ import { request } from "node:https";
 import { text } from "node:stream/consumers";
 
 import { errorMessage, PlatformError } from "#api/base/index.ts";
-import type { OstStatus } from "#api/workload/ost.ts";
-import { ostHealthPaths, ostTls } from "#api/workload/ost.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
+import { ostHealthPaths, ostTls } from "#api/workload/rawstor/ost.ts";
 import { uriNames } from "#controllers/certificates/peer-names.ts";
 import type { LeafFiles } from "#controllers/certificates/secret-data.ts";
 import type { CloseDisk, OpenDisk, OstSeen } from "#controllers/ost-target/plan/plan.ts";

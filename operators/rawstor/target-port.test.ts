@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { OstStatus } from "#api/workload/ost.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import type { CloseDisk, OpenDisk, OstSeen } from "#controllers/ost-target/plan/plan.ts";
 import type { Client } from "#controllers/runtime/index.ts";
 import { ApiError } from "#controllers/runtime/index.ts";

@@ -1,6 +1,6 @@
 import type { Clock, Logger } from "#api/base/index.ts";
 import { ANNOTATIONS, FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
-import type { OstStatus } from "#api/workload/ost.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import type {
   CloseDisk,
   OpenDisk,

@@ -2,7 +2,7 @@
 // clones and growth. It runs in a pod that reaches the sockets of the controller and of the node.
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
-import { CSI_DRIVER_NAME, csiPaths } from "#api/workload/csi.ts";
+import { CSI_DRIVER_NAME, csiPaths } from "#api/workload/rawstor/csi.ts";
 import { CSI_SANITY } from "#hack/cluster/build/published.ts";
 import { buildPublished } from "#hack/cluster/build/sidecars.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";

@@ -8,8 +8,8 @@ import type { Browser, Locator, Page } from "playwright-core";
 import { parseDocument } from "yaml";
 
 import { conditions } from "#api/meta/index.ts";
-import { classPath } from "#api/workload/class-address.ts";
-import type { CallPage, CallSummary } from "#api/workload/call-inspection.ts";
+import { classPath } from "#api/workload/oaas/classes/class-address.ts";
+import type { CallPage, CallSummary } from "#api/workload/oaas/calls/call-inspection.ts";
 import { CONSOLE_PATHS } from "#cli/console/protocol.ts";
 import { makeFolder, ROOT, runProgram } from "#test/integration/cli/project-folder.ts";
 import type { RunningConsole } from "#test/support/oaas-console.ts";

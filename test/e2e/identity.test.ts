@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { parse } from "yaml";
 
 import { InvocationResponseSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { encodePrincipal, principalOf } from "#api/workload/principal.ts";
+import { encodePrincipal, principalOf } from "#api/workload/oaas/access/principal.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import { openGrpcJs } from "#test/support/grpc-js.ts";
 import type { OidcProvider } from "#test/support/oidc-provider.ts";

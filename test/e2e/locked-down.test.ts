@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { ListObjectsV2Command } from "@aws-sdk/client-s3";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
-import { S3_NAMESPACE, s3KeyEntries, s3Ports } from "#api/workload/s3.ts";
+import { S3_NAMESPACE, s3KeyEntries, s3Ports } from "#api/workload/s3/s3.ts";
 import { BUSYBOX_IMAGE } from "#hack/cluster/engines/local/node-config.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { beforeAll, expect, it } from "@jest/globals";
 import { build } from "esbuild";
 
-import { MDS_ADDRESS } from "#api/workload/mds.ts";
+import { MDS_ADDRESS } from "#api/workload/rawstor/mds.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { tail } from "#hack/cluster/run.ts";
 import { ensureHostPrograms } from "#hack/doors/host-packages.ts";

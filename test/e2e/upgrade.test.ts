@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { parseAllDocuments } from "yaml";
 
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { deploymentsIn, substituteImages } from "#hack/doors/deploy.ts";
@@ -19,6 +19,7 @@ import { REPOSITORY_HOST } from "#hack/images/model.ts";
 import { kustomize } from "#hack/release/config.ts";
 import { writeRelease } from "#hack/release/write.ts";
 import type { ReleaseAt } from "#test/support/release-at.ts";
+import { pathInRelease } from "#test/support/moved-files.ts";
 import { releaseAt, UPGRADE_FROM } from "#test/support/release-at.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { OstClient } from "#workloads/rawstor/index.ts";
@@ -205,7 +206,7 @@ it("the former release is installed, filled and put under load", async () => {
       nodes: 2,
     });
     await addTargets(world.kube, [TARGET]);
-    if (existsSync(join(former.root, "api/workload/durable.ts")))
+    if (existsSync(pathInRelease(former.root, "api/workload/oaas/calls/durable.ts")))
       transfers = new PendingTransfers(world);
     await transfers?.deploy();
     await settled(former.images);

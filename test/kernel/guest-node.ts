@@ -7,9 +7,9 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 
-import { CSI_DRIVER_NAME, csiPaths } from "#api/workload/csi.ts";
-import { MDS_TOKEN_FILE, mdsPorts } from "#api/workload/mds.ts";
-import { newMap } from "#api/workload/volume-map.ts";
+import { CSI_DRIVER_NAME, csiPaths } from "#api/workload/rawstor/csi.ts";
+import { MDS_TOKEN_FILE, mdsPorts } from "#api/workload/rawstor/mds.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { addMds } from "#workloads/mds/services.ts";
 import { targetObjects } from "#workloads/mds/target-objects.ts";

@@ -3,8 +3,8 @@ import { spawn } from "node:child_process";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
-import { newMap } from "#api/workload/volume-map.ts";
+import { NEW_ENCRYPTION } from "#api/workload/rawstor/volume/volume-access.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { Attachment } from "#workloads/csi-driver/device/attachment.ts";
 import { addMds } from "#workloads/mds/services.ts";
 import { targetObjects } from "#workloads/mds/target-objects.ts";

@@ -5,8 +5,8 @@ import type {
   RawstorMapSpec,
   SnapshotSpace,
 } from "#api/rawstor/v1alpha1/index.ts";
-import type { MapChange } from "#api/workload/volume-map.ts";
-import { changeMap } from "#api/workload/volume-map.ts";
+import type { MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
+import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { MapStore } from "#workloads/mds/maps.ts";
 import { MapRefusedError } from "#workloads/mds/maps.ts";
 

@@ -10,7 +10,7 @@ import {
   PluginCapability_VolumeExpansion_Type as Expansion,
   ProbeResponseSchema,
 } from "#api/gen/csi_pb.ts";
-import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
 
 /** Of the driver's answers; the image's tag tells which build it is. */

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Command, InvalidArgumentError, Option } from "commander";
 
 import { ANY_HOST } from "#api/base/index.ts";
-import { CSI_ABSENCE_SECONDS, CSI_DRIVER_NAME, csiPaths } from "#api/workload/csi.ts";
+import { CSI_ABSENCE_SECONDS, CSI_DRIVER_NAME, csiPaths } from "#api/workload/rawstor/csi.ts";
 
 /** What the program does. */
 export const MODES = ["controller", "node", "all", "keeper"] as const;

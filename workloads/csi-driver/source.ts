@@ -1,6 +1,6 @@
 // Where the data of a volume is, from what CSI carries of it.
-import { MDS_ADDRESS, MDS_TLS_FOLDER, MDS_TOKEN_FILE } from "#api/workload/mds.ts";
-import type { AttachRequest } from "#api/workload/volume-attachment.ts";
+import { MDS_ADDRESS, MDS_TLS_FOLDER, MDS_TOKEN_FILE } from "#api/workload/rawstor/mds.ts";
+import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import type {

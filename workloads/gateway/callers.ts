@@ -2,7 +2,7 @@
 // function; without certificates no caller is believed. Credentials of gateways name the namespace,
 // "NAMESPACE/package.Class", where the class is protected or its package is in several namespaces:
 // members that know no namespaces read the others.
-import { namespaceOfMember } from "#api/workload/class-address.ts";
+import { namespaceOfMember } from "#api/workload/oaas/classes/class-address.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { packageOf } from "#workloads/core/grid/demand/index.ts";
 import type { SaidCaller, TlsFolder } from "#workloads/platform/tls/index.ts";

@@ -1,14 +1,18 @@
 // Entry of the gateway image, and of `npm run workload -- gateway`. Flags are turned into the names
-// of api/workload/gateway.ts and win over the environment; everything else is in program.ts, or
+// of api/workload/oaas/programs/gateway.ts and win over the environment; everything else is in program.ts, or
 // in relay/program.ts for a relay.
 import { Command } from "commander";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
-import type { GatewayConfig } from "#api/workload/gateway.ts";
-import { GATEWAY_ENV, GATEWAY_ENV_PREFIX, parseGatewayEnv } from "#api/workload/gateway.ts";
-import type { RelayConfig } from "#api/workload/relay.ts";
-import { parseRelayEnv } from "#api/workload/relay.ts";
+import type { GatewayConfig } from "#api/workload/oaas/programs/gateway.ts";
+import {
+  GATEWAY_ENV,
+  GATEWAY_ENV_PREFIX,
+  parseGatewayEnv,
+} from "#api/workload/oaas/programs/gateway.ts";
+import type { RelayConfig } from "#api/workload/oaas/programs/relay.ts";
+import { parseRelayEnv } from "#api/workload/oaas/programs/relay.ts";
 import { batchedWrite, createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";

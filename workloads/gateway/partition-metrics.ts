@@ -4,7 +4,7 @@
 import type { Registry } from "prom-client";
 
 import type { Hasher } from "#api/base/index.ts";
-import { parseId } from "#api/workload/object-ids.ts";
+import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { addMeasured } from "#workloads/platform/metrics/index.ts";
 

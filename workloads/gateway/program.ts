@@ -2,7 +2,7 @@
 // again, so that tests run it in their own process.
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
-import type { GatewayConfig } from "#api/workload/gateway.ts";
+import type { GatewayConfig } from "#api/workload/oaas/programs/gateway.ts";
 import { formatHostPort } from "#api/workload/host-port.ts";
 import { ByteBudget } from "#workloads/platform/bytes/index.ts";
 import { FunctionPool } from "#workloads/platform/functions/index.ts";

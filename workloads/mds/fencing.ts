@@ -2,7 +2,7 @@
 // node that is cut off from mds may still reach the targets. A revocation counts as fenced once
 // every current replica has installed the revocation's epoch or a newer one.
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 
 import type { MapStore } from "./maps.ts";

@@ -3,7 +3,7 @@ import type { V1Node } from "@kubernetes/client-node";
 import { expect, it } from "@jest/globals";
 
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { changeMap, newMap } from "#api/workload/volume-map.ts";
+import { changeMap, newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { isLost, LostNodes } from "./lost-nodes.ts";

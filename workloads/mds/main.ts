@@ -4,7 +4,7 @@ import { hostname } from "node:os";
 import { Command, InvalidArgumentError } from "commander";
 
 import { ANY_HOST, errorMessage } from "#api/base/index.ts";
-import { mdsPorts } from "#api/workload/mds.ts";
+import { mdsPorts } from "#api/workload/rawstor/mds.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 

@@ -18,10 +18,10 @@ import type {
   SnapshotSpace,
 } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
-import type { MapChange, MapRefusal } from "#api/workload/volume-map.ts";
-import { changeMap, MAP_FINALIZER } from "#api/workload/volume-map.ts";
-import { isPaused, PAUSED_MESSAGE } from "#api/workload/volume-pause.ts";
-import { isReleasing } from "#api/workload/volume-release.ts";
+import type { MapChange, MapRefusal } from "#api/workload/rawstor/volume/volume-map.ts";
+import { changeMap, MAP_FINALIZER } from "#api/workload/rawstor/volume/volume-map.ts";
+import { isPaused, PAUSED_MESSAGE } from "#api/workload/rawstor/volume/volume-pause.ts";
+import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 
 import { sharedApiOf } from "./shared-connections.ts";
 

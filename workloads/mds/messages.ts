@@ -18,11 +18,11 @@ import type {
   RawstorMapSpec,
 } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
-import type { SealChange } from "#api/workload/immutable-volume.ts";
-import type { AttachRequest, NodeChange } from "#api/workload/volume-attachment.ts";
-import { VOLUME_FEATURES } from "#api/workload/volume-features.ts";
-import type { HolderChange } from "#api/workload/volume-map.ts";
-import type { SnapshotChange } from "#api/workload/volume-snapshots.ts";
+import type { SealChange } from "#api/workload/rawstor/volume/immutable-volume.ts";
+import type { AttachRequest, NodeChange } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { VOLUME_FEATURES } from "#api/workload/rawstor/volume/volume-features.ts";
+import type { HolderChange } from "#api/workload/rawstor/volume/volume-map.ts";
+import type { SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { exportMessage, parseClients } from "#workloads/rawstor/volume/export-messages.ts";
 import {
   parseSnapshotChange,

@@ -6,7 +6,7 @@ import { ApiException, CoreV1Api, KubeConfig } from "@kubernetes/client-node";
 import { Registry } from "prom-client";
 
 import type { Logger } from "#api/base/index.ts";
-import { mdsTls } from "#api/workload/mds.ts";
+import { mdsTls } from "#api/workload/rawstor/mds.ts";
 import type { GrpcServerOptions } from "#workloads/platform/grpc/index.ts";
 import { startGrpcServer } from "#workloads/platform/grpc/index.ts";
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";

@@ -4,7 +4,7 @@
 // still differ.
 import { backoffMs } from "#api/base/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { usesFeature } from "#api/workload/volume-features.ts";
+import { usesFeature } from "#api/workload/rawstor/volume/volume-features.ts";
 
 import { Lane } from "./lane.ts";
 import type { MapStore } from "./maps.ts";

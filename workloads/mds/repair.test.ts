@@ -1,7 +1,7 @@
 // Which reports of damage make mds open a volume that has one copy.
 import { expect, it } from "@jest/globals";
 
-import { newMap } from "#api/workload/volume-map.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
 
 import type { MapStore } from "./maps.ts";

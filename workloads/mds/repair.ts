@@ -5,7 +5,7 @@ import { randomUUID } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
 import type { RawstorMap, RawstorMapSpec, SnapshotSpace } from "#api/rawstor/v1alpha1/index.ts";
-import { isPaused } from "#api/workload/volume-pause.ts";
+import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import { connectWith, RETRY_FOR_MS, systemTime } from "#workloads/rawstor/volume/open-volume.ts";

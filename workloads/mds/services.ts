@@ -12,9 +12,9 @@ import {
   VolumeMapSchema,
 } from "#api/gen/rawstor-mds_pb.ts";
 import type { RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { isImmutable } from "#api/workload/immutable-volume.ts";
-import { attachmentOf } from "#api/workload/volume-attachment.ts";
-import type { MapChange } from "#api/workload/volume-map.ts";
+import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
+import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import type { MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import type {
   GrpcServices,

@@ -1,7 +1,7 @@
 // Snapshots that succeed are tested with real targets, in test/conformance/mds/snapshots.test.ts.
 import { afterEach, expect, it, jest } from "@jest/globals";
 
-import { newMap } from "#api/workload/volume-map.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";

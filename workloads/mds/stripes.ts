@@ -1,10 +1,10 @@
 // What mds does for the stripes of a volume beyond treating each as a volume of its own. Stripe 0
 // is made last and released last, and its revocations and detaches are applied to the others.
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import type { StripeChange } from "#api/workload/stripe-handover.ts";
-import { stripeChangeOf } from "#api/workload/stripe-handover.ts";
-import { isReleasing } from "#api/workload/volume-release.ts";
-import { isLaterStripe, stripeIdsOf } from "#api/workload/volume-stripes.ts";
+import type { StripeChange } from "#api/workload/rawstor/volume/stripe-handover.ts";
+import { stripeChangeOf } from "#api/workload/rawstor/volume/stripe-handover.ts";
+import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
+import { isLaterStripe, stripeIdsOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
 import type { MapStore } from "./maps.ts";
 

@@ -1,6 +1,6 @@
 // Whether a storage target is down, according to the Ready condition of its OstTarget.
 import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 
 import type { MapStore } from "./maps.ts";
 

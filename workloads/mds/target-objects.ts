@@ -1,8 +1,8 @@
 // Creates and deletes the objects that hold replicas on storage targets. It uses the volume
 // protocol, so only clients with the volume's key can access those objects.
 import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { CREATION_FEATURES } from "#api/workload/immutable-volume.ts";
-import { usesFeature } from "#api/workload/volume-features.ts";
+import { CREATION_FEATURES } from "#api/workload/rawstor/volume/immutable-volume.ts";
+import { usesFeature } from "#api/workload/rawstor/volume/volume-features.ts";
 import type {
   ObjectId,
   VolumeMapDocument,

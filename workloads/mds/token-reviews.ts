@@ -6,7 +6,7 @@ import { LRUCache } from "lru-cache";
 
 import { utf8Encode } from "#api/base/index.ts";
 import { sha256Hex } from "#api/meta/index.ts";
-import { MDS_AUDIENCE } from "#api/workload/mds.ts";
+import { MDS_AUDIENCE } from "#api/workload/rawstor/mds.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 
 import { ReviewQueue } from "./review-queue.ts";

@@ -2,7 +2,7 @@
 import { expect, it, jest } from "@jest/globals";
 
 import type { CopyState, MapWork, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { newMap } from "#api/workload/volume-map.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import type { MapStore } from "./maps.ts";

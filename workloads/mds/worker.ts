@@ -4,9 +4,9 @@
 import type { Logger } from "#api/base/index.ts";
 import { backoffMs, errorMessage, PlatformError } from "#api/base/index.ts";
 import type { MapCopy, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
-import { isPaused } from "#api/workload/volume-pause.ts";
-import { isReleasing } from "#api/workload/volume-release.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
+import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
+import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 
 import { Fencing } from "./fencing.ts";
 import { Lane } from "./lane.ts";

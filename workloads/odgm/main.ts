@@ -2,7 +2,7 @@
 // 3 = the data folder cannot be used, 4 = the store failed while running, 5 = a restore was
 // refused.
 import { errorMessage, errorReasons, VERSION } from "#api/base/index.ts";
-import { BACKUP_REFUSED_CODE, renderReport } from "#api/workload/backup.ts";
+import { BACKUP_REFUSED_CODE, renderReport } from "#api/workload/oaas/programs/backup.ts";
 import { createLogger, exitOnSignal, silentLogger } from "#workloads/platform/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 

@@ -12,8 +12,8 @@ import { TLSSocket } from "node:tls";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import type { OstEndpoint } from "#api/workload/ost.ts";
-import { ostHealthPaths, ostTls } from "#api/workload/ost.ts";
+import type { OstEndpoint } from "#api/workload/rawstor/ost.ts";
+import { ostHealthPaths, ostTls } from "#api/workload/rawstor/ost.ts";
 import type { HealthServer, Page } from "#workloads/platform/http/index.ts";
 import { servePages, textPage } from "#workloads/platform/http/index.ts";
 import type { TlsMaterial } from "#workloads/platform/tls/index.ts";

@@ -1,7 +1,7 @@
 // Whether the disk can be relied on and has room, in the words of `/status`, `/readyz` and the log.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import type { OstDiskError, OstStatus } from "#api/workload/ost.ts";
+import type { OstDiskError, OstStatus } from "#api/workload/rawstor/ost.ts";
 
 import { FilesError } from "#workloads/platform/files/index.ts";
 

@@ -1,5 +1,5 @@
 // Failures of the target, and what the wire says about them.
-import type { OstRefusal } from "#api/workload/ost.ts";
+import type { OstRefusal } from "#api/workload/rawstor/ost.ts";
 import { PlatformError } from "#api/base/index.ts";
 import { errno } from "#workloads/core/rawstor/ost/index.ts";
 import { FilesError } from "#workloads/platform/files/index.ts";

@@ -3,9 +3,13 @@
 import { writeFileSync } from "node:fs";
 
 import { errorReasons } from "#api/base/index.ts";
-import { NBD_COMMAND } from "#api/workload/nbd.ts";
-import type { OstConfig } from "#api/workload/ost.ts";
-import { ostExitCodes, ostPoolThreads, ostTerminationGraceSeconds } from "#api/workload/ost.ts";
+import { NBD_COMMAND } from "#api/workload/rawstor/nbd.ts";
+import type { OstConfig } from "#api/workload/rawstor/ost.ts";
+import {
+  ostExitCodes,
+  ostPoolThreads,
+  ostTerminationGraceSeconds,
+} from "#api/workload/rawstor/ost.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 

@@ -2,7 +2,7 @@
 // Prometheus asks.
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 
-import type { OstStatus } from "#api/workload/ost.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import type { CommandName, VolumeCommand } from "#workloads/core/rawstor/ost/index.ts";
 import { commandNumbers, volumeCommands } from "#workloads/core/rawstor/ost/index.ts";
 

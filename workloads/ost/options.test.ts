@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { ostExitCodes, ostOptions } from "#api/workload/ost.ts";
+import { ostExitCodes, ostOptions } from "#api/workload/rawstor/ost.ts";
 
 import { parseCommandLine } from "./options.ts";
 

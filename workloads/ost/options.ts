@@ -1,8 +1,13 @@
-// Command line of the ost program, made from the table of settings in api/workload/ost.ts.
+// Command line of the ost program, made from the table of settings in api/workload/rawstor/ost.ts.
 import { Command } from "commander";
 
-import type { OstConfig, OstSettings } from "#api/workload/ost.ts";
-import { ostExitCodes, ostOptions, parseOstSettings, settingsOfEnv } from "#api/workload/ost.ts";
+import type { OstConfig, OstSettings } from "#api/workload/rawstor/ost.ts";
+import {
+  ostExitCodes,
+  ostOptions,
+  parseOstSettings,
+  settingsOfEnv,
+} from "#api/workload/rawstor/ost.ts";
 
 /** What to do with a command line. */
 export type CommandLine =

@@ -1,7 +1,7 @@
 // The target put together: disk, store, recovery, server, in this order; the other way round at the
 // end.
 import type { Logger } from "#api/base/index.ts";
-import type { OstConfig } from "#api/workload/ost.ts";
+import type { OstConfig } from "#api/workload/rawstor/ost.ts";
 import { BufferPool } from "#workloads/platform/bytes/index.ts";
 import type { HealthServer } from "#workloads/platform/http/index.ts";
 

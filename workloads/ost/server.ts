@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 
 import { hostToBind } from "#api/base/index.ts";
 import type { Logger } from "#api/base/index.ts";
-import type { OstEndpoint } from "#api/workload/ost.ts";
+import type { OstEndpoint } from "#api/workload/rawstor/ost.ts";
 import type { ServerLimits } from "#workloads/core/rawstor/ost/index.ts";
 import { VOLUME_MAGIC } from "#workloads/core/rawstor/ost/index.ts";
 import type { BufferPool } from "#workloads/platform/bytes/index.ts";

@@ -6,8 +6,8 @@ import { join } from "node:path";
 
 import { assertNever, errorMessage } from "#api/base/index.ts";
 import type { Logger } from "#api/base/index.ts";
-import type { OstStatus } from "#api/workload/ost.ts";
-import { OST_DAMAGE_LISTED_MAX } from "#api/workload/ost.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
+import { OST_DAMAGE_LISTED_MAX } from "#api/workload/rawstor/ost.ts";
 import type { ObjectId, StoreOperation, StoreOutcome } from "#workloads/core/rawstor/ost/index.ts";
 import {
   encodeListPage,

@@ -6,7 +6,7 @@ import { closeSync, existsSync } from "node:fs";
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 
-import type { OstFormatPolicy, OstRefusal } from "#api/workload/ost.ts";
+import type { OstFormatPolicy, OstRefusal } from "#api/workload/rawstor/ost.ts";
 import { errorMessage } from "#api/base/index.ts";
 import {
   lockExclusive,

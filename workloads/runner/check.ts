@@ -5,8 +5,8 @@ import { dirname, join, sep } from "node:path";
 import { gunzipSync } from "node:zlib";
 
 import { errorMessage } from "#api/base/index.ts";
-import { BUNDLE_MODULE_BYTES_MAX, bundlePartFile } from "#api/workload/bundle.ts";
-import type { CodeReport } from "#api/workload/code.ts";
+import { BUNDLE_MODULE_BYTES_MAX, bundlePartFile } from "#api/workload/oaas/classes/bundle.ts";
+import type { CodeReport } from "#api/workload/oaas/classes/code.ts";
 
 import { compileClass, sdkModule } from "./compile.ts";
 import { loadClass, reportOf } from "./load.ts";

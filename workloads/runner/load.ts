@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import { extractPackageMetadata } from "#workloads/sdk/classes/index.ts";
 import { noteModule } from "#workloads/sdk/classes/state/own-migrations.ts";
 
-import type { CodeReport } from "#api/workload/code.ts";
+import type { CodeReport } from "#api/workload/oaas/classes/code.ts";
 
 import { offerSdk } from "./compile.ts";
 

@@ -8,9 +8,13 @@ import { basename, join } from "node:path";
 import { Command } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
-import { encodeCodeReport, mstProblemOf, REPORT_BYTES_MAX } from "#api/workload/code.ts";
-import { RUNNER_ENV } from "#api/workload/runner.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import {
+  encodeCodeReport,
+  mstProblemOf,
+  REPORT_BYTES_MAX,
+} from "#api/workload/oaas/classes/code.ts";
+import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 
 import { checkBundle, checkSource, SourceError } from "./check.ts";
 import { serveClass } from "./serve.ts";

@@ -1,9 +1,9 @@
-// Entry of the s3 image. The rawstor operator writes its configuration (api/workload/s3.ts).
+// Entry of the s3 image. The rawstor operator writes its configuration (api/workload/s3/s3.ts).
 import { Command } from "commander";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { S3GatewayConfig } from "#api/workload/s3.ts";
-import { s3Env } from "#api/workload/s3.ts";
+import type { S3GatewayConfig } from "#api/workload/s3/s3.ts";
+import { s3Env } from "#api/workload/s3/s3.ts";
 import { podKubeClient } from "#workloads/platform/kube/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";

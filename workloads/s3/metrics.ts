@@ -3,7 +3,7 @@
 // scrape, so every gateway reports them. They are absent while the index does not answer.
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 
-import type { S3BackupRecord } from "#api/workload/s3-admin.ts";
+import type { S3BackupRecord } from "#api/workload/s3/s3-admin.ts";
 
 import type { S3RequestReport } from "./http/index.ts";
 import { IndexError } from "./index/port.ts";

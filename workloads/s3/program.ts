@@ -9,8 +9,8 @@ import { collectDefaultMetrics } from "prom-client";
 
 import type { Logger } from "#api/base/index.ts";
 import { ANY_HOST } from "#api/base/index.ts";
-import type { S3GatewayConfig } from "#api/workload/s3.ts";
-import { s3Master, s3Ports, secretAccessKeyOf } from "#api/workload/s3.ts";
+import type { S3GatewayConfig } from "#api/workload/s3/s3.ts";
+import { s3Master, s3Ports, secretAccessKeyOf } from "#api/workload/s3/s3.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import type { ShutdownStep } from "#workloads/platform/shutdown/index.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import type { Clock, Logger } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
-import type { S3CorsSettings, S3Grant } from "#api/workload/s3-admin.ts";
+import type { S3CorsSettings, S3Grant } from "#api/workload/s3/s3-admin.ts";
 
 import { createS3Handler } from "./http/index.ts";
 import { openLocalIndex } from "./index/local-index.ts";

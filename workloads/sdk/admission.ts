@@ -5,9 +5,13 @@ import { readFileSync } from "node:fs";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import { namespaceOfMember } from "#api/workload/class-address.ts";
-import type { CallerTrust } from "#api/workload/function.ts";
-import { NO_PRINCIPAL_MESSAGE, parsePrincipal, PRINCIPAL_HEADER } from "#api/workload/principal.ts";
+import { namespaceOfMember } from "#api/workload/oaas/classes/class-address.ts";
+import type { CallerTrust } from "#api/workload/oaas/programs/function.ts";
+import {
+  NO_PRINCIPAL_MESSAGE,
+  parsePrincipal,
+  PRINCIPAL_HEADER,
+} from "#api/workload/oaas/access/principal.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { REASON_ROWS } from "#api/workload/reasons.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";

@@ -7,9 +7,9 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { createHash } from "node:crypto";
 
 import { assert } from "#api/base/index.ts";
-import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
-import { OWNER_HEADER } from "#api/workload/owners.ts";
-import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import { OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import { CALLER_HEADER, chainOf, EXCLUSIVE_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { activeTraceParent } from "#workloads/platform/tracing/spans.ts";
 

@@ -1,5 +1,5 @@
 // The authenticated caller as functions and classes see it.
-import type { Principal } from "#api/workload/principal.ts";
+import type { Principal } from "#api/workload/oaas/access/principal.ts";
 
 /** On whose behalf a call runs. It is frozen, claims included. */
 export type Caller = Principal;

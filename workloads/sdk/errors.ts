@@ -1,6 +1,6 @@
 // What can go wrong in a function, and how it reaches the caller.
 import { errorMessage, PlatformError } from "#api/base/index.ts";
-import { OTHER_VERSION_MESSAGE, STATE_AWAY_MESSAGE } from "#api/workload/function.ts";
+import { OTHER_VERSION_MESSAGE, STATE_AWAY_MESSAGE } from "#api/workload/oaas/programs/function.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";

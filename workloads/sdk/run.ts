@@ -1,7 +1,7 @@
 // The life of a function container: environment, log, serve, end on SIGTERM.
 import { errorReasons } from "#api/base/index.ts";
-import type { FunctionConfig } from "#api/workload/function.ts";
-import { FUNCTION_ENV, parseFunctionEnv } from "#api/workload/function.ts";
+import type { FunctionConfig } from "#api/workload/oaas/programs/function.ts";
+import { FUNCTION_ENV, parseFunctionEnv } from "#api/workload/oaas/programs/function.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";

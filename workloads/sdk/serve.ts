@@ -3,12 +3,12 @@ import { create, fromBinary } from "@bufbuild/protobuf";
 
 import type { Logger } from "#api/base/index.ts";
 import { ANY_HOST, errorMessage } from "#api/base/index.ts";
-import type { AttemptTerms } from "#api/workload/attempts.ts";
-import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/attempts.ts";
-import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
-import type { DurableAttempt } from "#api/workload/durable.ts";
-import { DURABLE_HEADER, parseDurableAttempt } from "#api/workload/durable.ts";
-import { FUNCTION_PORTS } from "#api/workload/function.ts";
+import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
+import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/oaas/calls/attempts.ts";
+import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
+import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
+import { DURABLE_HEADER, parseDurableAttempt } from "#api/workload/oaas/calls/durable.ts";
+import { FUNCTION_PORTS } from "#api/workload/oaas/programs/function.ts";
 import type {
   InvocationRequest,
   InvocationResponse,

@@ -2,7 +2,7 @@
 import { expect, it } from "@jest/globals";
 
 import { OprcFunction, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { DURABLE_HEADER, renderDurableAttempt } from "#api/workload/durable.ts";
+import { DURABLE_HEADER, renderDurableAttempt } from "#api/workload/oaas/calls/durable.ts";
 import { createGrpcClient, silentLogger } from "#workloads/platform/index.ts";
 
 import { serveFunctions } from "./serve.ts";

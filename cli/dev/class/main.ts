@@ -3,8 +3,8 @@
 // there is something to serve, so that a save need not wait for it.
 import { close, open } from "node:inspector";
 
-import { FUNCTION_ENV } from "#api/workload/function.ts";
-import { parsePrincipal, PRINCIPAL_HEADER } from "#api/workload/principal.ts";
+import { FUNCTION_ENV } from "#api/workload/oaas/programs/function.ts";
+import { parsePrincipal, PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import { faultOf } from "#workloads/runner/check.ts";
 import { loadClass, reportOf } from "#workloads/runner/load.ts";
 import { serveClass } from "#workloads/runner/serve.ts";

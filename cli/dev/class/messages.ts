@@ -1,5 +1,5 @@
 // What `oaas dev` and the process of a class say to each other.
-import type { CodeMethod } from "#api/workload/code.ts";
+import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
 
 /** From the process of a class: how loading went; the name is the wire id "package.Class". */
 export type ClassReport =

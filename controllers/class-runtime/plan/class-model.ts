@@ -2,7 +2,7 @@
 // Data pods serve all three.
 import type { ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 import { builtinOf, effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
-import { isMemberBuiltin } from "#api/workload/collections.ts";
+import { isMemberBuiltin } from "#api/workload/oaas/classes/collections.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import {
   invalid,

@@ -11,7 +11,7 @@ import type {
   KnativeProvision,
 } from "#api/oaas/v1alpha1/index.ts";
 import type { Probe } from "#api/oaas/v1alpha1/pod-parts.ts";
-import { FUNCTION_PORTS } from "#api/workload/function.ts";
+import { FUNCTION_PORTS } from "#api/workload/oaas/programs/function.ts";
 import { present } from "#controllers/objects/index.ts";
 
 import { functionPort } from "../render/container.ts";

@@ -8,8 +8,8 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { LABELS, labelValue } from "#api/meta/index.ts";
 import type { ClassRuntime, FunctionBinding, MethodStatus } from "#api/oaas/v1alpha1/index.ts";
-import type { CodeMethod } from "#api/workload/code.ts";
-import { callTimeoutOf, METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
+import type { CodeMethod } from "#api/workload/oaas/classes/code.ts";
+import { callTimeoutOf, METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
 import { podTrouble, present } from "#controllers/objects/index.ts";
 
 import type { FunctionPlan } from "./observed.ts";

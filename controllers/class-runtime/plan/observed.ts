@@ -12,7 +12,7 @@ import type {
   OdgmCollection,
   SleepState,
 } from "#api/oaas/v1alpha1/index.ts";
-import type { ClassAddress } from "#api/workload/class-address.ts";
+import type { ClassAddress } from "#api/workload/oaas/classes/class-address.ts";
 
 import type { CanaryPlan } from "./canary.ts";
 import type { Measured } from "./goals/figures.ts";

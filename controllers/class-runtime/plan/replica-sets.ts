@@ -5,7 +5,7 @@ import type { ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, PodTemplateSpec } from "kubernetes-types/core/v1.js";
 
 import type { FunctionProtocol } from "#api/oaas/v1alpha1/index.ts";
-import { FUNCTION_ENV, parseFunctionEnv } from "#api/workload/function.ts";
+import { FUNCTION_ENV, parseFunctionEnv } from "#api/workload/oaas/programs/function.ts";
 
 /** The label that tells the versions of a Deployment apart. */
 export const HASH_LABEL = "pod-template-hash";

@@ -1,9 +1,9 @@
 // What the pods of a class report about their code, in an init container's termination message.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-import type { CodeReport } from "#api/workload/code.ts";
-import { parseCodeReport } from "#api/workload/code.ts";
-import { hasCallFormat } from "#api/workload/call-format.ts";
+import type { CodeReport } from "#api/workload/oaas/classes/code.ts";
+import { parseCodeReport } from "#api/workload/oaas/classes/code.ts";
+import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 
 /** Name of the init container that reports. */
 export const CHECK_CONTAINER = "check";

@@ -5,8 +5,13 @@ import type { Container, Volume } from "kubernetes-types/core/v1.js";
 
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { ClassCode, CodeBundle, ContainerParts, ShardType } from "#api/oaas/v1alpha1/index.ts";
-import { BUNDLE_PART_KEY, bundlePartFile } from "#api/workload/bundle.ts";
-import { bundleCheckArgs, RUNNER_ENV, RUNNER_PATHS, runnerArgs } from "#api/workload/runner.ts";
+import { BUNDLE_PART_KEY, bundlePartFile } from "#api/workload/oaas/classes/bundle.ts";
+import {
+  bundleCheckArgs,
+  RUNNER_ENV,
+  RUNNER_PATHS,
+  runnerArgs,
+} from "#api/workload/oaas/programs/runner.ts";
 import type { PodInput } from "#controllers/objects/index.ts";
 import { container, present } from "#controllers/objects/index.ts";
 

@@ -21,7 +21,7 @@ import type {
   Probe as UserProbe,
   Toleration as UserToleration,
 } from "#api/oaas/v1alpha1/pod-parts.ts";
-import { FUNCTION_PORTS, FUNCTION_PRE_STOP_SECONDS } from "#api/workload/function.ts";
+import { FUNCTION_PORTS, FUNCTION_PRE_STOP_SECONDS } from "#api/workload/oaas/programs/function.ts";
 import {
   canonicalQuantity,
   container,

@@ -3,7 +3,7 @@
 // is Edge that grows with its load.
 
 import type { ContainerParts } from "#api/oaas/v1alpha1/index.ts";
-import { FUNCTION_PORTS, functionGraceSeconds } from "#api/workload/function.ts";
+import { FUNCTION_PORTS, functionGraceSeconds } from "#api/workload/oaas/programs/function.ts";
 import { ANNOTATIONS, LABELS, labelValue, MANAGED_BY } from "#api/meta/index.ts";
 import type { MetadataInput, Rendered } from "#controllers/objects/index.ts";
 import {

@@ -1,6 +1,6 @@
 // Where the gateway serves a class: by the short address, or with its namespace if another one had
 // a class of this name first.
-import { classPath } from "#api/workload/class-address.ts";
+import { classPath } from "#api/workload/oaas/classes/class-address.ts";
 
 import type { ObservedRuntime } from "../plan.ts";
 

@@ -5,7 +5,10 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { FailingConnection } from "#api/oaas/v1alpha1/index.ts";
-import { checkedAddressOf, CONNECTION_CHECKS } from "#api/workload/connection-checks.ts";
+import {
+  checkedAddressOf,
+  CONNECTION_CHECKS,
+} from "#api/workload/oaas/programs/connection-checks.ts";
 import { CONNECTION_ADVICE } from "#controllers/objects/index.ts";
 
 import type { FunctionPlan, ObservedRuntime } from "../plan.ts";

@@ -4,7 +4,7 @@
 
 import { REASONS } from "#api/meta/index.ts";
 import type { FunctionStatus, MigrationCounts } from "#api/oaas/v1alpha1/index.ts";
-import { removedMigrationsText, RESTORE_MIGRATIONS } from "#api/workload/code.ts";
+import { removedMigrationsText, RESTORE_MIGRATIONS } from "#api/workload/oaas/classes/code.ts";
 
 import type { ObservedRuntime } from "../plan/observed.ts";
 import { migrationsOf, reportsOf } from "../plan/reports.ts";

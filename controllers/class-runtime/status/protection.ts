@@ -3,7 +3,7 @@
 
 import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions as types, REASONS } from "#api/meta/index.ts";
-import { accessOf, rulesDigest } from "#api/workload/class-access.ts";
+import { accessOf, rulesDigest } from "#api/workload/oaas/access/class-access.ts";
 import { protectedCondition, rulesOf } from "#controllers/objects/index.ts";
 
 import type { ObservedRuntime, RuntimePlan } from "../plan.ts";

@@ -2,7 +2,7 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 
 import type { FormattedMember, NextGeneration, WantedCollection } from "./assignment.ts";
 import { nextGeneration } from "./assignment.ts";

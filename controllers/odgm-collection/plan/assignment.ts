@@ -15,7 +15,7 @@ import {
   SlotAssignmentSchema,
   SlotMoveSchema,
 } from "#api/gen/oaas-admin_pb.ts";
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 
 import { withinCallFormat } from "./call-format.ts";
 import type { ConversionStep } from "./conversion.ts";

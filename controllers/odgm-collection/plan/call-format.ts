@@ -1,7 +1,11 @@
 // When the data of a collection takes the newest format of stored calls. The step ends rollback, so
 // existing data takes it only if its spec asks for it and every member confirms its support.
 import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { CALL_FORMAT, FIRST_CALL_FORMAT, hasCallFormat } from "#api/workload/call-format.ts";
+import {
+  CALL_FORMAT,
+  FIRST_CALL_FORMAT,
+  hasCallFormat,
+} from "#api/workload/oaas/calls/call-format.ts";
 
 import type { MemberSeen, Observed } from "./observed.ts";
 

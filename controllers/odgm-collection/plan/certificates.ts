@@ -4,7 +4,7 @@ import {
   collectionIdentity,
   collectionNames,
   SERVER_IDENTITY_FILE,
-} from "#api/workload/odgm-names.ts";
+} from "#api/workload/oaas/programs/odgm-names.ts";
 
 import type { CollectionCall } from "./calls.ts";
 import type { Observed } from "./observed.ts";

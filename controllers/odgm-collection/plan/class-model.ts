@@ -3,7 +3,7 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
-import { isMemberBuiltin } from "#api/workload/collections.ts";
+import { isMemberBuiltin } from "#api/workload/oaas/classes/collections.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import {
   fileProblems,

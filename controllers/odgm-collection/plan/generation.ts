@@ -4,8 +4,8 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { jsonHasRules } from "#api/workload/class-access.ts";
-import { memberAddresses } from "#api/workload/odgm-names.ts";
+import { jsonHasRules } from "#api/workload/oaas/access/class-access.ts";
+import { memberAddresses } from "#api/workload/oaas/programs/odgm-names.ts";
 
 import type { FormattedMember, WantedCollection } from "./assignment.ts";
 import { nextGeneration } from "./assignment.ts";

@@ -2,7 +2,7 @@
 // goes with its pod, without a confirmation. Why: docs/design/collections.md
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { collectionNames } from "#api/workload/odgm-names.ts";
+import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 
 import type { IdentityRecord, Observed, ObservedPod } from "./observed.ts";
 

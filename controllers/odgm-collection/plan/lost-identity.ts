@@ -4,7 +4,7 @@
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { collectionNames } from "#api/workload/odgm-names.ts";
+import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 
 import { withObjectIds } from "./object-ids.ts";
 import type { IdentityRecord, MemberRecord, Observed, ObservedClaim } from "./observed.ts";

@@ -4,7 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { MemberStatusSchema, ShardState, StoreState } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
-import { objectIdsOf } from "#api/workload/object-ids.ts";
+import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
 import { checkTransition } from "#workloads/core/grid/meta/index.ts";
 
 import { computeStatus } from "../status.ts";

@@ -1,7 +1,7 @@
 // The ordinals of a collection's own pods. They begin at 0 unless it is a later site of a group.
 import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { firstOrdinalOf, siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { firstOrdinalOf, siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 interface HasSpec {
   readonly collection: { readonly spec: OdgmCollectionSpec };

@@ -1,6 +1,6 @@
 // Which members hold a partition whose sites are decided (group/layout.ts).
 import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
-import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 /** What placement needs to know about sites. */
 export interface SitePlacement {

@@ -11,7 +11,7 @@ import {
   SlotMoveSchema,
   SlotMoveState,
 } from "#api/gen/oaas-admin_pb.ts";
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 
 import type { MemberSeen } from "./observed.ts";
 import type { SlotsSeen } from "./slots.ts";

@@ -6,7 +6,7 @@ import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec, SlotAssignment, SlotMove, SlotSpan } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveProgress, SlotMoveState, SlotSpanSchema } from "#api/gen/oaas-admin_pb.ts";
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 
 import type { Observed } from "./observed.ts";
 

@@ -1,9 +1,9 @@
 // The Secrets with which data pods sign the URLs of files. The operator never reads them.
 import type { Volume, VolumeMount } from "kubernetes-types/core/v1.js";
 
-import { S3_ENV, S3_SESSION_TOKEN_ENV } from "#api/workload/backup.ts";
-import { fileStoreOf } from "#api/workload/files.ts";
-import { ODGM_PATHS } from "#api/workload/odgm.ts";
+import { S3_ENV, S3_SESSION_TOKEN_ENV } from "#api/workload/oaas/programs/backup.ts";
+import { fileStoreOf } from "#api/workload/oaas/classes/files.ts";
+import { ODGM_PATHS } from "#api/workload/oaas/programs/odgm.ts";
 
 import type { ObservedCollection } from "../plan/observed.ts";
 

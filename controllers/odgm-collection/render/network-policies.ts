@@ -1,8 +1,8 @@
 // The NetworkPolicies of a collection: one for its data pods and, with egress rules, its backups.
 import { LABELS, labelValue } from "#api/meta/index.ts";
-import { BACKUP_COMPONENT } from "#api/workload/backup.ts";
-import type { CollectionNames } from "#api/workload/odgm-names.ts";
-import { ODGM_PORTS } from "#api/workload/odgm.ts";
+import { BACKUP_COMPONENT } from "#api/workload/oaas/programs/backup.ts";
+import type { CollectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
+import { ODGM_PORTS } from "#api/workload/oaas/programs/odgm.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 import { classEgress, networkPolicy, RELAY_EGRESS } from "#controllers/objects/index.ts";
 

@@ -2,7 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
 import { ConnectionTarget, MemberStatusSchema } from "#api/gen/oaas-admin_pb.ts";
-import { memberAddresses } from "#api/workload/odgm-names.ts";
+import { memberAddresses } from "#api/workload/oaas/programs/odgm-names.ts";
 
 import type { MemberSeen } from "../plan/observed.ts";
 import { connectionConditions, failingConnections } from "./connections.ts";

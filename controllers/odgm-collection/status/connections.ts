@@ -4,8 +4,8 @@ import type { FailingConnection as Reported } from "#api/gen/oaas-admin_pb.ts";
 import { ConnectionTarget } from "#api/gen/oaas-admin_pb.ts";
 import type { ConditionDraft } from "#api/meta/index.ts";
 import type { FailingConnection } from "#api/oaas/v1alpha1/index.ts";
-import { checkedAddressOf } from "#api/workload/connection-checks.ts";
-import { memberAddresses } from "#api/workload/odgm-names.ts";
+import { checkedAddressOf } from "#api/workload/oaas/programs/connection-checks.ts";
+import { memberAddresses } from "#api/workload/oaas/programs/odgm-names.ts";
 import { connectionsFailing } from "#controllers/objects/index.ts";
 
 import type { Observed } from "../plan/observed.ts";

@@ -1,7 +1,7 @@
 // The row of each site in the status of an OdgmGroup.
 import { cutText } from "#api/base/index.ts";
 import type { GroupSiteState, GroupSiteStatus } from "#api/oaas/v1alpha1/index.ts";
-import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import { counted, present } from "#controllers/objects/index.ts";
 
 import { knownSitesOf, overlooks } from "../plan/group/known-sites.ts";

@@ -3,7 +3,7 @@ import type { ConditionDraft, StatusBase } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { GroupSiteStatus, OdgmGroupStatus } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmGroup } from "#api/oaas/v1alpha1/index.ts";
-import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import type { FieldRefusal } from "#controllers/objects/index.ts";
 import { present, refusedFields, statusProblems } from "#controllers/objects/index.ts";
 

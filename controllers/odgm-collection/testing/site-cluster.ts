@@ -5,7 +5,7 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { OdgmCollection, OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
-import { collectionNames } from "#api/workload/odgm-names.ts";
+import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { KINDS, sleep } from "#controllers/runtime/index.ts";
 import { Manager } from "#controllers/runtime/lifecycle/operator-process.ts";

@@ -10,7 +10,7 @@ import {
   ShardState,
   StoreState,
 } from "#api/gen/oaas-admin_pb.ts";
-import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 /** How long a member needs after its start until it has caught up. */
 const CATCH_UP_MS = 4_000;

@@ -1,6 +1,6 @@
 // The CPU and memory of data pods, from `deployments[].dataResources`.
 import type { ResourceRequirements } from "#api/meta/index.ts";
-import { ODGM_RESOURCES } from "#api/workload/odgm-sizing.ts";
+import { ODGM_RESOURCES } from "#api/workload/oaas/programs/odgm-sizing.ts";
 import { mergeResources } from "#controllers/objects/index.ts";
 
 import type { DeploymentPlan } from "./deployments.ts";

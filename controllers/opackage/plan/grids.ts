@@ -18,7 +18,7 @@ import {
   parseClassRef,
   podTemplateOf,
 } from "#api/oaas/v1alpha1/index.ts";
-import { gridWireName } from "#api/workload/grid.ts";
+import { gridWireName } from "#api/workload/oaas/programs/grid.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { invalid, nonEmpty, nonEmptyMap, present } from "#controllers/objects/index.ts";
 

@@ -9,7 +9,7 @@ import type {
   ShardType,
 } from "#api/oaas/v1alpha1/index.ts";
 import { DEFAULT_ENVIRONMENT, effectiveMembers } from "#api/oaas/v1alpha1/index.ts";
-import { DATA_REPLICAS_MAX } from "#api/workload/odgm-sizing.ts";
+import { DATA_REPLICAS_MAX } from "#api/workload/oaas/programs/odgm-sizing.ts";
 import { compareText } from "#controllers/objects/index.ts";
 
 import { siteAvailability, TARGET_MAX } from "./availability.ts";

@@ -9,7 +9,7 @@ import type {
   ResolvedClass,
 } from "#api/oaas/v1alpha1/index.ts";
 import { parseClassRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
-import { MEMBERS } from "#api/workload/collections.ts";
+import { MEMBERS } from "#api/workload/oaas/classes/collections.ts";
 import { compareText, nonEmpty, present } from "#controllers/objects/index.ts";
 
 import type { DeclaredClass } from "./lineage.ts";

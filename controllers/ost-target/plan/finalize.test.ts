@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { OstStatus } from "#api/workload/ost.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 
 import { ACCEPT_DATA_LOSS, finalize } from "./finalize.ts";
 import type { Observed } from "./plan.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import type { OstStatus } from "#api/workload/ost.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 
 import type { Observed, TargetDefaults, TargetPlan, TargetPod } from "./plan.ts";
 import { calls, plan } from "./plan.ts";

@@ -10,7 +10,7 @@
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import type { OstTarget, OstTargetStatus } from "#api/rawstor/v1alpha1/index.ts";
-import type { OstRefusal, OstStatus } from "#api/workload/ost.ts";
+import type { OstRefusal, OstStatus } from "#api/workload/rawstor/ost.ts";
 
 /** The target with what the API server filled in. */
 export type ObservedTarget = OstTarget & {

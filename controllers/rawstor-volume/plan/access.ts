@@ -2,13 +2,13 @@
 import type { Quantity } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import type { MapQos, RawstorMapSpec, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import type { AccessChange } from "#api/workload/volume-access.ts";
+import type { AccessChange } from "#api/workload/rawstor/volume/volume-access.ts";
 import {
   changeAccess,
   HEALING_BYTES_PER_SECOND_MIN,
   NEW_ENCRYPTION,
-} from "#api/workload/volume-access.ts";
-import { isLaterStripe } from "#api/workload/volume-stripes.ts";
+} from "#api/workload/rawstor/volume/volume-access.ts";
+import { isLaterStripe } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { parseQuantity, present } from "#controllers/objects/index.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { newMap } from "#api/workload/volume-map.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 
 import type { ObservedVolume } from "./plan.ts";
 import { plan } from "./plan.ts";

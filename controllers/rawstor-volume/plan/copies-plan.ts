@@ -1,7 +1,7 @@
 // The input and the result of planning the copies of one map.
 import type { LabelSelector } from "#api/meta/index.ts";
 import type { MapWork, RawstorMapSpec, SnapshotSpace } from "#api/rawstor/v1alpha1/index.ts";
-import type { MakingChange, WantedChange } from "#api/workload/volume-map.ts";
+import type { MakingChange, WantedChange } from "#api/workload/rawstor/volume/volume-map.ts";
 
 /** A map, and the targets that it may use. */
 export interface Copies {

@@ -1,10 +1,10 @@
 // Keeps the copies of one map on targets that serve, whether a RawstorVolume owns the map or its
 // data is retained. Pure.
 import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { isImmutable } from "#api/workload/immutable-volume.ts";
-import type { WantedChange } from "#api/workload/volume-map.ts";
-import { changeMap, copiesIn } from "#api/workload/volume-map.ts";
-import { copyBytesOf, reserveBytesOf } from "#api/workload/volume-space.ts";
+import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
+import type { WantedChange } from "#api/workload/rawstor/volume/volume-map.ts";
+import { changeMap, copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
+import { copyBytesOf, reserveBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
 
 import type { Copies, CopiesPlan } from "./copies-plan.ts";
 import { withoutOvercommitted } from "./immutable.ts";

@@ -5,8 +5,8 @@
 // the pod's ServiceAccount, which mds then admits to this volume only.
 import { ANNOTATIONS, RAWSTOR_SYSTEM_NAMESPACE, REASONS } from "#api/meta/index.ts";
 import type { MapExport, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { unacknowledgedLossOf } from "#api/workload/volume-export.ts";
-import { stripeIdOf } from "#api/workload/volume-stripes.ts";
+import { unacknowledgedLossOf } from "#api/workload/rawstor/volume/volume-export.ts";
+import { stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
 import type { CreateExportKey, ObservedExport } from "./export-model.ts";
 import type { Observed, ObservedVolume, VolumeCall, VolumeDefaults } from "./plan.ts";

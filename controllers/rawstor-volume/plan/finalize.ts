@@ -1,8 +1,8 @@
 // When a RawstorVolume that is being deleted may go. Pure.
 import { ANNOTATIONS, REASONS } from "#api/meta/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { isClaimVolume, isDataDeleted, isIncomplete } from "#api/workload/claim-volume.ts";
-import { attachmentOf } from "#api/workload/volume-attachment.ts";
+import { isClaimVolume, isDataDeleted, isIncomplete } from "#api/workload/rawstor/claim-volume.ts";
+import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
 
 import type { Place } from "./placement.ts";
 import type { Observed, ObservedMap, ObservedVolume, VolumeCall } from "./plan.ts";

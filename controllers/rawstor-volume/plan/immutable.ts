@@ -7,8 +7,8 @@ import {
   CREATION_FEATURES,
   creationFeaturesOf,
   immutablePolicyProblem,
-} from "#api/workload/immutable-volume.ts";
-import { usesFeature } from "#api/workload/volume-features.ts";
+} from "#api/workload/rawstor/volume/immutable-volume.ts";
+import { usesFeature } from "#api/workload/rawstor/volume/volume-features.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 
 import type { Place, Placing } from "./placement.ts";

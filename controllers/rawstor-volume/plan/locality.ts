@@ -2,8 +2,8 @@
 // only adds the local copy. Once that is current, plan/copies.ts finds one copy too many and asks
 // `keptCopies` which ones stay. Pure.
 import type { MapCopy, VolumeLocality } from "#api/rawstor/v1alpha1/index.ts";
-import { attachmentOf } from "#api/workload/volume-attachment.ts";
-import { copyBytesOf, reserveBytesOf } from "#api/workload/volume-space.ts";
+import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { copyBytesOf, reserveBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
 
 import type { Copies, CopiesPlan } from "./copies-plan.ts";
 import type { Place } from "./placement.ts";

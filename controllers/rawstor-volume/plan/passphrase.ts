@@ -2,8 +2,8 @@
 import type { SecretReference } from "kubernetes-types/core/v1.js";
 
 import type { RawstorMapSpec, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import type { PassphraseRequest } from "#api/workload/volume-passphrase.ts";
-import { isLaterStripe } from "#api/workload/volume-stripes.ts";
+import type { PassphraseRequest } from "#api/workload/rawstor/volume/volume-passphrase.ts";
+import { isLaterStripe } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { present } from "#controllers/objects/index.ts";
 
 /**

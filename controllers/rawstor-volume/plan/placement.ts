@@ -6,7 +6,7 @@
 import { sha256, type LabelSelector } from "#api/meta/index.ts";
 import type { FailureDomain, ObjectDamage } from "#api/rawstor/v1alpha1/index.ts";
 import { utf8Encode } from "#api/base/index.ts";
-import { selectorAdviceOf, selects } from "#api/workload/target-selector.ts";
+import { selectorAdviceOf, selects } from "#api/workload/rawstor/target-selector.ts";
 
 /** A target as a place for data. */
 export interface Place {

@@ -14,15 +14,19 @@ import type {
   VolumeLocality,
 } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { isDataDeleted } from "#api/workload/claim-volume.ts";
-import { creationFeaturesOf } from "#api/workload/immutable-volume.ts";
-import type { AttachmentChange } from "#api/workload/volume-attachment.ts";
-import type { MakingChange, WantedChange } from "#api/workload/volume-map.ts";
-import { copiesIn, newMap } from "#api/workload/volume-map.ts";
-import type { SnapshotChange } from "#api/workload/volume-snapshots.ts";
-import type { ReaderChange } from "#api/workload/volume-source.ts";
-import type { StripeLayout } from "#api/workload/volume-stripes.ts";
-import { stripeBytesOf, stripeIdOf, volumeBytesOf } from "#api/workload/volume-stripes.ts";
+import { isDataDeleted } from "#api/workload/rawstor/claim-volume.ts";
+import { creationFeaturesOf } from "#api/workload/rawstor/volume/immutable-volume.ts";
+import type { AttachmentChange } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import type { MakingChange, WantedChange } from "#api/workload/rawstor/volume/volume-map.ts";
+import { copiesIn, newMap } from "#api/workload/rawstor/volume/volume-map.ts";
+import type { SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import type { ReaderChange } from "#api/workload/rawstor/volume/volume-source.ts";
+import type { StripeLayout } from "#api/workload/rawstor/volume/volume-stripes.ts";
+import {
+  stripeBytesOf,
+  stripeIdOf,
+  volumeBytesOf,
+} from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { parseQuantity } from "#controllers/objects/index.ts";
 
 import { accessChanges, accessOf, accessProblem } from "./access.ts";

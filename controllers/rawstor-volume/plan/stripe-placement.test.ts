@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { largestVolumeBytes } from "#api/workload/stripe-capacity.ts";
+import { largestVolumeBytes } from "#api/workload/rawstor/volume/stripe-capacity.ts";
 
 import type { Place } from "./placement.ts";
 import { placeVolume } from "./stripe-placement.ts";

@@ -2,15 +2,15 @@
 import type { LabelSelector } from "#api/meta/index.ts";
 import type { EffectivePolicy, MapPolicy } from "#api/rawstor/v1alpha1/index.ts";
 import { chunkSizeBytes } from "#api/rawstor/v1alpha1/index.ts";
-import { slotsOf, stripeShortageOf } from "#api/workload/stripe-capacity.ts";
-import { selectorAdviceOf, selects } from "#api/workload/target-selector.ts";
-import type { StripeLayout } from "#api/workload/volume-stripes.ts";
+import { slotsOf, stripeShortageOf } from "#api/workload/rawstor/volume/stripe-capacity.ts";
+import { selectorAdviceOf, selects } from "#api/workload/rawstor/target-selector.ts";
+import type { StripeLayout } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import {
   STRIPE_BYTES_MAX,
   stripeBytesOf,
   stripeCountsOf,
   stripeIdOf,
-} from "#api/workload/volume-stripes.ts";
+} from "#api/workload/rawstor/volume/volume-stripes.ts";
 
 import type { Place, Placing } from "./placement.ts";
 import { domainOf, obstacle, place, sizeText, withPromised } from "./placement.ts";

@@ -2,8 +2,8 @@
 // volume; this file creates the later stripes and keeps them in the same way. Pure.
 import { REASONS } from "#api/meta/index.ts";
 import type { MapStripe } from "#api/rawstor/v1alpha1/index.ts";
-import { copyBytesOf } from "#api/workload/volume-space.ts";
-import { stripeIdOf } from "#api/workload/volume-stripes.ts";
+import { copyBytesOf } from "#api/workload/rawstor/volume/volume-space.ts";
+import { stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
 import type { Place } from "./placement.ts";
 import { withPromised } from "./placement.ts";

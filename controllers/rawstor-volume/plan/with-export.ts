@@ -1,6 +1,6 @@
 // Joins the plan for a volume's data with that for its NBD export. Pure.
 import { REASONS } from "#api/meta/index.ts";
-import { PAUSED_MESSAGE } from "#api/workload/volume-pause.ts";
+import { PAUSED_MESSAGE } from "#api/workload/rawstor/volume/volume-pause.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 
 import { renderExport } from "../render.ts";

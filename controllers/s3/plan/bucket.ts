@@ -2,7 +2,7 @@
 // outlasts a retained S3Bucket and its namespace.
 import { REASONS } from "#api/meta/index.ts";
 import type { S3Bucket } from "#api/rawstor/v1alpha1/index.ts";
-import type { S3BucketReport, S3BucketSettings } from "#api/workload/s3-admin.ts";
+import type { S3BucketReport, S3BucketSettings } from "#api/workload/s3/s3-admin.ts";
 import type { Halt } from "#controllers/objects/index.ts";
 import { haltAt, present } from "#controllers/objects/index.ts";
 

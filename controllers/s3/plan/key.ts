@@ -6,7 +6,7 @@
 // asks for, also after a restore of the index.
 import { REASONS } from "#api/meta/index.ts";
 import type { S3Key } from "#api/rawstor/v1alpha1/index.ts";
-import type { S3BucketReport, S3Grant, S3KeyReport } from "#api/workload/s3-admin.ts";
+import type { S3BucketReport, S3Grant, S3KeyReport } from "#api/workload/s3/s3-admin.ts";
 
 import { renderKeySecret } from "../render/key-secret.ts";
 import type { Asked, Ending, S3Call, Stored, Trouble } from "./model.ts";

@@ -5,8 +5,8 @@ import { utf8Encode } from "#api/base/index.ts";
 import type { Condition, StatusBase } from "#api/meta/index.ts";
 import { conditions, parseQuantity, REASONS, sha256Hex } from "#api/meta/index.ts";
 import type { S3Store } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_NAMESPACE, s3Ports } from "#api/workload/s3.ts";
-import type { S3BackupRecord, S3BucketSettings, S3KeySettings } from "#api/workload/s3-admin.ts";
+import { S3_NAMESPACE, s3Ports } from "#api/workload/s3/s3.ts";
+import type { S3BackupRecord, S3BucketSettings, S3KeySettings } from "#api/workload/s3/s3-admin.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 
 /** An object as the API server stores it. */

@@ -4,9 +4,9 @@
 // RawstorVolume again, because only then can gateways seal and reclaim the segment.
 import { ANNOTATIONS, LABELS } from "#api/meta/index.ts";
 import type { RawstorMapSpec, RawstorVolumeSpec, S3Store } from "#api/rawstor/v1alpha1/index.ts";
-import { isImmutable } from "#api/workload/immutable-volume.ts";
-import { S3_NAMESPACE } from "#api/workload/s3.ts";
-import { usesFeature } from "#api/workload/volume-features.ts";
+import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
+import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
+import { usesFeature } from "#api/workload/rawstor/volume/volume-features.ts";
 import { canonicalQuantity, present } from "#controllers/objects/index.ts";
 
 import type { S3Call, Stored } from "./model.ts";

@@ -8,8 +8,8 @@ import type { Pod } from "kubernetes-types/core/v1.js";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { OdgmBackup, OdgmCollection, OdgmRestore } from "#api/oaas/v1alpha1/index.ts";
 import type { S3Store, SegmentCounts } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_NAMESPACE, s3Master } from "#api/workload/s3.ts";
-import type { S3StoreReport } from "#api/workload/s3-admin.ts";
+import { S3_NAMESPACE, s3Master } from "#api/workload/s3/s3.ts";
+import type { S3StoreReport } from "#api/workload/s3/s3-admin.ts";
 import type { Halt } from "#controllers/objects/index.ts";
 import { haltAt, present } from "#controllers/objects/index.ts";
 

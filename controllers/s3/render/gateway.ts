@@ -10,9 +10,9 @@ import {
   MDS_TOKEN_FILE,
   mdsPorts,
   mdsTls,
-} from "#api/workload/mds.ts";
-import { collectionNames, memberAddresses } from "#api/workload/odgm-names.ts";
-import type { S3GatewayConfig } from "#api/workload/s3.ts";
+} from "#api/workload/rawstor/mds.ts";
+import { collectionNames, memberAddresses } from "#api/workload/oaas/programs/odgm-names.ts";
+import type { S3GatewayConfig } from "#api/workload/s3/s3.ts";
 import {
   S3_ACCOUNT,
   S3_NAMESPACE,
@@ -20,7 +20,7 @@ import {
   s3Env,
   s3Master,
   s3Ports,
-} from "#api/workload/s3.ts";
+} from "#api/workload/s3/s3.ts";
 import {
   canonicalQuantity,
   container,

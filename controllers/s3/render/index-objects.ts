@@ -7,7 +7,7 @@ import type {
   OdgmRestoreSpec,
 } from "#api/oaas/v1alpha1/index.ts";
 import { S3_STORE_DEFAULTS } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_NAMESPACE } from "#api/workload/s3.ts";
+import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 import { metadataOf, present } from "#controllers/objects/index.ts";
 

@@ -3,7 +3,7 @@ import type { Secret } from "kubernetes-types/core/v1.js";
 
 import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import type { S3Key } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_REGION, s3KeyEntries } from "#api/workload/s3.ts";
+import { S3_REGION, s3KeyEntries } from "#api/workload/s3/s3.ts";
 import type { Rendered } from "#controllers/objects/index.ts";
 
 import type { Stored } from "../plan/model.ts";

@@ -2,7 +2,7 @@
 // segments and the master Secret have no owner.
 import { LABELS, MANAGED_BY } from "#api/meta/index.ts";
 import { S3_STORE_DEFAULTS } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_COMPONENT, S3_NAMESPACE } from "#api/workload/s3.ts";
+import { S3_COMPONENT, S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import type { Rendered, RenderedHalt } from "#controllers/objects/index.ts";
 import {
   configMap,

@@ -4,7 +4,7 @@ import type { ConditionDraft } from "#api/meta/index.ts";
 import { conditions, REASONS } from "#api/meta/index.ts";
 import type { S3StoreStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_STORE_DEFAULTS } from "#api/rawstor/v1alpha1/index.ts";
-import { S3_NAMESPACE } from "#api/workload/s3.ts";
+import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import { counted, oneLine, podTrouble, present, refusedPods } from "#controllers/objects/index.ts";
 
 import type { Trouble } from "../plan/model.ts";

@@ -4,7 +4,7 @@ import type { Deployment } from "kubernetes-types/apps/v1.js";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { Condition, StatusBase } from "#api/meta/index.ts";
 import { LABELS } from "#api/meta/index.ts";
-import { S3_NAMESPACE } from "#api/workload/s3.ts";
+import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 import type {
   S3BackupRecord,
   S3BucketReport,
@@ -12,7 +12,7 @@ import type {
   S3KeySettings,
   S3ScanReport,
   S3StoreReport,
-} from "#api/workload/s3-admin.ts";
+} from "#api/workload/s3/s3-admin.ts";
 import type { Kind, KubeObject, ObjectKey } from "#controllers/runtime/index.ts";
 import { KINDS, Manager } from "#controllers/runtime/index.ts";
 import { FakeApiServer, FakeClock, memoryLogger } from "#controllers/runtime/testing/index.ts";

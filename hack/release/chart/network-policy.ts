@@ -2,7 +2,7 @@
 // `networkPolicy` is a list, the rule admits only those peers and the pods of ours that need it.
 import { assert } from "#api/base/index.ts";
 import { LABELS, MANAGED_BY, RAWSTOR_SYSTEM_NAMESPACE } from "#api/meta/index.ts";
-import { S3_NAMESPACE } from "#api/workload/s3.ts";
+import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
 
 import { TLS_PORT, TLS_SECRET } from "./gateway-tls.ts";
 import type { Manifest } from "./manifest.ts";

@@ -5,8 +5,8 @@ import type { PeerCertificate } from "node:tls";
 import type { ChannelCredentials, ServerCredentials } from "@grpc/grpc-js";
 import { experimental } from "@grpc/grpc-js";
 
-import type { MemberWay, Peer } from "#api/workload/peers.ts";
-import { wayToMember } from "#api/workload/peers.ts";
+import type { MemberWay, Peer } from "#api/workload/oaas/programs/peers.ts";
+import { wayToMember } from "#api/workload/oaas/programs/peers.ts";
 import { uriNames } from "#controllers/certificates/peer-names.ts";
 
 /** CA bundle, certificate and key, all PEM. */

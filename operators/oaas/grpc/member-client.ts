@@ -20,7 +20,7 @@ import {
 } from "#api/gen/oaas-admin_pb.ts";
 import type { Retry } from "#api/base/index.ts";
 import { backoffMs, PlatformError } from "#api/base/index.ts";
-import type { MemberWay } from "#api/workload/peers.ts";
+import type { MemberWay } from "#api/workload/oaas/programs/peers.ts";
 import type { MemberTarget, MemberView } from "#controllers/odgm-collection/port.ts";
 
 import { methodDefinition } from "./definition.ts";

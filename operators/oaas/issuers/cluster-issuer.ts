@@ -6,7 +6,7 @@ import type { Logger } from "#api/base/index.ts";
 import { errorReasons, PlatformError } from "#api/base/index.ts";
 import type { IssuerRoute } from "#api/gen/oprc-route_pb.ts";
 import { IssuerRouteSchema } from "#api/gen/oprc-route_pb.ts";
-import { BUILT_IN_ISSUERS, SERVICE_ACCOUNT_AUDIENCE } from "#api/workload/principal.ts";
+import { BUILT_IN_ISSUERS, SERVICE_ACCOUNT_AUDIENCE } from "#api/workload/oaas/access/principal.ts";
 import { fieldsOf, signingKeysOf } from "#controllers/issuer/plan.ts";
 import type { Client, Timers } from "#controllers/runtime/index.ts";
 import { sleep } from "#controllers/runtime/index.ts";

@@ -5,8 +5,8 @@ import { Agent as HttpsAgent, get as httpsGet } from "node:https";
 import { addAbortSignal } from "node:stream";
 
 import { errorMessage } from "#api/base/index.ts";
-import type { ProviderAddress, Variables } from "#api/workload/issuer-provider.ts";
-import { proxyOf, proxyProblemOf } from "#api/workload/issuer-provider.ts";
+import type { ProviderAddress, Variables } from "#api/workload/oaas/access/issuer-provider.ts";
+import { proxyOf, proxyProblemOf } from "#api/workload/oaas/access/issuer-provider.ts";
 import type { Fetched } from "#controllers/issuer/plan.ts";
 import { discoveryFieldOf, fieldsOf } from "#controllers/issuer/plan.ts";
 

@@ -3,8 +3,8 @@
 // clusters may differ by a release.
 import { X509Certificate } from "node:crypto";
 
-import type { Peer } from "#api/workload/peers.ts";
-import { parsePeers } from "#api/workload/peers.ts";
+import type { Peer } from "#api/workload/oaas/programs/peers.ts";
+import { parsePeers } from "#api/workload/oaas/programs/peers.ts";
 import type { EnvironmentReport } from "#controllers/environment/plan/site.ts";
 
 /** Key of the document in both ConfigMaps. */

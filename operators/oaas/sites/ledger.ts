@@ -8,7 +8,7 @@ import {
   RESTORE_TRUST_ANNOTATION,
 } from "#api/oaas/v1alpha1/index.ts";
 import { parseHostPort } from "#api/workload/host-port.ts";
-import type { Peer } from "#api/workload/peers.ts";
+import type { Peer } from "#api/workload/oaas/programs/peers.ts";
 import { byAge } from "#controllers/environment/plan/site.ts";
 import { compareText } from "#controllers/objects/index.ts";
 

@@ -7,7 +7,7 @@ import { errorMessage } from "#api/base/index.ts";
 import { conditions } from "#api/meta/index.ts";
 import type { Environment } from "#api/oaas/v1alpha1/index.ts";
 import { HUB_KEY, SITE_CONFIG_MAPS } from "#api/oaas/v1alpha1/index.ts";
-import type { Peer } from "#api/workload/peers.ts";
+import type { Peer } from "#api/workload/oaas/programs/peers.ts";
 import { ENVIRONMENTS } from "#controllers/environment/observe.ts";
 import type { EnvironmentReport } from "#controllers/environment/plan/site.ts";
 import type { CacheView, Manager } from "#controllers/runtime/index.ts";

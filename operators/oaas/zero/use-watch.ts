@@ -1,7 +1,7 @@
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
-import type { UseReport } from "#api/workload/function-use.ts";
-import { parseUseReport, USE_HOLD_MS, USE_PATH } from "#api/workload/function-use.ts";
+import type { UseReport } from "#api/workload/oaas/programs/function-use.ts";
+import { parseUseReport, USE_HOLD_MS, USE_PATH } from "#api/workload/oaas/programs/function-use.ts";
 import { sleep, systemTimers } from "#controllers/runtime/index.ts";
 
 import { readText } from "../goals/prometheus.ts";

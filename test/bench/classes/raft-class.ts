@@ -3,8 +3,8 @@ import { join } from "node:path";
 
 import { stop } from "esbuild";
 
-import { renderFunctionEnv } from "#api/workload/function.ts";
-import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
+import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { hashedClass, writeRoutes } from "#test/conformance/gateway/support/routes.ts";
 import { BackupBed } from "#test/conformance/odgm/backup-bed.ts";
 import { COLLECTION } from "#test/conformance/odgm/members.ts";

@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 
 import { assert } from "#api/base/index.ts";
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { ID } from "#test/conformance/mds/volume-bed.ts";
 
 import type { Expected } from "./ledger.ts";

@@ -1,6 +1,6 @@
 // Reads blocks from each target directly, because a client would hide a replica that lacks a write.
 import { assert, errorMessage } from "#api/base/index.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { ID, keyOf } from "#test/conformance/mds/volume-bed.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { TargetObject } from "#workloads/core/rawstor/ost/index.ts";

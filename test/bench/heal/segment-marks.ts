@@ -1,7 +1,7 @@
 // Writes one chunk to each immutable volume and reads it back, with the client of an S3 gateway.
 import { assert } from "#api/base/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { isSealed } from "#api/workload/immutable-volume.ts";
+import { isSealed } from "#api/workload/rawstor/volume/immutable-volume.ts";
 import type { StoredChunk } from "#workloads/rawstor/immutable/chunk-codec.ts";
 import { ImmutableClient } from "#workloads/rawstor/index.ts";
 

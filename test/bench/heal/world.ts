@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { CustomObjectsApi, KubeConfig } from "@kubernetes/client-node";
 
 import { OST_TARGET } from "#api/rawstor/v1alpha1/index.ts";
-import type { OstStatus } from "#api/workload/ost.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";

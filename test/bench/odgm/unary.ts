@@ -1,7 +1,7 @@
 // What one call costs on the surface that any client can use, by a native load tool (go/unary): gRPC
 // and REST, at odgm itself and through the gateway, and a stateless function called directly and
 // through the gateway. Direct and gateway take turns, so that their ratio is of neighbouring runs.
-import { FUNCTION_ENV } from "#api/workload/function.ts";
+import { FUNCTION_ENV } from "#api/workload/oaas/programs/function.ts";
 import { startProgram } from "#test/conformance/gateway/support/process.ts";
 
 import type { Reporter } from "./report.ts";

@@ -2,8 +2,8 @@
 import { fromBinary } from "@bufbuild/protobuf";
 
 import { ValDataSchema } from "#api/gen/oprc-data_pb.ts";
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
-import { ALARM_NAME_PREFIX } from "#api/workload/write-limits.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
+import { ALARM_NAME_PREFIX } from "#api/workload/oaas/calls/write-limits.ts";
 import { storeKeyOf } from "#workloads/core/grid/backup/index.ts";
 import {
   INVOCATION_KINDS,

@@ -5,11 +5,11 @@ import { mkdir, rm } from "node:fs/promises";
 import { connect } from "node:net";
 
 import type { MemberStatus } from "#api/gen/oaas-admin_pb.ts";
-import type { BackupJob, JobCollection } from "#api/workload/backup.ts";
-import { BACKUP_JOB_ENV } from "#api/workload/backup.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
-import { renderFunctionEnv } from "#api/workload/function.ts";
-import { RUNNER_ENV } from "#api/workload/runner.ts";
+import type { BackupJob, JobCollection } from "#api/workload/oaas/programs/backup.ts";
+import { BACKUP_JOB_ENV } from "#api/workload/oaas/programs/backup.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
+import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { routedFunctions } from "#controllers/odgm-collection/plan/functions.ts";
 import { tail } from "#hack/cluster/run.ts";
 import type { Shape } from "#test/conformance/odgm/expansion.ts";

@@ -1,6 +1,6 @@
 // The figures of the phases, their aims, and their tables in Markdown.
 import { parseQuantity } from "#api/meta/index.ts";
-import { ODGM_RESOURCES } from "#api/workload/odgm-sizing.ts";
+import { ODGM_RESOURCES } from "#api/workload/oaas/programs/odgm-sizing.ts";
 
 import type { Trend } from "./level.ts";
 import type { Role } from "./probes.ts";

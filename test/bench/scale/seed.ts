@@ -6,8 +6,8 @@ import type { ExportPart } from "#api/gen/oaas-backup_pb.ts";
 import { ExportPartSchema } from "#api/gen/oaas-backup_pb.ts";
 import { ValDataSchema } from "#api/gen/oprc-data_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
-import { ALARM_NAME_PREFIX, ALARM_OPTION } from "#api/workload/write-limits.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
+import { ALARM_NAME_PREFIX, ALARM_OPTION } from "#api/workload/oaas/calls/write-limits.ts";
 import { COLLECTION } from "#test/conformance/odgm/members.ts";
 import {
   encodeManifest,

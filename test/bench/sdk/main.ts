@@ -9,7 +9,7 @@ import { parseArgs } from "node:util";
 import { stop } from "esbuild";
 
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { renderFunctionEnv } from "#api/workload/function.ts";
+import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
 import type { Program } from "#test/conformance/gateway/support/process.ts";
 import { startProgram } from "#test/conformance/gateway/support/process.ts";
 import { COLLECTION, Grid } from "#test/conformance/odgm/members.ts";

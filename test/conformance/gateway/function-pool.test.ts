@@ -11,7 +11,10 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
 
 import { InvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
-import { FUNCTION_PRE_STOP_SECONDS, functionGraceSeconds } from "#api/workload/function.ts";
+import {
+  FUNCTION_PRE_STOP_SECONDS,
+  functionGraceSeconds,
+} from "#api/workload/oaas/programs/function.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { FunctionCall, FunctionPoolLimits } from "#workloads/platform/functions/index.ts";
 import { FUNCTION_POOL_LIMITS, FunctionPool } from "#workloads/platform/functions/index.ts";

@@ -17,8 +17,8 @@ import { parse } from "yaml";
 
 import { ClsRoutingTableSchema } from "#api/gen/oprc-route_pb.ts";
 import type { Issuer, IssuerSpec } from "#api/oaas/v1alpha1/index.ts";
-import { discoveryUrlOf } from "#api/workload/issuer-provider.ts";
-import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
+import { discoveryUrlOf } from "#api/workload/oaas/access/issuer-provider.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import { ISSUER_SERVED } from "#controllers/issuer/fields.ts";
 import { keysUrlOf } from "#controllers/issuer/plan.ts";
 import { fetchDocument } from "#operators/oaas/issuers/documents.ts";

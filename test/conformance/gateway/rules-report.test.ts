@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it } from "@jest/globals";
 import { Registry } from "prom-client";
 
-import { accessOf, rulesDigest } from "#api/workload/class-access.ts";
+import { accessOf, rulesDigest } from "#api/workload/oaas/access/class-access.ts";
 import { askGateway } from "#operators/oaas/gateway-rules.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";

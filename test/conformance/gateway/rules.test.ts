@@ -15,8 +15,12 @@ import {
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
 import { ClsRoutingTableSchema } from "#api/gen/oprc-route_pb.ts";
-import { ORIGIN_HEADER } from "#api/workload/owners.ts";
-import { encodePrincipal, OBJECT_TRIGGER, principalOf } from "#api/workload/principal.ts";
+import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
+import {
+  encodePrincipal,
+  OBJECT_TRIGGER,
+  principalOf,
+} from "#api/workload/oaas/access/principal.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import type { OidcProvider } from "#test/support/oidc-provider.ts";
 import { start as startProvider } from "#test/support/oidc-provider.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
 import { Partitioning } from "#api/gen/oprc-route_pb.ts";
-import type { CallPage, CallSummary } from "#api/workload/call-inspection.ts";
+import type { CallPage, CallSummary } from "#api/workload/oaas/calls/call-inspection.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
 import { EARLY_RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";

@@ -12,7 +12,7 @@ import { CompactSign } from "jose";
 
 import type { LogFields } from "#api/base/index.ts";
 import { AudienceClaimSchema, ClaimNamesSchema } from "#api/gen/oprc-route_pb.ts";
-import { parsePrincipal } from "#api/workload/principal.ts";
+import { parsePrincipal } from "#api/workload/oaas/access/principal.ts";
 import { FakeClock } from "#controllers/runtime/testing/fake-clock.ts";
 import { ConnectProxy } from "#test/support/connect-proxy.ts";
 import { loopbackCertificate } from "#test/support/loopback-certificate.ts";

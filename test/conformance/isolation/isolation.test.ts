@@ -12,7 +12,7 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { OPackage } from "#api/oaas/v1alpha1/index.ts";
-import { principalOf } from "#api/workload/principal.ts";
+import { principalOf } from "#api/workload/oaas/access/principal.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { Guard } from "#workloads/gateway/access/guard.ts";
 import type { RouteTable } from "#workloads/gateway/routing/table.ts";

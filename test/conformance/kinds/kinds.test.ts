@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { convert } from "#api/convert/index.ts";
-import { BUILT_IN_ISSUERS } from "#api/workload/principal.ts";
+import { BUILT_IN_ISSUERS } from "#api/workload/oaas/access/principal.ts";
 
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import { ApiServer, KINDS, repositoryRoot } from "./api-server.ts";

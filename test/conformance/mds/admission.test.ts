@@ -11,7 +11,7 @@ import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import { Mds } from "#api/gen/rawstor-mds_pb.ts";
 import { ANNOTATIONS } from "#api/meta/index.ts";
-import { newMap } from "#api/workload/volume-map.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { admitAccounts } from "#workloads/mds/admission.ts";
 import { addMds } from "#workloads/mds/services.ts";

@@ -3,8 +3,8 @@
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import type { OstTarget, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import type { AttachRequest } from "#api/workload/volume-attachment.ts";
-import type { MapChange } from "#api/workload/volume-map.ts";
+import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import type { MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { addMds } from "#workloads/mds/services.ts";

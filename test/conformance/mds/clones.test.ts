@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
 
 import type { OstTarget, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
-import { newMap } from "#api/workload/volume-map.ts";
+import { NEW_ENCRYPTION } from "#api/workload/rawstor/volume/volume-access.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { CloneFiller } from "#workloads/mds/clones/filler.ts";
 import type { MapStore } from "#workloads/mds/maps.ts";

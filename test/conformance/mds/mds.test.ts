@@ -5,7 +5,7 @@ import { connect, createServer } from "node:net";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
-import { newMap } from "#api/workload/volume-map.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { addMds } from "#workloads/mds/services.ts";
 import type { GrpcServer } from "#workloads/platform/grpc/index.ts";

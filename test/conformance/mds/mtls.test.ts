@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
-import { mdsClientIdentity, mdsIdentity, mdsTls } from "#api/workload/mds.ts";
+import { mdsClientIdentity, mdsIdentity, mdsTls } from "#api/workload/rawstor/mds.ts";
 import type { KeyPair } from "#controllers/certificates/authority.ts";
 import {
   createAuthority,

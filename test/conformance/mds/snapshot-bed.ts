@@ -6,10 +6,10 @@ import { join } from "node:path";
 
 import { assert } from "#api/base/index.ts";
 import type { MapSnapshot, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import type { MapChange } from "#api/workload/volume-map.ts";
-import { newMap } from "#api/workload/volume-map.ts";
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
-import { stripeBytesOf, stripeIdOf } from "#api/workload/volume-stripes.ts";
+import type { MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { stripeBytesOf, stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type {

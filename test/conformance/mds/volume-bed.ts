@@ -5,9 +5,9 @@ import { join } from "node:path";
 
 import { assert } from "#api/base/index.ts";
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { parseOstSettings } from "#api/workload/ost.ts";
-import { attachmentOf } from "#api/workload/volume-attachment.ts";
-import { newMap } from "#api/workload/volume-map.ts";
+import { parseOstSettings } from "#api/workload/rawstor/ost.ts";
+import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { SimulatedDisk } from "#test/support/disk/index.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { waitUntil } from "#test/support/wait.ts";

@@ -35,8 +35,8 @@ import type { KubeObject, Live, ObjectKey } from "#controllers/runtime/index.ts"
 import { KINDS, Manager } from "#controllers/runtime/index.ts";
 import { FakeApiServer } from "#controllers/runtime/testing/fake-api-server.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import { objectIdsOf } from "#api/workload/object-ids.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { FakeClock } from "#controllers/runtime/testing/fake-clock.ts";
 import type { LogLine } from "#controllers/runtime/testing/memory-logger.ts";
 import { memoryLogger } from "#controllers/runtime/testing/memory-logger.ts";

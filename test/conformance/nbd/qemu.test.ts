@@ -11,7 +11,7 @@ import { promisify } from "node:util";
 
 import { afterEach, beforeAll, beforeEach, expect, it, jest } from "@jest/globals";
 
-import { copiesIn } from "#api/workload/volume-map.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { VolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { ID, keyOf, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { MUTANT_NODE_ARGS } from "#test/conformance/ost/ost-process.ts";

@@ -5,8 +5,8 @@ import { toJson } from "@bufbuild/protobuf";
 
 import { assert } from "#api/base/index.ts";
 import { ObjDataSchema } from "#api/gen/oprc-data_pb.ts";
-import type { BackupJob, JobReport, JobTarget } from "#api/workload/backup.ts";
-import { BACKUP_JOB_ENV, parseReport } from "#api/workload/backup.ts";
+import type { BackupJob, JobReport, JobTarget } from "#api/workload/oaas/programs/backup.ts";
+import { BACKUP_JOB_ENV, parseReport } from "#api/workload/oaas/programs/backup.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { runJob } from "#workloads/odgm/archive/job.ts";
 import { silentLogger } from "#workloads/platform/index.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import type { JobReport } from "#api/workload/backup.ts";
+import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { runJob } from "#workloads/odgm/archive/job.ts";
 import { createGrpcClient, silentLogger } from "#workloads/platform/index.ts";

@@ -7,7 +7,7 @@ import { create } from "@bufbuild/protobuf";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
-import type { JobReport, JobTarget } from "#api/workload/backup.ts";
+import type { JobReport, JobTarget } from "#api/workload/oaas/programs/backup.ts";
 import { groupsSeen } from "#controllers/odgm-collection/plan/groups.ts";
 import { planObjectIds } from "#controllers/odgm-collection/plan/object-ids.ts";
 import type { Observed } from "#controllers/odgm-collection/plan/observed.ts";

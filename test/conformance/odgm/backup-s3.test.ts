@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { GetObjectCommand } from "@aws-sdk/client-s3";
 import { afterAll, afterEach, beforeAll, expect, it } from "@jest/globals";
 
-import { S3_ENV } from "#api/workload/backup.ts";
+import { S3_ENV } from "#api/workload/oaas/programs/backup.ts";
 import { createS3Client, credentialsOf } from "#workloads/odgm/archive/s3-client.ts";
 import { S3Store } from "#workloads/odgm/archive/s3-store.ts";
 import { textChunks } from "#workloads/odgm/archive/store.ts";

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { CollectionSpecSchema, ShardState } from "#api/gen/oaas-admin_pb.ts";
 import { Partitioning } from "#api/gen/oprc-route_pb.ts";
 import type { OdgmCollectionSpec, ResolvedClass, ShardType } from "#api/oaas/v1alpha1/index.ts";
-import { accessOf } from "#api/workload/class-access.ts";
+import { accessOf } from "#api/workload/oaas/access/class-access.ts";
 import { routedFunctions } from "#controllers/odgm-collection/plan/functions.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, expect, it } from "@jest/globals";
 import { ConversionState } from "#api/gen/oaas-admin_pb.ts";
 import { Backup } from "#api/gen/oaas-backup_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { GrpcClient } from "#workloads/platform/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";

@@ -2,7 +2,7 @@
 import { Events } from "#api/gen/oaas-events_pb.ts";
 import { Invocations, InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { DURABLE_RETRY_MS } from "#api/workload/durable.ts";
+import { DURABLE_RETRY_MS } from "#api/workload/oaas/calls/durable.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 

@@ -5,7 +5,11 @@ import { join } from "node:path";
 
 import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { encodePrincipal, PRINCIPAL_HEADER, principalOf } from "#api/workload/principal.ts";
+import {
+  encodePrincipal,
+  PRINCIPAL_HEADER,
+  principalOf,
+} from "#api/workload/oaas/access/principal.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";

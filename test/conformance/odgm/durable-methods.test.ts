@@ -9,7 +9,11 @@ import { status } from "@grpc/grpc-js";
 import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { journalLimits, STEP_BYTES_MAX, STEP_NAME_BYTES_MAX } from "#api/workload/durable.ts";
+import {
+  journalLimits,
+  STEP_BYTES_MAX,
+  STEP_NAME_BYTES_MAX,
+} from "#api/workload/oaas/calls/durable.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { silentLogger, StreamClient } from "#workloads/platform/index.ts";
 import { ObjectClient } from "#workloads/sdk/index.ts";

@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
 import { RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
-import { ODGM_ENV } from "#api/workload/odgm.ts";
+import { ODGM_ENV } from "#api/workload/oaas/programs/odgm.ts";
 import { makeFolder, writeFiles } from "#test/integration/cli/project-folder.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { blobOwnerOf, issueBlobName } from "#workloads/core/grid/entries/index.ts";

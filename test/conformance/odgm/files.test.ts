@@ -8,8 +8,8 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import { Files } from "#api/gen/oaas-files_pb.ts";
-import { encodeBlobName, parseBlobName } from "#api/workload/files.ts";
-import { ODGM_ENV, parseOdgmEnv } from "#api/workload/odgm.ts";
+import { encodeBlobName, parseBlobName } from "#api/workload/oaas/classes/files.ts";
+import { ODGM_ENV, parseOdgmEnv } from "#api/workload/oaas/programs/odgm.ts";
 import { classCredentials } from "#cli/dev/callers.ts";
 import { collectionOf } from "#cli/dev/collection.ts";
 import { makeFolder, writeFiles } from "#test/integration/cli/project-folder.ts";

@@ -9,7 +9,7 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, ShardState } from "#api/gen/oaas-admin_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import type { BackupJob } from "#api/workload/backup.ts";
+import type { BackupJob } from "#api/workload/oaas/programs/backup.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";

@@ -5,9 +5,9 @@ import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { InvocationState } from "#api/gen/oaas-invocation_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/attempts.ts";
-import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
-import { GIVEN_UP_HEADER } from "#api/workload/durable.ts";
+import { parseAttemptTerms, TERMS_HEADER } from "#api/workload/oaas/calls/attempts.ts";
+import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
+import { GIVEN_UP_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import {

@@ -6,7 +6,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, OdgmAdmin } from "#api/gen/oaas-admin_pb.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { evenSlots } from "#workloads/core/grid/slots/index.ts";
 import type { GrpcClient, TlsFolder } from "#workloads/platform/index.ts";
 import { createGrpcClient, openTlsFolder, silentLogger } from "#workloads/platform/index.ts";

@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 import type { CrashImage, Recording } from "#test/support/power/index.ts";
 import { startRecording } from "#test/support/power/index.ts";
 
-import { parseOdgmEnv } from "#api/workload/odgm.ts";
+import { parseOdgmEnv } from "#api/workload/oaas/programs/odgm.ts";
 import { startOdgm as serve } from "#workloads/odgm/process/odgm.ts";
 import { runShutdown, silentLogger } from "#workloads/platform/index.ts";
 

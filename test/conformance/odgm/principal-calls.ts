@@ -6,7 +6,11 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { BatchSetValuesRequestSchema } from "#api/gen/oprc-data_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
-import { classPrincipal, encodePrincipal, principalOf } from "#api/workload/principal.ts";
+import {
+  classPrincipal,
+  encodePrincipal,
+  principalOf,
+} from "#api/workload/oaas/access/principal.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";

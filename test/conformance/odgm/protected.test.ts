@@ -22,7 +22,7 @@ import {
   encodePrincipal,
   PRINCIPAL_HEADER,
   principalOf,
-} from "#api/workload/principal.ts";
+} from "#api/workload/oaas/access/principal.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import type { Member } from "#workloads/odgm/member/member.ts";
 import { addDataPort, addLinkPort } from "#workloads/odgm/process/servers.ts";

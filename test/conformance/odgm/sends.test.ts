@@ -4,7 +4,7 @@ import { status } from "@grpc/grpc-js";
 
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { ORIGIN_HEADER, OWNER_HEADER, parseOwner } from "#api/workload/owners.ts";
+import { ORIGIN_HEADER, OWNER_HEADER, parseOwner } from "#api/workload/oaas/calls/owners.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";

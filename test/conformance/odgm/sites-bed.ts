@@ -6,8 +6,8 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, OdgmAdmin } from "#api/gen/oaas-admin_pb.ts";
-import { firstOrdinalOf, siteIdentityOf } from "#api/workload/odgm-sites.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { firstOrdinalOf, siteIdentityOf } from "#api/workload/oaas/programs/odgm-sites.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { GrpcClient, TlsFolder } from "#workloads/platform/index.ts";
 import { createGrpcClient, openTlsFolder, silentLogger } from "#workloads/platform/index.ts";
 

@@ -6,9 +6,13 @@ import { status } from "@grpc/grpc-js";
 import type { ListCallsRequestSchema, StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { ORIGIN_HEADER } from "#api/workload/owners.ts";
-import { encodePrincipal, PRINCIPAL_HEADER, principalOf } from "#api/workload/principal.ts";
-import { ALARM_OPTION } from "#api/workload/write-limits.ts";
+import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
+import {
+  encodePrincipal,
+  PRINCIPAL_HEADER,
+  principalOf,
+} from "#api/workload/oaas/access/principal.ts";
+import { ALARM_OPTION } from "#api/workload/oaas/calls/write-limits.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";

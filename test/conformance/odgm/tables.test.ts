@@ -4,8 +4,8 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
-import { ROWS_MAX } from "#api/workload/tables.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
+import { ROWS_MAX } from "#api/workload/oaas/classes/tables.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 
 import { BackupBed } from "./backup-bed.ts";

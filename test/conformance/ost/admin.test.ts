@@ -6,9 +6,9 @@ import { join } from "node:path";
 
 import { afterEach, beforeAll, expect, it, jest } from "@jest/globals";
 
-import { mdsClientIdentity } from "#api/workload/mds.ts";
-import type { OstStatus } from "#api/workload/ost.ts";
-import { ostIdentity, ostTls, rawstorOperatorIdentity } from "#api/workload/ost.ts";
+import { mdsClientIdentity } from "#api/workload/rawstor/mds.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
+import { ostIdentity, ostTls, rawstorOperatorIdentity } from "#api/workload/rawstor/ost.ts";
 import type { TargetTls } from "#operators/rawstor/target-http.ts";
 import { tellTarget } from "#operators/rawstor/target-http.ts";
 import { waitUntil } from "#test/support/wait.ts";

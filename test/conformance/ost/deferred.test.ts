@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it, jest } from "@jest/globals";
 
-import { parseOstSettings } from "#api/workload/ost.ts";
+import { parseOstSettings } from "#api/workload/rawstor/ost.ts";
 import { SimulatedDisk } from "#test/support/disk/index.ts";
 import { startRecording } from "#test/support/power/index.ts";
 import { waitUntil } from "#test/support/wait.ts";

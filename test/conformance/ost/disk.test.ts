@@ -15,8 +15,8 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
-import type { OstStatus } from "#api/workload/ost.ts";
-import { ostExitCodes } from "#api/workload/ost.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
+import { ostExitCodes } from "#api/workload/rawstor/ost.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { StartOptions } from "./ost-process.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
-import type { OstStatus } from "#api/workload/ost.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { OstProcess } from "./ost-process.ts";

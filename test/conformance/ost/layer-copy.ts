@@ -1,6 +1,6 @@
 // A copy of a volume with its layers on a real ost, for the tests and the benchmark of layers.
 import { assert } from "#api/base/index.ts";
-import type { OstStatus } from "#api/workload/ost.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type {
   ObjectId,

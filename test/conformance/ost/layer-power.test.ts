@@ -4,7 +4,7 @@ import { rm } from "node:fs/promises";
 
 import { afterEach, describe, expect, it, jest } from "@jest/globals";
 
-import { parseOstSettings } from "#api/workload/ost.ts";
+import { parseOstSettings } from "#api/workload/rawstor/ost.ts";
 import type { CrashImage, Recording } from "#test/support/power/index.ts";
 import { startRecording } from "#test/support/power/index.ts";
 import { waitUntil } from "#test/support/wait.ts";

@@ -3,7 +3,7 @@
 import { afterEach, describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { parseOstSettings } from "#api/workload/ost.ts";
+import { parseOstSettings } from "#api/workload/rawstor/ost.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { startOst } from "#workloads/ost/ost.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";

@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { ostPoolThreads } from "#api/workload/ost.ts";
+import { ostPoolThreads } from "#api/workload/rawstor/ost.ts";
 import type { SimulatedDisk } from "#test/support/disk/index.ts";
 import { DISK_NODE_ARGS } from "#test/support/disk/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";

@@ -7,7 +7,7 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 import type { CrashImage, Recording } from "#test/support/power/index.ts";
 import { startRecording } from "#test/support/power/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { parseOstSettings } from "#api/workload/ost.ts";
+import { parseOstSettings } from "#api/workload/rawstor/ost.ts";
 import { startOst as serve } from "#workloads/ost/ost.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 

@@ -4,7 +4,7 @@ import { readdirSync } from "node:fs";
 
 import { afterEach, describe, expect, it, jest } from "@jest/globals";
 
-import { ostPoolThreads } from "#api/workload/ost.ts";
+import { ostPoolThreads } from "#api/workload/rawstor/ost.ts";
 import { SimulatedDisk } from "#test/support/disk/index.ts";
 import type { DataRegions } from "#workloads/core/rawstor/ost/index.ts";
 import { REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, expect, it, jest } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { OstStatus } from "#api/workload/ost.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { dataPosition } from "#workloads/ost/layout.ts";

@@ -3,10 +3,10 @@
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { collectionIdentity, gatewayIdentity } from "#api/workload/odgm-names.ts";
-import type { Peer } from "#api/workload/peers.ts";
-import { encodePeers, PEERS_FILE } from "#api/workload/peers.ts";
-import { encodeRelayTargets } from "#api/workload/relay.ts";
+import { collectionIdentity, gatewayIdentity } from "#api/workload/oaas/programs/odgm-names.ts";
+import type { Peer } from "#api/workload/oaas/programs/peers.ts";
+import { encodePeers, PEERS_FILE } from "#api/workload/oaas/programs/peers.ts";
+import { encodeRelayTargets } from "#api/workload/oaas/programs/relay.ts";
 import type { KeyPair } from "#controllers/certificates/authority.ts";
 import {
   createAuthority,

@@ -7,7 +7,7 @@ import { connect, createServer } from "node:net";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import { relayServerName } from "#api/workload/relay.ts";
+import { relayServerName } from "#api/workload/oaas/programs/relay.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { Refusal, RelayLimits } from "#workloads/gateway/relay/connections.ts";

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionFunctionSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollection, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
-import type { Peer } from "#api/workload/peers.ts";
+import type { Peer } from "#api/workload/oaas/programs/peers.ts";
 import { OwnCertificate } from "#operators/oaas/grpc/identity.ts";
 import { MemberClient } from "#operators/oaas/grpc/member-client.ts";
 import { classRoute } from "#operators/oaas/routes.ts";

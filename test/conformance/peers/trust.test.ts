@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "@jest/globals";
 
 import { Health } from "#api/gen/grpc-health_pb.ts";
-import { PEERS_FILE } from "#api/workload/peers.ts";
+import { PEERS_FILE } from "#api/workload/oaas/programs/peers.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { GrpcClient, GrpcServer, TlsFolder } from "#workloads/platform/index.ts";

@@ -5,9 +5,9 @@ import { afterAll, beforeAll, beforeEach, expect, it } from "@jest/globals";
 import { stop } from "esbuild";
 
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { renderFunctionEnv } from "#api/workload/function.ts";
-import { classPrincipal, encodePrincipal } from "#api/workload/principal.ts";
-import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
+import { classPrincipal, encodePrincipal } from "#api/workload/oaas/access/principal.ts";
+import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient } from "#workloads/platform/grpc/index.ts";

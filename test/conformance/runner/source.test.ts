@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { stop } from "esbuild";
 
-import { encodeCodeReport, parseCodeReport } from "#api/workload/code.ts";
+import { encodeCodeReport, parseCodeReport } from "#api/workload/oaas/classes/code.ts";
 import { classText } from "#cli/init.ts";
 import { runProgram } from "#test/integration/cli/project-folder.ts";
 import { checkSource } from "#workloads/runner/check.ts";

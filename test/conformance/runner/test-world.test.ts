@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { stop } from "esbuild";
 
-import { encodeCodeReport, parseCodeReport } from "#api/workload/code.ts";
-import type { CodeReport } from "#api/workload/code.ts";
+import { encodeCodeReport, parseCodeReport } from "#api/workload/oaas/classes/code.ts";
+import type { CodeReport } from "#api/workload/oaas/classes/code.ts";
 import type { Place } from "#test/support/class-suite/everywhere.ts";
 import { describeClasses, PROBE } from "#test/support/class-suite/everywhere.ts";
 import { LEDGER_SOURCE } from "#test/support/class-suite/ledger-source.ts";

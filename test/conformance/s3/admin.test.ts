@@ -8,8 +8,8 @@ import { text } from "node:stream/consumers";
 
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
-import { s3AdminPaths } from "#api/workload/s3-admin.ts";
-import { s3AdminTls } from "#api/workload/s3.ts";
+import { s3AdminPaths } from "#api/workload/s3/s3-admin.ts";
+import { s3AdminTls } from "#api/workload/s3/s3.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 import { startAdmin } from "#workloads/s3/admin/server.ts";
 import { openStore } from "#workloads/s3/store/index.ts";

@@ -6,7 +6,7 @@ import { create } from "@bufbuild/protobuf";
 
 import type { ShardStatus } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, RaftRole } from "#api/gen/oaas-admin_pb.ts";
-import { SERVER_IDENTITY_FILE } from "#api/workload/odgm-names.ts";
+import { SERVER_IDENTITY_FILE } from "#api/workload/oaas/programs/odgm-names.ts";
 import type { MemberProgram } from "#test/conformance/odgm/members.ts";
 import { COLLECTION, GATEWAY, Grid, MEMBER, options } from "#test/conformance/odgm/members.ts";
 import { clearAll } from "#test/conformance/odgm/odgm-process.ts";

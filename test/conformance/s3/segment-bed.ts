@@ -5,9 +5,9 @@ import { join } from "node:path";
 
 import type { RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { effectiveRawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { creationFeaturesOf } from "#api/workload/immutable-volume.ts";
-import { S3_NAMESPACE } from "#api/workload/s3.ts";
-import { newMap } from "#api/workload/volume-map.ts";
+import { creationFeaturesOf } from "#api/workload/rawstor/volume/immutable-volume.ts";
+import { S3_NAMESPACE } from "#api/workload/s3/s3.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import type { Caller } from "#workloads/mds/admission.ts";
 import type { MapStore } from "#workloads/mds/maps.ts";

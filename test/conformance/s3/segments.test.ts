@@ -6,7 +6,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
-import { copiesIn } from "#api/workload/volume-map.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import { silentLogger as log } from "#workloads/platform/log/index.ts";
 import { openVolume } from "#workloads/rawstor/index.ts";
 import type { Segments } from "#workloads/s3/segments/port.ts";

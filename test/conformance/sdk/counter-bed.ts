@@ -3,8 +3,8 @@ import { join } from "node:path";
 
 import { assert } from "#api/base/index.ts";
 import { OprcFunction, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { renderFunctionEnv } from "#api/workload/function.ts";
-import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
+import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { freePort } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { GrpcClient } from "#workloads/platform/index.ts";

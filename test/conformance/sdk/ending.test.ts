@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it } from "@jest/globals";
 
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { renderFunctionEnv } from "#api/workload/function.ts";
+import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
 

@@ -6,8 +6,8 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { stop } from "esbuild";
 
 import type { Macro } from "#api/oaas/v1alpha1/index.ts";
-import { renderFunctionEnv } from "#api/workload/function.ts";
-import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
+import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { silentLogger } from "#workloads/platform/index.ts";

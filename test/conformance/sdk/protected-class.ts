@@ -8,8 +8,8 @@ import { create } from "@bufbuild/protobuf";
 
 import { DataService } from "#api/gen/oprc-data_pb.ts";
 import { InvocationResponseSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import type { FunctionConfig } from "#api/workload/function.ts";
-import { encodePrincipal, principalOf } from "#api/workload/principal.ts";
+import type { FunctionConfig } from "#api/workload/oaas/programs/function.ts";
+import { encodePrincipal, principalOf } from "#api/workload/oaas/access/principal.ts";
 import type { ServerContext } from "#workloads/platform/grpc/index.ts";
 import {
   addService,

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 import { stop } from "esbuild";
 
 import { Leaders } from "#api/gen/oaas-leaders_pb.ts";
-import { EFFECT_TOO_LARGE } from "#api/workload/write-limits.ts";
+import { EFFECT_TOO_LARGE } from "#api/workload/oaas/calls/write-limits.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";

@@ -7,9 +7,9 @@ import { create } from "@bufbuild/protobuf";
 
 import type { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, OdgmAdmin } from "#api/gen/oaas-admin_pb.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
-import { renderFunctionEnv } from "#api/workload/function.ts";
-import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
+import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { freePorts } from "#test/support/free-ports.ts";
 import { evenSlots } from "#workloads/core/grid/slots/index.ts";
 import { createGrpcClient, openTlsFolder, silentLogger } from "#workloads/platform/index.ts";

@@ -5,8 +5,8 @@ import { basename, join } from "node:path";
 
 import { Partitioning } from "#api/gen/oprc-route_pb.ts";
 import type { Macro } from "#api/oaas/v1alpha1/index.ts";
-import { renderFunctionEnv } from "#api/workload/function.ts";
-import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
+import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { bundleProgram } from "#hack/images/app-layer.ts";
 import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";

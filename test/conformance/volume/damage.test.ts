@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { afterAll, expect, it, jest } from "@jest/globals";
 
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
-import type { OstStatus } from "#api/workload/ost.ts";
-import { newMap } from "#api/workload/volume-map.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { Repair } from "#workloads/mds/repair.ts";

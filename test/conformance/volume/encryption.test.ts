@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
+import { NEW_ENCRYPTION } from "#api/workload/rawstor/volume/volume-access.ts";
 import type { VolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { ID, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { waitUntil } from "#test/support/wait.ts";

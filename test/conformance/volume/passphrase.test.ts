@@ -9,8 +9,8 @@ import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 import { KubeConfig } from "@kubernetes/client-node";
 
 import type { RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
-import type { MapChange } from "#api/workload/volume-map.ts";
+import { NEW_ENCRYPTION } from "#api/workload/rawstor/volume/volume-access.ts";
+import type { MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { VolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { ID, keyOf, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";

@@ -2,7 +2,7 @@
 // with SIGKILL, which leaves the client to its retries.
 import { afterEach, expect, it, jest } from "@jest/globals";
 
-import { newMap } from "#api/workload/volume-map.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { addMds } from "#workloads/mds/services.ts";
 import { targetObjects } from "#workloads/mds/target-objects.ts";

@@ -6,8 +6,8 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
-import { parseOstSettings } from "#api/workload/ost.ts";
-import { newMap } from "#api/workload/volume-map.ts";
+import { parseOstSettings } from "#api/workload/rawstor/ost.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { freePorts } from "#test/support/free-ports.ts";
 import { OneMapStore } from "#test/support/one-map-store.ts";
 import { waitUntil } from "#test/support/wait.ts";

@@ -3,7 +3,7 @@
 // The passphrase is then changed under the running pod, whose successor has only the new one.
 import { expect } from "@jest/globals";
 
-import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 
 import { claimOf, claimUser } from "./claim-user.ts";
 import { onNode } from "./faults.ts";

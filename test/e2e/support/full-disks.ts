@@ -3,7 +3,7 @@
 import { expect } from "@jest/globals";
 
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 
 import { claimOf } from "./claim-user.ts";
 import type { Kube } from "./kube.ts";

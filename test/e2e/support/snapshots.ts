@@ -1,5 +1,5 @@
 // VolumeSnapshots of claims, and a backup of one by the steps of Velero's data mover.
-import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 
 import type { DataSource } from "./claim-user.ts";
 import { claimOf } from "./claim-user.ts";

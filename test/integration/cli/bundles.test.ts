@@ -8,9 +8,9 @@ import { afterAll, afterEach, beforeEach, describe, expect, it } from "@jest/glo
 import { stop } from "esbuild";
 import { parseAllDocuments } from "yaml";
 
-import type { BundlePartConfigMap } from "#api/workload/bundle.ts";
-import { BUNDLE_PART_KEY, bundlePartFile } from "#api/workload/bundle.ts";
-import { RUNNER_ENV } from "#api/workload/runner.ts";
+import type { BundlePartConfigMap } from "#api/workload/oaas/classes/bundle.ts";
+import { BUNDLE_PART_KEY, bundlePartFile } from "#api/workload/oaas/classes/bundle.ts";
+import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import type { BuiltClass } from "#cli/bundle/build.ts";
 import { buildClass } from "#cli/bundle/build.ts";
 import { Inputs } from "#cli/bundle/inputs.ts";

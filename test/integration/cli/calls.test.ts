@@ -12,7 +12,7 @@ import { promisify } from "node:util";
 
 import { afterEach, expect, it } from "@jest/globals";
 
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { GatewayClient } from "#cli/calls/gateway.ts";
 import { getObject } from "#cli/calls/objects.ts";
 import { printWatch } from "#cli/calls/watch.ts";

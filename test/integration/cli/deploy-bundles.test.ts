@@ -11,7 +11,7 @@ import { KubeConfig } from "@kubernetes/client-node";
 import { parse } from "yaml";
 
 import { LABELS } from "#api/meta/index.ts";
-import { bundleCheckArgs } from "#api/workload/runner.ts";
+import { bundleCheckArgs } from "#api/workload/oaas/programs/runner.ts";
 import { packBundle } from "#cli/bundle/parts.ts";
 import type { PackagedClass } from "#cli/cluster/deploy.ts";
 import { deploy, packageOf } from "#cli/cluster/deploy.ts";

@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
-import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import { devTokenOf } from "#cli/dev/dev-token.ts";
 import { RULES_FILE } from "#cli/rules/file.ts";
 import { createKey } from "#cli/rules/key.ts";

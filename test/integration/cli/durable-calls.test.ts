@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
-import type { CallSummary } from "#api/workload/call-inspection.ts";
+import type { CallSummary } from "#api/workload/oaas/calls/call-inspection.ts";
 import { GatewayClient } from "#cli/calls/gateway.ts";
 import { changeCall, getCall, listCalls } from "#cli/calls/stored-calls.ts";
 import { freePort } from "#test/support/free-ports.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
-import type { CallPage, CallSummary } from "#api/workload/call-inspection.ts";
+import type { CallPage, CallSummary } from "#api/workload/oaas/calls/call-inspection.ts";
 import { GatewayClient } from "#cli/calls/gateway.ts";
 import { getObject } from "#cli/calls/objects.ts";
 import { changeCall, listCalls } from "#cli/calls/stored-calls.ts";

@@ -8,8 +8,8 @@ import { extname, join } from "node:path";
 import { text } from "node:stream/consumers";
 
 import type { RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import type { CallDetail } from "#api/workload/call-inspection.ts";
-import { TABLE_MARKER } from "#api/workload/tables.ts";
+import type { CallDetail } from "#api/workload/oaas/calls/call-inspection.ts";
+import { TABLE_MARKER } from "#api/workload/oaas/classes/tables.ts";
 import {
   CONSOLE_PATHS,
   TOKEN_HEADER,

@@ -10,7 +10,7 @@ import { create } from "@bufbuild/protobuf";
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import * as csi from "#api/gen/csi_pb.ts";
-import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
+import { NEW_ENCRYPTION } from "#api/workload/rawstor/volume/volume-access.ts";
 import { memoryLogger } from "#controllers/runtime/testing/index.ts";
 import type { VolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { ID, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";

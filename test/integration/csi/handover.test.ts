@@ -10,7 +10,7 @@ import { create } from "@bufbuild/protobuf";
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import * as csi from "#api/gen/csi_pb.ts";
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { Stripe } from "#test/conformance/mds/snapshot-bed.ts";
 import type { VolumeBed } from "#test/conformance/mds/volume-bed.ts";
 import { ID, startVolumeBed } from "#test/conformance/mds/volume-bed.ts";

@@ -8,8 +8,8 @@ import { promisify } from "node:util";
 
 import { afterEach, expect, it, jest } from "@jest/globals";
 
-import type { OstStatus } from "#api/workload/ost.ts";
-import { newMap } from "#api/workload/volume-map.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { isDiskFull } from "#controllers/ost-target/plan/plan.ts";
 import type { OstProcess } from "#test/conformance/ost/ost-process.ts";
 import { KEY, keyFile, Scratch, startOst, stopOst } from "#test/conformance/ost/ost-process.ts";

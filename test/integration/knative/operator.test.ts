@@ -5,7 +5,7 @@ import { Registry } from "prom-client";
 
 import { LABELS } from "#api/meta/index.ts";
 import type { FunctionStatus } from "#api/oaas/v1alpha1/index.ts";
-import { GATEWAY_PORTS } from "#api/workload/gateway.ts";
+import { GATEWAY_PORTS } from "#api/workload/oaas/programs/gateway.ts";
 import { KNATIVE_SERVICES, RUNTIMES } from "#controllers/class-runtime/observe.ts";
 import { classRuntimeController } from "#controllers/class-runtime/reconcile.ts";
 import { KINDS, Manager } from "#controllers/runtime/index.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
-import { mdsTls } from "#api/workload/mds.ts";
+import { mdsTls } from "#api/workload/rawstor/mds.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import type { Running } from "../rights/world.ts";

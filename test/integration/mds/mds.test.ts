@@ -8,9 +8,9 @@ import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 import { KubeConfig } from "@kubernetes/client-node";
 
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { MDS_AUDIENCE } from "#api/workload/mds.ts";
-import { parseOstSettings } from "#api/workload/ost.ts";
-import { MAP_FINALIZER, newMap } from "#api/workload/volume-map.ts";
+import { MDS_AUDIENCE } from "#api/workload/rawstor/mds.ts";
+import { parseOstSettings } from "#api/workload/rawstor/ost.ts";
+import { MAP_FINALIZER, newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";

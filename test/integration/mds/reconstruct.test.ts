@@ -6,8 +6,8 @@ import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
-import { parseOstSettings } from "#api/workload/ost.ts";
-import { MAP_FINALIZER, newMap } from "#api/workload/volume-map.ts";
+import { parseOstSettings } from "#api/workload/rawstor/ost.ts";
+import { MAP_FINALIZER, newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";

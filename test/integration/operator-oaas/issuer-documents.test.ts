@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
-import type { ProviderAddress, Variables } from "#api/workload/issuer-provider.ts";
+import type { ProviderAddress, Variables } from "#api/workload/oaas/access/issuer-provider.ts";
 import { fetchDocument } from "#operators/oaas/issuers/documents.ts";
 import { ConnectProxy } from "#test/support/connect-proxy.ts";
 import { loopbackCertificate } from "#test/support/loopback-certificate.ts";

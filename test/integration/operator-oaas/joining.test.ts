@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 import { parse } from "yaml";
 
 import type { Environment } from "#api/oaas/v1alpha1/index.ts";
-import { parsePeers, PEERS_FILE } from "#api/workload/peers.ts";
+import { parsePeers, PEERS_FILE } from "#api/workload/oaas/programs/peers.ts";
 import { SlowLink } from "#test/support/slow-link.ts";
 import { waitUntil } from "#test/support/wait.ts";
 

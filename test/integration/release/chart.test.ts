@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 import type { NetworkPolicySpec } from "kubernetes-types/networking/v1.js";
 
 import { MANAGED_BY } from "#api/meta/index.ts";
-import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import type { Manifest } from "#hack/release/chart/manifest.ts";
 import { kustomize, objectsOf, withImages } from "#hack/release/config.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/headers.ts";

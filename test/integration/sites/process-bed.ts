@@ -4,8 +4,8 @@
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import { GATEWAY_PORTS } from "#api/workload/gateway.ts";
-import { RELAY_PORTS } from "#api/workload/relay.ts";
+import { GATEWAY_PORTS } from "#api/workload/oaas/programs/gateway.ts";
+import { RELAY_PORTS } from "#api/workload/oaas/programs/relay.ts";
 import { API_PORT } from "#hack/cluster/engines/local/layout.ts";
 import { openControlPlane } from "#hack/cluster/index.ts";
 import { installKinds } from "#hack/doors/deploy.ts";

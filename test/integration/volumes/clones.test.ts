@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, it, jest } from "@jest/globals";
 
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import type { SnapshotChange } from "#api/workload/volume-snapshots.ts";
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import type { SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import { OperatorVolumePort } from "#operators/rawstor/map-port.ts";
 import { waitUntil } from "#test/support/wait.ts";

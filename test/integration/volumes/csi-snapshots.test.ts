@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 
 import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 
-import { MAP_ATTRIBUTE } from "#api/workload/claim-volume.ts";
+import { MAP_ATTRIBUTE } from "#api/workload/rawstor/claim-volume.ts";
 import { MAP } from "#controllers/rawstor-volume/observe.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { mapSnapshots } from "#workloads/csi-driver/controller/map-snapshots.ts";

@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { claimVolumeMetadata } from "#api/workload/claim-volume.ts";
-import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
+import { claimVolumeMetadata } from "#api/workload/rawstor/claim-volume.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import { objectsOf } from "#hack/release/config.ts";
 import type { Running } from "#test/integration/rights/world.ts";
 import { eventually, repositoryRoot, World } from "#test/integration/rights/world.ts";

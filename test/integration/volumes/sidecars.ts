@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 
 import { Controller, Identity } from "#api/gen/csi_pb.ts";
-import { CSI_DRIVER_NAME, CSI_TOPOLOGY } from "#api/workload/csi.ts";
+import { CSI_DRIVER_NAME, CSI_TOPOLOGY } from "#api/workload/rawstor/csi.ts";
 import type { PublishedProgram } from "#hack/cluster/build/published.ts";
 import { PROVISIONER, SNAPSHOT_CONTROLLER, SNAPSHOTTER } from "#hack/cluster/build/published.ts";
 import { buildPublished, sidecarImage } from "#hack/cluster/build/sidecars.ts";

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
 import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { isNoRoomFailure, snapshotOf } from "#api/workload/volume-snapshots.ts";
+import { isNoRoomFailure, snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { MAP } from "#controllers/rawstor-volume/observe.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { openVolume } from "#workloads/rawstor/index.ts";

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { parseOstSettings } from "#api/workload/ost.ts";
+import { parseOstSettings } from "#api/workload/rawstor/ost.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
 import type { Client } from "#controllers/runtime/index.ts";
 import { Manager, systemClock, systemTimers } from "#controllers/runtime/index.ts";

@@ -5,9 +5,9 @@ import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
-import type { AttachRequest } from "#api/workload/volume-attachment.ts";
-import { stripeIdOf } from "#api/workload/volume-stripes.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
+import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { Mds } from "#api/gen/rawstor-mds_pb.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import { KINDS } from "#controllers/runtime/index.ts";

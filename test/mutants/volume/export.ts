@@ -4,7 +4,7 @@ import type { Mutant } from "#hack/mutants/model.ts";
 import { testsOf } from "../killer.ts";
 
 const inQemu = testsOf("test/conformance/nbd/qemu.test.ts");
-const inMap = testsOf("api/workload/volume-export.test.ts");
+const inMap = testsOf("api/workload/rawstor/volume/volume-export.test.ts");
 const lossFoundBy = (finder: string) =>
   inQemu(`writes that ${finder} finds lost keep clients out until that is acknowledged`);
 
@@ -29,7 +29,7 @@ export const EXPORT_MUTANTS: readonly Mutant[] = [
   {
     id: "promotion-loss-unrecorded",
     breaks: "an NBD client continues on a promoted copy that lacks its writes",
-    file: "api/workload/volume-map.ts",
+    file: "api/workload/rawstor/volume/volume-map.ts",
     find: "withLostWrites({ ...rest, epoch: spec.epoch + 1, copies })",
     replace: "{ ...rest, epoch: spec.epoch + 1, copies }",
     killers: [inMap("the promotion of a stale copy is a loss of writes")],

@@ -14,12 +14,12 @@ import { REFUSED_LAYER_MUTANTS } from "./refused-layers.ts";
 import { REQUEST_PATH_MUTANTS } from "./request-path.ts";
 import { SNAPSHOT_MUTANTS } from "./snapshots.ts";
 
-const MAP = "api/workload/volume-map.ts";
+const MAP = "api/workload/rawstor/volume/volume-map.ts";
 const MACHINE = "workloads/core/rawstor/volume/machine.ts";
 const PLACEMENT = "controllers/rawstor-volume/plan/placement.ts";
 const PLAN = "controllers/rawstor-volume/plan/plan.ts";
 const COPIES = "controllers/rawstor-volume/plan/copies.ts";
-const inMap = testsOf("api/workload/volume-map.test.ts");
+const inMap = testsOf("api/workload/rawstor/volume/volume-map.test.ts");
 const inMachine = testsOf("workloads/core/rawstor/volume/machine.test.ts");
 const inPlacement = testsOf("controllers/rawstor-volume/plan/placement.test.ts");
 const inController = testsOf("controllers/rawstor-volume/reconcile.test.ts");

@@ -3,9 +3,9 @@ import type { Mutant } from "#hack/mutants/model.ts";
 
 import { testsOf } from "../killer.ts";
 
-const RULES = "api/workload/volume-passphrase.ts";
+const RULES = "api/workload/rawstor/volume/volume-passphrase.ts";
 const onTargets = testsOf("test/conformance/volume/passphrase.test.ts");
-const inMap = testsOf("api/workload/volume-passphrase.test.ts");
+const inMap = testsOf("api/workload/rawstor/volume/volume-passphrase.test.ts");
 
 /** All of them. */
 export const PASSPHRASE_MUTANTS: readonly Mutant[] = [

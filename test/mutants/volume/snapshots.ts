@@ -24,7 +24,7 @@ export const SNAPSHOT_MUTANTS: readonly Mutant[] = [
   {
     id: "growth-not-stored",
     breaks: "a map from a backup keeps its old size, and snapshots lack the added space",
-    file: "api/workload/volume-size.ts",
+    file: "api/workload/rawstor/volume/volume-size.ts",
     find: "epoch: spec.epoch + 1",
     replace: "epoch: spec.epoch",
     killers: [inSimulation("a map from before a growth gets the size from the targets")],

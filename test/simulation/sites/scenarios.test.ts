@@ -3,7 +3,7 @@ import { describe, expect, it, jest } from "@jest/globals";
 
 import { ShardState } from "#api/gen/oaas-admin_pb.ts";
 import type { GroupSiteStatus, OdgmGroupSpec } from "#api/oaas/v1alpha1/index.ts";
-import { siteOf } from "#api/workload/odgm-sites.ts";
+import { siteOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import { collectionSpecOf } from "./hub.ts";
 import { simulateSites } from "./suite.ts";

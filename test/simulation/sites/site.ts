@@ -1,6 +1,6 @@
 // One site: its OdgmCollection, the real plan and status of its operator, and its pods and claims.
 import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
-import { firstOrdinalOf, siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { firstOrdinalOf, siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import type { CollectionCall } from "#controllers/odgm-collection/plan/calls.ts";
 import { ACCEPT_DATA_LOSS } from "#controllers/odgm-collection/plan/generation.ts";
 import { planShared } from "#controllers/odgm-collection/plan/grid/choose-plan.ts";

@@ -2,7 +2,7 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { conditions } from "#api/meta/index.ts";
 import type { GroupSite, OdgmGroupSpec } from "#api/oaas/v1alpha1/index.ts";
-import { siteNumberOf, siteOf } from "#api/workload/odgm-sites.ts";
+import { siteNumberOf, siteOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import { Dice } from "#controllers/runtime/testing/simulation/dice.ts";
 
 import type { Disk } from "./fleet.ts";

@@ -1,7 +1,7 @@
 // What goes wrong, one fault at a time. A loss of power, a lost disk and a failed sync strike only
 // while another copy has everything: data that all copies lose at once cannot be kept.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type { StoredMap } from "#workloads/rawstor/volume/membership.ts";
 

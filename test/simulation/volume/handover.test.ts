@@ -2,8 +2,8 @@
 // caches are valid only while no other node has had the volume since it mounted it.
 import { expect, it } from "@jest/globals";
 
-import type { AttachRequest } from "#api/workload/volume-attachment.ts";
-import { attachmentOf } from "#api/workload/volume-attachment.ts";
+import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import { Dice } from "#controllers/runtime/testing/index.ts";
 
 import { FAULTS } from "./faults.ts";

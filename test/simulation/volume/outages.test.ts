@@ -1,7 +1,7 @@
 // What users of a volume see while copies are away, and after copies have lost writes.
 import { describe, expect, it } from "@jest/globals";
 
-import type { AttachRequest } from "#api/workload/volume-attachment.ts";
+import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
 
 import { opened, page, soon, worldWithCopies } from "./script.ts";
 import type { VolumeWorld } from "./world.ts";

@@ -1,7 +1,11 @@
 // The map of the volume and the service in front of it, which is slow, away, or loses its answers.
 import type { MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import type { HolderChange, MapChange, MapOutcome } from "#api/workload/volume-map.ts";
-import { changeMap } from "#api/workload/volume-map.ts";
+import type {
+  HolderChange,
+  MapChange,
+  MapOutcome,
+} from "#api/workload/rawstor/volume/volume-map.ts";
+import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type { ChangeAnswer, MapService, VolumeView } from "#workloads/rawstor/volume/ports.ts";
 

@@ -1,8 +1,8 @@
 // The world of one seed: targets, the map, clients that use the volume one after another or believe
 // to, and what goes wrong. Everything follows from the seed.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import type { AttachRequest } from "#api/workload/volume-attachment.ts";
-import { newMap } from "#api/workload/volume-map.ts";
+import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { CHECKSUM_BLOCK_BYTES, REGION_BYTES } from "#workloads/core/rawstor/ost/index.ts";

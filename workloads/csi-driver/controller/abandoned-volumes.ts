@@ -7,8 +7,8 @@
 // unbound. Every mount raises the epoch.
 import { conditions, LABELS } from "#api/meta/index.ts";
 import type { RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { isIncomplete } from "#api/workload/claim-volume.ts";
-import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
+import { isIncomplete } from "#api/workload/rawstor/claim-volume.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { attemptAll } from "./attempt-all.ts";

@@ -1,7 +1,7 @@
 // The parameters of a StorageClass for encryption and limits, as fields of a RawstorVolume.
 import type { EncryptionSecretRef, VolumeQos } from "#api/rawstor/v1alpha1/index.ts";
 import { parseQuantity } from "#api/meta/index.ts";
-import { HEALING_BYTES_PER_SECOND_MIN } from "#api/workload/volume-access.ts";
+import { HEALING_BYTES_PER_SECOND_MIN } from "#api/workload/rawstor/volume/volume-access.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { invalid } from "../refusals.ts";

@@ -1,5 +1,5 @@
 // One set of volumes out of two: parameters and ids tell which one is meant.
-import { csiParameters } from "#api/workload/csi.ts";
+import { csiParameters } from "#api/workload/rawstor/csi.ts";
 
 import { invalid } from "../refusals.ts";
 import { parseTargetObject } from "../source.ts";

@@ -1,15 +1,15 @@
 // How much room there is for new volumes, by what targets say of themselves.
 import type { FailureDomain, OstTarget, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { chunkSizeBytes, effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
-import type { StripePolicy } from "#api/workload/stripe-capacity.ts";
+import type { StripePolicy } from "#api/workload/rawstor/volume/stripe-capacity.ts";
 import {
   finestStripesOf,
   largestVolumeBytes,
   stripeShortageOf,
   totalSlotsOf,
-} from "#api/workload/stripe-capacity.ts";
-import { selectorAdviceOf, selects } from "#api/workload/target-selector.ts";
-import { STRIPE_BYTES_MAX, stripeBytesOf } from "#api/workload/volume-stripes.ts";
+} from "#api/workload/rawstor/volume/stripe-capacity.ts";
+import { selectorAdviceOf, selects } from "#api/workload/rawstor/target-selector.ts";
+import { STRIPE_BYTES_MAX, stripeBytesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
 import type { ClassPolicy } from "./parameters.ts";
 import { sizeText } from "./quantity.ts";

@@ -7,8 +7,8 @@ import type {
   RawstorVolume,
   VolumeSource,
 } from "#api/rawstor/v1alpha1/index.ts";
-import { parseVolumeHandle } from "#api/workload/claim-volume.ts";
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import { parseVolumeHandle } from "#api/workload/rawstor/claim-volume.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 

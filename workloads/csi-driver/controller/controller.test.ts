@@ -4,7 +4,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { VolumeCapability } from "#api/gen/csi_pb.ts";
 import type { OstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import { CreateVolumeRequestSchema, ListVolumesRequestSchema } from "#api/gen/csi_pb.ts";
-import { CSI_TOPOLOGY } from "#api/workload/csi.ts";
+import { CSI_TOPOLOGY } from "#api/workload/rawstor/csi.ts";
 import { create } from "@bufbuild/protobuf";
 import { status } from "#workloads/platform/grpc/index.ts";
 import type { KubeRequest } from "#workloads/platform/kube/index.ts";

@@ -1,8 +1,8 @@
 // Finds the objects behind a CSI volume id. The PersistentVolume names the RawstorMap. The id names
 // a RawstorVolume, which may have been deleted, or replaced by one with other data.
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { MAP_ATTRIBUTE, parseVolumeHandle } from "#api/workload/claim-volume.ts";
-import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
+import { MAP_ATTRIBUTE, parseVolumeHandle } from "#api/workload/rawstor/claim-volume.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
 import { DEFAULT_FILE_SYSTEM } from "../refusals.ts";

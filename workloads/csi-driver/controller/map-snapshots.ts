@@ -10,9 +10,9 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { parseVolumeHandle } from "#api/workload/claim-volume.ts";
-import type { SnapshotChange } from "#api/workload/volume-snapshots.ts";
-import { isNoRoomFailure, snapshotOf } from "#api/workload/volume-snapshots.ts";
+import { parseVolumeHandle } from "#api/workload/rawstor/claim-volume.ts";
+import type { SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { isNoRoomFailure, snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 

@@ -7,7 +7,7 @@
 // snapshots are deleted at once, each can leave the release to another.
 //
 // The finalizers stay on the objects of other drivers, which may depend on them.
-import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";
 

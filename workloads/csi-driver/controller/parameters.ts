@@ -1,8 +1,8 @@
 // Parameters of a StorageClass as the policy of a RawstorVolume.
 import type { LabelSelector } from "#api/meta/index.ts";
 import type { FailureDomain } from "#api/rawstor/v1alpha1/index.ts";
-import { csiParameters } from "#api/workload/csi.ts";
-import { parseSelector } from "#api/workload/target-selector.ts";
+import { csiParameters } from "#api/workload/rawstor/csi.ts";
+import { parseSelector } from "#api/workload/rawstor/target-selector.ts";
 
 import { invalid } from "../refusals.ts";
 import type { ClassLayout } from "./layout-parameters.ts";

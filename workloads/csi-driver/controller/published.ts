@@ -1,6 +1,6 @@
 // Volumes as plain objects of one target, through the published protocol: for a rawstor-ost that
 // stands alone. One copy, a fixed size, and no owner in the cluster.
-import { csiParameters } from "#api/workload/csi.ts";
+import { csiParameters } from "#api/workload/rawstor/csi.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";

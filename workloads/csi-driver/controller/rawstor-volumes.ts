@@ -4,8 +4,8 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import { conditions, LABELS, REASONS } from "#api/meta/index.ts";
 import type { RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { claimVolumeMetadata, isDataDeleted } from "#api/workload/claim-volume.ts";
-import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
+import { claimVolumeMetadata, isDataDeleted } from "#api/workload/rawstor/claim-volume.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";

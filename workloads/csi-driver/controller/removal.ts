@@ -4,10 +4,14 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import { ANNOTATIONS, conditions } from "#api/meta/index.ts";
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
-import { isClaimVolume, isIncomplete, parseVolumeHandle } from "#api/workload/claim-volume.ts";
-import { attachmentOf } from "#api/workload/volume-attachment.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
-import { isPaused } from "#api/workload/volume-pause.ts";
+import {
+  isClaimVolume,
+  isIncomplete,
+  parseVolumeHandle,
+} from "#api/workload/rawstor/claim-volume.ts";
+import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
+import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";
 

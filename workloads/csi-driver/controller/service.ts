@@ -14,7 +14,7 @@ import {
   ListVolumesResponseSchema,
   ValidateVolumeCapabilitiesResponseSchema,
 } from "#api/gen/csi_pb.ts";
-import { CSI_TOPOLOGY } from "#api/workload/csi.ts";
+import { CSI_TOPOLOGY } from "#api/workload/rawstor/csi.ts";
 import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import type { KeyedSerialQueue } from "#workloads/platform/serial/index.ts";

@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { REASONS } from "#api/meta/index.ts";
-import { CSI_DRIVER_NAME, csiParameters } from "#api/workload/csi.ts";
+import { CSI_DRIVER_NAME, csiParameters } from "#api/workload/rawstor/csi.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";

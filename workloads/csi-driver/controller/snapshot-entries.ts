@@ -3,11 +3,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { MapSnapshot, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import type { MapRefusal } from "#api/workload/volume-map.ts";
-import { changeMap } from "#api/workload/volume-map.ts";
-import { isPaused, PAUSED_MESSAGE } from "#api/workload/volume-pause.ts";
-import type { SnapshotChange } from "#api/workload/volume-snapshots.ts";
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import type { MapRefusal } from "#api/workload/rawstor/volume/volume-map.ts";
+import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
+import { isPaused, PAUSED_MESSAGE } from "#api/workload/rawstor/volume/volume-pause.ts";
+import type { SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 import { KubeError } from "#workloads/platform/kube/index.ts";

@@ -1,6 +1,6 @@
 // Reads the maps of all stripes of a volume.
 import type { RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { stripeIdsOf, volumeBytesOf } from "#api/workload/volume-stripes.ts";
+import { stripeIdsOf, volumeBytesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";
 
 import type { Stored } from "./kube-objects.ts";

@@ -10,7 +10,7 @@ import {
   Registration,
   RegistrationStatusResponseSchema,
 } from "#api/gen/kubelet-registration_pb.ts";
-import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import type { GrpcServer } from "#workloads/platform/grpc/index.ts";
 import { addService, startGrpcServer } from "#workloads/platform/grpc/index.ts";
 

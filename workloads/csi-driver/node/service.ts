@@ -30,7 +30,7 @@ import {
   VolumeHealthErrorType as HealthError,
   VolumeUsage_Unit as Unit,
 } from "#api/gen/csi_pb.ts";
-import { CSI_TOPOLOGY } from "#api/workload/csi.ts";
+import { CSI_TOPOLOGY } from "#api/workload/rawstor/csi.ts";
 import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import { bindMount, blockingCall, unmount } from "#workloads/platform/kernel/index.ts";

@@ -1,5 +1,5 @@
 // What the volumes of a node need of the storage: their data, and their attachments at mds.
-import type { AttachRequest } from "#api/workload/volume-attachment.ts";
+import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import type {
   BlockDevice,
   NodeAttachments,

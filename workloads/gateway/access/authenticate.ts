@@ -2,7 +2,7 @@
 // A call with none of them is anonymous. An invalid credential is refused.
 import { hash } from "node:crypto";
 
-import type { Principal } from "#api/workload/principal.ts";
+import type { Principal } from "#api/workload/oaas/access/principal.ts";
 import {
   ANONYMOUS,
   API_KEY_PREFIX,
@@ -11,7 +11,7 @@ import {
   OBJECT_TRIGGER,
   parsePrincipal,
   PRINCIPAL_HEADER,
-} from "#api/workload/principal.ts";
+} from "#api/workload/oaas/access/principal.ts";
 import { packageOf } from "#workloads/core/grid/demand/index.ts";
 
 import type { RefusedToken, TokenVerifier } from "../identity/tokens.ts";

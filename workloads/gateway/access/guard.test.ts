@@ -7,7 +7,7 @@ import type { LogFields } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { ClsRoutingSchema } from "#api/gen/oprc-route_pb.ts";
-import { encodePrincipal, principalOf } from "#api/workload/principal.ts";
+import { encodePrincipal, principalOf } from "#api/workload/oaas/access/principal.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { scanTarget } from "#workloads/core/net/rest/index.ts";
 import { ByteBudget } from "#workloads/platform/bytes/index.ts";

@@ -2,8 +2,8 @@
 // rule, applies the rate limit and writes the audit log. It sees a class only as a `ClassPolicy`.
 import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { parseId } from "#api/workload/object-ids.ts";
-import { ANONYMOUS } from "#api/workload/principal.ts";
+import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
+import { ANONYMOUS } from "#api/workload/oaas/access/principal.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { REASON_ROWS } from "#api/workload/reasons.ts";
 import { packageOf } from "#workloads/core/grid/demand/index.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "@jest/globals";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { EFFECT_TOO_LARGE } from "#api/workload/write-limits.ts";
+import { EFFECT_TOO_LARGE } from "#api/workload/oaas/calls/write-limits.ts";
 import { lateMessagePrefix } from "#workloads/core/grid/turns/index.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";

@@ -1,11 +1,15 @@
 // What the guard needs to know of a class, compiled once from its entry in the routing table.
 import type { ClsRouting, Protection } from "#api/gen/oprc-route_pb.ts";
-import { namespaceOfMember } from "#api/workload/class-address.ts";
-import type { ObjectIds } from "#api/workload/object-ids.ts";
-import type { Principal } from "#api/workload/principal.ts";
-import { BUILT_IN_ISSUERS, encodePrincipal, principalOf } from "#api/workload/principal.ts";
-import type { RuleCheck } from "#api/workload/rules.ts";
-import { compileRule } from "#api/workload/rules.ts";
+import { namespaceOfMember } from "#api/workload/oaas/classes/class-address.ts";
+import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
+import type { Principal } from "#api/workload/oaas/access/principal.ts";
+import {
+  BUILT_IN_ISSUERS,
+  encodePrincipal,
+  principalOf,
+} from "#api/workload/oaas/access/principal.ts";
+import type { RuleCheck } from "#api/workload/oaas/access/rules.ts";
+import { compileRule } from "#api/workload/oaas/access/rules.ts";
 
 /** The caller who presents an API key. */
 export interface KeyHolder {

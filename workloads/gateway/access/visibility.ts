@@ -1,6 +1,6 @@
 // Which functions of a class a caller sees in the OpenAPI document of its package. Pure.
-import type { Principal } from "#api/workload/principal.ts";
-import type { RuleCheck } from "#api/workload/rules.ts";
+import type { Principal } from "#api/workload/oaas/access/principal.ts";
+import type { RuleCheck } from "#api/workload/oaas/access/rules.ts";
 
 import type { ClassRoute, FunctionTarget } from "../routing/class-route.ts";
 

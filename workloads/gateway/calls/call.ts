@@ -1,5 +1,5 @@
 // A call on its way through the gateway.
-import type { ObjectIds } from "#api/workload/object-ids.ts";
+import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 

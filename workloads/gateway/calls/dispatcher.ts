@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import { create, toBinary } from "@bufbuild/protobuf";
 
 import { Method, SessionRequestSchema } from "#api/gen/oaas-stream_pb.ts";
-import type { ObjectIds } from "#api/workload/object-ids.ts";
+import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { NO_CALL_HEADERS } from "#workloads/core/grid/demand/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, withFunction } from "#workloads/core/net/rest/index.ts";

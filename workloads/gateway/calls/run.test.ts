@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { GrpcCode, REASON_ROWS } from "#api/workload/reasons.ts";
 import type { CallHeaders, CallIdentity } from "#workloads/core/grid/demand/index.ts";
 import { MARKS_MAX, NO_DEMAND } from "#workloads/core/grid/demand/index.ts";

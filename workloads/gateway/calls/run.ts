@@ -1,7 +1,7 @@
 import type { Rope } from "#api/base/index.ts";
 import { assert, joined } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import { isNotDone, isPassing } from "#api/workload/reasons.ts";
 import type { CallIdentity, ReadDemand } from "#workloads/core/grid/demand/index.ts";
 import {

@@ -2,7 +2,11 @@
 // the document names (OpenID Connect Discovery 1.0, section 4). Redirects are not followed, and
 // size and time are limited, so that a faulty provider cannot exhaust the gateway.
 import { cutText, errorMessage, PlatformError } from "#api/base/index.ts";
-import { discoveryUrlOf, isAllowedKeysUrl, proxyProblemOf } from "#api/workload/issuer-provider.ts";
+import {
+  discoveryUrlOf,
+  isAllowedKeysUrl,
+  proxyProblemOf,
+} from "#api/workload/oaas/access/issuer-provider.ts";
 
 import type { Provider } from "./provider-request.ts";
 import { getFromProvider } from "./provider-request.ts";

@@ -3,7 +3,7 @@
 // last good keys stay in use while the provider is unreachable.
 import type { Clock, CancelTimer, Logger, Scheduler } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import type { ProviderAddress, Variables } from "#api/workload/issuer-provider.ts";
+import type { ProviderAddress, Variables } from "#api/workload/oaas/access/issuer-provider.ts";
 
 import { fetchKeySet } from "./discovery.ts";
 import { KeySet } from "./key-set.ts";

@@ -1,6 +1,6 @@
 // The issuers of the routing table with their keys, and the choice of the issuer for a token.
 import type { IssuerRoute } from "#api/gen/oprc-route_pb.ts";
-import { BUILT_IN_ISSUERS } from "#api/workload/principal.ts";
+import { BUILT_IN_ISSUERS } from "#api/workload/oaas/access/principal.ts";
 
 import type { IssuerKeysOptions } from "./issuer-keys.ts";
 import { IssuerKeys } from "./issuer-keys.ts";

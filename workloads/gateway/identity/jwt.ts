@@ -2,13 +2,13 @@
 // before the signature check, because they cost a small fraction of it. Pure.
 import { decodeJwt, decodeProtectedHeader } from "jose";
 
-import type { Principal } from "#api/workload/principal.ts";
+import type { Principal } from "#api/workload/oaas/access/principal.ts";
 import {
   BUILT_IN_ISSUERS,
   encodePrincipal,
   PRINCIPAL_BYTES_MAX,
   principalOf,
-} from "#api/workload/principal.ts";
+} from "#api/workload/oaas/access/principal.ts";
 
 import type { RefusedToken, TokenVerdict } from "./tokens.ts";
 

@@ -4,8 +4,8 @@ import { Agent as HttpAgent, get as httpGet } from "node:http";
 import { Agent as HttpsAgent, get as httpsGet } from "node:https";
 import { addAbortSignal } from "node:stream";
 
-import type { ProviderAddress, Variables } from "#api/workload/issuer-provider.ts";
-import { proxyOf } from "#api/workload/issuer-provider.ts";
+import type { ProviderAddress, Variables } from "#api/workload/oaas/access/issuer-provider.ts";
+import { proxyOf } from "#api/workload/oaas/access/issuer-provider.ts";
 
 /** A provider, and the gateway's proxy variables. */
 export interface Provider extends ProviderAddress {

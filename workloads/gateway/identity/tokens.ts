@@ -1,5 +1,5 @@
 // The interface between the gateway's authorization and its verification of signed tokens.
-import type { Principal } from "#api/workload/principal.ts";
+import type { Principal } from "#api/workload/oaas/access/principal.ts";
 
 /** A token that is valid for the namespace that it was presented to. */
 export interface VerifiedToken {

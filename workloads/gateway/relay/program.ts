@@ -1,12 +1,12 @@
 // The gateway program as a relay: the one address at which other clusters reach the members of this
-// one (api/workload/relay.ts). It runs in pods of its own, so that neither client load nor a
+// one (api/workload/oaas/programs/relay.ts). It runs in pods of its own, so that neither client load nor a
 // rollout of the gateways disturbs Raft.
 import { once } from "node:events";
 import { createServer } from "node:net";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage, hostToBind } from "#api/base/index.ts";
-import type { RelayConfig } from "#api/workload/relay.ts";
+import type { RelayConfig } from "#api/workload/oaas/programs/relay.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 
 import { RelayConnections } from "./connections.ts";

@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import { parseRelayTargets } from "#api/workload/relay.ts";
+import { parseRelayTargets } from "#api/workload/oaas/programs/relay.ts";
 
 /** Follows the file. */
 export class TargetsFile {

@@ -2,8 +2,8 @@
 import { errorMessage } from "#api/base/index.ts";
 import type { ClsRouting, Confinement, FunctionRoute } from "#api/gen/oprc-route_pb.ts";
 import { AccessModifier, Partitioning } from "#api/gen/oprc-route_pb.ts";
-import { rulesDigest } from "#api/workload/class-access.ts";
-import type { Condition } from "#api/workload/condition.ts";
+import { rulesDigest } from "#api/workload/oaas/access/class-access.ts";
+import type { Condition } from "#api/workload/oaas/classes/condition.ts";
 import { conditionOf, encodeDefaultArgs } from "#workloads/core/net/rest/index.ts";
 import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
 import { makeSlotTable } from "#workloads/core/grid/slots/index.ts";

@@ -2,7 +2,7 @@
 // an invalid call is the same on REST and gRPC; only "no partition given" is told by each edge.
 import type { Hasher } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { parseId } from "#api/workload/object-ids.ts";
+import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
 import { mayCall } from "#workloads/core/grid/demand/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";

@@ -1,4 +1,4 @@
-import type { RulesReport } from "#api/workload/class-access.ts";
+import type { RulesReport } from "#api/workload/oaas/access/class-access.ts";
 
 import type { Routes } from "./table.ts";
 

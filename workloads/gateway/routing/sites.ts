@@ -4,7 +4,7 @@ import { create } from "@bufbuild/protobuf";
 
 import type { ClsRouting, FunctionRoute } from "#api/gen/oprc-route_pb.ts";
 import { FunctionRouteSchema } from "#api/gen/oprc-route_pb.ts";
-import { clusterOfIdentity } from "#api/workload/peers.ts";
+import { clusterOfIdentity } from "#api/workload/oaas/programs/peers.ts";
 
 /** A member of a class with several sites. */
 export interface SiteMember {

@@ -17,7 +17,7 @@ import type {
   CallStep,
   CallSummary,
   CallValue,
-} from "#api/workload/call-inspection.ts";
+} from "#api/workload/oaas/calls/call-inspection.ts";
 
 /** The last time that RFC 3339 can express. An alarm may be set for a later one. */
 const TIME_MS_MAX = Date.parse("9999-12-31T23:59:59.999Z");

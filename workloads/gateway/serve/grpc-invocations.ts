@@ -3,7 +3,7 @@
 import { fromBinary } from "@bufbuild/protobuf";
 
 import { InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
-import { STILL_RUNNING_HEADER, stillRunningMessage } from "#api/workload/durable.ts";
+import { STILL_RUNNING_HEADER, stillRunningMessage } from "#api/workload/oaas/calls/durable.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 
 import type { CallSink } from "../calls/call.ts";

@@ -2,7 +2,7 @@ import type { ServerResponse } from "node:http";
 import { Server, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 
-import { GATEWAY_IDLE_TIMEOUT_MS } from "#api/workload/gateway.ts";
+import { GATEWAY_IDLE_TIMEOUT_MS } from "#api/workload/oaas/programs/gateway.ts";
 import { renderFault, restFault } from "#workloads/core/net/rest/index.ts";
 import type { Reader } from "#workloads/platform/http2/index.ts";
 import type { Inbound } from "#workloads/platform/incoming/index.ts";

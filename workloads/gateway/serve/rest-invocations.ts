@@ -16,7 +16,7 @@ import {
   InvocationResponseSchema,
   ObjectInvocationRequestSchema,
 } from "#api/gen/oprc-invoke_pb.ts";
-import { TYPED_JSON } from "#api/workload/typed-json.ts";
+import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
 import { isIdempotencyKey, NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
 import type { RestScope } from "#workloads/core/net/rest/index.ts";

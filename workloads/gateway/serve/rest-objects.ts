@@ -18,7 +18,7 @@ import {
   ValueEnvelopeSchema,
   ValueResponseSchema,
 } from "#api/gen/oprc-data_pb.ts";
-import { NAMESPACE_HEADER } from "#api/workload/class-address.ts";
+import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import type {
   CallFault,

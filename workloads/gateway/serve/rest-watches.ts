@@ -1,7 +1,7 @@
 // Watches over REST: a method's results or an object's versions, as server-sent events of the hub.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
-import { WATCH_OPTION } from "#api/workload/watch.ts";
+import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 import { NO_CALL_HEADERS } from "#workloads/core/grid/demand/index.ts";
 import { typedRequest } from "#workloads/core/net/rest/index.ts";
 

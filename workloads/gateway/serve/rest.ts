@@ -6,7 +6,7 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { assertNever, errorMessage } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { NAMESPACE_HEADER } from "#api/workload/class-address.ts";
+import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
 import { readCallHeaders, SESSION_HEADER } from "#workloads/core/grid/demand/index.ts";
 import type {

@@ -9,7 +9,7 @@ import { createServer as createTlsServer } from "node:tls";
 import type { Registry } from "prom-client";
 
 import type { Logger } from "#api/base/index.ts";
-import type { GatewayTlsPort } from "#api/workload/gateway.ts";
+import type { GatewayTlsPort } from "#api/workload/oaas/programs/gateway.ts";
 import type { HostPort } from "#api/workload/host-port.ts";
 import { addMeasured } from "#workloads/platform/metrics/index.ts";
 import type { TlsFolder } from "#workloads/platform/tls/index.ts";

@@ -2,9 +2,9 @@ import { describe, expect, it } from "@jest/globals";
 
 import { AccessModifier } from "#api/gen/oprc-route_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { TYPE_NOTE } from "#api/workload/code.ts";
-import { TYPED_JSON } from "#api/workload/typed-json.ts";
-import { WATCH_OPTION } from "#api/workload/watch.ts";
+import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
+import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
+import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 
 import { TICK_MS } from "./hub.ts";
 import { RUN_SPACING_MS, RUNS_MAX } from "./query.ts";

@@ -7,8 +7,8 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { errorMessage, utf8Decode } from "#api/base/index.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { TYPE_NOTE } from "#api/workload/code.ts";
-import { READ_VERSION_HEADER, SHAREABLE_HEADER } from "#api/workload/watch.ts";
+import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
+import { READ_VERSION_HEADER, SHAREABLE_HEADER } from "#api/workload/oaas/calls/watch.ts";
 import type { CallFault, RestFault } from "#workloads/core/net/rest/index.ts";
 import { restFault, restFromCall, restFromResponseStatus } from "#workloads/core/net/rest/index.ts";
 

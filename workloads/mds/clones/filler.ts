@@ -4,10 +4,10 @@
 import type { Logger } from "#api/base/index.ts";
 import { PlatformError } from "#api/base/index.ts";
 import type { MapSource, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
-import { isPaused } from "#api/workload/volume-pause.ts";
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
-import { readObstacleOf } from "#api/workload/volume-source.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
+import { isPaused } from "#api/workload/rawstor/volume/volume-pause.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { readObstacleOf } from "#api/workload/rawstor/volume/volume-source.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";
 import type { OpenedStripes } from "#workloads/rawstor/stripes/open-stripes.ts";
 import { openStripes } from "#workloads/rawstor/stripes/open-stripes.ts";

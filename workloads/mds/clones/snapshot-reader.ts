@@ -3,9 +3,9 @@ import { randomUUID } from "node:crypto";
 
 import { assert } from "#api/base/index.ts";
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
-import type { StripePiece } from "#api/workload/volume-stripes.ts";
-import { piecesOf, stripeIdsOf } from "#api/workload/volume-stripes.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
+import type { StripePiece } from "#api/workload/rawstor/volume/volume-stripes.ts";
+import { piecesOf, stripeIdsOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { ByteRange } from "#workloads/core/rawstor/ost/index.ts";
 import { CHECKSUM_BLOCK_BYTES, parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";

@@ -8,7 +8,7 @@ import { ApiException, CoreV1Api } from "@kubernetes/client-node";
 
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { isLaterStripe } from "#api/workload/volume-stripes.ts";
+import { isLaterStripe } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { SecretEntries } from "#workloads/rawstor/encryption/passphrases.ts";
 import { entryOf, keyError } from "#workloads/rawstor/encryption/passphrases.ts";
 

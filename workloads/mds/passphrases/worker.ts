@@ -5,8 +5,8 @@
 import type { Logger } from "#api/base/index.ts";
 import { backoffMs, errorMessage } from "#api/base/index.ts";
 import type { MapEncryption, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { isSameDataKey } from "#api/workload/volume-passphrase.ts";
-import { isReleasing } from "#api/workload/volume-release.ts";
+import { isSameDataKey } from "#api/workload/rawstor/volume/volume-passphrase.ts";
+import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
 import {
   keyError,
   parsePassphrases,

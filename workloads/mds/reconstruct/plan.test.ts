@@ -2,7 +2,7 @@
 import { expect, it } from "@jest/globals";
 
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
-import { stripeIdOf } from "#api/workload/volume-stripes.ts";
+import { stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { LayerInfo, ObjectId, VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { TargetRecords } from "./plan.ts";

@@ -7,10 +7,10 @@ import type {
   RawstorMap,
   RawstorMapSpec,
 } from "#api/rawstor/v1alpha1/index.ts";
-import type { NewerMap } from "#api/workload/volume-map.ts";
-import { isNewerWrapping } from "#api/workload/volume-passphrase.ts";
-import { isReleasing } from "#api/workload/volume-release.ts";
-import { isLaterStripe, stripeIdsOf } from "#api/workload/volume-stripes.ts";
+import type { NewerMap } from "#api/workload/rawstor/volume/volume-map.ts";
+import { isNewerWrapping } from "#api/workload/rawstor/volume/volume-passphrase.ts";
+import { isReleasing } from "#api/workload/rawstor/volume/volume-release.ts";
+import { isLaterStripe, stripeIdsOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 import { isRecord, RELEASED } from "#workloads/core/rawstor/ost/index.ts";
 import { storedAttachment } from "#workloads/rawstor/volume/stored-attachment.ts";

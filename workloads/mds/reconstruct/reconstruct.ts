@@ -10,7 +10,7 @@ import type { KindId } from "#api/meta/index.ts";
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_MAP } from "#api/rawstor/v1alpha1/index.ts";
-import { changeMap, MAP_FINALIZER } from "#api/workload/volume-map.ts";
+import { changeMap, MAP_FINALIZER } from "#api/workload/rawstor/volume/volume-map.ts";
 import { ID_ZERO } from "#workloads/core/rawstor/ost/index.ts";
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 import { listVolumes } from "#workloads/rawstor/index.ts";

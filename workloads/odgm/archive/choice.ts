@@ -1,6 +1,6 @@
 // Which backup a restore takes, and which of its collections goes where. What is unclear is
 // refused, because a wrong guess would restore other data and report success.
-import type { JobRefusal } from "#api/workload/backup.ts";
+import type { JobRefusal } from "#api/workload/oaas/programs/backup.ts";
 import type { BackupCollection, BackupManifest } from "#workloads/core/grid/backup/index.ts";
 import {
   byHistory,

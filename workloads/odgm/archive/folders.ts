@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
-import type { BackupOwner } from "#api/workload/backup.ts";
+import type { BackupOwner } from "#api/workload/oaas/programs/backup.ts";
 import type { BackupManifest } from "#workloads/core/grid/backup/index.ts";
 import {
   idOf,

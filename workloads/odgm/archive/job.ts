@@ -4,8 +4,13 @@ import { writeFileSync } from "node:fs";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage, errorReasons } from "#api/base/index.ts";
-import type { BackupJob, JobCollection, JobReport, JobTarget } from "#api/workload/backup.ts";
-import { BACKUP_REPORT_PATH, renderReport } from "#api/workload/backup.ts";
+import type {
+  BackupJob,
+  JobCollection,
+  JobReport,
+  JobTarget,
+} from "#api/workload/oaas/programs/backup.ts";
+import { BACKUP_REPORT_PATH, renderReport } from "#api/workload/oaas/programs/backup.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { TlsFolder } from "#workloads/platform/index.ts";
 import { openTlsFolder } from "#workloads/platform/index.ts";

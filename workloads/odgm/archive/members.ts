@@ -4,10 +4,10 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Backup } from "#api/gen/oaas-backup_pb.ts";
 import type { Logger } from "#api/base/index.ts";
-import type { JobCollection } from "#api/workload/backup.ts";
+import type { JobCollection } from "#api/workload/oaas/programs/backup.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
-import type { ObjectIds } from "#api/workload/object-ids.ts";
-import { siteIdentityOf, siteOf } from "#api/workload/odgm-sites.ts";
+import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
+import { siteIdentityOf, siteOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import type { GrpcClient, TlsFolder } from "#workloads/platform/index.ts";
 import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/index.ts";
 

@@ -9,7 +9,7 @@ import { sizeDelimitedDecodeStream, sizeDelimitedEncode } from "@bufbuild/protob
 
 import type { ExportEnd, ExportPart } from "#api/gen/oaas-backup_pb.ts";
 import { ExportPartSchema } from "#api/gen/oaas-backup_pb.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { BackupFile } from "#workloads/core/grid/backup/index.ts";
 import { isPendingDurableCall, storeKeyOf } from "#workloads/core/grid/backup/index.ts";
 import { isCallFormatRecord } from "#workloads/core/grid/invocations/index.ts";

@@ -5,8 +5,8 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
-import type { ObjectIds } from "#api/workload/object-ids.ts";
-import { objectIdsOf } from "#api/workload/object-ids.ts";
+import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
+import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { RefusedError } from "./choice.ts";

@@ -1,8 +1,8 @@
 // One backup: a file for each partition, as it was at one moment while it served, and at the end
 // the manifest that makes a backup of them. Then the oldest backups of its history are removed.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { JobReport } from "#api/workload/backup.ts";
-import { historyAt } from "#api/workload/grid.ts";
+import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
+import { historyAt } from "#api/workload/oaas/programs/grid.ts";
 import type {
   BackupCollection,
   BackupFile,

@@ -5,9 +5,9 @@ import { createHash } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { JobReport } from "#api/workload/backup.ts";
-import { objectIdsOf } from "#api/workload/object-ids.ts";
-import { hasCallFormat } from "#api/workload/call-format.ts";
+import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
+import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
+import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 import type { BackupCollection, BackupManifest } from "#workloads/core/grid/backup/index.ts";
 import {
   describeHistories,

@@ -9,8 +9,8 @@ import { S3Client } from "@aws-sdk/client-s3";
 import { fromHttp } from "@aws-sdk/credential-provider-http";
 import { fromTokenFile } from "@aws-sdk/credential-provider-web-identity";
 
-import type { JobTarget } from "#api/workload/backup.ts";
-import { S3_ENV, S3_SESSION_TOKEN_ENV } from "#api/workload/backup.ts";
+import type { JobTarget } from "#api/workload/oaas/programs/backup.ts";
+import { S3_ENV, S3_SESSION_TOKEN_ENV } from "#api/workload/oaas/programs/backup.ts";
 
 /** A bucket and how it is reached. */
 export type S3Place = Extract<JobTarget, { kind: "s3" }>;

@@ -13,7 +13,7 @@ import type {
   ImportRequest,
 } from "#api/gen/oaas-backup_pb.ts";
 import { BeginImportResponseSchema } from "#api/gen/oaas-backup_pb.ts";
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 import { storeKeyOf } from "#workloads/core/grid/backup/index.ts";
 import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
 import { isInvocationRecord } from "#workloads/core/grid/invocations/index.ts";

@@ -7,7 +7,7 @@ import {
   GetCollectionResponseSchema,
   ImportResponseSchema,
 } from "#api/gen/oaas-backup_pb.ts";
-import { objectIdsOf } from "#api/workload/object-ids.ts";
+import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
 import type { GrpcServices } from "#workloads/platform/index.ts";
 import { addService } from "#workloads/platform/index.ts";
 

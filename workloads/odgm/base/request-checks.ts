@@ -1,6 +1,6 @@
 // What every request is checked for, whatever it asks for.
-import type { ObjectIds } from "#api/workload/object-ids.ts";
-import { parseId } from "#api/workload/object-ids.ts";
+import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
+import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 
 import { refuse } from "./errors.ts";
 

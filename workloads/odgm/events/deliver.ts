@@ -4,7 +4,7 @@ import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import type { EffectiveEvents } from "#api/oaas/v1alpha1/index.ts";
-import { ORIGIN_HEADER } from "#api/workload/owners.ts";
+import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import {
   ASYNC_IF_DURABLE,
   CALLER_HEADER,

@@ -3,7 +3,7 @@
 //
 //   f1-OWNER.shared1-OTHER       the collection OTHER may name blobs of OWNER, as after a restore
 //   f1-OWNER.scans1-SINCE-LAST   OWNER has scanned regularly from SINCE to LAST
-import { parseBlobName } from "#api/workload/files.ts";
+import { parseBlobName } from "#api/workload/oaas/classes/files.ts";
 
 import type { BlobFolder, GroupedFolder } from "./bucket.ts";
 

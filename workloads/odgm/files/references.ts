@@ -12,7 +12,7 @@ import {
   SingleKeyRequestSchema,
   ValueEnvelopeSchema,
 } from "#api/gen/oprc-data_pb.ts";
-import { blobNamesIn } from "#api/workload/files.ts";
+import { blobNamesIn } from "#api/workload/oaas/classes/files.ts";
 
 import type { Scan } from "./unused-blobs.ts";
 

@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { S3_ENV, S3_SESSION_TOKEN_ENV } from "#api/workload/backup.ts";
+import { S3_ENV, S3_SESSION_TOKEN_ENV } from "#api/workload/oaas/programs/backup.ts";
 
 import { refuse } from "../base/errors.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { encodeBlobName } from "#api/workload/files.ts";
+import { encodeBlobName } from "#api/workload/oaas/classes/files.ts";
 
 import type { BlobFolder } from "./bucket.ts";
 import { clearUnused } from "./unused-blobs.ts";

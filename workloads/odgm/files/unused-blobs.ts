@@ -8,7 +8,7 @@
 // hour old, and younger blobs are left alone. A restore can bring a name back; the next scan then
 // removes the mark. So the time of a mark counts only while scans follow each other closely, and
 // nothing is deleted while another collection may name the blobs (folder-survey.ts).
-import { parseBlobName } from "#api/workload/files.ts";
+import { parseBlobName } from "#api/workload/oaas/classes/files.ts";
 
 import type { BlobFolder } from "./bucket.ts";
 import type { Series, Survey } from "./folder-survey.ts";

@@ -5,7 +5,7 @@ import { cutText } from "#api/base/index.ts";
 import type { CallHealth } from "#api/gen/oaas-admin_pb.ts";
 import { CallHealthSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
-import type { CallKind } from "#api/workload/call-inspection.ts";
+import type { CallKind } from "#api/workload/oaas/calls/call-inspection.ts";
 import { EVENT_RECORD } from "#workloads/core/grid/events/index.ts";
 import { kindRange } from "#workloads/core/grid/invocations/index.ts";
 

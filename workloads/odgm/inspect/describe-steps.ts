@@ -8,10 +8,10 @@ import {
   StoredCallStepSchema,
   StoredCallValueSchema,
 } from "#api/gen/oaas-calls_pb.ts";
-import type { Failure } from "#api/workload/attempts.ts";
-import { parseAttemptReport } from "#api/workload/attempts.ts";
-import type { StepFacts, StepRecord } from "#api/workload/step-records.ts";
-import { parseStepRecord, stepTitleOf } from "#api/workload/step-records.ts";
+import type { Failure } from "#api/workload/oaas/calls/attempts.ts";
+import { parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
+import type { StepFacts, StepRecord } from "#api/workload/oaas/calls/step-records.ts";
+import { parseStepRecord, stepTitleOf } from "#api/workload/oaas/calls/step-records.ts";
 
 import type { LastFailure } from "../base/last-failure.ts";
 

@@ -5,10 +5,10 @@ import { cutUtf8 } from "#api/base/index.ts";
 import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { StoredCallSchema } from "#api/gen/oaas-calls_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import type { OpenStep } from "#api/workload/attempts.ts";
-import { parseAttemptReport } from "#api/workload/attempts.ts";
-import type { CallKind, CallState } from "#api/workload/call-inspection.ts";
-import { ALARM_NAME_PREFIX } from "#api/workload/write-limits.ts";
+import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
+import { parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
+import type { CallKind, CallState } from "#api/workload/oaas/calls/call-inspection.ts";
+import { ALARM_NAME_PREFIX } from "#api/workload/oaas/calls/write-limits.ts";
 import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import {

@@ -1,6 +1,6 @@
 // Checks the request of a listing. A cursor is: partition "-" section "-" name as base64url.
 import type { ListCallsRequest } from "#api/gen/oaas-calls_pb.ts";
-import { CALL_KINDS, CALL_STATES } from "#api/workload/call-inspection.ts";
+import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { refuse } from "../base/errors.ts";
 import type { PageQuery, Position } from "./page.ts";

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
-import { CALL_KINDS, CALL_STATES } from "#api/workload/call-inspection.ts";
+import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 import { Outbox } from "#workloads/core/grid/events/index.ts";
 import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
 import {

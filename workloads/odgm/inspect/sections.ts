@@ -1,7 +1,7 @@
 // The ranges of a partition's records that a listing reads, in its order. A filter narrows them, so
 // that alarms which are not due are read only by a listing that may show them.
 import { joined } from "#api/base/index.ts";
-import type { CallKind, CallState } from "#api/workload/call-inspection.ts";
+import type { CallKind, CallState } from "#api/workload/oaas/calls/call-inspection.ts";
 import { decodeEvent, EVENT_RECORD, eventIdOf } from "#workloads/core/grid/events/index.ts";
 import {
   DEAD_PREFIX,

@@ -6,8 +6,8 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { StepSchema } from "#api/gen/oaas-steps_pb.ts";
-import type { AttemptTerms } from "#api/workload/attempts.ts";
-import { STEPS_BYTES_MAX, STEPS_MAX } from "#api/workload/durable.ts";
+import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
+import { STEPS_BYTES_MAX, STEPS_MAX } from "#api/workload/oaas/calls/durable.ts";
 import type {
   InvocationHead,
   InvocationOutcome,

@@ -3,11 +3,11 @@
 import { backoffMs } from "#api/base/index.ts";
 import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import type { AttemptTerms } from "#api/workload/attempts.ts";
-import type { Condition } from "#api/workload/condition.ts";
-import { readCondition } from "#api/workload/condition.ts";
-import type { DurableAttempt } from "#api/workload/durable.ts";
-import { NO_PRINCIPAL_MESSAGE } from "#api/workload/principal.ts";
+import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
+import type { Condition } from "#api/workload/oaas/classes/condition.ts";
+import { readCondition } from "#api/workload/oaas/classes/condition.ts";
+import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
+import { NO_PRINCIPAL_MESSAGE } from "#api/workload/oaas/access/principal.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";

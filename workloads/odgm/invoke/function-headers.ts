@@ -1,12 +1,16 @@
 // The headers with which a member calls a function. Functions trust them, so no caller may set
 // them.
 import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { AttemptTerms } from "#api/workload/attempts.ts";
-import { renderAttemptTerms, TERMS_HEADER } from "#api/workload/attempts.ts";
-import { FORMER_KEY_HEADER, hasCallFormat } from "#api/workload/call-format.ts";
-import type { DurableAttempt } from "#api/workload/durable.ts";
-import { DURABLE_HEADER, renderDurableAttempt, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
-import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/owners.ts";
+import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
+import { renderAttemptTerms, TERMS_HEADER } from "#api/workload/oaas/calls/attempts.ts";
+import { FORMER_KEY_HEADER, hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
+import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
+import {
+  DURABLE_HEADER,
+  renderDurableAttempt,
+  RETRIED_BY_HEADER,
+} from "#api/workload/oaas/calls/durable.ts";
+import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { CALLER_HEADER, SEAL_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { isFromTrustedTurn } from "#workloads/core/grid/turns/index.ts";
 

@@ -8,11 +8,11 @@ import type {
   CollectionSpec,
 } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
-import { hasCallFormat } from "#api/workload/call-format.ts";
-import { historyAt } from "#api/workload/grid.ts";
-import type { ObjectIds } from "#api/workload/object-ids.ts";
-import { objectIdsOf } from "#api/workload/object-ids.ts";
-import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
+import { historyAt } from "#api/workload/oaas/programs/grid.ts";
+import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
+import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
+import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import { isRaftPartition, PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
 import { slotSet } from "#workloads/core/grid/moves/index.ts";

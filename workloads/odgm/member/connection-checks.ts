@@ -3,7 +3,7 @@
 // operator puts the failures into the status of the collection.
 import type { CancelTimer } from "#api/base/index.ts";
 import type { ConnectionTarget } from "#api/gen/oaas-admin_pb.ts";
-import { CONNECTION_CHECKS } from "#api/workload/connection-checks.ts";
+import { CONNECTION_CHECKS } from "#api/workload/oaas/programs/connection-checks.ts";
 
 import type { Time } from "../base/timers.ts";
 

@@ -1,8 +1,8 @@
 // Links to the other members of the collection, one per member, opened when first needed.
 import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { Logger } from "#api/base/index.ts";
-import { siteIdentityOf, siteOf } from "#api/workload/odgm-sites.ts";
-import type { Peer } from "#api/workload/peers.ts";
+import { siteIdentityOf, siteOf } from "#api/workload/oaas/programs/odgm-sites.ts";
+import type { Peer } from "#api/workload/oaas/programs/peers.ts";
 import type { DialTarget } from "#workloads/platform/http2/index.ts";
 import type { GrpcFailure, ServerCall, TlsFolder } from "#workloads/platform/index.ts";
 import { StreamClient } from "#workloads/platform/index.ts";

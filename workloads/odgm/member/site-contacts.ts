@@ -4,7 +4,7 @@
 import type { CancelTimer } from "#api/base/index.ts";
 import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import type { StreamClient } from "#workloads/platform/index.ts";
 
 import type { Time } from "../base/timers.ts";

@@ -5,7 +5,7 @@ import type {
   CollectionMember,
   CollectionSpec,
 } from "#api/gen/oaas-admin_pb.ts";
-import { siteFunctionsOf } from "#api/workload/odgm-sites.ts";
+import { siteFunctionsOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 type SiteSpec = Pick<CollectionSpec, "sites" | "functions">;
 

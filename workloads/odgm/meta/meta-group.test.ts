@@ -6,7 +6,7 @@ import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSiteSchema, CollectionSpecSchema, RaftRole } from "#api/gen/oaas-admin_pb.ts";
-import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import { systemKey } from "#workloads/core/grid/store/index.ts";
 

@@ -6,8 +6,8 @@ import {
   classPrincipal,
   encodePrincipal,
   PRINCIPAL_HEADER,
-} from "#api/workload/principal.ts";
-import { ALARM_NAME_PREFIX } from "#api/workload/write-limits.ts";
+} from "#api/workload/oaas/access/principal.ts";
+import { ALARM_NAME_PREFIX } from "#api/workload/oaas/calls/write-limits.ts";
 import {
   splitStoredPrincipal,
   withStoredPrincipal,

@@ -1,6 +1,6 @@
 // Whether the class of a collection has rules (`allow`), read once per generation.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { jsonHasRules } from "#api/workload/class-access.ts";
+import { jsonHasRules } from "#api/workload/oaas/access/class-access.ts";
 
 type ClassSource = Pick<CollectionSpec, "resolvedClassJson">;
 

@@ -4,7 +4,7 @@ import type {
   CollectionSpec,
   PartitionAssignment,
 } from "#api/gen/oaas-admin_pb.ts";
-import { siteFunctionsOf } from "#api/workload/odgm-sites.ts";
+import { siteFunctionsOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import type { WantedGroup } from "../raft/group.ts";

@@ -3,7 +3,7 @@
 // A queued request ends with its traceparent as a protobuf field that no request defines, so every
 // release and every function skips it. Nothing is stored while tracing is off.
 import { joined } from "#api/base/index.ts";
-import { ALARM_NAME_PREFIX } from "#api/workload/write-limits.ts";
+import { ALARM_NAME_PREFIX } from "#api/workload/oaas/calls/write-limits.ts";
 import type { LaterCall, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { parseTraceParent, renderTraceParent } from "#workloads/core/grid/demand/traceparent.ts";

@@ -1,7 +1,12 @@
 // Which clients the mTLS ports of a member admit. Beside the identities of its pod's environment,
 // these are the programs of the generation's other sites, so adding a site restarts nothing.
-import { siteIdentityOf } from "#api/workload/odgm-sites.ts";
-import { clusterOfIdentity, mayAdminister, mayLink, trustedPeerOf } from "#api/workload/peers.ts";
+import { siteIdentityOf } from "#api/workload/oaas/programs/odgm-sites.ts";
+import {
+  clusterOfIdentity,
+  mayAdminister,
+  mayLink,
+  trustedPeerOf,
+} from "#api/workload/oaas/programs/peers.ts";
 import type { GrpcServer } from "#workloads/platform/index.ts";
 
 import type { Member } from "../member/member.ts";

@@ -2,10 +2,10 @@
 // call.
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionSite } from "#api/gen/oaas-admin_pb.ts";
-import { namespaceOfMember } from "#api/workload/class-address.ts";
-import { siteIdentityOf } from "#api/workload/odgm-sites.ts";
-import type { OdgmRole } from "#api/workload/odgm.ts";
-import { mayLink } from "#api/workload/peers.ts";
+import { namespaceOfMember } from "#api/workload/oaas/classes/class-address.ts";
+import { siteIdentityOf } from "#api/workload/oaas/programs/odgm-sites.ts";
+import type { OdgmRole } from "#api/workload/oaas/programs/odgm.ts";
+import { mayLink } from "#api/workload/oaas/programs/peers.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { TlsFolder } from "#workloads/platform/index.ts";
 import { CallerCredentials, openTlsFolder } from "#workloads/platform/index.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { parseOdgmEnv } from "#api/workload/odgm.ts";
+import { parseOdgmEnv } from "#api/workload/oaas/programs/odgm.ts";
 
 import { fixedSpecOf, layoutOf } from "../meta/fixed-layout.ts";
 import { membershipOf } from "./membership.ts";

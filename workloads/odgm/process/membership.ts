@@ -5,8 +5,8 @@ import type { Logger } from "#api/base/index.ts";
 import { ANY_HOST, PlatformError } from "#api/base/index.ts";
 import type { HostPort } from "#api/workload/host-port.ts";
 import { formatHostPort, isLoopbackHost, parseHostPort } from "#api/workload/host-port.ts";
-import type { OdgmRole } from "#api/workload/odgm.ts";
-import { ODGM_ENV } from "#api/workload/odgm.ts";
+import type { OdgmRole } from "#api/workload/oaas/programs/odgm.ts";
+import { ODGM_ENV } from "#api/workload/oaas/programs/odgm.ts";
 
 import { FixedMember, fixedRecordOf } from "../member/fixed-member.ts";
 import type { Member } from "../member/member.ts";

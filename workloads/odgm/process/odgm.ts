@@ -3,10 +3,10 @@ import { randomUUID } from "node:crypto";
 
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { OdgmConfig, OdgmRole } from "#api/workload/odgm.ts";
-import { ODGM_ENV } from "#api/workload/odgm.ts";
-import type { ObjectIds } from "#api/workload/object-ids.ts";
-import { CALL_FORMAT, hasCallFormat } from "#api/workload/call-format.ts";
+import type { OdgmConfig, OdgmRole } from "#api/workload/oaas/programs/odgm.ts";
+import { ODGM_ENV } from "#api/workload/oaas/programs/odgm.ts";
+import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
+import { CALL_FORMAT, hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 import { FunctionPool } from "#workloads/platform/functions/index.ts";
 import type { ShutdownStep } from "#workloads/platform/index.ts";
 import { exposeExpiry } from "#workloads/platform/tls/index.ts";

@@ -1,12 +1,12 @@
-// Command line -> the names of api/workload/odgm.ts. Flags win over the environment.
+// Command line -> the names of api/workload/oaas/programs/odgm.ts. Flags win over the environment.
 import { readFileSync } from "node:fs";
 
 import { Command, CommanderError } from "commander";
 
-import type { BackupJob } from "#api/workload/backup.ts";
-import { BACKUP_JOB_ENV, parseJob } from "#api/workload/backup.ts";
-import type { OdgmConfig } from "#api/workload/odgm.ts";
-import { ODGM_ENV, ODGM_ENV_NOT_SERVED, parseOdgmEnv } from "#api/workload/odgm.ts";
+import type { BackupJob } from "#api/workload/oaas/programs/backup.ts";
+import { BACKUP_JOB_ENV, parseJob } from "#api/workload/oaas/programs/backup.ts";
+import type { OdgmConfig } from "#api/workload/oaas/programs/odgm.ts";
+import { ODGM_ENV, ODGM_ENV_NOT_SERVED, parseOdgmEnv } from "#api/workload/oaas/programs/odgm.ts";
 import { errorMessage } from "#api/base/index.ts";
 
 /** What to do with a command line. */

@@ -9,9 +9,9 @@ import { file_oaas_steps } from "#api/gen/oaas-steps_pb.ts";
 import { DataStream, file_oaas_stream } from "#api/gen/oaas-stream_pb.ts";
 import { DataService, file_oprc_data } from "#api/gen/oprc-data_pb.ts";
 import { file_oprc_invoke, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import type { UseReporter } from "#api/workload/function-use.ts";
+import type { UseReporter } from "#api/workload/oaas/programs/function-use.ts";
 import type { HostPort } from "#api/workload/host-port.ts";
-import type { OdgmConfig } from "#api/workload/odgm.ts";
+import type { OdgmConfig } from "#api/workload/oaas/programs/odgm.ts";
 import type { GrpcServer, GrpcServices } from "#workloads/platform/index.ts";
 import {
   addHealthService,

@@ -3,7 +3,7 @@ import type { Registry } from "prom-client";
 import { Gauge } from "prom-client";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { siteNumberOf, siteOf } from "#api/workload/odgm-sites.ts";
+import { siteNumberOf, siteOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import type { Member } from "../member/member.ts";
 import type { SiteView } from "../member/site-contacts.ts";

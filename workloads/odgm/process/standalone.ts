@@ -10,8 +10,8 @@ import {
 } from "#api/gen/oaas-admin_pb.ts";
 import type { Logger } from "#api/base/index.ts";
 import { nearestName, PlatformError } from "#api/base/index.ts";
-import { idleOptionWarning, unknownOptionWarning } from "#api/workload/options.ts";
-import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/call-format.ts";
+import { idleOptionWarning, unknownOptionWarning } from "#api/workload/oaas/programs/options.ts";
+import { CALL_FORMAT, FIRST_CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 
 import type { FixedNode, PlacedCollection } from "../meta/fixed-layout.ts";

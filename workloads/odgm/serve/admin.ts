@@ -16,7 +16,7 @@ import {
   ShardStatusSchema,
   StoreState,
 } from "#api/gen/oaas-admin_pb.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { GrpcServices } from "#workloads/platform/index.ts";
 import { addService } from "#workloads/platform/index.ts";
 

@@ -1,6 +1,6 @@
 // What the class of a collection says about its entries, read once per generation.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import type { ClassState, HiddenEntries } from "#workloads/core/grid/entries/index.ts";
 import {

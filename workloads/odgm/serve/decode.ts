@@ -1,9 +1,9 @@
 // Requests, decoded and checked: what is refused here is the caller's mistake and has touched
 // nothing. Entry keys are taken as they are; ids follow the rule of their class.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
-import type { ObjectIds } from "#api/workload/object-ids.ts";
-import { LATER_MAX, LATER_MS_MAX } from "#api/workload/write-limits.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
+import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
+import { LATER_MAX, LATER_MS_MAX } from "#api/workload/oaas/calls/write-limits.ts";
 import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import type {

@@ -14,7 +14,7 @@ import {
   encodePrincipal,
   parsePrincipal,
   PRINCIPAL_HEADER,
-} from "#api/workload/principal.ts";
+} from "#api/workload/oaas/access/principal.ts";
 import { CALLER_HEADER, packageOf } from "#workloads/core/grid/demand/index.ts";
 import { withTriggerWriter } from "#workloads/core/grid/events/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";

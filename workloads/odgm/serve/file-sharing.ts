@@ -4,7 +4,7 @@
 // soon after its start, before the class can rest, and then daily.
 import type { CancelTimer, Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
-import { blobPrefixOf } from "#api/workload/files.ts";
+import { blobPrefixOf } from "#api/workload/oaas/classes/files.ts";
 import { blobOwnerOf } from "#workloads/core/grid/entries/index.ts";
 
 import type { Time } from "../base/timers.ts";

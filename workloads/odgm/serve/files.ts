@@ -22,7 +22,7 @@ import {
   blobPrefixOf,
   FILE_URL_SECONDS,
   fileBytesMaxOf,
-} from "#api/workload/files.ts";
+} from "#api/workload/oaas/classes/files.ts";
 import type { FileEntry } from "#workloads/core/grid/entries/index.ts";
 import {
   blobNameOf,

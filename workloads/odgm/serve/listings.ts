@@ -4,7 +4,7 @@ import { fromBinary } from "@bufbuild/protobuf";
 
 import { assert } from "#api/base/index.ts";
 import { ObjectMetaEnvelopeSchema } from "#api/gen/oprc-data_pb.ts";
-import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectItem } from "#workloads/core/grid/store/index.ts";
 import {

@@ -11,7 +11,7 @@ import { Steps } from "#api/gen/oaas-steps_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { DataService } from "#api/gen/oprc-data_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import {
   CALLER_HEADER,
   encodeSessionToken,

@@ -13,14 +13,14 @@ import {
   RecordStepResponseSchema,
 } from "#api/gen/oaas-steps_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { CANCEL_POLL_MS, parseOpenSteps } from "#api/workload/attempts.ts";
+import { CANCEL_POLL_MS, parseOpenSteps } from "#api/workload/oaas/calls/attempts.ts";
 import {
   journalLimits,
   STEP_NAME_BYTES_MAX,
   STEPS_BYTES_MAX,
   STEPS_MAX,
-} from "#api/workload/durable.ts";
-import { parseFields } from "#api/workload/json-fields.ts";
+} from "#api/workload/oaas/calls/durable.ts";
+import { parseFields } from "#api/workload/oaas/calls/json-fields.ts";
 import type { RecordedStep } from "#workloads/core/grid/invocations/index.ts";
 import { keyOfId, readSteps } from "#workloads/core/grid/invocations/index.ts";
 import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";

@@ -1,8 +1,8 @@
 // Reading the objects of a shard out of records, whatever holds these: records, entries and
 // triggers under the keys of workloads/core/grid/store.
 import { assert, assertNever, utf8Decode } from "#api/base/index.ts";
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
-import { WHOLE_READ_BYTES_MAX, WHOLE_READ_ROWS_MAX } from "#api/workload/tables.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
+import { WHOLE_READ_BYTES_MAX, WHOLE_READ_ROWS_MAX } from "#api/workload/oaas/classes/tables.ts";
 import { parseTables } from "#workloads/core/grid/entries/index.ts";
 import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import type {

@@ -1,7 +1,7 @@
 // Queued calls around the cut-over of their slot. moves/slot-mover.test.ts moves them on Raft.
 import { expect, it } from "@jest/globals";
 
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
 import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
 import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";

@@ -6,8 +6,12 @@ import fc from "fast-check";
 import { utf8Encode } from "#api/base/index.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import { ObjectResponseSchema } from "#api/gen/oprc-data_pb.ts";
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
-import { ROWS_MAX, WHOLE_READ_BYTES_MAX, WHOLE_READ_ROWS_MAX } from "#api/workload/tables.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
+import {
+  ROWS_MAX,
+  WHOLE_READ_BYTES_MAX,
+  WHOLE_READ_ROWS_MAX,
+} from "#api/workload/oaas/classes/tables.ts";
 import type { HiddenEntries } from "#workloads/core/grid/entries/index.ts";
 import { NOTHING_HIDDEN } from "#workloads/core/grid/entries/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";

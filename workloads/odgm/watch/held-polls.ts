@@ -4,7 +4,7 @@
 // marks the object. Its polls are answered from what readers see once the write has settled.
 import type { CancelTimer } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { objectKey } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";

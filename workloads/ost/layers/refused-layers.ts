@@ -1,7 +1,7 @@
 // Layers that may have lost journal records. Such a layer would show newer data with valid
 // checksums, and so would all older ones, which read through it. They go back to `filling`, which
 // no client takes for a snapshot, until a client has compared them with another copy.
-import type { OstDamage } from "#api/workload/ost.ts";
+import type { OstDamage } from "#api/workload/rawstor/ost.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import { OstError } from "../errors.ts";

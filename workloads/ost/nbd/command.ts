@@ -6,7 +6,7 @@ import { Registry } from "prom-client";
 import { errorReasons } from "#api/base/index.ts";
 import type { HostPort } from "#api/workload/host-port.ts";
 import { parseHostPort } from "#api/workload/host-port.ts";
-import { NBD_COMMAND, nbdPorts } from "#api/workload/nbd.ts";
+import { NBD_COMMAND, nbdPorts } from "#api/workload/rawstor/nbd.ts";
 import { startHealthServer } from "#workloads/platform/http/index.ts";
 import { createLogger } from "#workloads/platform/log/index.ts";
 import { exitOnSignal } from "#workloads/platform/shutdown/index.ts";

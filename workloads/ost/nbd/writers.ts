@@ -13,7 +13,7 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { ExportClient } from "#api/rawstor/v1alpha1/index.ts";
-import { ADDRESS_PREFIX, EXPORT_CLIENTS_MAX } from "#api/workload/volume-export.ts";
+import { ADDRESS_PREFIX, EXPORT_CLIENTS_MAX } from "#api/workload/rawstor/volume/volume-export.ts";
 import type { ExportRecord } from "#workloads/rawstor/index.ts";
 
 const NAME_ADVICE = "name each start of a client with the export name /CLIENT";

@@ -1,5 +1,5 @@
-import type { OstDamage } from "#api/workload/ost.ts";
-import { OST_DAMAGED_RANGES_MAX } from "#api/workload/ost.ts";
+import type { OstDamage } from "#api/workload/rawstor/ost.ts";
+import { OST_DAMAGED_RANGES_MAX } from "#api/workload/rawstor/ost.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
 import { BLOCK_BYTES } from "../layout.ts";

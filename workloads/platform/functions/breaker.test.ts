@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { OTHER_VERSION_MESSAGE } from "#api/workload/function.ts";
+import { OTHER_VERSION_MESSAGE } from "#api/workload/oaas/programs/function.ts";
 
 import { GrpcFailure, status } from "../grpc/index.ts";
 import { Breaker } from "./breaker.ts";

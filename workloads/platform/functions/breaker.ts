@@ -2,7 +2,7 @@
 // error of the function included, shows that the endpoint is up.
 import type { Admission, Clock } from "#api/base/index.ts";
 import { Circuit } from "#api/base/index.ts";
-import { OTHER_VERSION_MESSAGE } from "#api/workload/function.ts";
+import { OTHER_VERSION_MESSAGE } from "#api/workload/oaas/programs/function.ts";
 
 import { systemClock } from "../clock/index.ts";
 import { GrpcFailure, status } from "../grpc/index.ts";

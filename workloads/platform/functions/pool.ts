@@ -7,7 +7,7 @@ import type { LookupFunction } from "node:net";
 
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { Runner } from "#api/gen/oaas-runner_pb.ts";
-import { HTTP_CONNECTION_SECONDS } from "#api/workload/function.ts";
+import { HTTP_CONNECTION_SECONDS } from "#api/workload/oaas/programs/function.ts";
 import { invocationWithNumber, RUNNER_TRAILER } from "#workloads/core/grid/store/index.ts";
 import { fieldOf } from "#workloads/core/net/http2/index.ts";
 

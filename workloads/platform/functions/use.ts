@@ -1,5 +1,5 @@
-import type { UseReport, UseReporter } from "#api/workload/function-use.ts";
-import { serviceOfUrl, USE_HOLD_MS } from "#api/workload/function-use.ts";
+import type { UseReport, UseReporter } from "#api/workload/oaas/programs/function-use.ts";
+import { serviceOfUrl, USE_HOLD_MS } from "#api/workload/oaas/programs/function-use.ts";
 
 /** Longer than the longest `scale.idleSeconds`. */
 const KEPT_MS = 25 * 3_600_000;

@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 
-import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
+import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { EXCLUSIVE_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { HpackEncoder } from "#workloads/core/net/http2/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";

@@ -8,10 +8,10 @@ import type { Registry } from "prom-client";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons, hostToBind } from "#api/base/index.ts";
-import type { RulesReport } from "#api/workload/class-access.ts";
-import { RULES_PATH } from "#api/workload/class-access.ts";
-import type { UseReporter } from "#api/workload/function-use.ts";
-import { USE_PATH } from "#api/workload/function-use.ts";
+import type { RulesReport } from "#api/workload/oaas/access/class-access.ts";
+import { RULES_PATH } from "#api/workload/oaas/access/class-access.ts";
+import type { UseReporter } from "#api/workload/oaas/programs/function-use.ts";
+import { USE_PATH } from "#api/workload/oaas/programs/function-use.ts";
 
 import { limitHttpServer } from "../incoming/index.ts";
 

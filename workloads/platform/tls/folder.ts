@@ -12,8 +12,8 @@ import { createSecureContext } from "node:tls";
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage, errorReasons, PlatformError } from "#api/base/index.ts";
-import type { Peer } from "#api/workload/peers.ts";
-import { parsePeers, PEERS_FILE } from "#api/workload/peers.ts";
+import type { Peer } from "#api/workload/oaas/programs/peers.ts";
+import { parsePeers, PEERS_FILE } from "#api/workload/oaas/programs/peers.ts";
 
 import { isAdmitted, uriNames } from "./identity.ts";
 import { PeerTrust } from "./peer-trust.ts";

@@ -3,8 +3,8 @@
 // signature must be by a CA of the cluster that the name claims.
 import { X509Certificate } from "node:crypto";
 
-import type { MemberWay, Peer } from "#api/workload/peers.ts";
-import { clusterOfIdentity, wayToMember } from "#api/workload/peers.ts";
+import type { MemberWay, Peer } from "#api/workload/oaas/programs/peers.ts";
+import { clusterOfIdentity, wayToMember } from "#api/workload/oaas/programs/peers.ts";
 
 import { parseAuthorities } from "./caller-reader.ts";
 import { uriNames } from "./identity.ts";

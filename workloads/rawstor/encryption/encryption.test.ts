@@ -4,7 +4,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { describe, expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
+import { NEW_ENCRYPTION } from "#api/workload/rawstor/volume/volume-access.ts";
 import { MemoryVolume } from "#test/support/memory-volume.ts";
 
 import { EncryptedDevice } from "./encrypted-device.ts";

@@ -1,7 +1,7 @@
 // Reads a volume's passphrases from the entries of its Secret. Errors never quote a passphrase.
 import type { MapEncryption } from "#api/rawstor/v1alpha1/index.ts";
-import { DEFAULT_SECRET_ENTRY } from "#api/workload/volume-access.ts";
-import { PREVIOUS_SUFFIX } from "#api/workload/volume-passphrase.ts";
+import { DEFAULT_SECRET_ENTRY } from "#api/workload/rawstor/volume/volume-access.ts";
+import { PREVIOUS_SUFFIX } from "#api/workload/rawstor/volume/volume-passphrase.ts";
 
 import { RawstorError } from "../errors.ts";
 

@@ -2,7 +2,7 @@
 // so that a wrong key disturbs no other client. The first client draws the data key, and stores it
 // in the map and on the targets before it writes.
 import type { MapEncryption } from "#api/rawstor/v1alpha1/index.ts";
-import { DEFAULT_SECRET_ENTRY } from "#api/workload/volume-access.ts";
+import { DEFAULT_SECRET_ENTRY } from "#api/workload/rawstor/volume/volume-access.ts";
 
 import type { Passphrases, SecretEntries } from "./passphrases.ts";
 import { describeEntry, keyError, parsePassphrases, previousEntryOf } from "./passphrases.ts";

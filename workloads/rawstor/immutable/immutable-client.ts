@@ -3,8 +3,8 @@
 import { randomUUID } from "node:crypto";
 
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { isImmutable, isSealed } from "#api/workload/immutable-volume.ts";
-import { usesFeature } from "#api/workload/volume-features.ts";
+import { isImmutable, isSealed } from "#api/workload/rawstor/volume/immutable-volume.ts";
+import { usesFeature } from "#api/workload/rawstor/volume/volume-features.ts";
 
 import { RawstorError } from "../errors.ts";
 import { systemTime } from "../system-time.ts";

@@ -2,9 +2,9 @@
 // have the volume and tells the layout. A volume without stripes is a list of one.
 import { errorMessage } from "#api/base/index.ts";
 import type { MapStripe, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import type { AttachRequest } from "#api/workload/volume-attachment.ts";
-import { attachmentOf } from "#api/workload/volume-attachment.ts";
-import { stripeIdsOf } from "#api/workload/volume-stripes.ts";
+import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { stripeIdsOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
 import { RawstorError } from "../errors.ts";
 import type { RedundantVolume, RedundantVolumeOptions } from "../volume/redundant-volume.ts";

@@ -1,5 +1,5 @@
 // Collects the results of the parts of a request that goes to one or more stripes.
-import type { StripePiece } from "#api/workload/volume-stripes.ts";
+import type { StripePiece } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { BlockRequest } from "#workloads/core/rawstor/ost/index.ts";
 
 import { NO_DATA } from "../block-request.ts";

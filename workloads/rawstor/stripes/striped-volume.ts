@@ -1,8 +1,12 @@
 // Presents the stripes of a volume as one block device. A request is split at the boundaries of
 // chunks, and its pieces run concurrently. The stripes retry and repair by themselves.
 import { assert } from "#api/base/index.ts";
-import type { StripeLayout, StripePiece } from "#api/workload/volume-stripes.ts";
-import { piecesOf, stripeBytesOf, volumeBytesOf } from "#api/workload/volume-stripes.ts";
+import type { StripeLayout, StripePiece } from "#api/workload/rawstor/volume/volume-stripes.ts";
+import {
+  piecesOf,
+  stripeBytesOf,
+  volumeBytesOf,
+} from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { BlockRequest } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { DeviceHealth, RemoteDevice } from "../block-device.ts";

@@ -1,7 +1,7 @@
 // Reads the encryption, the limits and the export of a volume from the map that mds sends.
 import type { Encryption, VolumeMap } from "#api/gen/rawstor-mds_pb.ts";
 import type { MapEncryption, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
+import { NEW_ENCRYPTION } from "#api/workload/rawstor/volume/volume-access.ts";
 
 import { parseExport } from "./export-messages.ts";
 

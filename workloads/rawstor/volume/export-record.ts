@@ -1,7 +1,7 @@
 // Gives an NBD export what the maps of its open volume remember for it; see volume-export.ts in
 // api/workload.
 import type { ExportClient } from "#api/rawstor/v1alpha1/index.ts";
-import { unacknowledgedLossOf } from "#api/workload/volume-export.ts";
+import { unacknowledgedLossOf } from "#api/workload/rawstor/volume/volume-export.ts";
 
 import { RawstorError } from "../errors.ts";
 import type { OpenedStripes } from "../stripes/open-stripes.ts";

@@ -1,7 +1,7 @@
 // Requests for the layers of one replica. A target that refuses such a request still has all its
 // data, so a refusal is a RawstorError; only a replica that fails throws CopyError.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { usesFeature } from "#api/workload/volume-features.ts";
+import { usesFeature } from "#api/workload/rawstor/volume/volume-features.ts";
 import type {
   LayerInfo,
   ObjectId,

@@ -1,6 +1,6 @@
 // The part of a rebuild that gives a replica the volume's snapshots (docs/design/snapshots.md). It
 // runs while the volume is in use, and while snapshots are taken and deleted.
-import { readyLayers } from "#api/workload/volume-snapshots.ts";
+import { readyLayers } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type {
   DataRegions,
   LayerInfo,

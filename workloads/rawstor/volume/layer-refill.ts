@@ -1,7 +1,7 @@
 // Fills the layers of a current replica again after its target has refused them, because their
 // journal was damaged (docs/design/layers.md). The replica stays current: its live object is right.
 import type { MapSnapshot, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { readyLayers, snapshotsMissingOn } from "#api/workload/volume-snapshots.ts";
+import { readyLayers, snapshotsMissingOn } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { LayerInfo } from "#workloads/core/rawstor/ost/index.ts";
 
 import { RawstorError } from "../errors.ts";

@@ -1,8 +1,8 @@
 // Acquires a volume's lease from mds, which makes this client the only writer and starts a new
 // epoch. If the client asks for it, the same request attaches the volume to the client's node.
-import { VOLUME_FEATURES } from "#api/workload/volume-features.ts";
-import type { MapRefusal } from "#api/workload/volume-map.ts";
-import { isLaterStripe } from "#api/workload/volume-stripes.ts";
+import { VOLUME_FEATURES } from "#api/workload/rawstor/volume/volume-features.ts";
+import type { MapRefusal } from "#api/workload/rawstor/volume/volume-map.ts";
+import { isLaterStripe } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
 import type { RawstorErrorCode } from "../errors.ts";
 import { RawstorError } from "../errors.ts";

@@ -1,6 +1,6 @@
 import { backoffMs, errorMessage } from "#api/base/index.ts";
 import type { MapCopy } from "#api/rawstor/v1alpha1/index.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 
 import { RawstorError } from "../errors.ts";
 import type { BlockRepair } from "./block-repair.ts";

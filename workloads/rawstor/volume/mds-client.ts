@@ -11,11 +11,11 @@ import type {
   SnapshotSpace,
   RawstorMapSpec,
 } from "#api/rawstor/v1alpha1/index.ts";
-import type { SealChange } from "#api/workload/immutable-volume.ts";
-import type { AttachRequest, NodeChange } from "#api/workload/volume-attachment.ts";
-import { featuresOf, missingFeatures } from "#api/workload/volume-features.ts";
-import type { HolderChange, MapRefusal } from "#api/workload/volume-map.ts";
-import type { SnapshotChange } from "#api/workload/volume-snapshots.ts";
+import type { SealChange } from "#api/workload/rawstor/volume/immutable-volume.ts";
+import type { AttachRequest, NodeChange } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { featuresOf, missingFeatures } from "#api/workload/rawstor/volume/volume-features.ts";
+import type { HolderChange, MapRefusal } from "#api/workload/rawstor/volume/volume-map.ts";
+import type { SnapshotChange } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
 import type { DialTarget } from "#workloads/platform/http2/index.ts";
 import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/grpc/index.ts";

@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 
-import { mdsTls } from "#api/workload/mds.ts";
+import { mdsTls } from "#api/workload/rawstor/mds.ts";
 import { isNoSuchFile } from "#workloads/platform/files/index.ts";
 import type { DialTarget } from "#workloads/platform/http2/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";

@@ -2,10 +2,10 @@
 // and installs each new epoch on the replicas before any write that depends on the change is
 // acknowledged.
 import type { MapAttachment, MapCopy, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import type { AttachRequest } from "#api/workload/volume-attachment.ts";
-import { VOLUME_FEATURES } from "#api/workload/volume-features.ts";
-import type { HolderChange } from "#api/workload/volume-map.ts";
-import { copiesIn, IO_WAITS } from "#api/workload/volume-map.ts";
+import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { VOLUME_FEATURES } from "#api/workload/rawstor/volume/volume-features.ts";
+import type { HolderChange } from "#api/workload/rawstor/volume/volume-map.ts";
+import { copiesIn, IO_WAITS } from "#api/workload/rawstor/volume/volume-map.ts";
 import type {
   Incarnation,
   ObjectId,

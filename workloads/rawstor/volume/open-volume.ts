@@ -2,8 +2,8 @@
 import { randomUUID } from "node:crypto";
 
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { isImmutable } from "#api/workload/immutable-volume.ts";
-import type { AttachRequest } from "#api/workload/volume-attachment.ts";
+import { isImmutable } from "#api/workload/rawstor/volume/immutable-volume.ts";
+import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
@@ -26,7 +26,7 @@ import type { RedundantVolumeOptions } from "./redundant-volume.ts";
 
 /** Which volume, and for which client. */
 export interface OpenVolumeOptions {
-  /** host:port of mds; in a cluster `MDS_ADDRESS` of api/workload/mds.ts. */
+  /** host:port of mds; in a cluster `MDS_ADDRESS` of api/workload/rawstor/mds.ts. */
   readonly mds: string;
   readonly volumeId: string;
   /** Name of the node that the client runs on: copies there are read first. */

@@ -2,7 +2,7 @@
 // volume map, connections to the storage targets, and a clock. Simulations supply their own.
 import type { Scheduler } from "#api/base/index.ts";
 import type { MapWork, RawstorMapSpec, SnapshotSpace } from "#api/rawstor/v1alpha1/index.ts";
-import type { HolderChange, MapRefusal } from "#api/workload/volume-map.ts";
+import type { HolderChange, MapRefusal } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { ObjectId, VolumeTarget } from "#workloads/core/rawstor/ost/index.ts";
 
 /** A volume map, together with the name of the node that each of its targets runs on. */

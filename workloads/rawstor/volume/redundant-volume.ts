@@ -1,8 +1,8 @@
 // A replicated volume as a block device. This file connects the volume state machine
 // (workloads/core/rawstor/volume) to the replicas, the volume map and the background maintenance.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import type { ExportClientsChange } from "#api/workload/volume-export.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
+import type { ExportClientsChange } from "#api/workload/rawstor/volume/volume-export.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { BlockRequest } from "#workloads/core/rawstor/ost/index.ts";
 import type { VolumeState } from "#workloads/core/rawstor/volume/index.ts";
 import { startVolume } from "#workloads/core/rawstor/volume/index.ts";

@@ -1,7 +1,7 @@
 // Holds back the retries of a snapshot for which a target has too little room. Each attempt pauses
 // the volume's I/O and raises its epoch, while asking for the free space does neither.
 import type { MapSnapshot } from "#api/rawstor/v1alpha1/index.ts";
-import { NO_ROOM } from "#api/workload/volume-snapshots.ts";
+import { NO_ROOM } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 
 /** A discard lowers the room that is needed, which only another attempt can show. */
 const WAIT_MS_MAX = 30 * 60_000;

@@ -8,7 +8,10 @@ import type {
   SnapshotSchema,
 } from "#api/gen/rawstor-mds_pb.ts";
 import type { MapSnapshot, RawstorMapSpec, SnapshotState } from "#api/rawstor/v1alpha1/index.ts";
-import type { SnapshotChange, SnapshotHolderChange } from "#api/workload/volume-snapshots.ts";
+import type {
+  SnapshotChange,
+  SnapshotHolderChange,
+} from "#api/workload/rawstor/volume/volume-snapshots.ts";
 
 type SnapshotFields = Pick<RawstorMapSpec, "features" | "snapshots">;
 

@@ -4,8 +4,8 @@
 // (docs/design/snapshots.md).
 import { backoffMs } from "#api/base/index.ts";
 import type { MapSnapshot } from "#api/rawstor/v1alpha1/index.ts";
-import { NO_ROOM, readyLayers } from "#api/workload/volume-snapshots.ts";
-import { volumeBytesOf } from "#api/workload/volume-stripes.ts";
+import { NO_ROOM, readyLayers } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { volumeBytesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 
 import { RawstorError } from "../errors.ts";
 import { allEnded } from "./layer-link.ts";

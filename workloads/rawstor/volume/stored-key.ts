@@ -2,8 +2,8 @@
 // targets keep it even if the map was restored from a backup that was made before the first mount,
 // or before a change of the passphrase.
 import type { MapEncryption } from "#api/rawstor/v1alpha1/index.ts";
-import { NEW_ENCRYPTION } from "#api/workload/volume-access.ts";
-import { isNewerWrapping } from "#api/workload/volume-passphrase.ts";
+import { NEW_ENCRYPTION } from "#api/workload/rawstor/volume/volume-access.ts";
+import { isNewerWrapping } from "#api/workload/rawstor/volume/volume-passphrase.ts";
 import type { VolumeMapDocument } from "#workloads/core/rawstor/ost/index.ts";
 import { isRecord } from "#workloads/core/rawstor/ost/index.ts";
 

@@ -1,9 +1,9 @@
 // The layers of one open stripe: the steps that `SnapshotTaker` runs on every stripe, and a regular
 // review that keeps the layers of the current replicas in line with the stripe's own map.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import type { HolderChange } from "#api/workload/volume-map.ts";
-import { copiesIn } from "#api/workload/volume-map.ts";
-import { readyLayers } from "#api/workload/volume-snapshots.ts";
+import type { HolderChange } from "#api/workload/rawstor/volume/volume-map.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
+import { readyLayers } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import type { LayerIdentity, LayerInfo } from "#workloads/core/rawstor/ost/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 

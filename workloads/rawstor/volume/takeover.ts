@@ -2,7 +2,7 @@
 // the previous client by installing a new epoch on the replicas, then resyncs the dirty regions,
 // where an interrupted write may have left the replicas different. If there are many, it leaves
 // them to resync.ts. See docs/design/takeover.md.
-import { copiesIn } from "#api/workload/volume-map.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
 import type { VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 import { TAKEOVER_MS } from "#workloads/core/rawstor/volume/index.ts";
 

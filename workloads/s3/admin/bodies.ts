@@ -1,6 +1,6 @@
 // The bodies of the admin API. They are checked before they reach the index, because every gateway
 // reads them from there with each request.
-import type { S3BackupRecord, S3BucketSettings, S3KeySettings } from "#api/workload/s3-admin.ts";
+import type { S3BackupRecord, S3BucketSettings, S3KeySettings } from "#api/workload/s3/s3-admin.ts";
 
 /** Returns the path of the first value that is wrong. */
 type Check = (value: unknown, path: string) => string | undefined;

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, jest } from "@jest/globals";
 
-import { s3AdminPaths } from "#api/workload/s3-admin.ts";
+import { s3AdminPaths } from "#api/workload/s3/s3-admin.ts";
 import { silentLogger as log } from "#workloads/platform/index.ts";
 
 import { STORE_TUNING } from "../store/context.ts";

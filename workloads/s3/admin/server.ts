@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { TLSSocket } from "node:tls";
 
 import type { Logger } from "#api/base/index.ts";
-import { s3AdminTls } from "#api/workload/s3.ts";
+import { s3AdminTls } from "#api/workload/s3/s3.ts";
 import type { HealthServer, Page } from "#workloads/platform/http/index.ts";
 import { servePages } from "#workloads/platform/http/index.ts";
 import type { TlsFolder } from "#workloads/platform/tls/index.ts";

@@ -1,5 +1,5 @@
 // Operations on buckets. Only the operator creates, configures and deletes them, so these read.
-import { S3_REGION } from "#api/workload/s3.ts";
+import { S3_REGION } from "#api/workload/s3/s3.ts";
 import { element, field } from "#workloads/core/s3/protocol/index.ts";
 
 import type { Bucket } from "../store/object-store.ts";

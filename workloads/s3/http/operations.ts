@@ -1,6 +1,6 @@
 // Runs an operation for an authenticated caller. Access is checked here for all of them: GET and
 // HEAD need Read, every other method ReadWrite.
-import { S3_REGION } from "#api/workload/s3.ts";
+import { S3_REGION } from "#api/workload/s3/s3.ts";
 import type { Operation } from "#workloads/core/s3/protocol/index.ts";
 import { element, renderTextDocument } from "#workloads/core/s3/protocol/index.ts";
 

@@ -1,5 +1,5 @@
 import { assert } from "#api/base/index.ts";
-import type { S3BucketReport, S3StoreReport } from "#api/workload/s3-admin.ts";
+import type { S3BucketReport, S3StoreReport } from "#api/workload/s3/s3-admin.ts";
 import {
   ACCESS_KEY,
   type AccessKeyEntry,

@@ -1,6 +1,6 @@
 // The entries of the index that belong to the sweeper: its election, the report of its last scan,
 // and what the operator has told it about backups.
-import type { S3BackupRecord, S3ScanReport } from "#api/workload/s3-admin.ts";
+import type { S3BackupRecord, S3ScanReport } from "#api/workload/s3/s3-admin.ts";
 import { plainCodec, STORE_KEY } from "#workloads/core/s3/layout/entries.ts";
 
 import { IndexError } from "../index/port.ts";

@@ -1,6 +1,6 @@
 // Calls a method: sends it under an idempotency key, retries passing faults with the same key, and
 // follows a 202 to the result of a durable method.
-import { TYPED_JSON } from "#api/workload/typed-json.ts";
+import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
 import type { Fault } from "./errors.ts";
 import { CallError, faultOf, networkFault } from "./errors.ts";

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 import { build } from "esbuild";
 
-import { TYPED_JSON } from "#api/workload/typed-json.ts";
+import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
 import type { OaaSObject } from "../classes/index.ts";
 import type { ConnectOptions } from "./index.ts";

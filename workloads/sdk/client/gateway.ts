@@ -1,5 +1,5 @@
 // The connection to a gateway: addresses, credentials, and the bodies of requests and results.
-import { TYPED_JSON } from "#api/workload/typed-json.ts";
+import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
 import { decodeValue } from "../classes/state/revive.ts";
 import { encodeValue } from "../classes/state/values.ts";

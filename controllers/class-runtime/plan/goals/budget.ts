@@ -5,7 +5,7 @@
 import type { ResourceRequirements } from "#api/meta/index.ts";
 import type { ClassRuntimeSpec } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveClassRuntime } from "#api/oaas/v1alpha1/index.ts";
-import { ODGM_RESOURCES } from "#api/workload/odgm-sizing.ts";
+import { ODGM_RESOURCES } from "#api/workload/oaas/programs/odgm-sizing.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { invalid } from "#controllers/objects/index.ts";
 

@@ -15,7 +15,7 @@ import type {
   OdgmCollection,
 } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveEnforcement, effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { collectionNames, podOwnerName } from "#api/workload/odgm-names.ts";
+import { collectionNames, podOwnerName } from "#api/workload/oaas/programs/odgm-names.ts";
 
 import { functionChildName } from "../../render/names.ts";
 import { judgeWorkload, readySinceMs } from "../../status/workload.ts";

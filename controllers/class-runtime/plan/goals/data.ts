@@ -1,8 +1,8 @@
 // What the data of a class needs to meet its goals: more replicas for availability, more partitions
 // for load. Neither is ever lowered, so a step is proposed only if the figures show that it helps.
 
-import { DATA_REPLICAS_MAX, PARTITION_RPS } from "#api/workload/odgm-sizing.ts";
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { DATA_REPLICAS_MAX, PARTITION_RPS } from "#api/workload/oaas/programs/odgm-sizing.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 import { counted } from "#controllers/objects/index.ts";
 
 import type { PartitionFigures } from "./figures.ts";

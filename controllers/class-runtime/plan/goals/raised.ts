@@ -5,8 +5,8 @@
 
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import type { EnforcementDimension, NfrDecision } from "#api/oaas/v1alpha1/index.ts";
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
-import { DATA_REPLICAS_MAX } from "#api/workload/odgm-sizing.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
+import { DATA_REPLICAS_MAX } from "#api/workload/oaas/programs/odgm-sizing.ts";
 import { compareText, present } from "#controllers/objects/index.ts";
 
 import type { ObservedRuntime } from "../observed.ts";

@@ -4,8 +4,8 @@ import type { CollectionSpec, GridClass } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { gridClassOf } from "#api/workload/grid.ts";
-import { GRID_POSITIONS_MAX } from "#api/workload/odgm.ts";
+import { gridClassOf } from "#api/workload/oaas/programs/grid.ts";
+import { GRID_POSITIONS_MAX } from "#api/workload/oaas/programs/odgm.ts";
 
 import { ADOPT_IDENTITY } from "../lost-identity.ts";
 import type { Observed } from "../observed.ts";

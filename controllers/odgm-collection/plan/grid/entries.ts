@@ -7,7 +7,7 @@ import type { CollectionSpec, Grid, GridClass } from "#api/gen/oaas-admin_pb.ts"
 import { CollectionSpecSchema, GridClassSchema, GridSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollectionSpec, ShardType } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { GRID_POSITIONS_MAX } from "#api/workload/odgm.ts";
+import { GRID_POSITIONS_MAX } from "#api/workload/oaas/programs/odgm.ts";
 
 import { entryOf, planClass, planView } from "./class.ts";
 import type { ObservedClass } from "./observed.ts";

@@ -12,7 +12,7 @@ import {
   StoreState,
 } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollectionSpec } from "#api/oaas/v1alpha1/index.ts";
-import { GRID_POSITIONS_MAX } from "#api/workload/odgm.ts";
+import { GRID_POSITIONS_MAX } from "#api/workload/oaas/programs/odgm.ts";
 import { expectGolden } from "#test/support/golden.ts";
 
 import { renderShared } from "../../render.ts";

@@ -1,7 +1,7 @@
 // Restores the meta group from the generation that members serve, after all its voters were lost.
 // A site that was given up may still run, so no remaining member may be able to hear it.
 import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import { memberWord } from "../groups.ts";
 import type { Known } from "../meta.ts";

@@ -5,8 +5,8 @@ import { create } from "@bufbuild/protobuf";
 import type { CollectionMember, CollectionSite, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSiteSchema } from "#api/gen/oaas-admin_pb.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { objectIdsOf } from "#api/workload/object-ids.ts";
-import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
+import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import type { WantedCollection } from "../assignment.ts";
 import { sortedFunctions } from "../assignment.ts";

@@ -2,7 +2,7 @@
 // stores, so a history is recognized by its founder and not by the identity of a store.
 import type { CollectionSpec, MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
-import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import type { Known } from "../meta.ts";
 import { ofVoters } from "../meta.ts";

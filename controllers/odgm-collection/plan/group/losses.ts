@@ -6,7 +6,7 @@ import type {
 } from "#api/gen/oaas-admin_pb.ts";
 import { RaftRole, ShardState } from "#api/gen/oaas-admin_pb.ts";
 import type { SiteLoss } from "#api/oaas/v1alpha1/index.ts";
-import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import type { Known } from "../meta.ts";
 import type { ObservedGroup } from "./observed.ts";

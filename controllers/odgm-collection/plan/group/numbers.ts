@@ -1,7 +1,7 @@
 // The number of each site. The generation is the authority; while it is unknown, the group's status
 // remembers it. A new site gets a number only when it is certain which numbers were ever used.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { collectionNames } from "#api/workload/odgm-names.ts";
+import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 
 import type { MemberSeen } from "../observed.ts";
 import type { ObservedGroup, ObservedSite, ObservedSites } from "./observed.ts";

@@ -4,7 +4,7 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmGroup } from "#api/oaas/v1alpha1/index.ts";
-import { firstOrdinalOf } from "#api/workload/odgm-sites.ts";
+import { firstOrdinalOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import type { FieldRefusal, Problem } from "#controllers/objects/index.ts";
 import { invalid, refusalOf } from "#controllers/objects/index.ts";
 

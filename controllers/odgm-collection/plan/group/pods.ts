@@ -1,6 +1,6 @@
 // How many data pods each site runs.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { firstOrdinalOf, siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { firstOrdinalOf, siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import type { Layout, LayoutSite } from "./layout.ts";
 import { countOf } from "./layout.ts";

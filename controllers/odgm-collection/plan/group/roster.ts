@@ -3,8 +3,8 @@
 // has released it, or if its site was given up. Silence changes nothing.
 import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { SiteStore } from "#api/oaas/v1alpha1/index.ts";
-import { memberAddresses } from "#api/workload/odgm-names.ts";
-import { firstOrdinalOf, siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { memberAddresses } from "#api/workload/oaas/programs/odgm-names.ts";
+import { firstOrdinalOf, siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import type { FormattedMember } from "../assignment.ts";
 import { ACCEPT_DATA_LOSS } from "../generation.ts";

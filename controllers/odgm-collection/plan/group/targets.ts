@@ -1,5 +1,5 @@
 // Which members the group asks, before it knows the generation.
-import { firstOrdinalOf } from "#api/workload/odgm-sites.ts";
+import { firstOrdinalOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import type { NumberedSite } from "./numbers.ts";
 import { numberSites } from "./numbers.ts";

@@ -1,7 +1,7 @@
 // The voters of the meta group. Three or more sites have one voter each, three or five in all.
 // Fewer sites keep all voters in the first, so that `Adopt` can recover from its loss.
 import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import { metaVoterCount } from "../assignment.ts";
 import { mayTakeOver } from "../site-placement.ts";

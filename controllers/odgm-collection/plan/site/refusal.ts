@@ -3,8 +3,8 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { FieldProblem } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import type { ReplicationGroup } from "#api/oaas/v1alpha1/index.ts";
-import { collectionNames } from "#api/workload/odgm-names.ts";
-import { siteNumberOf } from "#api/workload/odgm-sites.ts";
+import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
+import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import { groupProblems, invalid } from "#controllers/objects/index.ts";
 
 import type { IdentityRecord, Observed } from "../observed.ts";

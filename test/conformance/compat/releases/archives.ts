@@ -4,6 +4,7 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 
+import { pathInRelease } from "#test/support/moved-files.ts";
 import type { Release } from "#test/support/releases.ts";
 
 /** Path of a file or folder that this release wrote. */
@@ -30,5 +31,5 @@ export function clockAfter(dataDir: string): string {
 
 /** Loads a module from the sources of a release. The caller states its type. */
 export async function importFrom<Module>(root: string, path: string): Promise<Module> {
-  return (await import(pathToFileURL(join(root, path)).href)) as Module;
+  return (await import(pathToFileURL(pathInRelease(root, path)).href)) as Module;
 }

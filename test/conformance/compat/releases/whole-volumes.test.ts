@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it } from "@jest/globals";
 
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { LATER_RELEASES, type Release } from "#test/support/releases.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { openVolume, type VolumeKeys } from "#workloads/rawstor/index.ts";

@@ -2,8 +2,8 @@
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import type * as Access from "#api/workload/volume-access.ts";
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import type * as Access from "#api/workload/rawstor/volume/volume-access.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type * as Rawstor from "#workloads/rawstor/index.ts";
 
@@ -37,7 +37,7 @@ export async function recordWholeVolume(
     "test/conformance/mds/volume-bed.ts",
   );
   const { openVolume } = await importFrom<typeof Rawstor>(root, "workloads/rawstor/index.ts");
-  const { NEW_ENCRYPTION } = await importFrom<typeof Access>(root, "api/workload/volume-access.ts");
+  const { NEW_ENCRYPTION } = await importFrom<typeof Access>(root, "api/workload/rawstor/volume/volume-access.ts");
   const bed = await startVolumeBed(1, SIZE_BYTES);
   const snapshot = async (id: string): Promise<void> => {
     await bed.store.change(ID, { kind: "request-snapshot", snapshot: { id, name: id } });

@@ -1,5 +1,5 @@
 // The project that Schemathesis runs against, and the objects, files and calls that it finds there.
-import type { CallPage } from "#api/workload/call-inspection.ts";
+import type { CallPage } from "#api/workload/oaas/calls/call-inspection.ts";
 
 /** The class. Its inputs are recursive at the root and in a definition. */
 export const CART = `import { method, OaaSObject } from "oaas";

@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { stop as stopEsbuild } from "esbuild";
 
 import { RaftRole } from "#api/gen/oaas-admin_pb.ts";
-import { renderFunctionEnv } from "#api/workload/function.ts";
-import { RUNNER_ENV } from "#api/workload/runner.ts";
+import { renderFunctionEnv } from "#api/workload/oaas/programs/function.ts";
+import { RUNNER_ENV } from "#api/workload/oaas/programs/runner.ts";
 import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { checkSource } from "#workloads/runner/check.ts";

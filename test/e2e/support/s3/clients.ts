@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 import { GetObjectCommand, paginateListObjectsV2, S3Client } from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
 
-import { s3KeyEntries } from "#api/workload/s3.ts";
+import { s3KeyEntries } from "#api/workload/s3/s3.ts";
 import { ensureCondaProgram } from "#test/support/conda.ts";
 
 const ATTEMPTS = 12;

@@ -5,8 +5,8 @@ import { join } from "node:path";
 
 import type { Pod } from "kubernetes-types/core/v1.js";
 
-import { GATEWAY_PORTS } from "#api/workload/gateway.ts";
-import { RELAY_PORTS } from "#api/workload/relay.ts";
+import { GATEWAY_PORTS } from "#api/workload/oaas/programs/gateway.ts";
+import { RELAY_PORTS } from "#api/workload/oaas/programs/relay.ts";
 import { API_PORT } from "#hack/cluster/engines/local/layout.ts";
 import { nameInCheckout, openCluster } from "#hack/cluster/index.ts";
 import { together } from "#hack/cluster/wait.ts";

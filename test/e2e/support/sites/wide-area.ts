@@ -1,7 +1,7 @@
 // The network between local clusters. Each cluster has one public address, on which no program
 // listens: iptables rules in the other clusters' nodes rewrite it to delaying proxies on the host,
 // and drop every other packet for that cluster. The host's own firewall stays as it is.
-import { RELAY_PORTS } from "#api/workload/relay.ts";
+import { RELAY_PORTS } from "#api/workload/oaas/programs/relay.ts";
 import { API_PORT } from "#hack/cluster/engines/local/layout.ts";
 import { SlowLink } from "#test/support/slow-link.ts";
 

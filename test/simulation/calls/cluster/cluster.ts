@@ -2,8 +2,8 @@
 // the entry points of the real programs.
 import type { Logger } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
-import { GATEWAY_ENV, GATEWAY_ENV_PREFIX } from "#api/workload/gateway.ts";
-import { ODGM_ENV } from "#api/workload/odgm.ts";
+import { GATEWAY_ENV, GATEWAY_ENV_PREFIX } from "#api/workload/oaas/programs/gateway.ts";
+import { ODGM_ENV } from "#api/workload/oaas/programs/odgm.ts";
 import type { Embedding } from "#workloads/gateway/program.ts";
 
 import { Disk } from "../machine/disk.ts";

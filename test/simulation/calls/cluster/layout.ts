@@ -5,10 +5,10 @@ import type { CollectionSpec, PartitionAssignment } from "#api/gen/oaas-admin_pb
 import { CollectionSpecSchema, PartitionAssignmentSchema } from "#api/gen/oaas-admin_pb.ts";
 import type { ClsRouting } from "#api/gen/oprc-route_pb.ts";
 import { ClsRoutingSchema, Partitioning } from "#api/gen/oprc-route_pb.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
-import { callTimeoutOf } from "#api/workload/code.ts";
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
-import { STORED_CALLS_OPTION } from "#api/workload/options.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
+import { callTimeoutOf } from "#api/workload/oaas/classes/code.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
+import { STORED_CALLS_OPTION } from "#api/workload/oaas/programs/options.ts";
 import { evenSlots } from "#workloads/core/grid/slots/index.ts";
 
 import { METHOD_MS } from "../program/interpreter.ts";

@@ -4,8 +4,9 @@ import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 
-import type * as GatewayEnv from "#api/workload/gateway.ts";
-import type * as OdgmEnv from "#api/workload/odgm.ts";
+import type * as GatewayEnv from "#api/workload/oaas/programs/gateway.ts";
+import type * as OdgmEnv from "#api/workload/oaas/programs/odgm.ts";
+import { pathInRelease } from "#test/support/moved-files.ts";
 import type * as Gateway from "#workloads/gateway/program.ts";
 import type * as Table from "#workloads/gateway/routing/table.ts";
 import type * as MemberTime from "#workloads/odgm/base/member-clock.ts";
@@ -36,9 +37,9 @@ export interface Versions {
 /** Loads the tree at `root`. Call it once per tree, before anything else imports its programs. */
 export async function loadProduct(root: string) {
   const load = <T>(path: string): Promise<T> => {
+    const file = pathInRelease(root, path);
     // Releases up to 28b0dd5a have no folder `host`.
-    const found = existsSync(join(root, path)) ? path : path.replace("/host/", "/");
-    return import(join(root, found)) as Promise<T>;
+    return import(existsSync(file) ? file : join(root, path.replace("/host/", "/"))) as Promise<T>;
   };
   // Each call would start monitors of the real process that never end.
   const metrics = createRequire(join(root, "package.json"))("prom-client") as object;
@@ -55,8 +56,8 @@ export async function loadProduct(root: string) {
   if (existsSync(join(root, PURGES))) pacePurges(await load<typeof Purges>(PURGES), purges);
   const { randomText } = await load<typeof RandomText>("workloads/odgm/base/random-text.ts");
   return {
-    ...(await load<typeof OdgmEnv>("api/workload/odgm.ts")),
-    ...(await load<typeof GatewayEnv>("api/workload/gateway.ts")),
+    ...(await load<typeof OdgmEnv>("api/workload/oaas/programs/odgm.ts")),
+    ...(await load<typeof GatewayEnv>("api/workload/oaas/programs/gateway.ts")),
     ...(await load<typeof Odgm>("workloads/odgm/process/odgm.ts")),
     ...(await load<typeof DataDir>("workloads/odgm/storage/data-dir.ts")),
     ...(await load<typeof Gateway>("workloads/gateway/program.ts")),

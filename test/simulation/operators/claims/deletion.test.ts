@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it } from "@jest/globals";
 
 import { ANNOTATIONS } from "#api/meta/index.ts";
 import { RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
-import { claimVolumeMetadata } from "#api/workload/claim-volume.ts";
+import { claimVolumeMetadata } from "#api/workload/rawstor/claim-volume.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";

@@ -1,7 +1,7 @@
 // What the CSI controller cleans up after claims that were deleted before they were bound.
 import { afterEach, beforeEach, describe, expect, it } from "@jest/globals";
 
-import { claimVolumeMetadata } from "#api/workload/claim-volume.ts";
+import { claimVolumeMetadata } from "#api/workload/rawstor/claim-volume.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";

@@ -7,8 +7,8 @@ import {
   CreateVolumeRequestSchema,
   ListSnapshotsRequestSchema,
 } from "#api/gen/csi_pb.ts";
-import { VOLUME_FEATURES } from "#api/workload/volume-features.ts";
-import { NO_ROOM, SNAPSHOTS_MAX } from "#api/workload/volume-snapshots.ts";
+import { VOLUME_FEATURES } from "#api/workload/rawstor/volume/volume-features.ts";
+import { NO_ROOM, SNAPSHOTS_MAX } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it } from "@jest/globals";
 
 import { RAWSTOR_MAP, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
-import { IO_WAITS } from "#api/workload/volume-map.ts";
+import { IO_WAITS } from "#api/workload/rawstor/volume/volume-map.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 
 import { ClaimWorld, GIB, MDS_POD, SHOP } from "./world.ts";

@@ -3,10 +3,10 @@
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { RawstorMap, RawstorVolume } from "#api/rawstor/v1alpha1/index.ts";
 import { OST_TARGET, RAWSTOR_MAP, RAWSTOR_VOLUME } from "#api/rawstor/v1alpha1/index.ts";
-import { claimVolumeMetadata } from "#api/workload/claim-volume.ts";
-import { CSI_DRIVER_NAME } from "#api/workload/csi.ts";
-import type { MapChange } from "#api/workload/volume-map.ts";
-import { changeMap } from "#api/workload/volume-map.ts";
+import { claimVolumeMetadata } from "#api/workload/rawstor/claim-volume.ts";
+import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
+import type { MapChange } from "#api/workload/rawstor/volume/volume-map.ts";
+import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
 import { MAP, VOLUME } from "#controllers/rawstor-volume/observe.ts";
 import { rawstorVolumeController } from "#controllers/rawstor-volume/reconcile.ts";
 import type { KubeObject, Live } from "#controllers/runtime/index.ts";

@@ -1,5 +1,5 @@
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { gridClassOf } from "#api/workload/grid.ts";
+import { gridClassOf } from "#api/workload/oaas/programs/grid.ts";
 import type { Invariant } from "#controllers/runtime/testing/index.ts";
 
 import type { World } from "../world/world.ts";

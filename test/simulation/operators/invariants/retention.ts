@@ -1,7 +1,7 @@
 import type { Invariant } from "#controllers/runtime/testing/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { collectionNames } from "#api/workload/odgm-names.ts";
+import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import type { Live } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 

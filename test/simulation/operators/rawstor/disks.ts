@@ -1,8 +1,8 @@
 import type { StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { Pod, Service } from "kubernetes-types/core/v1.js";
 
-import type { OstStatus } from "#api/workload/ost.ts";
-import { ostExitCodes, settingsOfEnv } from "#api/workload/ost.ts";
+import type { OstStatus } from "#api/workload/rawstor/ost.ts";
+import { ostExitCodes, settingsOfEnv } from "#api/workload/rawstor/ost.ts";
 import type { CloseDisk, OpenDisk } from "#controllers/ost-target/plan/plan.ts";
 import type { Live, ObjectKey } from "#controllers/runtime/index.ts";
 import { keyOf, KINDS } from "#controllers/runtime/index.ts";

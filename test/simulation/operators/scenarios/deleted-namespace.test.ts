@@ -1,7 +1,7 @@
 // A package is applied beside the retained volume of its grid, as after its namespace was deleted.
 import { expect, it } from "@jest/globals";
 
-import { collectionNames } from "#api/workload/odgm-names.ts";
+import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 import { gridName } from "#controllers/opackage/plan/grids.ts";
 import type { KubeObject } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";

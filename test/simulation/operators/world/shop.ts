@@ -1,7 +1,7 @@
 // A package whose classes share one grid, and what people do to it.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollection, OPackageDeployment } from "#api/oaas/v1alpha1/index.ts";
-import { gridClassOf } from "#api/workload/grid.ts";
+import { gridClassOf } from "#api/workload/oaas/programs/grid.ts";
 import type { Live } from "#controllers/runtime/index.ts";
 import { KINDS } from "#controllers/runtime/index.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";

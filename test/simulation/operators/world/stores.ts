@@ -18,8 +18,8 @@ import {
   ShardStatusSchema,
   StoreState,
 } from "#api/gen/oaas-admin_pb.ts";
-import { objectIdsOf } from "#api/workload/object-ids.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { checkSpec, checkTransition, PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 
 /** How a store was formatted. */

@@ -3,8 +3,8 @@
 // - `missing`: every current copy has every snapshot that became Ready and was not deleted.
 // - `changed`: such a snapshot has the same content on every current copy, for ever.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
-import { piecesOf, stripeBytesOf } from "#api/workload/volume-stripes.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { piecesOf, stripeBytesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 
 import type { History } from "../history.ts";

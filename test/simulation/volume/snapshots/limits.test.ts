@@ -2,7 +2,7 @@
 import { expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { Dice } from "#controllers/runtime/testing/index.ts";
 import { BEFORE_SNAPSHOT_MS, SnapshotTaker } from "#workloads/rawstor/volume/snapshot-taker.ts";
 

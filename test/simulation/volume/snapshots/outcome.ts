@@ -1,5 +1,5 @@
 // What must hold once the faults have ended and the volume has had time to recover.
-import { readyLayers } from "#api/workload/volume-snapshots.ts";
+import { readyLayers } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 
 import type { SimDisk } from "../sim-disk.ts";
 import { wholenessOf } from "../world.ts";

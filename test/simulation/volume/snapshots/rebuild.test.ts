@@ -1,8 +1,8 @@
 // Rebuilds on slow disks and large volumes. All times are virtual.
 import { describe, expect, it, jest } from "@jest/globals";
 
-import { copiesIn } from "#api/workload/volume-map.ts";
-import { readyLayers } from "#api/workload/volume-snapshots.ts";
+import { copiesIn } from "#api/workload/rawstor/volume/volume-map.ts";
+import { readyLayers } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { Throttle } from "#workloads/rawstor/volume/throttle.ts";
 
 import { SimTime } from "../sim-time.ts";

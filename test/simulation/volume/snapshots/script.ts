@@ -1,5 +1,5 @@
 // Building blocks of tests that script what happens to a volume with snapshots.
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
 import { Dice } from "#controllers/runtime/testing/index.ts";
 
 import { unfinished } from "./outcome.ts";

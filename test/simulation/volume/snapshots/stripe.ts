@@ -1,7 +1,7 @@
 // One stripe of the simulated volume: its map and three targets of its own.
-import { newMap } from "#api/workload/volume-map.ts";
-import type { StripeLayout } from "#api/workload/volume-stripes.ts";
-import { stripeBytesOf, stripeIdOf } from "#api/workload/volume-stripes.ts";
+import { newMap } from "#api/workload/rawstor/volume/volume-map.ts";
+import type { StripeLayout } from "#api/workload/rawstor/volume/volume-stripes.ts";
+import { stripeBytesOf, stripeIdOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 
 import type { FaultWorld } from "../faults.ts";

@@ -1,6 +1,6 @@
 // What users do with the volume. They work slowly most of the time, and in bursts while a target
 // works on layers, because only then can a write race with that work.
-import { piecesOf } from "#api/workload/volume-stripes.ts";
+import { piecesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import { CHECKSUM_BLOCK_BYTES } from "#workloads/core/rawstor/ost/index.ts";
 import type { RemoteDevice } from "#workloads/rawstor/block-device.ts";

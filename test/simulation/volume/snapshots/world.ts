@@ -1,10 +1,10 @@
 // The world of one seed: a volume of one to three stripes, the clients that open it through the
 // real wrapper, and the requests for snapshots. Everything follows from the seed.
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { attachmentOf } from "#api/workload/volume-attachment.ts";
-import { changeMap } from "#api/workload/volume-map.ts";
-import { snapshotOf } from "#api/workload/volume-snapshots.ts";
-import { stripeBytesOf } from "#api/workload/volume-stripes.ts";
+import { attachmentOf } from "#api/workload/rawstor/volume/volume-attachment.ts";
+import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";
+import { snapshotOf } from "#api/workload/rawstor/volume/volume-snapshots.ts";
+import { stripeBytesOf } from "#api/workload/rawstor/volume/volume-stripes.ts";
 import type { Dice } from "#controllers/runtime/testing/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { RawstorError } from "#workloads/rawstor/index.ts";

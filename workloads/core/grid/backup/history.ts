@@ -4,7 +4,7 @@
 // empty data never push out those of the data that was lost.
 import { utf8Encode } from "#api/base/index.ts";
 import { sha256 } from "#api/meta/index.ts";
-import type { BackupOwner } from "#api/workload/backup.ts";
+import type { BackupOwner } from "#api/workload/oaas/programs/backup.ts";
 
 import type { BackupCollection, BackupHistory, BackupManifest } from "./manifest.ts";
 import { outdatedBackups } from "./manifest.ts";

@@ -1,6 +1,6 @@
 // The manifest of a backup: what is in it, and by which checksums its files are known.
-import type { BackupOwner } from "#api/workload/backup.ts";
-import { hasCallFormat } from "#api/workload/call-format.ts";
+import type { BackupOwner } from "#api/workload/oaas/programs/backup.ts";
+import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 
 /**
  * Newest version of the layout and of the files. A newer one is refused, an older one is read.

@@ -1,6 +1,11 @@
 // Headers that only a class may set, because they make members store or keep something.
-import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
-import { ORIGIN_HEADER, OWNER_HEADER, parseDelivery, parseOwner } from "#api/workload/owners.ts";
+import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
+import {
+  ORIGIN_HEADER,
+  OWNER_HEADER,
+  parseDelivery,
+  parseOwner,
+} from "#api/workload/oaas/calls/owners.ts";
 
 import { isIdempotencyKey } from "./identity.ts";
 import { SEAL_HEADER, sealOf } from "./seal.ts";

@@ -1,8 +1,8 @@
 // How a call over REST or gRPC says what comes beside its request: HTTP headers, or gRPC metadata
 // of the same names.
-import { isNamespace, NAMESPACE_HEADER } from "#api/workload/class-address.ts";
-import type { Retrier } from "#api/workload/durable.ts";
-import { parseRetrier, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
+import { isNamespace, NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
+import type { Retrier } from "#api/workload/oaas/calls/durable.ts";
+import { parseRetrier, RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 
 import { readClassHeaders } from "./class-headers.ts";

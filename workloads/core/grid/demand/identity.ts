@@ -1,6 +1,6 @@
 // By what a repeated write is recognised, and by what an exclusive call proves that it is still the
 // newest one of its object.
-import { escapeId, unescapeId } from "#api/workload/object-ids.ts";
+import { escapeId, unescapeId } from "#api/workload/oaas/classes/object-ids.ts";
 
 import type { SessionIdentity } from "../raft/index.ts";
 import type { ObjectWrite } from "../store/index.ts";

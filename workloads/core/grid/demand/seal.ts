@@ -1,6 +1,6 @@
 // A seal makes a refusal final. The caller repeats the refused call with its key and this header,
 // and the target stores the refusal as the key's result, so that no retry of the call can commit.
-import { unescapeId } from "#api/workload/object-ids.ts";
+import { unescapeId } from "#api/workload/oaas/classes/object-ids.ts";
 
 /** The reason, a space, and the percent-encoded message. Gateways accept it only from classes. */
 export const SEAL_HEADER = "x-oprc-seal";

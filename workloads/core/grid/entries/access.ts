@@ -2,9 +2,9 @@
 // may not use are left out of whole objects, and refused where they are named. The access of an
 // entry also covers the rows of a table with that name, if the class or the object has tables.
 import type { Access } from "#api/oaas/v1alpha1/index.ts";
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
-import { MEMBERS } from "#api/workload/collections.ts";
-import { ROW_SEPARATOR } from "#api/workload/tables.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
+import { MEMBERS } from "#api/workload/oaas/classes/collections.ts";
+import { ROW_SEPARATOR } from "#api/workload/oaas/classes/tables.ts";
 import { mayCall } from "#workloads/core/grid/demand/index.ts";
 import type { Entry, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { tableOf } from "#workloads/core/grid/store/index.ts";

@@ -2,8 +2,8 @@
 // write as its terms: only where the write takes effect is known whether the object exists.
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { KeyType } from "#api/oaas/v1alpha1/index.ts";
-import { MEMBER_PREFIX } from "#api/workload/collections.ts";
-import { ENTRY_WANTED, isEntryValue } from "#api/workload/entry-values.ts";
+import { MEMBER_PREFIX } from "#api/workload/oaas/classes/collections.ts";
+import { ENTRY_WANTED, isEntryValue } from "#api/workload/oaas/classes/entry-values.ts";
 import type { Entry, ObjectWrite, WriteTerms } from "#workloads/core/grid/store/index.ts";
 import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 

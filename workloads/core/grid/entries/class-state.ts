@@ -7,8 +7,8 @@ import type {
   RelatedClass,
   StateType,
 } from "#api/oaas/v1alpha1/index.ts";
-import { MEMBERS } from "#api/workload/collections.ts";
-import { entryValueOfJson } from "#api/workload/entry-values.ts";
+import { MEMBERS } from "#api/workload/oaas/classes/collections.ts";
+import { entryValueOfJson } from "#api/workload/oaas/classes/entry-values.ts";
 import type { Entry } from "#workloads/core/grid/store/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";

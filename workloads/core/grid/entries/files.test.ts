@@ -1,7 +1,7 @@
 import { expect, it } from "@jest/globals";
 
 import { utf8Encode } from "#api/base/index.ts";
-import { isEntryValue } from "#api/workload/entry-values.ts";
+import { isEntryValue } from "#api/workload/oaas/classes/entry-values.ts";
 
 import { blobOwnerOf, commitProblem, issueBlobName } from "./files.ts";
 

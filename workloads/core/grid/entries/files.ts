@@ -1,4 +1,4 @@
-// Binds the names of blobs to their entries (api/workload/files.ts). A caller who may write one
+// Binds the names of blobs to their entries (api/workload/oaas/classes/files.ts). A caller who may write one
 // object could otherwise read another's file, by storing its name and asking for a URL.
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import { sha256 } from "#api/meta/index.ts";
@@ -8,7 +8,7 @@ import {
   encodeBlobName,
   FILE_COMMIT_MS,
   parseBlobName,
-} from "#api/workload/files.ts";
+} from "#api/workload/oaas/classes/files.ts";
 
 import { partsOf } from "./check.ts";
 

@@ -4,7 +4,7 @@ import { base64Encode } from "@bufbuild/protobuf/wire";
 
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { KeyType } from "#api/oaas/v1alpha1/index.ts";
-import { entryValueOfJson } from "#api/workload/entry-values.ts";
+import { entryValueOfJson } from "#api/workload/oaas/classes/entry-values.ts";
 
 /** The JSON value of an entry: bytes that are no text are base64. */
 export function jsonOfEntry(

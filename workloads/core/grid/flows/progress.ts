@@ -1,6 +1,6 @@
-import { encodeExactJson } from "#api/workload/exact-json.ts";
-import type { Flow, FlowStep } from "#api/workload/flow/index.ts";
-import { evaluate } from "#api/workload/flow/index.ts";
+import { encodeExactJson } from "#api/workload/oaas/classes/exact-json.ts";
+import type { Flow, FlowStep } from "#api/workload/oaas/flow/index.ts";
+import { evaluate } from "#api/workload/oaas/flow/index.ts";
 import { backoffMs, errorMessage } from "#api/base/index.ts";
 
 /** What a flow runs on. */

@@ -3,7 +3,7 @@
 // escaped object. The key comes first, so that a lookup without the object is a range.
 //
 // Calls on the class, and all calls of call format 1, are stored under the key alone.
-import { escapeId } from "#api/workload/object-ids.ts";
+import { escapeId } from "#api/workload/oaas/classes/object-ids.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import { parseKey } from "#workloads/core/grid/store/index.ts";

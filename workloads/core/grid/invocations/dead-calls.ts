@@ -8,7 +8,7 @@
 //   fingerprint  one character per byte of:
 //                call id | error | is whole u8 | invocation | count | (step name | result)*
 import { assert } from "#api/base/index.ts";
-import { escapeId } from "#api/workload/object-ids.ts";
+import { escapeId } from "#api/workload/oaas/classes/object-ids.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import { byteText, textBytes } from "#workloads/core/grid/store/index.ts";
 

@@ -9,7 +9,7 @@ import {
   STEP_BYTES_MAX,
   STEPS_BYTES_MAX,
   STEPS_MAX,
-} from "#api/workload/durable.ts";
+} from "#api/workload/oaas/calls/durable.ts";
 import type { MoveCommand, RecordReader } from "#workloads/core/grid/moves/index.ts";
 
 import type { InvocationCommand, InvocationOutcome } from "./commands.ts";

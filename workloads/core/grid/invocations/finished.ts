@@ -1,5 +1,5 @@
 // Lists the durable calls that have ended, for as long as their results are kept.
-import { escapeId } from "#api/workload/object-ids.ts";
+import { escapeId } from "#api/workload/oaas/classes/object-ids.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import type { StoreRange } from "#workloads/core/grid/store/index.ts";

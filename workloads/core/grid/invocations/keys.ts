@@ -13,7 +13,7 @@
 //
 // Times are milliseconds as twelve hexadecimal digits, so the indexes sort by time. Durable calls
 // have an index of their own, so that no number of them hides an alarm from the queue.
-import { escapeId } from "#api/workload/object-ids.ts";
+import { escapeId } from "#api/workload/oaas/classes/object-ids.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import type { StoreRange } from "#workloads/core/grid/store/index.ts";
 import { parseKey } from "#workloads/core/grid/store/index.ts";

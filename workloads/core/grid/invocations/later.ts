@@ -1,8 +1,8 @@
 // Calls that a write queues for later, in the same record as what it changes: to another object, or
 // to its own when a time has come. Each has a name in its object; a new one takes the place of that
 // with the same name.
-import { escapeId } from "#api/workload/object-ids.ts";
-import { ALARM_NAME_PREFIX } from "#api/workload/write-limits.ts";
+import { escapeId } from "#api/workload/oaas/classes/object-ids.ts";
+import { ALARM_NAME_PREFIX } from "#api/workload/oaas/calls/write-limits.ts";
 import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import type { LaterCall } from "#workloads/core/grid/store/index.ts";
 

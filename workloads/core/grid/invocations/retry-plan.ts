@@ -2,7 +2,7 @@
 import type { Rng } from "#api/base/index.ts";
 import { backoffMs } from "#api/base/index.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { DURABLE_RETRY_MS } from "#api/workload/durable.ts";
+import { DURABLE_RETRY_MS } from "#api/workload/oaas/calls/durable.ts";
 
 import type { DurableOrigin } from "./invocation.ts";
 

@@ -6,7 +6,7 @@
 //
 // The length keeps the keys of one call apart from those of a call whose id extends its id.
 import { assert, utf8Decode } from "#api/base/index.ts";
-import { journalLimits } from "#api/workload/durable.ts";
+import { journalLimits } from "#api/workload/oaas/calls/durable.ts";
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";

@@ -1,7 +1,7 @@
 // What the generation of a grid may say, and what may follow it. The generation of each class is
 // checked by the rules for a collection (rules.ts), which the caller passes in.
 import type { CollectionSpec, Grid } from "#api/gen/oaas-admin_pb.ts";
-import { GRID_POSITIONS_MAX } from "#api/workload/odgm.ts";
+import { GRID_POSITIONS_MAX } from "#api/workload/oaas/programs/odgm.ts";
 
 import type { SpecProblem } from "./problem.ts";
 import { invalid, unsupported } from "./problem.ts";

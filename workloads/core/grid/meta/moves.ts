@@ -4,7 +4,7 @@
 // that comes early only makes callers ask twice, because the partitions judge by their own states.
 import type { CollectionSpec, SlotMove } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
 import { makeSlotTable } from "#workloads/core/grid/slots/index.ts";
 

@@ -1,9 +1,9 @@
 // What a generation may say, and what may follow what: the content of a proposal, judged before it
 // is logged. What is refused here was never served, so nothing that holds data can be lost by it.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
-import { siteOf } from "#api/workload/odgm-sites.ts";
-import { CALL_FORMAT } from "#api/workload/call-format.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
+import { siteOf } from "#api/workload/oaas/programs/odgm-sites.ts";
+import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { makeSlotTable } from "#workloads/core/grid/slots/index.ts";
 
 import { checkGrid, checkGridTransition } from "./grid-rules.ts";

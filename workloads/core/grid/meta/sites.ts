@@ -1,6 +1,11 @@
 // What a generation may say about its sites, and how they may change; see docs/design/sites.md.
 import type { CollectionSite, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { SITE_NUMBER_MAX, siteIdentityOf, siteNumberOf, siteOf } from "#api/workload/odgm-sites.ts";
+import {
+  SITE_NUMBER_MAX,
+  siteIdentityOf,
+  siteNumberOf,
+  siteOf,
+} from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import type { SpecProblem } from "./problem.ts";
 import { invalid, unsupported } from "./problem.ts";

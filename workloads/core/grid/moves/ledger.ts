@@ -15,7 +15,7 @@
 // Completed moves keep a few bytes in the ledger, because a member with an outdated generation may
 // try to start them again and must find them completed.
 import { assert } from "#api/base/index.ts";
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 
 const { count: SLOTS } = ODGM_SLOTS;

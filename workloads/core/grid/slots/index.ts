@@ -3,7 +3,7 @@
 // id's bytes, modulo 4096; it is recorded, so that another can come later without moving data.
 import type { Hasher } from "#api/base/index.ts";
 import { utf8Encode } from "#api/base/index.ts";
-import { ODGM_SLOTS } from "#api/workload/odgm.ts";
+import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 
 const { count: SLOTS } = ODGM_SLOTS;
 

@@ -1,5 +1,5 @@
 // Which entries of an object a read asks for: the bounds of a listing, and the rows of tables.
-import { ROW_SEPARATOR } from "#api/workload/tables.ts";
+import { ROW_SEPARATOR } from "#api/workload/oaas/classes/tables.ts";
 
 import type { EntryBounds } from "./keys.ts";
 import { compareText } from "./keys.ts";

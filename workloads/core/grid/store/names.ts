@@ -1,5 +1,5 @@
 // Entry keys that a caller gives are taken as they are, case included. The rules for object ids are
-// in api/workload/object-ids.ts.
+// in api/workload/oaas/classes/object-ids.ts.
 
 /** Longest entry key, in bytes of UTF-8. */
 export const ENTRY_KEY_BYTES_MAX = 1024;

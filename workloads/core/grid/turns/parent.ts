@@ -1,7 +1,7 @@
 // The turn that waits for a nested call. It travels in `tracestate` as `oaas-parent`, so that the
 // leader of the called object can ask who waits for that turn. Unlike the name of a lock, it
 // permits no reentry, and so may pass between packages.
-import { unescapeId } from "#api/workload/object-ids.ts";
+import { unescapeId } from "#api/workload/oaas/classes/object-ids.ts";
 
 import { lockNames, TraceMember } from "../demand/index.ts";
 

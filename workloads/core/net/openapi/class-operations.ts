@@ -1,6 +1,6 @@
 // The operations of a class, by the path after its base path. gateway-document.ts adds the
 // variables of the path and the headers that all of them take.
-import { TYPED_JSON } from "#api/workload/typed-json.ts";
+import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
 import type { Operation, Part, Parts, Paths } from "./model.ts";
 import { json, schemaRef } from "./model.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { INPUT_SCHEMA_BYTES_MAX } from "#api/workload/code.ts";
+import { INPUT_SCHEMA_BYTES_MAX } from "#api/workload/oaas/classes/code.ts";
 
 import type { DescribedFunction } from "./package-document.ts";
 import { renderPackageDocument } from "./package-document.ts";

@@ -1,7 +1,7 @@
 // The OpenAPI document of a package: one POST operation per function, with its input schema.
 import { utf8Encode } from "#api/base/index.ts";
-import { classPath } from "#api/workload/class-address.ts";
-import { INPUT_SCHEMA_BYTES_MAX } from "#api/workload/code.ts";
+import { classPath } from "#api/workload/oaas/classes/class-address.ts";
+import { INPUT_SCHEMA_BYTES_MAX } from "#api/workload/oaas/classes/code.ts";
 
 import type { Embedded } from "./embed-schema.ts";
 import { embedSchema, namePart } from "./embed-schema.ts";

@@ -1,6 +1,6 @@
 // The parameters of the REST routes: variables of paths, queries and request headers.
-import { CALL_KINDS, CALL_STATES } from "#api/workload/call-inspection.ts";
-import { OBJECT_ID_BYTES_MAX } from "#api/workload/object-ids.ts";
+import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
+import { OBJECT_ID_BYTES_MAX } from "#api/workload/oaas/classes/object-ids.ts";
 
 import type { Part } from "./model.ts";
 import { COUNT, FLAG, NAME, TEXT } from "./schemas.ts";

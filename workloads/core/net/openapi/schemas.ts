@@ -1,5 +1,5 @@
 // The JSON bodies of the REST routes, as JSON Schema 2020-12.
-import { CALL_KINDS, CALL_STATES } from "#api/workload/call-inspection.ts";
+import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import type { Part, Parts } from "./model.ts";
 import { schemaRef } from "./model.ts";

@@ -1,6 +1,6 @@
 // The query of a listing of stored calls.
 import { cutText } from "#api/base/index.ts";
-import { CALL_KINDS, CALL_STATES } from "#api/workload/call-inspection.ts";
+import { CALL_KINDS, CALL_STATES } from "#api/workload/oaas/calls/call-inspection.ts";
 
 import { restFault } from "./fault.ts";
 import type { Parsed } from "./query.ts";

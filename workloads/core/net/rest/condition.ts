@@ -1,6 +1,6 @@
 // The condition of a binding, asked about an encoded request of either method of invocation.
-import type { Condition } from "#api/workload/condition.ts";
-import { readCondition } from "#api/workload/condition.ts";
+import type { Condition } from "#api/workload/oaas/classes/condition.ts";
+import { readCondition } from "#api/workload/oaas/classes/condition.ts";
 
 import { invocationWithNumber } from "#workloads/core/grid/store/index.ts";
 

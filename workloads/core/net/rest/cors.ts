@@ -1,6 +1,6 @@
 // CORS (https://fetch.spec.whatwg.org/#http-cors-protocol): which web pages of other origins may
 // read responses, and how preflight requests are answered.
-import { NAMESPACE_HEADER } from "#api/workload/class-address.ts";
+import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 
 import type { HeaderSource } from "./headers.ts";
 import type { RestScope } from "./routes.ts";

@@ -2,7 +2,7 @@
 // headers into the response. Everything else stays outside: a function never sees credentials.
 
 import { utf8Decode } from "#api/base/index.ts";
-import { TYPE_NOTE } from "#api/workload/code.ts";
+import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
 
 /** Request headers with lower-case names, one value each. */
 export type HeaderSource = Readonly<Record<string, string | readonly string[] | undefined>>;

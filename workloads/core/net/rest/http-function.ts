@@ -8,8 +8,8 @@ import {
   ObjectInvocationRequestSchema,
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
-import { TYPE_NOTE } from "#api/workload/code.ts";
-import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
+import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 
 import { invocationWithNumber } from "#workloads/core/grid/store/index.ts";
 import { FUNCTION_HEADER, OPTION_PREFIX, TIMEOUT_HEADER } from "./headers.ts";

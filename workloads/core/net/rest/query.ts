@@ -1,8 +1,8 @@
 // Query strings, cursors and conditional headers, without any web API.
 import { base64Decode, base64Encode } from "@bufbuild/protobuf/wire";
 
-import type { ObjectIds } from "#api/workload/object-ids.ts";
-import { parseIdPrefix } from "#api/workload/object-ids.ts";
+import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
+import { parseIdPrefix } from "#api/workload/oaas/classes/object-ids.ts";
 
 import type { RestFault } from "./fault.ts";
 import { restFault } from "./fault.ts";

@@ -22,7 +22,7 @@
 //   /api/openapi.json                                          GET
 //   /api/namespaces/{ns}/packages/{package}/openapi.json       GET
 //   /health /healthz /readyz                                   GET
-import { isNamespace } from "#api/workload/class-address.ts";
+import { isNamespace } from "#api/workload/oaas/classes/class-address.ts";
 
 import type { RestFault } from "./fault.ts";
 import { restFault } from "./fault.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "@jest/globals";
 
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
-import { TYPED_JSON } from "#api/workload/typed-json.ts";
+import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
 import { typedRequest, typedWrapping } from "./typed.ts";
 

@@ -1,8 +1,8 @@
 // The media type in which `oaas/client` exchanges a JSON payload together with its type note:
 // {"value": JSON, "types": NOTE}. The note is in the body because it can exceed header limits.
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
-import { TYPE_NOTE } from "#api/workload/code.ts";
-import { TYPED_JSON } from "#api/workload/typed-json.ts";
+import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
+import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
 
 import type { RestFault } from "./fault.ts";
 import { restFault } from "./fault.ts";

@@ -1,5 +1,5 @@
 // Cross-origin resource sharing by a bucket's rules. The first rule that fits decides.
-import type { S3CorsSettings } from "#api/workload/s3-admin.ts";
+import type { S3CorsSettings } from "#api/workload/s3/s3-admin.ts";
 
 import type { HeaderMap } from "./target.ts";
 

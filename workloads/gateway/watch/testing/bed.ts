@@ -17,10 +17,14 @@ import {
   ObjectInvocationRequestSchema,
 } from "#api/gen/oprc-invoke_pb.ts";
 import { ClsRoutingSchema } from "#api/gen/oprc-route_pb.ts";
-import { encodePrincipal, PRINCIPAL_HEADER, principalOf } from "#api/workload/principal.ts";
+import {
+  encodePrincipal,
+  PRINCIPAL_HEADER,
+  principalOf,
+} from "#api/workload/oaas/access/principal.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { REASON_ROWS } from "#api/workload/reasons.ts";
-import { READ_VERSION_HEADER, SHAREABLE_HEADER } from "#api/workload/watch.ts";
+import { READ_VERSION_HEADER, SHAREABLE_HEADER } from "#api/workload/oaas/calls/watch.ts";
 import { ByteBudget } from "#workloads/platform/bytes/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
 import { VirtualTimers } from "#workloads/platform/kv/testing/virtual-timers.ts";

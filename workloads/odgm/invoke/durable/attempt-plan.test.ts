@@ -1,7 +1,7 @@
 import { expect, it } from "@jest/globals";
 
-import { renderAttemptReport } from "#api/workload/attempts.ts";
-import { DURABLE_RETRY_MS } from "#api/workload/durable.ts";
+import { renderAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
+import { DURABLE_RETRY_MS } from "#api/workload/oaas/calls/durable.ts";
 
 import type { FailedRun } from "./attempt-plan.ts";
 import { isExhausted, planNextAttempt } from "./attempt-plan.ts";

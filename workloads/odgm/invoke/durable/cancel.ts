@@ -1,6 +1,6 @@
 // Cancels a pending call. A running method keeps its object until its steps have ended and are
 // recorded. Meanwhile the request is stored as the call's last error, so a new leader completes it.
-import { parseAttemptReport } from "#api/workload/attempts.ts";
+import { parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import type {
   Invocation,
   InvocationCommand,

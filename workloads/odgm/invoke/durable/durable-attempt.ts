@@ -1,7 +1,7 @@
-import type { AttemptReport } from "#api/workload/attempts.ts";
-import { ATTEMPT_MS_MAX, parseAttemptReport } from "#api/workload/attempts.ts";
-import { OTHER_VERSION_MESSAGE, STATE_AWAY_MESSAGE } from "#api/workload/function.ts";
-import { OWNER_HEADER } from "#api/workload/owners.ts";
+import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
+import { ATTEMPT_MS_MAX, parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
+import { OTHER_VERSION_MESSAGE, STATE_AWAY_MESSAGE } from "#api/workload/oaas/programs/function.ts";
+import { OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import type {
   AttemptFailure,

@@ -2,7 +2,7 @@
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
+import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { findInvocation, keyOfId, storedIdOf } from "#workloads/core/grid/invocations/index.ts";

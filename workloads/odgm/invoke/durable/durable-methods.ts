@@ -1,5 +1,5 @@
 import type { CancelTimer } from "#api/base/index.ts";
-import { GIVEN_UP_HEADER } from "#api/workload/durable.ts";
+import { GIVEN_UP_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import type {
   Invocation,
   InvocationCommand,

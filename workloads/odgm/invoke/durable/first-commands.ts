@@ -1,5 +1,5 @@
 // The commands that create the record of a call.
-import { ORIGIN_HEADER } from "#api/workload/owners.ts";
+import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { eventDepth, isEventPayload } from "#workloads/core/grid/events/index.ts";
 import type { InvocationHead } from "#workloads/core/grid/invocations/index.ts";
 import { withPrincipalMark, withStoredPrincipal } from "#workloads/core/grid/invocations/index.ts";

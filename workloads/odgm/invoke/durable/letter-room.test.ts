@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { ANONYMOUS } from "#api/workload/principal.ts";
+import { ANONYMOUS } from "#api/workload/oaas/access/principal.ts";
 import type { Invocation, InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
 import {
   letterCommand,

@@ -2,7 +2,7 @@
 // trace of a failure is never deleted to make room: further calls stay pending instead. The letters
 // that clients can cause have the same limits to themselves, and displace only each other.
 import { assert } from "#api/base/index.ts";
-import { ANONYMOUS } from "#api/workload/principal.ts";
+import { ANONYMOUS } from "#api/workload/oaas/access/principal.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import {
   DEAD_PREFIX,

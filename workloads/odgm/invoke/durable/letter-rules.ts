@@ -1,9 +1,9 @@
 // Decides which ends of a stored call leave a dead letter: those that no caller learns of, and
 // those that leave effects behind.
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import type { AttemptReport } from "#api/workload/attempts.ts";
-import { SUCCEEDED_CODE } from "#api/workload/call-inspection.ts";
-import { ALARM_OPTION } from "#api/workload/write-limits.ts";
+import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
+import { SUCCEEDED_CODE } from "#api/workload/oaas/calls/call-inspection.ts";
+import { ALARM_OPTION } from "#api/workload/oaas/calls/write-limits.ts";
 import { isEventPayload } from "#workloads/core/grid/events/index.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { isFinalStatus, SEND_FUNCTION } from "#workloads/core/grid/invocations/index.ts";

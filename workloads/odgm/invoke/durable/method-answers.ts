@@ -1,10 +1,10 @@
 // What the caller of a durable function is told when the final result does not come. The leader
 // always reports a failure, and the member that received the call translates it for its caller. So
 // a member that does not know durable functions cannot pass an unfinished call off as a success.
-import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
-import { RETRIED_BY_HEADER, stillRunningMessage } from "#api/workload/durable.ts";
-import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/owners.ts";
-import { PRINCIPAL_HEADER } from "#api/workload/principal.ts";
+import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
+import { RETRIED_BY_HEADER, stillRunningMessage } from "#api/workload/oaas/calls/durable.ts";
+import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
+import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";

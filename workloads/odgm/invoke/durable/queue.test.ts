@@ -3,7 +3,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
-import { STORED_CALLS_OPTION } from "#api/workload/options.ts";
+import { STORED_CALLS_OPTION } from "#api/workload/oaas/programs/options.ts";
 import type {
   Invocation,
   InvocationCommand,

@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 
 import { resultTtlMsOf } from "./result-ttl.ts";
 

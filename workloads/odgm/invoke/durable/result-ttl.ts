@@ -1,7 +1,11 @@
 // How long a partition keeps the result of a call. A call that is repeated after that runs again,
 // so the result must outlive the caller's retries.
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
-import { DURABLE_RETRY_MS, parseRetrier, RETRIED_BY_HEADER } from "#api/workload/durable.ts";
+import {
+  DURABLE_RETRY_MS,
+  parseRetrier,
+  RETRIED_BY_HEADER,
+} from "#api/workload/oaas/calls/durable.ts";
 
 import type { DataCall } from "../../base/call.ts";
 

@@ -10,8 +10,8 @@ import {
   ObjectInvocationRequestSchema,
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
-import { REPORT_HEADER } from "#api/workload/attempts.ts";
-import { STILL_RUNNING_HEADER } from "#api/workload/durable.ts";
+import { REPORT_HEADER } from "#api/workload/oaas/calls/attempts.ts";
+import { STILL_RUNNING_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import type { Invocation, InvocationResult } from "#workloads/core/grid/invocations/index.ts";
 import { limitResultSize } from "#workloads/core/grid/invocations/index.ts";
 import { FUNCTION_HEADER, INVOCATION_STATE_HEADER } from "#workloads/core/net/rest/index.ts";

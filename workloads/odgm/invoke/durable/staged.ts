@@ -1,4 +1,4 @@
-import { EFFECT_BYTES_MAX, EFFECT_TOO_LARGE } from "#api/workload/write-limits.ts";
+import { EFFECT_BYTES_MAX, EFFECT_TOO_LARGE } from "#api/workload/oaas/calls/write-limits.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";

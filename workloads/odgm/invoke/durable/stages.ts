@@ -1,5 +1,5 @@
-import type { OpenStep } from "#api/workload/attempts.ts";
-import { EFFECT_BYTES_MAX } from "#api/workload/write-limits.ts";
+import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
+import { EFFECT_BYTES_MAX } from "#api/workload/oaas/calls/write-limits.ts";
 import type { ExclusiveToken, HeldToken } from "#workloads/core/grid/demand/index.ts";
 import { renderExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";

@@ -3,7 +3,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { encodeExactJson } from "#api/workload/exact-json.ts";
+import { encodeExactJson } from "#api/workload/oaas/classes/exact-json.ts";
 
 import { refuse } from "../../base/errors.ts";
 

@@ -12,7 +12,7 @@ import {
   SingleObjectRequestSchema,
   ValType,
 } from "#api/gen/oprc-data_pb.ts";
-import { parseExactJson } from "#api/workload/exact-json.ts";
+import { parseExactJson } from "#api/workload/oaas/classes/exact-json.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import { EXCLUSIVE_HEADER, parseExclusiveToken } from "#workloads/core/grid/demand/index.ts";
 import { entryOfJson, jsonOfEntry } from "#workloads/core/grid/entries/index.ts";

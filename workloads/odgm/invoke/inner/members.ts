@@ -5,7 +5,7 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { utf8Encode } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { ValueEnvelopeSchema } from "#api/gen/oprc-data_pb.ts";
-import { MEMBER_PREFIX } from "#api/workload/collections.ts";
+import { MEMBER_PREFIX } from "#api/workload/oaas/classes/collections.ts";
 import { notAName, parseName } from "#workloads/core/grid/entries/index.ts";
 
 import { refuse } from "../../base/errors.ts";

@@ -5,7 +5,7 @@ import { fromBinary } from "@bufbuild/protobuf";
 
 import { utf8Encode } from "#api/base/index.ts";
 import { InvocationRequestSchema, InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
-import { SYSTEM_ENTRY, TYPE_NOTE } from "#api/workload/code.ts";
+import { SYSTEM_ENTRY, TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
 import { parseName } from "#workloads/core/grid/entries/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 

@@ -12,7 +12,7 @@ import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { SetObjectRequest } from "#api/gen/oprc-data_pb.ts";
 import { DataService, SetObjectRequestSchema } from "#api/gen/oprc-data_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import type { OdgmConfig } from "#api/workload/odgm.ts";
+import type { OdgmConfig } from "#api/workload/oaas/programs/odgm.ts";
 import { responseStatus } from "#workloads/core/net/rest/index.ts";
 import type { GrpcClient } from "#workloads/platform/index.ts";
 import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/index.ts";

@@ -4,8 +4,8 @@ import { expect, it } from "@jest/globals";
 import { CollectionFunctionSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
-import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
-import { ALARM_OPTION } from "#api/workload/write-limits.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import { ALARM_OPTION } from "#api/workload/oaas/calls/write-limits.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
 import { refuse } from "../../base/errors.ts";

@@ -3,10 +3,10 @@
 import { toBinary } from "@bufbuild/protobuf";
 
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
-import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/owners.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { reasonRow } from "#api/workload/reasons.ts";
-import { ALARM_OPTION } from "#api/workload/write-limits.ts";
+import { ALARM_OPTION } from "#api/workload/oaas/calls/write-limits.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { traceFields } from "#workloads/platform/tracing/index.ts";
 

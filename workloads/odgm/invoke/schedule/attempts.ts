@@ -3,7 +3,7 @@
 // the failure is the call's result. A durable call stores its next due time instead.
 import type { Logger } from "#api/base/index.ts";
 import { backoffMs } from "#api/base/index.ts";
-import { OWNER_HEADER } from "#api/workload/owners.ts";
+import { OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
 import type { Invocation, InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
 import {

@@ -1,5 +1,5 @@
 import type { CancelTimer } from "#api/base/index.ts";
-import { parseId } from "#api/workload/object-ids.ts";
+import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { holderOf } from "#workloads/core/grid/invocations/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";

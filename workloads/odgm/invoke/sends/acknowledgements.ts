@@ -1,7 +1,7 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 
 import { InvocationResponseSchema } from "#api/gen/oprc-invoke_pb.ts";
-import { ORIGIN_HEADER } from "#api/workload/owners.ts";
+import { ORIGIN_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 import { findInvocation } from "#workloads/core/grid/invocations/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";

@@ -1,15 +1,15 @@
-// Reads and builds the headers of api/workload/owners.ts.
+// Reads and builds the headers of api/workload/oaas/calls/owners.ts.
 import { hash } from "node:crypto";
 
-import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
-import type { CallOwner, Delivery } from "#api/workload/owners.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import type { CallOwner, Delivery } from "#api/workload/oaas/calls/owners.ts";
 import {
   ORIGIN_HEADER,
   OWNER_HEADER,
   parseDelivery,
   parseOwner,
   renderOwner,
-} from "#api/workload/owners.ts";
+} from "#api/workload/oaas/calls/owners.ts";
 import type { Invocation } from "#workloads/core/grid/invocations/index.ts";
 
 import type { DataCall } from "../../base/call.ts";

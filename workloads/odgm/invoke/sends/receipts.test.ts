@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { ORIGIN_HEADER, OWNER_HEADER, renderOwner } from "#api/workload/owners.ts";
+import { ORIGIN_HEADER, OWNER_HEADER, renderOwner } from "#api/workload/oaas/calls/owners.ts";
 import type { InvocationCommand } from "#workloads/core/grid/invocations/index.ts";
 import {
   findInvocation,

@@ -1,5 +1,5 @@
-import type { CallOwner } from "#api/workload/owners.ts";
-import { OWNER_HEADER, parseOwner } from "#api/workload/owners.ts";
+import type { CallOwner } from "#api/workload/oaas/calls/owners.ts";
+import { OWNER_HEADER, parseOwner } from "#api/workload/oaas/calls/owners.ts";
 import { dueReceipts, findInvocation } from "#workloads/core/grid/invocations/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 

@@ -11,8 +11,8 @@ import {
   Leaders as Service,
 } from "#api/gen/oaas-leaders_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { NAMESPACE_HEADER } from "#api/workload/class-address.ts";
-import type { OdgmConfig } from "#api/workload/odgm.ts";
+import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
+import type { OdgmConfig } from "#api/workload/oaas/programs/odgm.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import type { GrpcClient, Responder } from "#workloads/platform/index.ts";
 import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/index.ts";

@@ -1,6 +1,6 @@
 // Upstream's key expressions: what is served under which, and what one of them asks for.
 // An object id in a key is percent-encoded.
-import { unescapeId } from "#api/workload/object-ids.ts";
+import { unescapeId } from "#api/workload/oaas/classes/object-ids.ts";
 import type { ZenohDeclaration } from "#workloads/platform/zenoh/index.ts";
 
 /** What a key names: an operation on an object, or without `object` on a partition of a class. */

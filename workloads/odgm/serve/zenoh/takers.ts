@@ -2,7 +2,7 @@
 // different sites are not connected, so each network needs a member that takes a publication and
 // forwards it over the link. Pure.
 import type { CollectionMember, CollectionSite, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { siteNumberOf, siteOf } from "#api/workload/odgm-sites.ts";
+import { siteNumberOf, siteOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import { replicasOf } from "../../meta/replicas.ts";
 

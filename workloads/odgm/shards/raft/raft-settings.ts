@@ -2,9 +2,9 @@
 import type { Hasher } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import { hasCallFormat } from "#api/workload/call-format.ts";
-import { historyAt } from "#api/workload/grid.ts";
-import { hasFunctions } from "#api/workload/odgm-sites.ts";
+import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
+import { historyAt } from "#api/workload/oaas/programs/grid.ts";
+import { hasFunctions } from "#api/workload/oaas/programs/odgm-sites.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 
 import { leadersInOrder, replicasLackingFunctions, wantedGroupOf } from "../../meta/replicas.ts";

@@ -1,7 +1,7 @@
 // One partition of each kind over a real engine in memory, with the store's traffic counted.
 import type { Rope } from "#api/base/index.ts";
 import { joined } from "#api/base/index.ts";
-import { EFFECT_BYTES_MAX } from "#api/workload/write-limits.ts";
+import { EFFECT_BYTES_MAX } from "#api/workload/oaas/calls/write-limits.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectWrite, Store } from "#workloads/core/grid/store/index.ts";
 import { writeBytes } from "#workloads/core/grid/store/index.ts";

@@ -3,7 +3,7 @@
 // module that a class was built with does not matter.
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 
-import { ATTEMPTS_MAX, METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
+import { ATTEMPTS_MAX, METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
 
 const MARK = Symbol.for("oaas.member");
 const SERVICE = Symbol.for("oaas.service");

@@ -1,6 +1,6 @@
 // `this.files`: the files of an object, for a field that its package declares as a key of type
 // File. The field holds the name of a blob, or null. A method hands out URLs and never sees bytes.
-import { FILE_COMMIT_MS, parseBlobName } from "#api/workload/files.ts";
+import { FILE_COMMIT_MS, parseBlobName } from "#api/workload/oaas/classes/files.ts";
 
 import { OaaSError } from "../errors.ts";
 import type { ObjectRef } from "./object-ref.ts";

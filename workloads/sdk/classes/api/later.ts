@@ -1,6 +1,6 @@
 // What a method leaves to be done when it returns: calls, alarms and the deletion of its object.
 // All of it is written with the state or not at all, and each call happens once.
-import { LATER_MS_MAX } from "#api/workload/write-limits.ts";
+import { LATER_MS_MAX } from "#api/workload/oaas/calls/write-limits.ts";
 
 import type { LaterCall, TargetCall } from "../../object-client.ts";
 import type { Alarms } from "../state/alarms.ts";

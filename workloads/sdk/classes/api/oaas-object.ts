@@ -1,5 +1,5 @@
 // Base class of what authors write, and the proxy through which one object reaches another.
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 
 import type { Caller } from "../../caller.ts";
 import type { Key } from "../errors.ts";

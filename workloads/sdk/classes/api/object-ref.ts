@@ -1,5 +1,5 @@
 // Names one object: class, partition and id.
-import { parseReference } from "#api/workload/object-ids.ts";
+import { parseReference } from "#api/workload/oaas/classes/object-ids.ts";
 
 import { OaaSError } from "../errors.ts";
 

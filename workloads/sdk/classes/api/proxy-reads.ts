@@ -1,5 +1,5 @@
 // Reads of other objects that do not load their rows, of which there may be 100,000.
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 
 import type { ObjectState } from "../../object-client.ts";
 import type { ObjectRef } from "./object-ref.ts";

@@ -1,7 +1,7 @@
 import { expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { ROWS_MAX } from "#api/workload/tables.ts";
+import { ROWS_MAX } from "#api/workload/oaas/classes/tables.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
 
 import { classHandlers } from "../host/host.ts";

@@ -1,5 +1,5 @@
 // What an object reaches beyond itself. The grid implements it in the cluster, memory in tests.
-import type { OpenStep } from "#api/workload/attempts.ts";
+import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import type { Seal } from "#workloads/core/grid/demand/index.ts";
 
 import type { Batch, EntryPage, EntryRange, EntryState, ObjectState } from "../../object-client.ts";

@@ -1,7 +1,7 @@
 // The headers that the host adds to an answer: the report of a durable attempt for the member, and
 // the description of an error for the caller.
-import { renderAttemptReport, REPORT_HEADER } from "#api/workload/attempts.ts";
-import { GIVEN_UP_HEADER } from "#api/workload/durable.ts";
+import { renderAttemptReport, REPORT_HEADER } from "#api/workload/oaas/calls/attempts.ts";
+import { GIVEN_UP_HEADER } from "#api/workload/oaas/calls/durable.ts";
 
 import { FunctionError, isUndecided, MethodFailure, StorageFull } from "../../errors.ts";
 import type { Answer } from "../../serve.ts";

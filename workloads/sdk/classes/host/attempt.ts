@@ -1,8 +1,8 @@
 // One run of a method with its requests: passes them through its steps or straight to its nested
 // calls, and decides after the method what the outcome of the run is.
-import type { AttemptReport } from "#api/workload/attempts.ts";
+import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
-import { EFFECT_TOO_LARGE } from "#api/workload/write-limits.ts";
+import { EFFECT_TOO_LARGE } from "#api/workload/oaas/calls/write-limits.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { FunctionError, isLockConflict, notNow, ObjectError } from "../../errors.ts";

@@ -1,8 +1,8 @@
 // The state of one object during one call: migrates what was read, fills fields and tables, and
 // turns what the method has changed into one write. It reads rows, but writes nothing itself.
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
-import { ROWS_MAX } from "#api/workload/tables.ts";
-import { EFFECT_BYTES_MAX } from "#api/workload/write-limits.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
+import { ROWS_MAX } from "#api/workload/oaas/classes/tables.ts";
+import { EFFECT_BYTES_MAX } from "#api/workload/oaas/calls/write-limits.ts";
 
 import type { Batch, ObjectState } from "../../object-client.ts";
 import { Backlog } from "../state/backlog.ts";

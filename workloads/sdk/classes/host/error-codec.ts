@@ -2,10 +2,10 @@
 // class, `code`, `data` and causes. Of its other fields an OaaSError keeps all, and any other error
 // only those of a primitive type, because libraries attach whole requests to their errors.
 import { cutText, PlatformError } from "#api/base/index.ts";
-import { CAUSES_MAX } from "#api/workload/attempts.ts";
-import { GIVEN_UP_HEADER } from "#api/workload/durable.ts";
-import type { JsonFields } from "#api/workload/json-fields.ts";
-import { fieldsOf, parseFields, textOf, textsOf } from "#api/workload/json-fields.ts";
+import { CAUSES_MAX } from "#api/workload/oaas/calls/attempts.ts";
+import { GIVEN_UP_HEADER } from "#api/workload/oaas/calls/durable.ts";
+import type { JsonFields } from "#api/workload/oaas/calls/json-fields.ts";
+import { fieldsOf, parseFields, textOf, textsOf } from "#api/workload/oaas/calls/json-fields.ts";
 
 import {
   classesOf,

@@ -1,8 +1,8 @@
 // Describes an error for people: its causes, and the line of the author's code that has thrown it.
 import { cutUtf8 } from "#api/base/index.ts";
-import type { Failure } from "#api/workload/attempts.ts";
-import { CAUSES_MAX, FAILURE_TEXT_BYTES_MAX } from "#api/workload/attempts.ts";
-import { fieldsOf, textOf } from "#api/workload/json-fields.ts";
+import type { Failure } from "#api/workload/oaas/calls/attempts.ts";
+import { CAUSES_MAX, FAILURE_TEXT_BYTES_MAX } from "#api/workload/oaas/calls/attempts.ts";
+import { fieldsOf, textOf } from "#api/workload/oaas/calls/json-fields.ts";
 
 import { GivenUpCall } from "../errors.ts";
 import { messageOf } from "./error-codec.ts";

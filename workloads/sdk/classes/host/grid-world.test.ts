@@ -9,7 +9,7 @@ import {
   ValueResponseSchema,
 } from "#api/gen/oprc-data_pb.ts";
 import { InvocationResponseSchema, OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { RETRIED_BY_HEADER } from "#api/workload/durable.ts";
+import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { reasonRow } from "#api/workload/reasons.ts";
 import {
   CONSISTENCY_HEADER,

@@ -13,9 +13,9 @@ import {
   ResponseStatus,
 } from "#api/gen/oprc-invoke_pb.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
-import type { OpenStep } from "#api/workload/attempts.ts";
-import { CANCEL_POLL_MS } from "#api/workload/attempts.ts";
-import { FORMER_KEY_HEADER } from "#api/workload/call-format.ts";
+import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
+import { CANCEL_POLL_MS } from "#api/workload/oaas/calls/attempts.ts";
+import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { GrpcCode, isNotDone } from "#api/workload/reasons.ts";
 import type { Seal } from "#workloads/core/grid/demand/index.ts";
 import {

@@ -1,7 +1,7 @@
 // Calls that only a real caller or data pod can bring about.
 import { expect, it } from "@jest/globals";
 
-import { TYPE_NOTE } from "#api/workload/code.ts";
+import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
 
 import { ObjectError } from "../../errors.ts";
 import type { Batch } from "../../object-client.ts";

@@ -1,6 +1,6 @@
 // Runs the methods of a class: reads the object, fills the fields, calls the method, and writes
 // what has changed at the version that was read.
-import { WATCH_OPTION } from "#api/workload/watch.ts";
+import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import type { Carried } from "../../carried.ts";

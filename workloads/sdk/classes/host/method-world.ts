@@ -1,6 +1,6 @@
 // The world as a running method sees it. Its requests go through its attempt, and the deletion of
 // its own object waits for its end.
-import { WATCH_OPTION } from "#api/workload/watch.ts";
+import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 
 import type { ObjectState } from "../../object-client.ts";
 import type { Later } from "../api/later.ts";

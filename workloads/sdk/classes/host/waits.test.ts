@@ -1,7 +1,7 @@
 // Whose fault it is when a method reaches its time limit.
 import { afterEach, beforeEach, expect, it, jest } from "@jest/globals";
 
-import { WATCH_OPTION } from "#api/workload/watch.ts";
+import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 
 import { ObjectError } from "../../errors.ts";
 import { classHandlers } from "./host.ts";

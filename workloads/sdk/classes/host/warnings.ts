@@ -1,5 +1,5 @@
 // Warnings for authors: what can be told from a class alone, and a filter against repetition.
-import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
+import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
 
 import { callableMethods, timeoutOf } from "../api/decorators.ts";
 import { readsOwnMigrations } from "../state/own-migrations.ts";

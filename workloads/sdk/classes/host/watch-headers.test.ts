@@ -1,6 +1,10 @@
 import { expect, it } from "@jest/globals";
 
-import { READ_VERSION_HEADER, SHAREABLE_HEADER, WATCH_OPTION } from "#api/workload/watch.ts";
+import {
+  READ_VERSION_HEADER,
+  SHAREABLE_HEADER,
+  WATCH_OPTION,
+} from "#api/workload/oaas/calls/watch.ts";
 
 import { runFor } from "../../call-context.ts";
 import { classHandlers } from "./host.ts";

@@ -1,13 +1,13 @@
 // Tells the gateway, for a watch, which version a readonly method has read and who may see its
 // result. Rows are never read from a replica that lags, so no row is older than that version.
-import { READ_VERSION_HEADER, SHAREABLE_HEADER } from "#api/workload/watch.ts";
+import { READ_VERSION_HEADER, SHAREABLE_HEADER } from "#api/workload/oaas/calls/watch.ts";
 
 import { wasCallerRead } from "../../call-context.ts";
 import { FunctionError } from "../../errors.ts";
 import type { Answer } from "../../serve.ts";
 import type { Run } from "./run.ts";
 
-/** The answer or application error of a run, with the headers of api/workload/watch.ts. */
+/** The answer or application error of a run, with the headers of api/workload/oaas/calls/watch.ts. */
 export async function withWatchHeaders(answering: Promise<Answer>, run: Run): Promise<Answer> {
   try {
     const answer = await answering;

@@ -1,7 +1,7 @@
 // The alarms of an object are listed in one of its entries, and each alarm's call carries its id. A
 // call whose id is not listed is skipped, so every way of deleting an object cancels its alarms.
-import { classPrincipal } from "#api/workload/principal.ts";
-import { ALARM_OPTION } from "#api/workload/write-limits.ts";
+import { classPrincipal } from "#api/workload/oaas/access/principal.ts";
+import { ALARM_OPTION } from "#api/workload/oaas/calls/write-limits.ts";
 
 import { FunctionError } from "../../errors.ts";
 import type { FunctionHandler, FunctionHandlers } from "../../serve.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "@jest/globals";
 
-import { OTHER_VERSION_MESSAGE } from "#api/workload/function.ts";
+import { OTHER_VERSION_MESSAGE } from "#api/workload/oaas/programs/function.ts";
 
 import { classHandlers } from "../host/host.ts";
 import type { Migration } from "../index.ts";

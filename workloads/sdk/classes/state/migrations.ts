@@ -1,7 +1,7 @@
 // `static migrations` of a class: functions from the stored entries of an object to those that the
 // class expects. An object is migrated in memory when it is loaded, and its next write stores that.
 import { errorMessage } from "#api/base/index.ts";
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 
 import { needsRollout } from "../../errors.ts";
 import type { ObjectState } from "../../object-client.ts";

@@ -1,6 +1,6 @@
 // Arguments and results of calls: JSON as the payload, its type note as an option or header.
 import { errorMessage } from "#api/base/index.ts";
-import { TYPE_NOTE } from "#api/workload/code.ts";
+import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
 
 import { FunctionError } from "../../errors.ts";
 import type { Answer, Invocation } from "../../serve.ts";

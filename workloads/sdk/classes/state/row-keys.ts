@@ -1,6 +1,6 @@
 // How a table appears among the entries of its object. Each row is the entry `field/key`. The entry
 // `field` holds a marker, by which a reader that cannot see `$oaas` knows that the object has rows.
-import { ROW_SEPARATOR, TABLE_MARKER } from "#api/workload/tables.ts";
+import { ROW_SEPARATOR, TABLE_MARKER } from "#api/workload/oaas/classes/tables.ts";
 import { ENTRY_KEY_BYTES_MAX } from "#workloads/core/grid/store/index.ts";
 
 import { OaaSError } from "../errors.ts";

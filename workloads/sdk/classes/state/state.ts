@@ -3,7 +3,7 @@
 import { types } from "node:util";
 
 import { errorMessage } from "#api/base/index.ts";
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 
 import type { Batch, ObjectState } from "../../object-client.ts";
 import { decodeValue, impliesTypes, withTypesOf } from "./revive.ts";

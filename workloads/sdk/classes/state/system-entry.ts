@@ -5,8 +5,8 @@
 //
 // Empty parts are left out, and an object with nothing to record has no such entry. The numbers of
 // a table have a fixed width, so that an append has the same size however long the table is.
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
-import { ROWS_MAX } from "#api/workload/tables.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
+import { ROWS_MAX } from "#api/workload/oaas/classes/tables.ts";
 
 import type { ObjectState } from "../../object-client.ts";
 import type { Alarms } from "./alarms.ts";

@@ -5,10 +5,10 @@
 // the pod had crashed just before storing them, and the method runs again with the recorded steps.
 // So an effect outside a step happens twice in every test, and a change inside a step is lost.
 import { errorMessage } from "#api/base/index.ts";
-import type { AttemptReport } from "#api/workload/attempts.ts";
-import { parseAttemptReport, REPORT_HEADER } from "#api/workload/attempts.ts";
-import type { DurableAttempt } from "#api/workload/durable.ts";
-import { DURABLE_RETRY_MS } from "#api/workload/durable.ts";
+import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
+import { parseAttemptReport, REPORT_HEADER } from "#api/workload/oaas/calls/attempts.ts";
+import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
+import { DURABLE_RETRY_MS } from "#api/workload/oaas/calls/durable.ts";
 
 import { FunctionError } from "../../errors.ts";
 import type { Answer } from "../../serve.ts";

@@ -3,8 +3,8 @@
 import { errorMessage } from "#api/base/index.ts";
 import type { DurableCalls } from "#api/oaas/v1alpha1/durable-calls.ts";
 import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/function-spec.funcs.ts";
-import { ATTEMPT_MS_MAX } from "#api/workload/attempts.ts";
-import { callTimeoutOf } from "#api/workload/code.ts";
+import { ATTEMPT_MS_MAX } from "#api/workload/oaas/calls/attempts.ts";
+import { callTimeoutOf } from "#api/workload/oaas/classes/code.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import type { CallContext } from "../../call-context.ts";

@@ -1,6 +1,10 @@
 // The stored objects of a TestWorld. As in odgm, a write and a read without rows cost the same
 // however many rows the object has.
-import { EFFECT_BYTES_MAX, EFFECT_TOO_LARGE, LATER_MAX } from "#api/workload/write-limits.ts";
+import {
+  EFFECT_BYTES_MAX,
+  EFFECT_TOO_LARGE,
+  LATER_MAX,
+} from "#api/workload/oaas/calls/write-limits.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
 
 import { ObjectError } from "../../errors.ts";

@@ -1,8 +1,8 @@
 // Objects in memory, so that a class is tested without a server. It runs the same host and codec as
 // the runner, and applies the id rules and write limits of odgm.
 import type { DurableCalls } from "#api/oaas/v1alpha1/durable-calls.ts";
-import type { ObjectIds } from "#api/workload/object-ids.ts";
-import { parseId } from "#api/workload/object-ids.ts";
+import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
+import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 import type { Seal } from "#workloads/core/grid/demand/index.ts";
 
 import { ObjectError } from "../../errors.ts";

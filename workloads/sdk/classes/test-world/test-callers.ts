@@ -1,7 +1,7 @@
 // On whose behalf the calls of a TestWorld run.
 import { AsyncLocalStorage } from "node:async_hooks";
 
-import { classPrincipal, principalOf } from "#api/workload/principal.ts";
+import { classPrincipal, principalOf } from "#api/workload/oaas/access/principal.ts";
 import { packageOf } from "#workloads/core/grid/demand/index.ts";
 
 import type { Caller } from "../../caller.ts";

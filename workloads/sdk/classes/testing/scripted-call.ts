@@ -1,6 +1,6 @@
 // One call whose attempts a test starts by hand, in a world whose answers the test scripts.
-import type { AttemptReport, AttemptTerms } from "#api/workload/attempts.ts";
-import { parseAttemptReport, REPORT_HEADER } from "#api/workload/attempts.ts";
+import type { AttemptReport, AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
+import { parseAttemptReport, REPORT_HEADER } from "#api/workload/oaas/calls/attempts.ts";
 
 import { FunctionError } from "../../errors.ts";
 import type { Batch } from "../../object-client.ts";

@@ -1,7 +1,7 @@
 // What an ordinary method leaves at its own partition for the next run of the same call, on any
 // runner: the refusals that no target can seal, and what it had done when it gave way.
 import { cutText } from "#api/base/index.ts";
-import { countOf, parseFields, textOf } from "#api/workload/json-fields.ts";
+import { countOf, parseFields, textOf } from "#api/workload/oaas/calls/json-fields.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 

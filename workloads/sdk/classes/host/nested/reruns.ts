@@ -2,7 +2,7 @@
 // with another argument, such as the current time, would take effect a second time. A call records
 // those calls in its steps or notes. For members that keep no notes, the process also remembers
 // those of an ordinary call.
-import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
+import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
 
 /** Runs that a class remembers. */
 const RUNS_MAX = 1_000;

@@ -1,11 +1,11 @@
 // What one attempt of a durable call leaves to the next, in virtual time.
 import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
 
-import { ATTEMPT_MS_MAX } from "#api/workload/attempts.ts";
-import { SYSTEM_ENTRY } from "#api/workload/code.ts";
-import { STEP_BYTES_MAX, STEPS_BYTES_MAX, STEPS_MAX } from "#api/workload/durable.ts";
-import { parseStepRecord } from "#api/workload/step-records.ts";
-import { EFFECT_TOO_LARGE } from "#api/workload/write-limits.ts";
+import { ATTEMPT_MS_MAX } from "#api/workload/oaas/calls/attempts.ts";
+import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
+import { STEP_BYTES_MAX, STEPS_BYTES_MAX, STEPS_MAX } from "#api/workload/oaas/calls/durable.ts";
+import { parseStepRecord } from "#api/workload/oaas/calls/step-records.ts";
+import { EFFECT_TOO_LARGE } from "#api/workload/oaas/calls/write-limits.ts";
 
 import { ObjectError } from "../../../errors.ts";
 import { FailedCall, OaaSError } from "../../errors.ts";

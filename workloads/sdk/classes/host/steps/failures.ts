@@ -7,9 +7,9 @@
 //   $!DIGEST.N.T        the Tth failed attempt before that one ("tried")
 //   $!DIGEST.N.retried  withdraws the Nth failure
 //   $!DIGEST.N.kept     forbids that, if the failure was recorded before its compensation began
-import type { AttemptReport, Failure } from "#api/workload/attempts.ts";
-import type { StepFacts, StepRecord } from "#api/workload/step-records.ts";
-import { stepTitleOf } from "#api/workload/step-records.ts";
+import type { AttemptReport, Failure } from "#api/workload/oaas/calls/attempts.ts";
+import type { StepFacts, StepRecord } from "#api/workload/oaas/calls/step-records.ts";
+import { stepTitleOf } from "#api/workload/oaas/calls/step-records.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 import { isLockConflict } from "../../../errors.ts";

@@ -1,14 +1,18 @@
-// The records of a call (api/workload/step-records.ts), within their limits.
-import type { AttemptTerms } from "#api/workload/attempts.ts";
-import type { JournalLimits } from "#api/workload/durable.ts";
+// The records of a call (api/workload/oaas/calls/step-records.ts), within their limits.
+import type { AttemptTerms } from "#api/workload/oaas/calls/attempts.ts";
+import type { JournalLimits } from "#api/workload/oaas/calls/durable.ts";
 import {
   journalLimits,
   STEP_BYTES_MAX,
   STEPS_BYTES_MAX,
   STEPS_MAX,
-} from "#api/workload/durable.ts";
-import type { StepRecord } from "#api/workload/step-records.ts";
-import { encodeStepRecord, parseStepRecord, stepTitleOf } from "#api/workload/step-records.ts";
+} from "#api/workload/oaas/calls/durable.ts";
+import type { StepRecord } from "#api/workload/oaas/calls/step-records.ts";
+import {
+  encodeStepRecord,
+  parseStepRecord,
+  stepTitleOf,
+} from "#api/workload/oaas/calls/step-records.ts";
 
 import { needsRollout } from "../../../errors.ts";
 import type { Run } from "../run.ts";

@@ -1,7 +1,7 @@
 // The steps and nested calls that have begun and have no outcome, which `oaas calls show` lists.
-import type { OpenStep } from "#api/workload/attempts.ts";
-import { OPEN_STEPS_MAX } from "#api/workload/attempts.ts";
-import { stepTitleOf } from "#api/workload/step-records.ts";
+import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
+import { OPEN_STEPS_MAX } from "#api/workload/oaas/calls/attempts.ts";
+import { stepTitleOf } from "#api/workload/oaas/calls/step-records.ts";
 
 import { messageOf } from "../error-codec.ts";
 import type { MethodCall } from "../method-call.ts";

@@ -1,6 +1,6 @@
 // Checks the name and options of a step. The source of a class is compiled without a type check.
-import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/code.ts";
-import { DURABLE_RETRY_MS, STEP_NAME_BYTES_MAX } from "#api/workload/durable.ts";
+import { METHOD_TIMEOUT_MS_MAX } from "#api/workload/oaas/classes/code.ts";
+import { DURABLE_RETRY_MS, STEP_NAME_BYTES_MAX } from "#api/workload/oaas/calls/durable.ts";
 
 import type { Step, StepOptions } from "../../api/step.ts";
 

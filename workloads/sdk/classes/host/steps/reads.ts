@@ -1,7 +1,7 @@
 // The reads of other objects by a call that holds its own. They are recorded before the next
 // effect, so that a retry computes the same arguments and does not make a second, different call.
 // A read that no effect follows leaves no record, so a call can retry until a value has changed.
-import type { StepRecord } from "#api/workload/step-records.ts";
+import type { StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 
 import { decodeValue } from "../../state/revive.ts";
 import { encodeValue } from "../../state/values.ts";

@@ -2,7 +2,7 @@
 // test/conformance/runner/types.test.ts checks classes that do not.
 import { expect, it, jest } from "@jest/globals";
 
-import { DURABLE_RETRY_MS, STEPS_MAX } from "#api/workload/durable.ts";
+import { DURABLE_RETRY_MS, STEPS_MAX } from "#api/workload/oaas/calls/durable.ts";
 
 import { ObjectError } from "../../../errors.ts";
 import type { Invocation } from "../../../serve.ts";

@@ -1,7 +1,7 @@
 // The steps and nested calls of one attempt of a durable call. One that an earlier attempt has
 // recorded returns its record and does not run. Steps are found by name, not by position, so an
 // attempt may take another path than the one before it.
-import type { StepFacts, StepRecord } from "#api/workload/step-records.ts";
+import type { StepFacts, StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 
 import { isLockConflict, needsRollout } from "../../../errors.ts";
 import type { StepOptions } from "../../api/step.ts";

@@ -1,6 +1,6 @@
 // A step or a nested call that a durable method asks for, and the records that it can leave.
 import { cutText } from "#api/base/index.ts";
-import type { StepFacts, StepKind, StepRecord } from "#api/workload/step-records.ts";
+import type { StepFacts, StepKind, StepRecord } from "#api/workload/oaas/calls/step-records.ts";
 
 import type { StepOptions } from "../../api/step.ts";
 import { failureOf } from "../failure.ts";

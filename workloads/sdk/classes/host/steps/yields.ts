@@ -1,6 +1,6 @@
 // A call records what it has done when it gives way, so that any runner can check the rerun
 // (nested/reruns.ts). The records are named "$~1", "$~2" and so on, and the last one counts.
-import { countOf, fieldsOf, parseFields, textsOf } from "#api/workload/json-fields.ts";
+import { countOf, fieldsOf, parseFields, textsOf } from "#api/workload/oaas/calls/json-fields.ts";
 
 import type { EarlierRun } from "../nested/reruns.ts";
 import type { Journal } from "./journal.ts";

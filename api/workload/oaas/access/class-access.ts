@@ -1,0 +1,74 @@
+// The rules and caller settings of a class as its route carries them, and the report in which a
+// gateway tells the operator which rules it holds: JSON on the health port. The report has only
+// digests, so it reveals no namespace, class or rule.
+import { create } from "@bufbuild/protobuf";
+
+import { utf8Encode } from "../../../base/index.ts";
+import type { ClsRouting } from "../../../gen/oprc-route_pb.ts";
+import { ProtectionSchema, RateLimitSchema } from "../../../gen/oprc-route_pb.ts";
+import { sha256Hex } from "../../../meta/index.ts";
+import type { ResolvedClass } from "../../../oaas/v1alpha1/index.ts";
+
+/** Answers a {@link RulesReport}, or 503 until the gateway has a routing table. */
+export const RULES_PATH = "/rules";
+
+/** The rules that one gateway enforces. */
+export interface RulesReport {
+  /** The {@link rulesDigest} of each protected class. */
+  readonly digests: readonly string[];
+}
+
+/** The parts of a route that decide who may call. */
+export interface ClassAccess extends Pick<ClsRouting, "protection" | "origins" | "rateLimit"> {
+  /** An empty `allow` means that the function has no rule of its own. */
+  readonly functions: readonly { readonly name: string; readonly allow: string }[];
+}
+
+/** What the route of this class must carry. */
+export function accessOf({ allow, callers = {}, functions = [] }: ResolvedClass = {}): ClassAccess {
+  const { origins = [], apiKeys = [], rateLimit, audit } = callers;
+  const protection = { ...allow, apiKeys: [...apiKeys], auditAll: audit === "All" };
+  return {
+    protection: allow && create(ProtectionSchema, protection),
+    origins: [...origins],
+    rateLimit: rateLimit && create(RateLimitSchema, { burst: rateLimit.perSecond, ...rateLimit }),
+    functions: functions.map(({ name, allow: rule = "" }) => ({ name, allow: rule })),
+  };
+}
+
+/** Changes with every rule, key and caller setting of the class. Undefined if it is open. */
+export function rulesDigest(
+  namespace: string,
+  cls: string,
+  { protection, origins, rateLimit, functions }: ClassAccess,
+): string | undefined {
+  if (protection === undefined) return undefined;
+  const { call, read, write, apiKeys, auditAll } = protection;
+  const withRule = functions.filter(({ allow }) => allow !== "");
+  const parts = [
+    [namespace, cls, call, read, write, auditAll, rateLimit?.perSecond, rateLimit?.burst],
+    withRule.map(({ name, allow }) => `${name} ${allow}`).toSorted(),
+    apiKeys.map(({ name, sha256 }) => `${name} ${sha256}`).toSorted(),
+    origins.toSorted(),
+  ];
+  return sha256Hex(utf8Encode(JSON.stringify(parts))).slice(0, 32);
+}
+
+/** Whether the JSON of a ResolvedClass has rules. Text that cannot be read counts as protected. */
+export function jsonHasRules(json: string): boolean {
+  if (json === "") return false;
+  let cls: unknown;
+  try {
+    cls = JSON.parse(json);
+  } catch {
+    return true;
+  }
+  return typeof cls !== "object" || cls === null || Array.isArray(cls) || "allow" in cls;
+}
+
+/** The report in this JSON value; undefined if it is none. */
+export function parseRulesReport(value: unknown): RulesReport | undefined {
+  const { digests } = (value ?? {}) as Readonly<Record<string, unknown>>;
+  const isValid = Array.isArray(digests) && digests.every((one) => typeof one === "string");
+  return isValid ? { digests } : undefined;
+}

@@ -1,0 +1,165 @@
+// What a member tells a runner about one attempt of a call, and what the runner reports back.
+// Older runners ignore the terms, and a runner reports only to a member that has sent terms.
+import { cutUtf8 } from "../../../base/index.ts";
+
+import { METHOD_TIMEOUT_MS_MAX } from "../classes/code.ts";
+import { DURABLE_RETRY_MS } from "./durable.ts";
+import { countOf, fieldsOf, parseFields, textOf, textsOf } from "./json-fields.ts";
+
+/** Request header with the {@link AttemptTerms}. Only members set it. */
+export const TERMS_HEADER = "x-oprc-terms";
+
+/** Header of oprc.InvocationResponse with the {@link AttemptReport}. The member removes it. */
+export const REPORT_HEADER = "x-oprc-report";
+
+/** The deadline of a durable attempt whose terms have `methodMs`, with time to store its state. */
+export const ATTEMPT_MS_MAX = METHOD_TIMEOUT_MS_MAX + 5_000;
+
+/** A member answers a poll for a cancellation after this time at the latest. */
+export const CANCEL_POLL_MS = 20_000;
+
+/** Bytes of each text of a {@link Failure}. */
+export const FAILURE_TEXT_BYTES_MAX = 1_024;
+/** Causes of a {@link Failure}. */
+export const CAUSES_MAX = 8;
+
+/** The content of {@link TERMS_HEADER}. */
+export interface AttemptTerms {
+  /** The durable call keeps its object between attempts. */
+  readonly holds: boolean;
+  /**
+   * The keys of an ordinary method's nested calls include its object, and number only equal calls.
+   * False while an older runner may repeat the call, and for a call that one has begun.
+   */
+  readonly hasScopedKeys: boolean;
+  /** A method that no access rule restricts waits for the call, so its error may carry causes. */
+  readonly isNested?: boolean | undefined;
+  /** Whether earlier runs of an ordinary call have left notes; absent if the member keeps none. */
+  readonly notes?: "none" | "some" | undefined;
+  /** The timeout of a method that sets none, if the request's deadline leaves time for steps. */
+  readonly methodMs?: number | undefined;
+}
+
+const NOTE_FLAGS = { none: "e", some: "s" } as const;
+
+/** The value of {@link TERMS_HEADER}. */
+export function renderAttemptTerms(terms: AttemptTerms): string {
+  const { holds, hasScopedKeys, isNested = false, methodMs = 0, notes } = terms;
+  const flags = `${holds ? "h" : ""}${hasScopedKeys ? "k" : ""}${isNested ? "n" : ""}`;
+  return `${flags}${notes === undefined ? "" : NOTE_FLAGS[notes]}:${Math.ceil(methodMs)}`;
+}
+
+/** Reads {@link TERMS_HEADER}; undefined if absent or malformed. Ignores unknown flags. */
+export function parseAttemptTerms(text: string | undefined): AttemptTerms | undefined {
+  const [, flags, ms] = /^([a-z]*):(\d{1,10})\b/.exec(text ?? "") ?? [];
+  if (flags === undefined) return undefined;
+  const methodMs = Number(ms) === 0 ? undefined : Number(ms);
+  return {
+    holds: flags.includes("h"),
+    hasScopedKeys: flags.includes("k"),
+    isNested: flags.includes("n"),
+    notes: (["some", "none"] as const).find((one) => flags.includes(NOTE_FLAGS[one])),
+    methodMs,
+  };
+}
+
+/** An error as it is shown to people. */
+export interface Failure {
+  /** The name of the error, such as "TypeError". */
+  readonly name: string;
+  readonly message: string;
+  /** The messages of its causes, the nearest first. */
+  readonly causes: readonly string[];
+  /** Where the author's code has thrown it, as "file:line". */
+  readonly source?: string | undefined;
+  /** The name of the step that has failed, or "METHOD on TARGET" for a nested call. */
+  readonly step?: string | undefined;
+  /** When that step began and ended, by the runner's clock. */
+  readonly startedAtMs?: number | undefined;
+  readonly endedAtMs?: number | undefined;
+}
+
+/** Open steps that a runner reports. */
+export const OPEN_STEPS_MAX = 10;
+const OPEN_NAME_BYTES_MAX = 512;
+
+/** A step or nested call that has begun and has no known outcome. */
+export interface OpenStep {
+  /** As `Failure.step`. */
+  readonly name: string;
+  readonly startedAtMs: number;
+}
+
+/** Reads the field `open` of parsed JSON, and cuts it to its bounds. */
+export function parseOpenSteps(value: unknown): readonly OpenStep[] | undefined {
+  const open = fieldsOf(value)?.["open"];
+  if (!Array.isArray(open)) return undefined;
+  return open
+    .slice(0, OPEN_STEPS_MAX)
+    .map(fieldsOf)
+    .map((fields) => ({
+      name: cutUtf8(textOf(fields?.["name"]) ?? "", OPEN_NAME_BYTES_MAX),
+      startedAtMs: countOf(fields?.["startedAtMs"]) ?? 0,
+    }));
+}
+
+/** The content of {@link REPORT_HEADER}. Without a report, an attempt may have had effects. */
+export interface AttemptReport {
+  /** The attempt has begun a step, a nested call or a write, or has found recorded steps. */
+  readonly hadEffects: boolean;
+  /** A retry cannot succeed, so the call ends with this response and becomes a dead letter. */
+  readonly isFatal: boolean;
+  /** Why a fatal error is not retried, if its message does not say so. */
+  readonly whyFinal?: string | undefined;
+  /** Some recorded steps that a final response has not reached. Any of them makes a dead letter. */
+  readonly unreached: readonly string[];
+  /** Records that the dead letter leaves out, so that a manual retry runs their step again. */
+  readonly forget: readonly string[];
+  /** The pause before the next attempt, in place of the backoff. */
+  readonly retryDelayMs?: number | undefined;
+  readonly failure?: Failure | undefined;
+  /** What a failed attempt has stopped waiting for. It may still take effect. */
+  readonly open?: readonly OpenStep[] | undefined;
+}
+
+/** The value of {@link REPORT_HEADER}. */
+export function renderAttemptReport(report: AttemptReport): string {
+  return JSON.stringify(report);
+}
+
+/** Reads {@link REPORT_HEADER}; undefined if it is absent or malformed. */
+export function parseAttemptReport(text: string | undefined): AttemptReport | undefined {
+  const fields = parseFields(text);
+  if (fields === undefined) return undefined;
+  const delayMs = countOf(fields["retryDelayMs"]);
+  return {
+    hadEffects: fields["hadEffects"] !== false,
+    isFatal: fields["isFatal"] === true,
+    whyFinal: textOf(fields["whyFinal"]),
+    unreached: textsOf(fields["unreached"]),
+    forget: textsOf(fields["forget"]),
+    retryDelayMs: delayMs === undefined ? undefined : Math.min(delayMs, DURABLE_RETRY_MS),
+    failure: parseFailure(fields["failure"]),
+    open: parseOpenSteps(fields),
+  };
+}
+
+/** Reads a {@link Failure} from parsed JSON, and cuts it to its bounds. */
+export function parseFailure(value: unknown): Failure | undefined {
+  const fields = fieldsOf(value);
+  if (fields === undefined) return undefined;
+  const cut = (text: string): string => cutUtf8(text, FAILURE_TEXT_BYTES_MAX);
+  const read = (name: string): string | undefined => {
+    const text = textOf(fields[name]);
+    return text === undefined ? undefined : cut(text);
+  };
+  return {
+    name: read("name") ?? "Error",
+    message: read("message") ?? "",
+    causes: textsOf(fields["causes"]).slice(0, CAUSES_MAX).map(cut),
+    source: read("source"),
+    step: read("step"),
+    startedAtMs: countOf(fields["startedAtMs"]),
+    endedAtMs: countOf(fields["endedAtMs"]),
+  };
+}

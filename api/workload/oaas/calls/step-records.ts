@@ -1,0 +1,93 @@
+// The record of a step as the SDK writes it, in four lines: its kind, a type note, JSON, and JSON
+// about the step. Older runners write and read only the first three. They know the kinds "value",
+// "refused" and "failed"; the others are stored under names that they never look up.
+import { utf8Decode, utf8Encode } from "../../../base/index.ts";
+
+import type { Failure } from "./attempts.ts";
+import { parseFailure } from "./attempts.ts";
+import { countOf, parseFields, textOf } from "./json-fields.ts";
+
+const KINDS = [
+  "value",
+  "refused",
+  "failed",
+  "handled",
+  "tried",
+  "retried",
+  "kept",
+  "yielded",
+  "read",
+] as const;
+
+/**
+ * - value: the JSON is what the step has returned.
+ * - refused: the JSON is the message of the OaaSError that it has thrown.
+ * - failed: a nested call has failed for another reason, and its idempotency key is used up.
+ * - handled: a failure that every retry gets again, because the method has acted on it or because
+ *   the step has no attempts left.
+ * - tried: a failed attempt of a step that has attempts left.
+ * - retried: withdraws a "handled" record of a call that does not hold its object.
+ * - kept: a nested call or a write has followed a "handled" nested call, which therefore stays.
+ * - yielded: no step; the JSON lists what the call had done when it gave way in a cycle.
+ * - read: no step; the JSON is a value that the method has read from another object.
+ */
+export type StepKind = (typeof KINDS)[number];
+
+/** What is known of a step beside its result. Older records have none of it. */
+export interface StepFacts {
+  /** Its place in the order in which the steps of the call have completed, from 1. */
+  readonly number?: number | undefined;
+  /** By the runner's clock. */
+  readonly startedAtMs?: number | undefined;
+  readonly endedAtMs?: number | undefined;
+  /** The name of the author's step, if the record has another name. */
+  readonly step?: string | undefined;
+  /** Of a nested call: "class/partition/id", and the method. */
+  readonly target?: string | undefined;
+  readonly method?: string | undefined;
+  /** The top-level step inside which it has run. */
+  readonly within?: string | undefined;
+  readonly failure?: Failure | undefined;
+  /** The error in the form from which the SDK revives it. */
+  readonly error?: string | undefined;
+}
+
+/** One record. */
+export interface StepRecord extends StepFacts {
+  readonly kind: StepKind;
+  readonly note: string;
+  readonly json: string;
+}
+
+/** The stored form of a record. */
+export function encodeStepRecord({ kind, note, json, ...facts }: StepRecord): Uint8Array {
+  const about = JSON.stringify(facts);
+  return utf8Encode(`${kind}\n${note}\n${json}${about === "{}" ? "" : `\n${about}`}`);
+}
+
+/** Reads a record; undefined if the SDK has not written it. */
+export function parseStepRecord(bytes: Uint8Array): StepRecord | undefined {
+  const [head, note = "", json, about] = (utf8Decode(bytes) ?? "").split("\n");
+  const kind = KINDS.find((one) => one === head);
+  if (kind === undefined || json === undefined) return undefined;
+  const facts = parseFields(about) ?? {};
+  return {
+    kind,
+    note,
+    json,
+    number: countOf(facts["number"]),
+    startedAtMs: countOf(facts["startedAtMs"]),
+    endedAtMs: countOf(facts["endedAtMs"]),
+    step: textOf(facts["step"]),
+    target: textOf(facts["target"]),
+    method: textOf(facts["method"]),
+    within: textOf(facts["within"]),
+    failure: parseFailure(facts["failure"]),
+    error: textOf(facts["error"]),
+  };
+}
+
+/** What people call the step of a record: its name, or "METHOD on TARGET" for a nested call. */
+export function stepTitleOf(name: string, { step, target, method }: StepFacts = {}): string {
+  return target === undefined ? (step ?? name) : `${method} on ${target}`;
+}

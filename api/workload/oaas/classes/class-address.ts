@@ -1,0 +1,73 @@
+// How classes are told apart that have one name in several namespaces. Each is reached by its full
+// address; the short one, without a namespace, belongs to the namespace that had the class first,
+// for good: a record says so, which outlives class and operator.
+import { childName, LABELS } from "../../../meta/index.ts";
+
+/** Path of a class at the gateway; without a namespace the short one. */
+export function classPath(cls: string, namespace?: string): string {
+  return namespace === undefined
+    ? `/api/class/${cls}`
+    : `/api/namespaces/${namespace}/class/${cls}`;
+}
+
+/** Header over REST, metadata over gRPC: the namespace of the class. */
+export const NAMESPACE_HEADER = "x-oprc-namespace";
+
+/** Whether a text can be the name of a namespace. */
+export function isNamespace(text: string): boolean {
+  return /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(text);
+}
+
+/** The namespace of a member of a collection, by its URI SAN; empty if that is none of one. */
+export function namespaceOfMember(identity: string): string {
+  return /^spiffe:\/\/[^/]+\/ns\/([^/]+)\/odgm\//.exec(identity)?.[1] ?? "";
+}
+
+/** The owner of the short address of a class. */
+export interface ClassAddress {
+  /** Wire id, "package.Class". */
+  readonly cls: string;
+  /** Namespace that owns the short address, whether it has the class now or not. */
+  readonly owner: string;
+  /** Other namespaces that have or had a class of this name, sorted. */
+  readonly others: readonly string[];
+}
+
+/** How the routing table names a class: by its short address if that is its own. */
+export function routeName(cls: string, namespace: string, owner: string | undefined): string {
+  return owner === undefined || owner === namespace ? cls : `${namespace}/${cls}`;
+}
+
+const COMPONENT = "class-address";
+
+/** Selects the records, ConfigMaps in the operator's namespace. */
+export const CLASS_ADDRESS_SELECTOR = `${LABELS.component}=${COMPONENT}`;
+
+/** Name, labels and data of the ConfigMap that keeps a record. */
+export function encodeClassAddress({ cls, owner, others }: ClassAddress): {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly data: Readonly<Record<string, string>>;
+} {
+  return {
+    name: classAddressName(cls),
+    labels: { [LABELS.component]: COMPONENT, [LABELS.managedBy]: "oaas-operator" },
+    data: { class: cls, namespace: owner, otherNamespaces: others.join(",") },
+  };
+}
+
+/** Name of the ConfigMap that keeps the record of a class. */
+export function classAddressName(cls: string): string {
+  const identity = { childKind: "ConfigMap", namespace: "", parentKind: "Class", parentName: cls };
+  return childName({ ...identity, childKey: "address" });
+}
+
+/** The inverse of {@link encodeClassAddress}; undefined for data that is no record. */
+export function parseClassAddress(
+  data: Readonly<Record<string, string>> | undefined,
+): ClassAddress | undefined {
+  const { class: cls = "", namespace: owner = "", otherNamespaces = "" } = data ?? {};
+  if (cls === "" || !isNamespace(owner)) return undefined;
+  const others = otherNamespaces.split(",").map((name) => name.trim());
+  return { cls, owner, others: others.filter((name) => isNamespace(name) && name !== owner) };
+}

@@ -1,0 +1,53 @@
+// The condition of a binding: CEL over a call, type-checked when a package is planned and evaluated
+// before the function is called. Language: github.com/google/cel-spec.
+import { Environment } from "@marcbachmann/cel-js";
+
+import { checkExpression, PARSER_LIMITS } from "../expression/check.ts";
+import { compileExpression } from "../expression/evaluate.ts";
+
+/** What a condition can ask about. */
+export interface CallFacts {
+  readonly request: {
+    /** Name of the binding. */
+    readonly function: string;
+    /** Options of the request, with the defaults of the binding. */
+    readonly options: Readonly<Record<string, string>>;
+  };
+  readonly object: {
+    /** Empty for calls of the class. */
+    readonly id: string;
+  };
+}
+
+/** Says why a call may not be made; undefined: it may. */
+export type Condition = (call: CallFacts) => string | undefined;
+
+/** Types are checked when a condition is read: an unknown name is found before any call. */
+const ENVIRONMENT = new Environment({ limits: PARSER_LIMITS })
+  .registerVariable({
+    name: "request",
+    schema: { function: "string", options: "map<string, string>" },
+  })
+  .registerVariable({ name: "object", schema: { id: "string" } });
+
+/** What is wrong with the text as a condition; undefined if it is valid. */
+export function conditionProblem(text: string): string | undefined {
+  const checked = checkExpression(ENVIRONMENT, text);
+  if (checked.kind === "invalid") return checked.problem;
+  return checked.type === "bool" ? undefined : `it is ${checked.type}, not true or false`;
+}
+
+/**
+ * Compiles a condition for many calls. An invalid condition refuses every call. An evaluation that
+ * fails, such as on a missing option, or that exceeds its budget of steps refuses that call.
+ */
+export function readCondition(text: string): Condition {
+  const problem = conditionProblem(text);
+  if (problem !== undefined) return () => problem;
+  const evaluate = compileExpression(ENVIRONMENT, text);
+  return (call) => {
+    const result = evaluate(call);
+    if (result.kind === "failed") return result.problem;
+    return result.value === true ? undefined : "it is false";
+  };
+}

@@ -1,0 +1,206 @@
+// What a backup or restore program, an entry of the odgm image, is told by the operator, and what
+// it tells when it ends: one text of JSON each way.
+import { errorMessage } from "../../../base/index.ts";
+
+/** Name of the variable with a {@link BackupJob}. */
+export const BACKUP_JOB_ENV = "ODGM_JOB";
+
+/** Label `app.kubernetes.io/component` of the program's pods: members admit them to their links. */
+export const BACKUP_COMPONENT = "odgm-job";
+
+/** Where the program writes its {@link JobReport}; the kubelet puts it into the pod's status. */
+export const BACKUP_REPORT_PATH = "/dev/termination-log";
+
+/** Paths in the container. */
+export const BACKUP_PATHS = {
+  /** The claim. */
+  target: "/backup",
+  /** A folder per collection, by its name. */
+  tls: "/tls",
+  /** The folder with the CA bundle of an S3 server. */
+  ca: "/s3-ca",
+} as const;
+
+/** Names of the credentials for S3 in the environment, those of all tools for S3. */
+export const S3_ENV = {
+  accessKeyId: "AWS_ACCESS_KEY_ID",
+  secretAccessKey: "AWS_SECRET_ACCESS_KEY",
+} as const;
+
+/** Name of the optional third credential, which temporary keys have. */
+export const S3_SESSION_TOKEN_ENV = "AWS_SESSION_TOKEN";
+
+/** Exit code after a refusal. The Job starts no further pod. */
+export const BACKUP_REFUSED_CODE = 5;
+
+const REFUSALS = ["AmbiguousHistory", "NotEmpty", "NotFound", "Invalid"] as const;
+
+/** Why a restore was refused; the reason of its condition Stalled. */
+export type JobRefusal = (typeof REFUSALS)[number];
+
+/** The OdgmBackup that a run belongs to. */
+export interface BackupOwner {
+  /** UID of the cluster. */
+  readonly cluster: string;
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** A collection and how its members are reached. */
+export interface JobCollection {
+  /** Of the OdgmCollection. */
+  readonly name: string;
+  /** Wire name, "package.Class". */
+  readonly collection: string;
+  /** Tells several collections of one class apart. */
+  readonly environment?: string;
+  /** host:port of links of members; one that answers names all others. */
+  readonly members: readonly string[];
+  /** Certificates; absent: plaintext, for tests on loopback. */
+  readonly tls?: { readonly folder: string; readonly identity: string };
+}
+
+/** Where backups lie. */
+export type JobTarget =
+  | { readonly kind: "folder"; readonly path: string }
+  | {
+      readonly kind: "s3";
+      readonly bucket: string;
+      /** Without slashes at its ends; may be empty. */
+      readonly prefix: string;
+      /** Absent: AWS. */
+      readonly endpoint?: string;
+      readonly region: string;
+      /** The bucket is part of the host name, not of the path. */
+      readonly isVirtualHosted?: boolean;
+      /** PEM file with authorities to trust beside the public ones. */
+      readonly caFile?: string;
+    };
+
+/** One run. */
+export type BackupJob =
+  | {
+      readonly kind: "backup";
+      readonly collections: readonly JobCollection[];
+      readonly target: JobTarget;
+      /** Good backups that stay; older ones go after this one has become good. */
+      readonly keep: number;
+      /** Absent in Jobs of older operators: no history is recorded and nothing is pruned. */
+      readonly owner?: BackupOwner;
+    }
+  | {
+      readonly kind: "restore";
+      readonly collections: readonly JobCollection[];
+      readonly target: JobTarget;
+      /** From 1 to 2^48 - 1, the same for every attempt of one restore and for no other restore. */
+      readonly restore: number;
+      /** RFC 3339: the newest backup that was begun by then. Absent: the newest. */
+      readonly at?: string;
+      /** RFC 3339: backups that were finished later are ignored, so that retries choose alike. */
+      readonly finishedBy?: string;
+      /** Only backups of this history. Absent: the target must have a single one. */
+      readonly history?: string;
+      /** Existing objects are discarded. */
+      readonly replace?: boolean;
+    };
+
+/** How a run went. */
+export type JobReport =
+  | {
+      readonly kind: "done";
+      /** Name of the backup. */
+      readonly backup: string;
+      /** RFC 3339: when it was begun. */
+      readonly at: string;
+      readonly objects: number;
+      /** Bytes of its files. */
+      readonly bytes: number;
+      readonly pendingCalls?: number;
+      readonly history?: string;
+      /** A problem that did not fail the backup. */
+      readonly warning?: string;
+    }
+  | {
+      readonly kind: "failed";
+      readonly message: string;
+      /** Set if the run must not be retried. */
+      readonly refusal?: JobRefusal;
+    };
+
+/** The kubelet keeps 4 KiB of a report. */
+const MESSAGE_MAX = 2_000;
+
+/** The text of a report. */
+export function renderReport(report: JobReport): string {
+  if (report.kind === "done") {
+    return JSON.stringify({ ...report, warning: report.warning?.slice(0, MESSAGE_MAX) });
+  }
+  const message = report.message.slice(0, MESSAGE_MAX);
+  return JSON.stringify({ ...report, message });
+}
+
+/** The inverse; undefined if the text is none: the program ended before it could tell. */
+export function parseReport(text: string): JobReport | undefined {
+  const value = parseObject(text);
+  if (value?.["kind"] === "failed" && typeof value["message"] === "string") {
+    const refusal = REFUSALS.find((one) => one === value["refusal"]);
+    return { kind: "failed", message: value["message"], ...(refusal && { refusal }) };
+  }
+  const { kind, backup, at, objects, bytes, pendingCalls, history, warning } = value ?? {};
+  const isDone =
+    kind === "done" &&
+    typeof backup === "string" &&
+    typeof at === "string" &&
+    typeof objects === "number" &&
+    typeof bytes === "number";
+  if (!isDone) return undefined;
+  return {
+    kind,
+    backup,
+    at,
+    objects,
+    bytes,
+    ...(typeof pendingCalls === "number" ? { pendingCalls } : {}),
+    ...(typeof history === "string" ? { history } : {}),
+    ...(typeof warning === "string" ? { warning } : {}),
+  };
+}
+
+/** Reads a job. A problem names the variable and what is wrong. */
+export function parseJob(
+  text: string | undefined,
+):
+  { readonly kind: "ok"; readonly job: BackupJob } | { readonly kind: "invalid"; problem: string } {
+  const invalid = (why: string) =>
+    ({ kind: "invalid", problem: `${BACKUP_JOB_ENV}: ${why}` }) as const;
+  if (text === undefined || text === "") return invalid("not set; it says what to do, as JSON");
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch (cause: unknown) {
+    return invalid(errorMessage(cause));
+  }
+  const job = value as Partial<BackupJob> | null;
+  if (job?.kind !== "backup" && job?.kind !== "restore") {
+    return invalid('kind is neither "backup" nor "restore"');
+  }
+  if (!Array.isArray(job.collections) || job.collections.length === 0) {
+    return invalid("collections is empty");
+  }
+  if (job.target?.kind !== "folder" && job.target?.kind !== "s3") {
+    return invalid('target.kind is neither "folder" nor "s3"');
+  }
+  // The operator and this program are of one release: the rest is as it was rendered.
+  return { kind: "ok", job: job as BackupJob };
+}
+
+function parseObject(text: string): Readonly<Record<string, unknown>> | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === "object" && value !== null
+      ? (value as Readonly<Record<string, unknown>>)
+      : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,39 @@
+// What the ClassRuntime controller promises the runner image, which runs a class from its source:
+// places in the pod and the environment. `check` is an init container: it compiles the source and
+// ends with the report of code.ts, or with code 1 and the fault as termination message.
+
+import type { CodeBundle } from "../../../oaas/v1alpha1/index.ts";
+
+/** Folders and files in the pod. */
+export const RUNNER_PATHS = {
+  /** Holds the source file, or the parts of a bundle. */
+  source: "/source",
+  /** Shared by both containers; `check` writes the compiled module here. */
+  compiled: "/compiled",
+} as const;
+
+/** Environment beside that of every function. */
+export const RUNNER_ENV = {
+  /** host:port of the gateway, through which other classes are reached. */
+  gateway: "OAAS_GATEWAY",
+  /** Namespace whose classes are meant. */
+  namespace: "OAAS_NAMESPACE",
+  /** "Mst" for `check` if the class has Mst shards; otherwise unset. */
+  shardType: "OAAS_SHARD_TYPE",
+} as const;
+
+/** Arguments of the two containers for a source file of this name. */
+export function runnerArgs(mode: "check" | "serve", file: string): readonly string[] {
+  return mode === "check"
+    ? ["check", `${RUNNER_PATHS.source}/${file}`, RUNNER_PATHS.compiled]
+    : ["serve", RUNNER_PATHS.compiled];
+}
+
+/**
+ * Arguments of `check` for a bundle: `check FOLDER COMPILED --bundle SHA256 --parts COUNT`. The
+ * folder holds one file per part, named by `bundlePartFile` of bundle.ts.
+ */
+export function bundleCheckArgs({ sha256, parts }: CodeBundle): readonly string[] {
+  const { source, compiled } = RUNNER_PATHS;
+  return ["check", source, compiled, "--bundle", sha256, "--parts", String(parts.length)];
+}

@@ -1,0 +1,76 @@
+// What the maps of a volume remember for its NBD export, so that it outlives the export's pod: the
+// clients that may return with cached data, and losses of writes. `changeMap` of volume-map.ts
+// applies these changes.
+//
+// Each stripe records the epoch of its last loss. The sum over all stripes rises with every loss,
+// so it serves as the number by which a user acknowledges that loss and no later one.
+import type { ExportClient, MapExport, RawstorMapSpec } from "../../../rawstor/v1alpha1/index.ts";
+
+/** The most clients that a map lists. A further one displaces the oldest. */
+export const EXPORT_CLIENTS_MAX = 256;
+
+/** Begins the id of a client that gave no name; its address follows. */
+export const ADDRESS_PREFIX = "@";
+
+/** Replaces the clients. The revision keeps a delayed request from undoing a later one. */
+export interface ExportClientsChange {
+  readonly kind: "export-clients";
+  readonly holder: string;
+  readonly revision: number;
+  readonly clients: readonly ExportClient[];
+}
+
+/** By the holder of the lease. Both do nothing to a map without an export. */
+export type ExportHolderChange =
+  ExportClientsChange | { readonly kind: "lost-writes"; readonly holder: string };
+
+/** By the operator, on stripe 0. */
+export interface AcknowledgeLoss {
+  readonly kind: "acknowledge-loss";
+  readonly loss: number;
+}
+
+/** The map after `change`; undefined if it stays as it is. */
+export function changeExport(
+  spec: RawstorMapSpec,
+  change: ExportHolderChange | AcknowledgeLoss,
+): RawstorMapSpec | undefined {
+  const { export: before } = spec;
+  if (before === undefined) return undefined;
+  const { clients = [], clientsRevision = 0, acknowledgedLoss } = before;
+  switch (change.kind) {
+    case "lost-writes":
+      return before.lostWritesEpoch === spec.epoch ? undefined : withLostWrites(spec);
+    case "export-clients": {
+      if (change.revision <= clientsRevision) return undefined;
+      const next = { ...before, clients: change.clients, clientsRevision: change.revision };
+      return { ...spec, export: next };
+    }
+    case "acknowledge-loss": {
+      if (change.loss === acknowledgedLoss) return undefined;
+      // Every client has cached what was lost. A restarted client may have its old address.
+      const named = clients.filter(({ id }) => !id.startsWith(ADDRESS_PREFIX));
+      const next = {
+        ...before,
+        clients: named.map(({ id }) => ({ id, superseded: true })),
+        clientsRevision: clientsRevision + 1,
+        acknowledgedLoss: change.loss,
+      };
+      return { ...spec, export: next };
+    }
+  }
+}
+
+/** The map with a loss of writes in its present epoch, if it has an export. */
+export function withLostWrites(spec: RawstorMapSpec): RawstorMapSpec {
+  if (spec.export === undefined) return spec;
+  return { ...spec, export: { ...spec.export, lostWritesEpoch: spec.epoch } };
+}
+
+/** The number of the loss that awaits a user, from the exports of all stripes in their order. */
+export function unacknowledgedLossOf(
+  stripes: readonly (Omit<MapExport, "account"> | undefined)[],
+): number | undefined {
+  const loss = stripes.reduce((sum, one) => sum + (one?.lostWritesEpoch ?? 0), 0);
+  return loss === 0 || loss === stripes[0]?.acknowledgedLoss ? undefined : loss;
+}

@@ -1,0 +1,17 @@
+// Finds a file of this tree in the checkout of a release that had it in another folder.
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+
+/** For each moved file that tests load from a release: its path in releases up to 28b0dd5a. */
+const FORMER_PATHS: Readonly<Record<string, string>> = {
+  "api/workload/oaas/calls/durable.ts": "api/workload/durable.ts",
+  "api/workload/oaas/programs/gateway.ts": "api/workload/gateway.ts",
+  "api/workload/oaas/programs/odgm.ts": "api/workload/odgm.ts",
+  "api/workload/rawstor/volume/volume-access.ts": "api/workload/volume-access.ts",
+};
+
+/** The absolute path, in the checkout at `root`, of the file that this tree has at `path`. */
+export function pathInRelease(root: string, path: string): string {
+  const present = join(root, path);
+  return existsSync(present) ? present : join(root, FORMER_PATHS[path] ?? path);
+}
