@@ -5,14 +5,14 @@ import type { OstConfig } from "#api/workload/rawstor/ost.ts";
 import { BufferPool } from "#workloads/platform/bytes/index.ts";
 import type { HealthServer } from "#workloads/platform/http/index.ts";
 
-import { startAdmin } from "./admin.ts";
-import type { HealthOptions } from "./health.ts";
-import { startHealth } from "./health.ts";
+import { startAdmin } from "./serve/admin.ts";
+import type { HealthOptions } from "./serve/health.ts";
+import { startHealth } from "./serve/health.ts";
 import { OstMetrics } from "./metrics.ts";
-import { OstServer } from "./server.ts";
-import { OstStore } from "./store.ts";
-import type { OpenDisk } from "./superblock.ts";
-import { openDisk } from "./superblock.ts";
+import { OstServer } from "./serve/server.ts";
+import { OstStore } from "./store/store.ts";
+import type { OpenDisk } from "./disk/superblock.ts";
+import { openDisk } from "./disk/superblock.ts";
 import { KeyRing } from "./volumes/keys.ts";
 
 /** How long a peer may take to read its last answers at the end. */

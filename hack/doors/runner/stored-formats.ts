@@ -50,8 +50,8 @@ export const STORED_FORMATS: readonly string[] = [
   "workloads/mds/reconstruct/stored-fields.ts",
   ...inFolder("workloads/rawstor", "encryption/encrypted-device", "encryption/wrapped-key"),
   ...inFolder("workloads", "platform/xts/index", "rawstor/volume/stored-key"),
-  ...inFolder("workloads/ost", "blocks", "intents", "layout", "superblock"),
-  ...inFolder("workloads/ost", "continuity", "deferred/log", "suspicion"),
+  ...inFolder("workloads/ost/disk", "blocks", "intents", "layout", "superblock"),
+  ...inFolder("workloads/ost", "disk/continuity", "deferred/log", "disk/suspicion"),
   ...inFolder("workloads/ost/volumes", "checkpoints", "dirty", "owner", "records", "sealed"),
   ...inFolder("workloads/ost/layers", "journal-format", "kept-records", "layer-format"),
 ];

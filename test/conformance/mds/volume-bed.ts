@@ -77,7 +77,7 @@ export class Target {
     return this.#process;
   }
 
-  /** The file of a volume's live object; workloads/ost/layout.ts has the positions in it. */
+  /** The file of a volume's live object; workloads/ost/disk/layout.ts has the positions in it. */
   objectPath(volumeId = ID): string {
     return join(this.dataDir, "objects", volumeId);
   }

@@ -13,7 +13,7 @@ import type { TargetTls } from "#operators/rawstor/target-http.ts";
 import { tellTarget } from "#operators/rawstor/target-http.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { ADMIN_CONNECTIONS_MAX } from "#workloads/ost/admin.ts";
+import { ADMIN_CONNECTIONS_MAX } from "#workloads/ost/serve/admin.ts";
 
 import type { Authority } from "../odgm/certificates.ts";
 import { makeAuthority, writeLeaf } from "../odgm/certificates.ts";

@@ -8,7 +8,7 @@ import { expect, it, jest } from "@jest/globals";
 
 import { waitUntil } from "#test/support/wait.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { OstStore } from "#workloads/ost/store.ts";
+import { OstStore } from "#workloads/ost/store/store.ts";
 import { VolumeGate } from "#workloads/ost/volumes/gate.ts";
 import { connectWith } from "#workloads/rawstor/volume/open-volume.ts";
 

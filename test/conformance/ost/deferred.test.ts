@@ -12,8 +12,8 @@ import { waitUntil } from "#test/support/wait.ts";
 import type { TargetObject } from "#workloads/core/rawstor/ost/index.ts";
 import { OstMetrics } from "#workloads/ost/metrics.ts";
 import { startOst as serve } from "#workloads/ost/ost.ts";
-import { OstStore } from "#workloads/ost/store.ts";
-import { openDisk } from "#workloads/ost/superblock.ts";
+import { OstStore } from "#workloads/ost/store/store.ts";
+import { openDisk } from "#workloads/ost/disk/superblock.ts";
 import { BufferPool } from "#workloads/platform/bytes/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 

@@ -21,7 +21,7 @@ import { waitUntil } from "#test/support/wait.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { targetObjects } from "#workloads/mds/target-objects.ts";
 import { trailerOf } from "#workloads/ost/layers/layer-format.ts";
-import { dataPosition, sumsPosition } from "#workloads/ost/layout.ts";
+import { dataPosition, sumsPosition } from "#workloads/ost/disk/layout.ts";
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 
 import {

@@ -8,7 +8,7 @@ import { seededRng } from "#api/base/testing/seeded-rng.ts";
 import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { dataPosition } from "#workloads/ost/layout.ts";
+import { dataPosition } from "#workloads/ost/disk/layout.ts";
 
 import type { OstProcess } from "./ost-process.ts";
 import { Scratch, startOst, stopOst } from "./ost-process.ts";

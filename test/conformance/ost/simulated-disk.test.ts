@@ -6,7 +6,7 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 
 import { SimulatedDisk } from "#test/support/disk/index.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
-import { dataPosition, sumsPosition } from "#workloads/ost/layout.ts";
+import { dataPosition, sumsPosition } from "#workloads/ost/disk/layout.ts";
 import { openVolume } from "#workloads/rawstor/index.ts";
 
 import { ID, startVolumeBed } from "../mds/volume-bed.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, expect, it, jest } from "@jest/globals";
 
 import { waitUntil } from "#test/support/wait.ts";
-import { dataPosition } from "#workloads/ost/layout.ts";
+import { dataPosition } from "#workloads/ost/disk/layout.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { ChunkReader } from "#workloads/rawstor/immutable/chunk-reader.ts";
 import { openVolume } from "#workloads/rawstor/index.ts";

@@ -12,7 +12,7 @@ import { OneMapStore } from "#test/support/one-map-store.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { Repair } from "#workloads/mds/repair.ts";
 import { targetObjects } from "#workloads/mds/target-objects.ts";
-import { dataPosition } from "#workloads/ost/layout.ts";
+import { dataPosition } from "#workloads/ost/disk/layout.ts";
 import { volumeKeyOf } from "#workloads/platform/hash/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 

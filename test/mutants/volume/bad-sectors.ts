@@ -10,7 +10,7 @@ const onTargets = testsOf("test/conformance/volume/bad-sectors.test.ts");
 const aroundDamage = onTargets(
   "reads and partial writes go around bad sectors, and only a dead disk is left out",
 );
-const inReseal = testsOf("workloads/ost/known-bad.test.ts");
+const inReseal = testsOf("workloads/ost/disk/known-bad.test.ts");
 
 /** All of them. */
 export const BAD_SECTOR_MUTANTS: readonly Mutant[] = [
@@ -106,7 +106,7 @@ export const BAD_SECTOR_MUTANTS: readonly Mutant[] = [
   {
     id: "crash-validates-filler",
     breaks: "after a crash, a known-bad block answers its filler as data",
-    file: "workloads/ost/known-bad.ts",
+    file: "workloads/ost/disk/known-bad.ts",
     find: "isUnknown || hasFiller(block) ||",
     replace: "isUnknown ||",
     killers: [inReseal("a crash seals torn blocks, and no damaged ones")],
@@ -114,7 +114,7 @@ export const BAD_SECTOR_MUTANTS: readonly Mutant[] = [
   {
     id: "crash-validates-unverified",
     breaks: "after a crash, a block whose checksum was lost counts as intact",
-    file: "workloads/ost/known-bad.ts",
+    file: "workloads/ost/disk/known-bad.ts",
     find: "isUnknown || hasFiller(block) ||",
     replace: "hasFiller(block) ||",
     killers: [inReseal("a crash seals torn blocks, and no damaged ones")],

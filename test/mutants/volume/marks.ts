@@ -4,7 +4,7 @@ import type { Mutant } from "#hack/mutants/model.ts";
 import { testsOf } from "../killer.ts";
 
 const CLIENT = "workloads/rawstor/volume";
-const OBJECT = "workloads/ost/object.ts";
+const OBJECT = "workloads/ost/store/object.ts";
 const CHECKPOINTS = "workloads/ost/volumes/checkpoints.ts";
 const inSimulation = testsOf("test/simulation/volume/marks.test.ts");
 const inCleaner = testsOf(`${CLIENT}/dirty-cleaner.test.ts`);
@@ -256,7 +256,7 @@ export const MARK_MUTANTS: readonly Mutant[] = [
   {
     id: "older-release-unnoticed",
     breaks: "old deferred writes and checkpoints count after an older release served the disk",
-    file: "workloads/ost/continuity.ts",
+    file: "workloads/ost/disk/continuity.ts",
     find: "if (!existsSync(continuity.#proofPath)) await continuity.discard();",
     replace: "",
     killers: [downgraded],
@@ -264,7 +264,7 @@ export const MARK_MUTANTS: readonly Mutant[] = [
   {
     id: "deferring-unannounced",
     breaks: "an older release claims to have the writes that a crash left in the log",
-    file: "workloads/ost/suspicion.ts",
+    file: "workloads/ost/disk/suspicion.ts",
     find: "isOn ? `${String(count + 1)}\\n${DEFERRING}`",
     replace: "isOn ? `${String(count)}\\ndeferred`",
     killers: [downgraded],

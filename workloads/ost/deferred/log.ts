@@ -29,10 +29,10 @@ import {
 } from "#workloads/platform/files/index.ts";
 import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 
-import type { Continuity } from "../continuity.ts";
-import type { DiskState } from "../disk-state.ts";
-import type { GroupName } from "../intents.ts";
-import { BLOCK_BYTES, GROUP_BYTES } from "../layout.ts";
+import type { Continuity } from "../disk/continuity.ts";
+import type { DiskState } from "../disk/disk-state.ts";
+import type { GroupName } from "../disk/intents.ts";
+import { BLOCK_BYTES, GROUP_BYTES } from "../disk/layout.ts";
 import { bootId } from "../volumes/boot.ts";
 
 /** The largest write that is deferred. For larger ones, the wait matters little. */

@@ -3,9 +3,9 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { FilesError } from "#workloads/platform/files/index.ts";
 
-import type { Continuity } from "../continuity.ts";
+import type { Continuity } from "../disk/continuity.ts";
 import { OstError } from "../errors.ts";
-import type { ObjectTable } from "../object-table.ts";
+import type { ObjectTable } from "../store/object-table.ts";
 import type { DeferredLog, LoggedWrite } from "./log.ts";
 import { readDeferredLog } from "./log.ts";
 

@@ -4,7 +4,7 @@
 // it when its group is ready. Marks and intents thus stay exact, and many writes share each sync.
 //
 // Every other request first waits for the deferred writes of its groups, and a flush for all.
-import type { Segment } from "../layout.ts";
+import type { Segment } from "../disk/layout.ts";
 import type { LoggedWrite } from "./log.ts";
 
 interface Queue {

@@ -14,13 +14,13 @@ import {
 } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3Blocks } from "#workloads/platform/hash/blocks.ts";
 
-import type { DiskContext } from "../context.ts";
-import { listRegions } from "../data-regions.ts";
+import type { DiskContext } from "../store/context.ts";
+import { listRegions } from "../disk/data-regions.ts";
 import { OstError } from "../errors.ts";
-import { checksumOfDamaged, fillerOf } from "../known-bad.ts";
-import type { Segment } from "../layout.ts";
-import { BLOCK_BYTES, GROUP_BLOCKS, groupCount, ZERO_BLOCK_HASH } from "../layout.ts";
-import type { ChangeGuard, StoredObject } from "../object.ts";
+import { checksumOfDamaged, fillerOf } from "../disk/known-bad.ts";
+import type { Segment } from "../disk/layout.ts";
+import { BLOCK_BYTES, GROUP_BLOCKS, groupCount, ZERO_BLOCK_HASH } from "../disk/layout.ts";
+import type { ChangeGuard, StoredObject } from "../store/object.ts";
 import type { Journal } from "./journal.ts";
 import type { Blocks, Layer } from "./layer.ts";
 import { SpanLocks } from "./span-locks.ts";

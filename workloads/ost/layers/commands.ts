@@ -10,7 +10,7 @@ import {
 } from "#workloads/core/rawstor/ost/index.ts";
 
 import { OstError } from "../errors.ts";
-import { BLOCK_BYTES } from "../layout.ts";
+import { BLOCK_BYTES } from "../disk/layout.ts";
 import type { Answer } from "../volumes/answers.ts";
 import {
   assertBlocks,

@@ -7,9 +7,9 @@ import type { Logger } from "#api/base/index.ts";
 import { keepersOf } from "#workloads/core/rawstor/ost/index.ts";
 import { FilesError } from "#workloads/platform/files/index.ts";
 
-import type { DiskState } from "../disk-state.ts";
+import type { DiskState } from "../disk/disk-state.ts";
 import { OstError } from "../errors.ts";
-import { groupCount } from "../layout.ts";
+import { groupCount } from "../disk/layout.ts";
 import type { Chain } from "./chain.ts";
 import type { Layer } from "./layer.ts";
 import { removeFile } from "./layer-files.ts";

@@ -16,8 +16,8 @@ import {
   writeFullySync,
 } from "#workloads/platform/files/index.ts";
 
-import type { DiskContext } from "../context.ts";
-import { isBadSector } from "../read-blocks.ts";
+import type { DiskContext } from "../store/context.ts";
+import { isBadSector } from "../disk/read-blocks.ts";
 import { Running } from "../volumes/running.ts";
 import type { HalfHeader, JournalRecord } from "./journal-format.ts";
 import {

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 
 import { replaceFile } from "#workloads/platform/files/index.ts";
 
-import { readUnlessBad } from "../read-blocks.ts";
+import { readUnlessBad } from "../disk/read-blocks.ts";
 import type { JournalRecord } from "./journal-format.ts";
 import { decodeHalf, encodeHalf, HALF_HEADER_BYTES, recordBytes } from "./journal-format.ts";
 import type { Recovered } from "./journal-recovery.ts";

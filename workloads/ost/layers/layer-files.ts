@@ -8,8 +8,8 @@ import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { toFilesError, writeFullySync } from "#workloads/platform/files/index.ts";
 
-import { HEADER_BYTES } from "../layout.ts";
-import { readBlocks } from "../read-blocks.ts";
+import { HEADER_BYTES } from "../disk/layout.ts";
+import { readBlocks } from "../disk/read-blocks.ts";
 import { namesIn } from "../volumes/owner.ts";
 import type { LayerHeader } from "./layer-format.ts";
 import {

@@ -1,7 +1,7 @@
 // The file of a layer, `layers/<object id>.<layer id>`. Groups lie where they do in an object file.
 //
 //   0            header, 4 KiB: one line of sealed JSON within the first sector, then zeros
-//   4096         group 0: index page 4 KiB, then 2 MiB of data; and so on (../layout.ts)
+//   4096         group 0: index page 4 KiB, then 2 MiB of data; and so on (../disk/layout.ts)
 //   fileBytes    group bitmap, padded to 4 KiB: sectors of 504 bytes of bits and their XXH3
 //   last 4 KiB   the header again
 //
@@ -11,7 +11,7 @@
 import type { ChainLayer } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-import { fileBytes, groupCount, HEADER_BYTES } from "../layout.ts";
+import { fileBytes, groupCount, HEADER_BYTES } from "../disk/layout.ts";
 import { decodeSealed, encodeSealed } from "../volumes/sealed.ts";
 
 /** The unit that a disk writes atomically. */

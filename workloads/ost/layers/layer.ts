@@ -19,10 +19,10 @@ import {
 } from "#workloads/platform/files/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
-import type { DiskContext } from "../context.ts";
+import type { DiskContext } from "../store/context.ts";
 import { OstError } from "../errors.ts";
-import type { GroupKey } from "../intents.ts";
-import { groupKey } from "../intents.ts";
+import type { GroupKey } from "../disk/intents.ts";
+import { groupKey } from "../disk/intents.ts";
 import {
   BLOCK_BYTES,
   dataPosition,
@@ -31,8 +31,8 @@ import {
   SUMS_BYTES,
   sumsPosition,
   ZERO_BLOCK_HASH,
-} from "../layout.ts";
-import { readBlocks, writeEntries } from "../read-blocks.ts";
+} from "../disk/layout.ts";
+import { readBlocks, writeEntries } from "../disk/read-blocks.ts";
 import type { Journal, Journaled } from "./journal.ts";
 import type { JournalRecord } from "./journal-format.ts";
 import type { LayerMetadata, LayerPlace } from "./layer-files.ts";

@@ -4,7 +4,7 @@
 import type { NewLayer } from "#workloads/core/rawstor/ost/index.ts";
 import { keepersOf } from "#workloads/core/rawstor/ost/index.ts";
 
-import { groupCount, HEADER_BYTES, SUMS_BYTES } from "../layout.ts";
+import { groupCount, HEADER_BYTES, SUMS_BYTES } from "../disk/layout.ts";
 import type { Chain } from "./chain.ts";
 import type { Layer } from "./layer.ts";
 import { allocatedBytes } from "./layer.ts";

@@ -1,5 +1,5 @@
 // Ranges of blocks. All work on layers is cut into spans, so it needs one index page at a time.
-import { BLOCK_BYTES, GROUP_BLOCKS, segmentsOf } from "../layout.ts";
+import { BLOCK_BYTES, GROUP_BLOCKS, segmentsOf } from "../disk/layout.ts";
 
 /** Consecutive blocks of an object that lie within one group. */
 export interface Span {

@@ -12,7 +12,7 @@ import { encodeAdmission, encodeRefusal } from "#workloads/core/rawstor/nbd/inde
 import { limitUnacknowledged } from "#workloads/platform/kernel/index.ts";
 import type { ExportRecord, RemoteDevice } from "#workloads/rawstor/index.ts";
 
-import { PendingConnections } from "../pending-connections.ts";
+import { PendingConnections } from "../serve/pending-connections.ts";
 import type { Applicant } from "./negotiation.ts";
 import { negotiate } from "./negotiation.ts";
 import { ConnectionEnded } from "./socket-reader.ts";

@@ -4,7 +4,7 @@ import { expect, it } from "@jest/globals";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { toFilesError } from "#workloads/platform/files/index.ts";
 
-import { dataPosition, GROUP_BYTES, sumsPosition } from "../layout.ts";
+import { dataPosition, GROUP_BYTES, sumsPosition } from "../disk/layout.ts";
 import { Damage, DAMAGED_BLOCKS_MAX } from "./damage.ts";
 import type { ReadAt } from "./group-reader.ts";
 import { damagedIn, groupBuffer } from "./group-reader.ts";

@@ -2,7 +2,7 @@ import type { OstDamage } from "#api/workload/rawstor/ost.ts";
 import { OST_DAMAGED_RANGES_MAX } from "#api/workload/rawstor/ost.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 
-import { BLOCK_BYTES } from "../layout.ts";
+import { BLOCK_BYTES } from "../disk/layout.ts";
 
 /** 256 MiB. A disk with more damage is to be replaced; later scrubs find the rest. */
 export const DAMAGED_BLOCKS_MAX = 65_536;

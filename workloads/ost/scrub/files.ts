@@ -4,8 +4,8 @@ import { xxh3Blocks } from "#workloads/platform/hash/blocks.ts";
 
 import type { Layer } from "../layers/layer.ts";
 import type { Layers } from "../layers/layers.ts";
-import { BLOCK_BYTES, ZERO_BLOCK_HASH } from "../layout.ts";
-import type { ObjectTable } from "../object-table.ts";
+import { BLOCK_BYTES, ZERO_BLOCK_HASH } from "../disk/layout.ts";
+import type { ObjectTable } from "../store/object-table.ts";
 import type { Compare } from "./group-reader.ts";
 
 /** An object or a layer. */

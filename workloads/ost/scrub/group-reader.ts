@@ -6,9 +6,15 @@ import { open } from "node:fs/promises";
 
 import { readFully, toFilesError } from "#workloads/platform/files/index.ts";
 
-import { mismatches } from "../blocks.ts";
-import { BLOCK_BYTES, GROUP_BLOCKS, GROUP_BYTES, SUMS_BYTES, sumsPosition } from "../layout.ts";
-import { isBadSector } from "../read-blocks.ts";
+import { mismatches } from "../disk/blocks.ts";
+import {
+  BLOCK_BYTES,
+  GROUP_BLOCKS,
+  GROUP_BYTES,
+  SUMS_BYTES,
+  sumsPosition,
+} from "../disk/layout.ts";
+import { isBadSector } from "../disk/read-blocks.ts";
 
 /** Node has it; its types are in the DOM library only. */
 declare const WebAssembly: {

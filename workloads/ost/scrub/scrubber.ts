@@ -6,11 +6,11 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { FilesError } from "#workloads/platform/files/index.ts";
 
-import type { DiskState } from "../disk-state.ts";
+import type { DiskState } from "../disk/disk-state.ts";
 import type { Layers } from "../layers/layers.ts";
-import { BLOCK_BYTES, GROUP_BLOCKS, groupCount } from "../layout.ts";
-import type { ObjectTable } from "../object-table.ts";
-import type { ReadProbe } from "../read-blocks.ts";
+import { BLOCK_BYTES, GROUP_BLOCKS, groupCount } from "../disk/layout.ts";
+import type { ObjectTable } from "../store/object-table.ts";
+import type { ReadProbe } from "../disk/read-blocks.ts";
 import type { Damage } from "./damage.ts";
 import type { ScrubbedFile } from "./files.ts";
 import { scrubbedFiles } from "./files.ts";

@@ -18,8 +18,8 @@ import { CHECKPOINT_ID_BYTES_MAX } from "#workloads/core/rawstor/ost/index.ts";
 import { replaceFile, syncDirectory, toFilesError } from "#workloads/platform/files/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
-import type { DiskContext } from "../context.ts";
-import { CHECKPOINT_POSITION } from "../layout.ts";
+import type { DiskContext } from "../store/context.ts";
+import { CHECKPOINT_POSITION } from "../disk/layout.ts";
 import type { DirtyRegions } from "./dirty.ts";
 import { decodeSealed, encodeSealed } from "./sealed.ts";
 

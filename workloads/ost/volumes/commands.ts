@@ -15,7 +15,7 @@ import {
 
 import { OstError } from "../errors.ts";
 import { serveLayers } from "../layers/commands.ts";
-import type { StoredObject } from "../object.ts";
+import type { StoredObject } from "../store/object.ts";
 import type { Answer } from "./answers.ts";
 import {
   assertBlocks,

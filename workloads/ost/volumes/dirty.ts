@@ -12,7 +12,7 @@ import {
   writeFullySync,
 } from "#workloads/platform/files/index.ts";
 
-import { readBlocks, writePart } from "../read-blocks.ts";
+import { readBlocks, writePart } from "../disk/read-blocks.ts";
 import { OWNER_BYTES } from "./owner.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { FillToken } from "#workloads/core/rawstor/ost/index.ts";
 
-import { BLOCK_BYTES } from "../layout.ts";
+import { BLOCK_BYTES } from "../disk/layout.ts";
 
 /** A byte range from `start` (inclusive) to `end` (exclusive). */
 export interface Span {

@@ -8,13 +8,13 @@ import type { ObjectId, VolumeId } from "#workloads/core/rawstor/ost/index.ts";
 import { parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { isNoSuchFile, syncDirectory, toFilesError } from "#workloads/platform/files/index.ts";
 
-import { readUnlessBad } from "../read-blocks.ts";
+import { readUnlessBad } from "../disk/read-blocks.ts";
 import { decodeSealed, encodeSealed } from "./sealed.ts";
 
 /** The page in front of the marks. */
 export const OWNER_BYTES = 4096;
 
-/** Names a file in `marks` that belongs to no object, see ../continuity.ts. */
+/** Names a file in `marks` that belongs to no object, see ../disk/continuity.ts. */
 export const CONTINUITY_ID = "c0417141-7e00-4000-8000-000000000001";
 
 /** Which volume an object belongs to, and the client that allocated it. */

@@ -8,7 +8,7 @@ import { isRecord, parseObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { replaceFile, syncDirectory, toFilesError } from "#workloads/platform/files/index.ts";
 
 import type { Installed } from "./gate.ts";
-import { readUnlessBad } from "../read-blocks.ts";
+import { readUnlessBad } from "../disk/read-blocks.ts";
 import { namesIn } from "./owner.ts";
 import { decodeSealed, encodeSealed } from "./sealed.ts";
 

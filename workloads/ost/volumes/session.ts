@@ -27,12 +27,12 @@ import { isSameProof, volumeKeyOf, volumeProof } from "#workloads/platform/hash/
 import { FrameWriter } from "#workloads/platform/sockets/index.ts";
 
 import { OstError, resultOf } from "../errors.ts";
-import { endSoon, OUTPUT_BYTES_MAX } from "../socket-output.ts";
+import { endSoon, OUTPUT_BYTES_MAX } from "../serve/socket-output.ts";
 import type { OstMetrics } from "../metrics.ts";
-import type { PendingConnections } from "../pending-connections.ts";
-import { PENDING_BYTES_MAX } from "../pending-connections.ts";
-import { StallWatch } from "../stall-watch.ts";
-import type { OstStore } from "../store.ts";
+import type { PendingConnections } from "../serve/pending-connections.ts";
+import { PENDING_BYTES_MAX } from "../serve/pending-connections.ts";
+import { StallWatch } from "../serve/stall-watch.ts";
+import type { OstStore } from "../store/store.ts";
 import type { Answer } from "./answers.ts";
 import { serveVolume } from "./commands.ts";
 import { FencedError } from "./gate.ts";

@@ -23,16 +23,16 @@ import {
 } from "#workloads/core/rawstor/ost/index.ts";
 import { FilesError, toFilesError } from "#workloads/platform/files/index.ts";
 
-import type { DiskState } from "../disk-state.ts";
+import type { DiskState } from "../disk/disk-state.ts";
 import { OstError } from "../errors.ts";
-import type { AllocationGate } from "../allocation-gate.ts";
+import type { AllocationGate } from "../disk/allocation-gate.ts";
 import type { Layers } from "../layers/layers.ts";
 import { Spare } from "../layers/spare.ts";
-import type { StoredObject } from "../object.ts";
-import type { ObjectTable } from "../object-table.ts";
-import type { SpaceBudget } from "../space-budget.ts";
-import type { OpenDisk } from "../superblock.ts";
-import { VOLUMES } from "../superblock.ts";
+import type { StoredObject } from "../store/object.ts";
+import type { ObjectTable } from "../store/object-table.ts";
+import type { SpaceBudget } from "../store/space-budget.ts";
+import type { OpenDisk } from "../disk/superblock.ts";
+import { VOLUMES } from "../disk/superblock.ts";
 import { bootId } from "./boot.ts";
 import type { Installed } from "./gate.ts";
 import { VolumeGate } from "./gate.ts";

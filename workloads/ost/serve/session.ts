@@ -29,12 +29,12 @@ import { xxh3Direct } from "#workloads/platform/hash/blocks.ts";
 import { corkTurn } from "#workloads/platform/sockets/index.ts";
 
 import { endSoon, OUTPUT_BYTES_MAX, PENDING_OUTPUT_BYTES_MAX } from "./socket-output.ts";
-import type { OstMetrics } from "./metrics.ts";
+import type { OstMetrics } from "../metrics.ts";
 import type { PendingConnections } from "./pending-connections.ts";
 import { PENDING_BYTES_MAX } from "./pending-connections.ts";
 import { StallWatch } from "./stall-watch.ts";
-import type { OstStore } from "./store.ts";
-import type { Running } from "./volumes/running.ts";
+import type { OstStore } from "../store/store.ts";
+import type { Running } from "../volumes/running.ts";
 
 /** A connection and what serves it. */
 export interface SessionOptions {

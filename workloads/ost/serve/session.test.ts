@@ -8,11 +8,11 @@ import { encodeRequest, ID_ZERO } from "#workloads/core/rawstor/ost/index.ts";
 import { BufferPool } from "#workloads/platform/bytes/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 
-import { OstMetrics } from "./metrics.ts";
+import { OstMetrics } from "../metrics.ts";
 import { PendingConnections } from "./pending-connections.ts";
 import { Session } from "./session.ts";
-import type { OstStore } from "./store.ts";
-import { Running } from "./volumes/running.ts";
+import type { OstStore } from "../store/store.ts";
+import { Running } from "../volumes/running.ts";
 
 /** A session whose peer never reads. */
 function sessionWith(execute: OstStore["execute"]) {

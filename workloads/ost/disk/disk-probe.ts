@@ -6,7 +6,7 @@ import { closeSync, constants, openSync, readSync } from "node:fs";
 import { toFilesError } from "#workloads/platform/files/index.ts";
 
 import { BLOCK_BYTES } from "./layout.ts";
-import { alignedBuffer } from "./scrub/group-reader.ts";
+import { alignedBuffer } from "../scrub/group-reader.ts";
 
 let page: Uint8Array | undefined;
 

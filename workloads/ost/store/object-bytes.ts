@@ -16,15 +16,15 @@ import {
 } from "#workloads/platform/files/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-import { mismatches, sumBlocks } from "./blocks.ts";
+import { mismatches, sumBlocks } from "../disk/blocks.ts";
 import type { DiskContext } from "./context.ts";
-import { findDataRegions } from "./data-regions.ts";
-import { OstError } from "./errors.ts";
-import { FailedReads } from "./failed-reads.ts";
-import type { GroupKey } from "./intents.ts";
-import { groupKey } from "./intents.ts";
-import { checksumOfDamaged, fillerOf, reseal, unverifiedPage } from "./known-bad.ts";
-import type { Segment } from "./layout.ts";
+import { findDataRegions } from "../disk/data-regions.ts";
+import { OstError } from "../errors.ts";
+import { FailedReads } from "../disk/failed-reads.ts";
+import type { GroupKey } from "../disk/intents.ts";
+import { groupKey } from "../disk/intents.ts";
+import { checksumOfDamaged, fillerOf, reseal, unverifiedPage } from "../disk/known-bad.ts";
+import type { Segment } from "../disk/layout.ts";
 import {
   BLOCK_BYTES,
   dataPosition,
@@ -34,8 +34,8 @@ import {
   segmentsOf,
   SUMS_BYTES,
   sumsPosition,
-} from "./layout.ts";
-import { isReadFromCache, readBlocks, readBlocksSync, writeEntries } from "./read-blocks.ts";
+} from "../disk/layout.ts";
+import { isReadFromCache, readBlocks, readBlocksSync, writeEntries } from "../disk/read-blocks.ts";
 
 /** What an object is, and where. */
 export interface ObjectIdentity {

@@ -8,8 +8,8 @@ import { ostHealthPaths } from "#api/workload/rawstor/ost.ts";
 import type { HealthServer, Page } from "#workloads/platform/http/index.ts";
 import { metricsPage, servePages, textPage } from "#workloads/platform/http/index.ts";
 
-import type { AllocationGate } from "./allocation-gate.ts";
-import type { OstMetrics } from "./metrics.ts";
+import type { AllocationGate } from "../disk/allocation-gate.ts";
+import type { OstMetrics } from "../metrics.ts";
 
 /** Where to listen, and the sources of the answers. */
 export interface HealthOptions {

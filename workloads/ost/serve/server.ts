@@ -11,15 +11,15 @@ import { VOLUME_MAGIC } from "#workloads/core/rawstor/ost/index.ts";
 import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 import { onBytes, onLentBytes } from "#workloads/platform/sockets/index.ts";
 
-import type { OstMetrics } from "./metrics.ts";
+import type { OstMetrics } from "../metrics.ts";
 import { PendingConnections } from "./pending-connections.ts";
 import { Session } from "./session.ts";
-import type { OstStore } from "./store.ts";
-import type { KeyRing } from "./volumes/keys.ts";
+import type { OstStore } from "../store/store.ts";
+import type { KeyRing } from "../volumes/keys.ts";
 import { BusyPollPolicy } from "./busy-poll.ts";
-import { Running } from "./volumes/running.ts";
-import { VolumeSession } from "./volumes/session.ts";
-import { WriteGrants } from "./volumes/write-grants.ts";
+import { Running } from "../volumes/running.ts";
+import { VolumeSession } from "../volumes/session.ts";
+import { WriteGrants } from "../volumes/write-grants.ts";
 
 /** What to serve, and where. */
 export interface ServerOptions {

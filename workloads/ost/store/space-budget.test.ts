@@ -1,7 +1,7 @@
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
-import { fileBytes } from "./layout.ts";
+import { fileBytes } from "../disk/layout.ts";
 import { freeForObjects } from "./space-budget.ts";
 
 describe("freeForObjects", () => {

@@ -11,7 +11,7 @@ import { syncDirectory, toFilesError } from "#workloads/platform/files/index.ts"
 
 import { MARKS } from "./superblock.ts";
 import { adoptAnnouncedCount, replaceLostCount } from "./suspicion.ts";
-import { CONTINUITY_ID } from "./volumes/owner.ts";
+import { CONTINUITY_ID } from "../volumes/owner.ts";
 
 /** Name of the folder whose content an older release would make invalid. */
 export const RECENT = "recent";

@@ -4,12 +4,12 @@ import type { LRUCache } from "lru-cache";
 import type { PlatformError } from "#api/base/index.ts";
 import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 
-import type { Continuity } from "./continuity.ts";
-import type { DeferredLog } from "./deferred/log.ts";
-import type { GroupKey, Intents } from "./intents.ts";
-import type { ReadProbe } from "./read-blocks.ts";
-import type { Damage } from "./scrub/damage.ts";
-import type { WriteGuard } from "./write-guard.ts";
+import type { Continuity } from "../disk/continuity.ts";
+import type { DeferredLog } from "../deferred/log.ts";
+import type { GroupKey, Intents } from "../disk/intents.ts";
+import type { ReadProbe } from "../disk/read-blocks.ts";
+import type { Damage } from "../scrub/damage.ts";
+import type { WriteGuard } from "../disk/write-guard.ts";
 
 /** Something with an open file that can do without it for a while. */
 export interface Closable {

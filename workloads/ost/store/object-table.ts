@@ -7,9 +7,9 @@ import type { ListPage, ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { GroupSync, syncDirectory } from "#workloads/platform/files/index.ts";
 
 import type { DiskContext } from "./context.ts";
-import { OstError } from "./errors.ts";
-import { groupKey } from "./intents.ts";
-import { groupCount, OBJECT_BYTES_MAX } from "./layout.ts";
+import { OstError } from "../errors.ts";
+import { groupKey } from "../disk/intents.ts";
+import { groupCount, OBJECT_BYTES_MAX } from "../disk/layout.ts";
 import type { Owned } from "./object.ts";
 import { StoredObject } from "./object.ts";
 import {
@@ -19,10 +19,10 @@ import {
   removeObjectFile,
 } from "./object-files.ts";
 import { SortedObjects } from "./sorted-objects.ts";
-import { Checkpoints } from "./volumes/checkpoints.ts";
-import { DirtyRegions, dirtyBytes } from "./volumes/dirty.ts";
-import type { Owner } from "./volumes/owner.ts";
-import { readOwners, removeOwner, writeOwner } from "./volumes/owner.ts";
+import { Checkpoints } from "../volumes/checkpoints.ts";
+import { DirtyRegions, dirtyBytes } from "../volumes/dirty.ts";
+import type { Owner } from "../volumes/owner.ts";
+import { readOwners, removeOwner, writeOwner } from "../volumes/owner.ts";
 
 type Entry =
   | { readonly kind: "whole"; readonly object: StoredObject }

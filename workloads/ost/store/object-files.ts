@@ -16,7 +16,7 @@ import {
   fileBytes,
   HEADER_BYTES,
   HEADER_USED_BYTES,
-} from "./layout.ts";
+} from "../disk/layout.ts";
 
 const TEMPORARY = ".tmp";
 

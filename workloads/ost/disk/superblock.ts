@@ -17,7 +17,7 @@ import {
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { SerialQueue } from "#workloads/platform/serial/index.ts";
 
-import { DiskRefusedError } from "./errors.ts";
+import { DiskRefusedError } from "../errors.ts";
 import { writeBlankIntents } from "./intents.ts";
 import { FORMAT_VERSION, FORMAT_VERSION_LAYERS, FORMAT_VERSION_VOLUMES } from "./layout.ts";
 

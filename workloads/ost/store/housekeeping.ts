@@ -6,16 +6,16 @@ import type { Logger, PlatformError } from "#api/base/index.ts";
 import type { BufferPool } from "#workloads/platform/bytes/index.ts";
 
 import type { Closable, DiskContext } from "./context.ts";
-import type { Continuity } from "./continuity.ts";
-import type { DeferredLog } from "./deferred/log.ts";
-import { probeDisk } from "./disk-probe.ts";
-import type { DiskState } from "./disk-state.ts";
-import type { GroupKey, Intents } from "./intents.ts";
-import { groupKey } from "./intents.ts";
-import type { OstMetrics } from "./metrics.ts";
-import { Damage } from "./scrub/damage.ts";
-import type { WriteGuard } from "./write-guard.ts";
-import { observeSpace } from "./space.ts";
+import type { Continuity } from "../disk/continuity.ts";
+import type { DeferredLog } from "../deferred/log.ts";
+import { probeDisk } from "../disk/disk-probe.ts";
+import type { DiskState } from "../disk/disk-state.ts";
+import type { GroupKey, Intents } from "../disk/intents.ts";
+import { groupKey } from "../disk/intents.ts";
+import type { OstMetrics } from "../metrics.ts";
+import { Damage } from "../scrub/damage.ts";
+import type { WriteGuard } from "../disk/write-guard.ts";
+import { observeSpace } from "../disk/space.ts";
 
 /** Checksum pages in memory: 64 MiB, for 32 GiB of data. */
 const SUMS_PAGES_MAX = 16384;

@@ -5,7 +5,7 @@ import type { OstDiskError, OstStatus } from "#api/workload/rawstor/ost.ts";
 
 import { FilesError } from "#workloads/platform/files/index.ts";
 
-import { OstError } from "./errors.ts";
+import { OstError } from "../errors.ts";
 import { Suspicion } from "./suspicion.ts";
 
 const ERRORS_MAX = 10;
