@@ -4,7 +4,7 @@ import { FIELD_MANAGERS, LABELS } from "#api/meta/index.ts";
 import type { ClassRuntime } from "#api/oaas/v1alpha1/index.ts";
 import { ODGM_COLLECTION } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_ADDRESS_SELECTOR } from "#api/workload/oaas/classes/class-address.ts";
-import { withTelemetry } from "#controllers/objects/telemetry.ts";
+import { withTelemetry } from "#controllers/objects/classes/telemetry.ts";
 import { HAND_MADE_ENDPOINTS, refusalAtOrigins } from "#controllers/objects/index.ts";
 import type {
   AnyController,

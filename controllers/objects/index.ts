@@ -1,38 +1,48 @@
 // Public face: pure builders of Kubernetes objects, shared by all kinds.
-export { networkPolicy, service } from "./network.ts";
-export type { NetworkPolicyInput, PeerInput, PortInput, ServiceInput } from "./network.ts";
-export { atOrigins, refusalAtOrigins, refusedFields, statusProblems } from "./field-origins.ts";
-export type { FieldOrigin, FieldRefusal } from "./field-origins.ts";
-export { classIdIn, NEEDS_COLLECTION, outputProblems, referenceProblems } from "./class-model.ts";
+export { networkPolicy, service } from "./builders/network.ts";
+export type { NetworkPolicyInput, PeerInput, PortInput, ServiceInput } from "./builders/network.ts";
+export {
+  atOrigins,
+  refusalAtOrigins,
+  refusedFields,
+  statusProblems,
+} from "./diagnostics/field-origins.ts";
+export type { FieldOrigin, FieldRefusal } from "./diagnostics/field-origins.ts";
+export {
+  classIdIn,
+  NEEDS_COLLECTION,
+  outputProblems,
+  referenceProblems,
+} from "./classes/class-model.ts";
 export {
   HAND_MADE_ENDPOINTS,
   judgeFunctionUrl,
   SERVICE_NAME_LABEL,
   serviceNameIn,
   withExternalRoutes,
-} from "./function-urls.ts";
-export type { FunctionUrlSettings, UrlScope } from "./function-urls.ts";
-export { groupProblems, memoryProblem } from "./group-problems.ts";
-export { lastWords, oneLine } from "./one-line.ts";
-export { durableCallsWarnings, optionWarnings, specWarning } from "./options.ts";
-export { lastRefusal } from "./pod-refusal.ts";
-export type { PodRefusal } from "./pod-refusal.ts";
-export { lastingCrash, podTrouble, refusedPods } from "./pod-trouble.ts";
-export type { PodTrouble } from "./pod-trouble.ts";
-export { container, mergeEnv, podTemplate, pullPolicyOf } from "./pods.ts";
-export type { ContainerInput, PodInput } from "./pods.ts";
+} from "./classes/function-urls.ts";
+export type { FunctionUrlSettings, UrlScope } from "./classes/function-urls.ts";
+export { groupProblems, memoryProblem } from "./classes/group-problems.ts";
+export { lastWords, oneLine } from "./diagnostics/one-line.ts";
+export { durableCallsWarnings, optionWarnings, specWarning } from "./classes/options.ts";
+export { lastRefusal } from "./diagnostics/pod-refusal.ts";
+export type { PodRefusal } from "./diagnostics/pod-refusal.ts";
+export { lastingCrash, podTrouble, refusedPods } from "./diagnostics/pod-trouble.ts";
+export type { PodTrouble } from "./diagnostics/pod-trouble.ts";
+export { container, mergeEnv, podTemplate, pullPolicyOf } from "./builders/pods.ts";
+export type { ContainerInput, PodInput } from "./builders/pods.ts";
 export {
   configMap,
   horizontalPodAutoscaler,
   podDisruptionBudget,
   serviceAccount,
-} from "./policy.ts";
-export type { AutoscalerInput, DisruptionInput } from "./policy.ts";
+} from "./builders/policy.ts";
+export type { AutoscalerInput, DisruptionInput } from "./builders/policy.ts";
 export { compareText, nonEmpty, nonEmptyMap, present } from "./present.ts";
 export type { Present } from "./present.ts";
-export { fileProblems } from "./files.ts";
-export { LIVENESS_PACE, probe } from "./probes.ts";
-export type { ProbePace, ProbeTarget } from "./probes.ts";
+export { fileProblems } from "./classes/files.ts";
+export { LIVENESS_PACE, probe } from "./builders/probes.ts";
+export type { ProbePace, ProbeTarget } from "./builders/probes.ts";
 export {
   counted,
   describeProblems,
@@ -49,8 +59,14 @@ export {
 export type { Problem } from "./problems.ts";
 export { canonicalQuantity, parseQuantity, sumQuantities } from "#api/meta/index.ts";
 export type { ParsedQuantity } from "#api/meta/index.ts";
-export { haltAt, metadataOf, renderHalt, sortObjects } from "./rendered.ts";
-export type { Halt, MetadataInput, Rendered, RenderedHalt, RenderResult } from "./rendered.ts";
+export { haltAt, metadataOf, renderHalt, sortObjects } from "./builders/rendered.ts";
+export type {
+  Halt,
+  MetadataInput,
+  Rendered,
+  RenderedHalt,
+  RenderResult,
+} from "./builders/rendered.ts";
 export {
   accessProblems,
   ADD_RULES,
@@ -60,19 +76,23 @@ export {
   ruleProblems,
   rulesOf,
   rulesRequired,
-} from "./rules.ts";
-export { mergeResources, resourceProblems } from "./resources.ts";
-export { mirrorRetainedData, retainedDataStatus } from "./retained-data.ts";
-export { NONROOT_ID, restrictedContainerSecurity, restrictedPodSecurity } from "./security.ts";
-export { servedClassFields, servedFunctionFields } from "./served-fields.ts";
-export { classEgress, RELAY_EGRESS } from "./egress.ts";
-export { CONNECTION_ADVICE, connectionsFailing } from "./failing-connections.ts";
-export { mirrorPodFaults } from "./pod-faults.ts";
-export { failingCallsOf, mirrorFailingCalls } from "./failing-calls.ts";
-export type { FailingCallsEvent } from "./failing-calls.ts";
-export { spreadOverNodes } from "./spread.ts";
-export type { SpreadInput } from "./spread.ts";
-export { deployment, PROGRESS_DEADLINE_SECONDS, statefulSet } from "./workloads.ts";
-export type { DeploymentInput, StatefulSetInput } from "./workloads.ts";
-export { warningsOf } from "./warnings.ts";
-export type { Warning } from "./warnings.ts";
+} from "./classes/rules.ts";
+export { mergeResources, resourceProblems } from "./builders/resources.ts";
+export { mirrorRetainedData, retainedDataStatus } from "./diagnostics/retained-data.ts";
+export {
+  NONROOT_ID,
+  restrictedContainerSecurity,
+  restrictedPodSecurity,
+} from "./builders/security.ts";
+export { servedClassFields, servedFunctionFields } from "./classes/served-fields.ts";
+export { classEgress, RELAY_EGRESS } from "./builders/egress.ts";
+export { CONNECTION_ADVICE, connectionsFailing } from "./diagnostics/failing-connections.ts";
+export { mirrorPodFaults } from "./diagnostics/pod-faults.ts";
+export { failingCallsOf, mirrorFailingCalls } from "./diagnostics/failing-calls.ts";
+export type { FailingCallsEvent } from "./diagnostics/failing-calls.ts";
+export { spreadOverNodes } from "./builders/spread.ts";
+export type { SpreadInput } from "./builders/spread.ts";
+export { deployment, PROGRESS_DEADLINE_SECONDS, statefulSet } from "./builders/workloads.ts";
+export type { DeploymentInput, StatefulSetInput } from "./builders/workloads.ts";
+export { warningsOf } from "./diagnostics/warnings.ts";
+export type { Warning } from "./diagnostics/warnings.ts";

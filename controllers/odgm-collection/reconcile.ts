@@ -14,7 +14,7 @@ import { ANNOTATIONS, FIELD_MANAGERS, FINALIZERS, LABELS, REASONS } from "#api/m
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { CLASS_ADDRESS_SELECTOR } from "#api/workload/oaas/classes/class-address.ts";
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
-import { withTelemetry } from "#controllers/objects/telemetry.ts";
+import { withTelemetry } from "#controllers/objects/classes/telemetry.ts";
 import type {
   AnyController,
   Finalizer,

@@ -4,8 +4,8 @@ import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 
 import type { FieldProblem } from "#api/meta/index.ts";
 
-import { compareText, nonEmptyMap, present } from "./present.ts";
-import { describeProblems } from "./problems.ts";
+import { compareText, nonEmptyMap, present } from "../present.ts";
+import { describeProblems } from "../problems.ts";
 
 /** A complete object: the three parts that Kubernetes' types leave optional are there. */
 export type Rendered<T = object> = T & {

@@ -75,7 +75,7 @@ it.each<[Telemetry | undefined, Telemetry | undefined, Telemetry | undefined]>([
   [{ enabled: false }, undefined, undefined],
   [{ enabled: false }, { enabled: false }, { enabled: false }],
 ])("a grid of classes with %j and %j has %j, and the correlation id", (one, two, shared) => {
-  const path = join(import.meta.dirname, "..", "opackage", "testdata", "grid.yaml");
+  const path = join(import.meta.dirname, "..", "..", "opackage", "testdata", "grid.yaml");
   const { metadata, spec, ...rest } = parse(readFileSync(path, "utf8")) as OPackage;
   const annotations = { "oaas.io/correlation-id": "order-17" };
   const deployments = (spec.deployments ?? []).map((deployment, at) => {

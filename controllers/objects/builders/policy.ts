@@ -5,7 +5,7 @@ import type { PodDisruptionBudget } from "kubernetes-types/policy/v1.js";
 
 import { assert } from "#api/base/index.ts";
 
-import { nonEmptyMap } from "./present.ts";
+import { nonEmptyMap } from "../present.ts";
 import { metadataOf } from "./rendered.ts";
 import type { MetadataInput, Rendered } from "./rendered.ts";
 

@@ -2,8 +2,8 @@
 import type { ClassBody, ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
 import { parseClassRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
 
-import type { Problem } from "./problems.ts";
-import { invalid } from "./problems.ts";
+import type { Problem } from "../problems.ts";
+import { invalid } from "../problems.ts";
 
 /** The wire id of a class as the class with the wire id `own` names it. */
 export function classIdIn(own: string, ref: string): string {

@@ -6,7 +6,7 @@ import type { ShardType } from "#api/oaas/v1alpha1/index.ts";
 import { durableCallsWarning } from "#api/oaas/v1alpha1/index.ts";
 import { idleOptionWarning, unknownOptionWarning } from "#api/workload/oaas/programs/options.ts";
 
-import { describeProblems } from "./problems.ts";
+import { describeProblems } from "../problems.ts";
 
 /**
  * The options in the list at `path` that have no effect. `shardType` is undefined for a class

@@ -3,8 +3,8 @@
 import { cutText } from "#api/base/index.ts";
 import type { FieldProblem } from "#api/meta/index.ts";
 
-import { nonEmpty } from "./present.ts";
-import { describeProblems } from "./problems.ts";
+import { nonEmpty } from "../present.ts";
+import { describeProblems } from "../problems.ts";
 
 /** The source of a child's field, and of the fields below it. */
 export interface FieldOrigin {

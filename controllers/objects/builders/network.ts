@@ -7,7 +7,7 @@ import type {
   NetworkPolicyPeer,
 } from "kubernetes-types/networking/v1.js";
 
-import { compareText, nonEmptyMap, present } from "./present.ts";
+import { compareText, nonEmptyMap, present } from "../present.ts";
 import { metadataOf } from "./rendered.ts";
 import type { MetadataInput, Rendered } from "./rendered.ts";
 

@@ -1,8 +1,8 @@
 // What is wrong with `group` in the shape of a collection, for ClassRuntime and OdgmCollection.
 import type { CollectionShape } from "#api/oaas/v1alpha1/index.ts";
 
-import type { Problem } from "./problems.ts";
-import { invalid, unsupported } from "./problems.ts";
+import type { Problem } from "../problems.ts";
+import { invalid, unsupported } from "../problems.ts";
 
 /** The problems of a shape at `path`; none if it has no group. */
 export function groupProblems(

@@ -17,7 +17,7 @@ import * as target from "#controllers/ost-target/fields.ts";
 import * as volume from "#controllers/rawstor-volume/fields.ts";
 import * as s3 from "#controllers/s3/fields.ts";
 
-import type { Problem } from "./index.ts";
+import type { Problem } from "../index.ts";
 
 interface Schema {
   readonly description?: string;
@@ -33,7 +33,7 @@ interface Field {
 }
 
 function readSpecFields(crdName: string): readonly Field[] {
-  const file = join(import.meta.dirname, "..", "..", "crds", `${crdName}.yaml`);
+  const file = join(import.meta.dirname, "..", "..", "..", "crds", `${crdName}.yaml`);
   const crd = parse(readFileSync(file, "utf8")) as {
     readonly spec: {
       readonly versions: readonly { readonly schema: { readonly openAPIV3Schema: Schema } }[];

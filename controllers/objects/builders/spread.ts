@@ -1,7 +1,7 @@
 // Spreading the pods of one workload over nodes.
 import type { TopologySpreadConstraint } from "kubernetes-types/core/v1.js";
 
-import { nonEmptyMap, present } from "./present.ts";
+import { nonEmptyMap, present } from "../present.ts";
 
 /** Input of {@link spreadOverNodes}. */
 export interface SpreadInput {

@@ -16,7 +16,7 @@ import type {
   VolumeMount,
 } from "kubernetes-types/core/v1.js";
 
-import { compareText, nonEmpty, nonEmptyMap, present } from "./present.ts";
+import { compareText, nonEmpty, nonEmptyMap, present } from "../present.ts";
 import { restrictedContainerSecurity, restrictedPodSecurity } from "./security.ts";
 
 /** One container; its security context is always the restricted one. */

@@ -24,7 +24,7 @@ import { computeStatus as packageStatus } from "#controllers/opackage/status.ts"
 import type { Reader } from "#controllers/runtime/index.ts";
 import { explainField, findUnsupported } from "#controllers/runtime/index.ts";
 
-const root = join(import.meta.dirname, "..", "..");
+const root = join(import.meta.dirname, "..", "..", "..");
 
 interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;

@@ -2,7 +2,7 @@
 import type { Deployment, StatefulSet } from "kubernetes-types/apps/v1.js";
 import type { PersistentVolumeClaim, PodTemplateSpec } from "kubernetes-types/core/v1.js";
 
-import { nonEmpty, nonEmptyMap, present } from "./present.ts";
+import { nonEmpty, nonEmptyMap, present } from "../present.ts";
 import { metadataOf } from "./rendered.ts";
 import type { MetadataInput, Rendered } from "./rendered.ts";
 

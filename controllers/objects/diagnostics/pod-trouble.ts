@@ -5,7 +5,7 @@ import { REASONS } from "#api/meta/index.ts";
 import type { Reason } from "#api/meta/index.ts";
 
 import { lastWords, oneLine, TOLD_MAX } from "./one-line.ts";
-import { PROGRESS_DEADLINE_SECONDS } from "./workloads.ts";
+import { PROGRESS_DEADLINE_SECONDS } from "../builders/workloads.ts";
 
 /** One reason and one sentence for people. */
 export interface PodTrouble {
