@@ -3,7 +3,7 @@
 import { appendFileSync } from "node:fs";
 import { relative } from "node:path";
 
-/** Writes the `FileVerdict` of hack/doors/runner/verdicts.ts. */
+/** Writes the `FileVerdict` of hack/scripts/runner/verdicts.ts. */
 export default class FileReporter {
   onTestFileResult(test, result) {
     const verdict = {

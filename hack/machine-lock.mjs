@@ -18,13 +18,13 @@ const isNoListing = (args) => !args.includes("--list");
 
 /** For each script that can be heavy: its npm script, and the arguments that make it heavy. */
 const HEAVY = new Map([
-  ["hack/doors/test.ts", ["test", isNoListing]],
-  ["hack/doors/start.ts", ["start", (args) => !args.includes("--embedded")]],
-  ["hack/doors/check.ts", ["check", isNoListing]],
-  ["hack/doors/e2e.ts", ["e2e", always]],
-  ["hack/doors/unit.ts", ["unit", hasNoPath]],
-  ["hack/doors/integration.ts", ["integration", hasNoPath]],
-  ["hack/doors/bench.ts", ["bench", (args) => args.length > 0]],
+  ["hack/scripts/test.ts", ["test", isNoListing]],
+  ["hack/scripts/start.ts", ["start", (args) => !args.includes("--embedded")]],
+  ["hack/scripts/check.ts", ["check", isNoListing]],
+  ["hack/scripts/e2e.ts", ["e2e", always]],
+  ["hack/scripts/unit.ts", ["unit", hasNoPath]],
+  ["hack/scripts/integration.ts", ["integration", hasNoPath]],
+  ["hack/scripts/bench.ts", ["bench", (args) => args.length > 0]],
   ["hack/images/main.ts", ["images", isNoListing]],
   ["hack/mutants/main.ts", ["mutants", isNoListing]],
   ["test/simulation/run/main.ts", ["sim", hasManySeeds]],

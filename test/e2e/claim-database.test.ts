@@ -3,7 +3,7 @@
 // status tells of each loss, and every volume is whole after it.
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import { deployStorage } from "#hack/doors/storage.ts";
+import { deployStorage } from "#hack/scripts/deploy/storage.ts";
 import { buildImages } from "#hack/images/index.ts";
 import { Commits } from "#test/support/commits.ts";
 

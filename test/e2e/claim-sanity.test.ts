@@ -6,7 +6,7 @@ import { CSI_DRIVER_NAME, csiPaths } from "#api/workload/rawstor/csi.ts";
 import { CSI_SANITY } from "#hack/cluster/build/published.ts";
 import { buildPublished } from "#hack/cluster/build/sidecars.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
-import { deployStorage } from "#hack/doors/storage.ts";
+import { deployStorage } from "#hack/scripts/deploy/storage.ts";
 import { buildImages } from "#hack/images/index.ts";
 
 import type { Kube } from "./support/kube.ts";

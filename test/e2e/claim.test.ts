@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { BUSYBOX_IMAGE } from "#hack/cluster/engines/local/node-config.ts";
-import { deployStorage } from "#hack/doors/storage.ts";
+import { deployStorage } from "#hack/scripts/deploy/storage.ts";
 import { buildImages } from "#hack/images/index.ts";
 import { dataPosition } from "#workloads/ost/disk/layout.ts";
 import { mayUseReservedResources } from "#workloads/platform/kernel/index.ts";

@@ -1,8 +1,8 @@
 // A StorageClass selects two small targets. What was refused for lack of room there can be deleted.
 import { afterAll, beforeAll, it } from "@jest/globals";
 
-import { deploySnapshots, removeSnapshots } from "#hack/doors/snapshots.ts";
-import { deployStorage } from "#hack/doors/storage.ts";
+import { deploySnapshots, removeSnapshots } from "#hack/scripts/deploy/snapshots.ts";
+import { deployStorage } from "#hack/scripts/deploy/storage.ts";
 import { buildImages } from "#hack/images/index.ts";
 
 import {

@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
-import { deployStorage } from "#hack/doors/storage.ts";
+import { deployStorage } from "#hack/scripts/deploy/storage.ts";
 import { buildImages } from "#hack/images/index.ts";
 
 import { fillDisk, freeDisk, onNode } from "./support/faults.ts";

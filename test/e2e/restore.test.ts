@@ -8,7 +8,7 @@ import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import type { Cluster } from "#hack/cluster/index.ts";
-import { deploySystem, shipImages } from "#hack/doors/deploy.ts";
+import { deploySystem, shipImages } from "#hack/scripts/deploy/deploy.ts";
 import { ensureCondaProgram } from "#test/support/conda.ts";
 import { startDaemon } from "#test/support/daemon.ts";
 import { freePort } from "#test/support/free-ports.ts";

@@ -13,7 +13,7 @@ import { LABELS } from "#api/meta/index.ts";
 import type { S3StoreStatus } from "#api/rawstor/v1alpha1/index.ts";
 import { S3_COMPONENT, S3_NAMESPACE, s3KeyEntries, s3Ports } from "#api/workload/s3/s3.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
-import { deploySystem } from "#hack/doors/deploy.ts";
+import { deploySystem } from "#hack/scripts/deploy/deploy.ts";
 import { archivesOf, buildImages } from "#hack/images/index.ts";
 import { startDaemon } from "#test/support/daemon.ts";
 import { freePort } from "#test/support/free-ports.ts";

@@ -6,8 +6,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import type { RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
-import { deploySnapshots, removeSnapshots } from "#hack/doors/snapshots.ts";
-import { deployStorage } from "#hack/doors/storage.ts";
+import { deploySnapshots, removeSnapshots } from "#hack/scripts/deploy/snapshots.ts";
+import { deployStorage } from "#hack/scripts/deploy/storage.ts";
 import { buildImages } from "#hack/images/index.ts";
 import type { DatabaseCopy } from "#test/support/commits.ts";
 import { Commits } from "#test/support/commits.ts";

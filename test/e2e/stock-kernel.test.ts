@@ -9,7 +9,7 @@ import { build } from "esbuild";
 import { MDS_ADDRESS } from "#api/workload/rawstor/mds.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { tail } from "#hack/cluster/run.ts";
-import { ensureHostPrograms } from "#hack/doors/host-packages.ts";
+import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 import { PROGRAM_OPTIONS } from "#hack/images/program.ts";
 
 import { debianKernel } from "../kernel/debian-kernel.ts";

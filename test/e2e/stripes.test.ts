@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
-import { deployStorage } from "#hack/doors/storage.ts";
+import { deployStorage } from "#hack/scripts/deploy/storage.ts";
 import { buildImages } from "#hack/images/index.ts";
 
 import { blockVerifier } from "./support/block-verifier.ts";

@@ -12,7 +12,7 @@ import { parseAllDocuments } from "yaml";
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import { waitForCrds } from "#hack/cluster/crds.ts";
 import type { Cluster } from "#hack/cluster/index.ts";
-import { deploymentsIn, substituteImages } from "#hack/doors/deploy.ts";
+import { deploymentsIn, substituteImages } from "#hack/scripts/deploy/deploy.ts";
 import type { BuiltImage } from "#hack/images/index.ts";
 import { archivesOf, buildImages } from "#hack/images/index.ts";
 import { REPOSITORY_HOST } from "#hack/images/model.ts";

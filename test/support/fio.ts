@@ -1,7 +1,7 @@
 // fio of this machine, installed as the cluster's own programs are if it is missing, and the load with
 // which it finds a block that is lost, old or torn.
 import { hostRunner } from "#hack/cluster/run-host.ts";
-import { ensureHostPrograms } from "#hack/doors/host-packages.ts";
+import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 
 /** Where Debian and Ubuntu have it. */
 export const FIO = "/usr/bin/fio";

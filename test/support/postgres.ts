@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from "node:fs";
 
 import { hostRunner } from "#hack/cluster/run-host.ts";
-import { ensureHostPrograms } from "#hack/doors/host-packages.ts";
+import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 
 /** Where Debian and Ubuntu have it, a folder for each version. */
 const VERSIONS = "/usr/lib/postgresql";

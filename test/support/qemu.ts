@@ -1,6 +1,6 @@
 // QEMU's disk tools as clients of an NBD export. A suite that imports this file needs them.
 import { hostRunner } from "#hack/cluster/run-host.ts";
-import { ensureHostPrograms, QEMU_PROGRAMS } from "#hack/doors/host-packages.ts";
+import { ensureHostPrograms, QEMU_PROGRAMS } from "#hack/cluster/host-packages.ts";
 
 /** Where Debian and Ubuntu have it. */
 export const QEMU_IMG = "/usr/bin/qemu-img";

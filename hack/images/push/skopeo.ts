@@ -1,7 +1,7 @@
 // skopeo speaks to the registry, with the credentials that `skopeo login`, `podman login` or
 // `docker login` have stored. Here are its command lines, and its errors in one line each.
 import type { CommandResult, CommandRunner } from "#hack/cluster/run.ts";
-import { ensureHostPrograms, type HostProgram } from "#hack/doors/host-packages.ts";
+import { ensureHostPrograms, type HostProgram } from "#hack/cluster/host-packages.ts";
 
 import { ImageError } from "../model.ts";
 

@@ -8,7 +8,11 @@ import { Argument, Command } from "commander";
 import { errorMessage } from "#api/base/index.ts";
 import { startMetricsServer } from "#hack/cluster/index.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
-import { bringUpE2eCluster, E2E_CLUSTER, prepareClusterPrograms } from "#hack/doors/e2e-cluster.ts";
+import {
+  bringUpE2eCluster,
+  E2E_CLUSTER,
+  prepareClusterPrograms,
+} from "#hack/scripts/deploy/e2e-cluster.ts";
 import {
   autoscaler,
   hotObject,

@@ -5,7 +5,7 @@ import { parseArgs } from "node:util";
 
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
-import { ensureHostPrograms } from "#hack/doors/host-packages.ts";
+import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 import { Reporter } from "#test/bench/odgm/report.ts";
 import { removeBundles } from "#test/bench/odgm/subject.ts";
 import { WRK } from "#test/bench/odgm/surface.ts";

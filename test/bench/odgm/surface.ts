@@ -2,8 +2,8 @@ import { join } from "node:path";
 
 import { Partitioning } from "#api/gen/oprc-route_pb.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
-import type { HostProgram } from "#hack/doors/host-packages.ts";
-import { ensureHostPrograms } from "#hack/doors/host-packages.ts";
+import type { HostProgram } from "#hack/cluster/host-packages.ts";
+import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 import { check } from "#hack/cluster/run.ts";
 import { cpuSeconds } from "#test/bench/operator/proc.ts";
 import type { GatewayProgram } from "#test/conformance/gateway/support/process.ts";

@@ -10,7 +10,7 @@ import { parseArgs } from "node:util";
 
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
-import { ensureHostPrograms } from "#hack/doors/host-packages.ts";
+import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 import { runLoad } from "#test/bench/classes/rounds.ts";
 import type { Server } from "#test/bench/classes/server.ts";
 import { oursAt } from "#test/bench/classes/subjects.ts";

@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 
 import { hostRunner } from "#hack/cluster/run-host.ts";
-import { ensureHostPrograms } from "#hack/doors/host-packages.ts";
+import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 
 import type { Defer } from "./qemu.ts";
 import { QEMU_PROGRAMS, startQemuMirror } from "./qemu.ts";

@@ -9,7 +9,7 @@ import { truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
-import type { HostProgram } from "#hack/doors/host-packages.ts";
+import type { HostProgram } from "#hack/cluster/host-packages.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 /** What {@link startQemuMirror} runs. */

@@ -3,7 +3,7 @@
 import { networkInterfaces } from "node:os";
 
 import type { Cluster } from "#hack/cluster/index.ts";
-import { openE2eCluster } from "#hack/doors/e2e-cluster.ts";
+import { openE2eCluster } from "#hack/scripts/deploy/e2e-cluster.ts";
 
 import { GatewayClient } from "./gateway.ts";
 import { eventually, Kube } from "./kube.ts";

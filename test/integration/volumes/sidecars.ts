@@ -11,7 +11,7 @@ import type { PublishedProgram } from "#hack/cluster/build/published.ts";
 import { PROVISIONER, SNAPSHOT_CONTROLLER, SNAPSHOTTER } from "#hack/cluster/build/published.ts";
 import { buildPublished, sidecarImage } from "#hack/cluster/build/sidecars.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
-import { deploySnapshotCrds } from "#hack/doors/snapshots.ts";
+import { deploySnapshotCrds } from "#hack/scripts/deploy/snapshots.ts";
 import { startDaemon } from "#test/support/daemon.ts";
 import { freePorts } from "#test/support/free-ports.ts";
 import { LeftoverSweeper } from "#workloads/csi-driver/controller/leftover-sweeper.ts";

@@ -7,7 +7,7 @@ import { basename, dirname, join } from "node:path";
 import { cachesFolder } from "#hack/cluster/build/binaries.ts";
 import { check } from "#hack/cluster/run.ts";
 import { hostRunner } from "#hack/cluster/run-host.ts";
-import { ensureHostPrograms, PYTHON_PROGRAMS } from "#hack/doors/host-packages.ts";
+import { ensureHostPrograms, PYTHON_PROGRAMS } from "#hack/cluster/host-packages.ts";
 
 const FETCH_DEADLINE_MS = 180_000;
 

@@ -1,7 +1,7 @@
 // Enforces NetworkPolicies on a node, with iptables in the node's network namespace.
 import { join } from "node:path";
 
-import { ensureHostPrograms, FIREWALL_PROGRAMS } from "../../../doors/host-packages.ts";
+import { ensureHostPrograms, FIREWALL_PROGRAMS } from "../../host-packages.ts";
 import { binaries, ensureBinaries } from "../../build/binaries.ts";
 import { check } from "../../run.ts";
 import type { CommandRunner, Say } from "../../run.ts";

@@ -1,5 +1,5 @@
 // What the machine must offer before a local cluster can be made.
-import { ensureHostPrograms } from "../../../doors/host-packages.ts";
+import { ensureHostPrograms } from "../../host-packages.ts";
 import { ClusterError } from "../../run.ts";
 import type { LocalContext } from "./context.ts";
 import { missingPrivilege } from "./privileges.ts";

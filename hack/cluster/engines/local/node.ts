@@ -11,7 +11,7 @@ import {
   copyFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { CNI_FOLDERS } from "../../../doors/host-packages.ts";
+import { CNI_FOLDERS } from "../../host-packages.ts";
 import type { Binaries } from "../../build/binaries.ts";
 import type { DiskSpec } from "../../engine.ts";
 import { check, ClusterError } from "../../run.ts";

@@ -10,7 +10,7 @@ import { RELAY_PORTS } from "#api/workload/oaas/programs/relay.ts";
 import { API_PORT } from "#hack/cluster/engines/local/layout.ts";
 import { nameInCheckout, openCluster } from "#hack/cluster/index.ts";
 import { together } from "#hack/cluster/wait.ts";
-import { applyManifest, deploymentsIn, installKinds } from "#hack/doors/deploy.ts";
+import { applyManifest, deploymentsIn, installKinds } from "#hack/scripts/deploy/deploy.ts";
 import type { BuiltImage } from "#hack/images/index.ts";
 import { archivesOf, buildImages } from "#hack/images/index.ts";
 

@@ -1,0 +1,74 @@
+// Starts Jest for some of the projects of jest.config.mjs. Everything that a door may not forget
+// is here: modules as ECMAScript modules, one file at a time where a cluster or a port is shared.
+import { join } from "node:path";
+
+import { runNode } from "./run-node.ts";
+
+/** The projects of jest.config.mjs. */
+export type JestProject = "unit" | "conformance" | "simulation" | "integration" | "e2e";
+
+/** Projects whose files share a machine-wide thing: they never run beside each other. */
+const SERIAL: readonly JestProject[] = ["conformance", "integration", "e2e"];
+
+/** How long one test of a project may take before it counts as hung, in milliseconds. */
+const TEST_TIMEOUT_MS: Readonly<Record<JestProject, number>> = {
+  unit: 60_000,
+  conformance: 300_000,
+  simulation: 300_000,
+  integration: 300_000,
+  e2e: 900_000,
+};
+
+const ROOT = join(import.meta.dirname, "..", "..", "..");
+
+/**
+ * The command line of Node for these projects, without the path of Node itself. Jest runs `atOnce`
+ * files of a serial project at the same time. The test runner raises it for namespaced e2e suites.
+ */
+export function jestArguments(
+  projects: readonly JestProject[],
+  args: readonly string[],
+  atOnce = 1,
+): readonly string[] {
+  const serial = atOnce === 1 ? "--runInBand" : `--maxWorkers=${atOnce}`;
+  const isGolden = args.includes("--golden");
+  const isSerial = projects.some((project) => SERIAL.includes(project));
+  const timeoutMs = Math.max(...projects.map((project) => TEST_TIMEOUT_MS[project]));
+  return [
+    "--experimental-vm-modules",
+    join(ROOT, "node_modules", "jest", "bin", "jest.js"),
+    "--selectProjects",
+    ...projects,
+    ...(isGolden ? ["--ci=false", "--updateSnapshot"] : ["--ci"]),
+    // By itself it leaves a core free, which is half of them on a small machine.
+    isSerial ? serial : "--maxWorkers=100%",
+    `--testTimeout=${timeoutMs}`,
+    ...args.filter((arg) => arg !== "--golden"),
+  ];
+}
+
+/**
+ * Runs Jest with this process's output; resolves to its exit code, see {@link runNode}. With
+ * `--golden` among the arguments golden files are written instead of compared.
+ */
+export async function runJest(
+  projects: readonly JestProject[],
+  args: readonly string[],
+): Promise<number> {
+  const env = args.includes("--golden") ? { OAAS_GOLDEN: "1" } : {};
+  return runNode(jestArguments(projects, belowRoot(args)), { env });
+}
+
+/**
+ * The names of files that come before any option, as patterns for paths below the repository: the
+ * folder that it lies in may have the same name.
+ */
+export function belowRoot(args: readonly string[], root: string = ROOT): readonly string[] {
+  const first = args.findIndex((arg) => arg.startsWith("-"));
+  const names = first === -1 ? args : args.slice(0, first);
+  const folder = `${root.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")}/`;
+  const patterns = names.map((name) =>
+    name.startsWith("/") ? name : `${folder}.*${name.replace(/^\.\//, "")}`,
+  );
+  return [...patterns, ...args.slice(names.length)];
+}

@@ -1,0 +1,168 @@
+// Which files a file uses at run time: the modules that it imports, and the programs and data that
+// it names by path. A name that is imported through an `index.ts` leads to the file that defines
+// it, not to everything that the index exports.
+import { posix } from "node:path";
+
+import { parseSource, type Import, type Source } from "./source.ts";
+import type { Tree } from "./tree.ts";
+
+const CODE = /\.(tsx?|mjs)$/;
+/** Files that a folder does not stand for: documentation and unit tests. Examples ship theirs. */
+const NOT_SHIPPED = /\.md$|^(?!examples\/).*\.test\.ts$|\/(testing|testdata)\//;
+
+/** The folders of the programs that have an image. */
+export const PROGRAMS = [
+  ...["csi-driver", "gateway", "mds", "odgm", "ost", "runner", "s3"].map(
+    (name) => `workloads/${name}`,
+  ),
+  ...["operators/oaas", "operators/rawstor", "workloads/sdk/samples"],
+];
+
+/** Files that start or bundle programs by a computed path, which the patterns cannot see. */
+export const COMPUTED_USES: Readonly<Record<string, readonly string[]>> = {
+  "bin/start.mjs": ["cli/main.ts"],
+  "test/integration/scripts/convert.test.ts": ["hack/convert/main.ts"],
+  "test/integration/scripts/workload.test.ts": ["hack/bootstrap.mjs", "hack/scripts/workload.ts"],
+  "test/guides/examples/project.ts": ["examples", "workloads/sdk/client"],
+  "test/integration/images/help.test.ts": PROGRAMS,
+  "test/integration/images/push.test.ts": PROGRAMS,
+  "hack/scripts/embedded/launch.ts": ["examples/shop"],
+  "test/guides/first-operator.test.ts": [
+    "controllers/runtime",
+    "controllers/runtime/testing/index.ts",
+    "hack/gen/crd-main.ts",
+  ],
+  "test/integration/volumes/claims.test.ts": ["config", "crds"],
+  "test/e2e/support/model/probe-image.ts": ["test/e2e/support/model/probe"],
+  "test/e2e/support/sites/scenario.ts": ["docs/runbooks/lost-hub.md", "docs/runbooks/lost-site.md"],
+  "hack/release/config.ts": ["config", "crds"],
+  "hack/console/build.ts": ["console"],
+  "hack/package/main.ts": [
+    ...["bin", "cli", "workloads/sdk/classes", "hack/gen/crd-main.ts", "hack/operator"],
+    ...["controllers/runtime", "controllers/runtime/testing/index.ts", "controllers/compat"],
+  ],
+  "test/conformance/gateway/support/process.ts": [
+    "workloads/gateway/main.ts",
+    "workloads/odgm/main.ts",
+  ],
+};
+
+/** What a file uses directly. */
+interface Uses {
+  readonly files: readonly string[];
+  /** Files that only re-export a used name. Their own change counts; their other imports do not. */
+  readonly indexes: readonly string[];
+}
+
+/** Reads each file at most once, and only when a search reaches it. */
+export class Graph {
+  readonly #tree: Tree;
+  readonly #present: ReadonlySet<string>;
+  readonly #known: ReadonlySet<string>;
+  /** Every file at any depth below a folder. */
+  readonly #folders = new Map<string, string[]>();
+  readonly #uses = new Map<string, Uses>();
+  readonly #sources = new Map<string, Source>();
+
+  /** `changed` may name deleted files; a folder still stands for them. */
+  constructor(tree: Tree, changed: readonly string[] = []) {
+    this.#tree = tree;
+    this.#present = new Set(tree.files);
+    this.#known = new Set([...tree.files, ...changed]);
+    for (const file of this.#known) {
+      for (let folder = posix.dirname(file); folder !== "."; folder = posix.dirname(folder)) {
+        const files = this.#folders.get(folder) ?? [];
+        files.push(file);
+        this.#folders.set(folder, files);
+      }
+    }
+  }
+
+  /** These files and folders, and all that they use. `follows` filters what is added. */
+  reach(places: readonly string[], follows: (file: string) => boolean = () => true): Set<string> {
+    const reached = new Set(places.flatMap((place) => this.#expand(place)));
+    const indexes = new Set<string>();
+    // The loop also visits the files that it adds.
+    for (const file of reached) {
+      const uses = this.uses(file);
+      for (const used of uses.files) if (follows(used)) reached.add(used);
+      for (const index of uses.indexes) if (follows(index)) indexes.add(index);
+    }
+    return new Set([...reached, ...indexes]);
+  }
+
+  uses(file: string): Uses {
+    const uses = this.#uses.get(file) ?? this.#findUses(file);
+    this.#uses.set(file, uses);
+    return uses;
+  }
+
+  /** The strings in a source file that could be paths or names of programs. */
+  names(file: string): readonly string[] {
+    return this.#source(file).paths;
+  }
+
+  #findUses(file: string): Uses {
+    const { imports, paths } = this.#source(file);
+    const chains = imports.flatMap((one) => this.#chainsOf(file, one));
+    const files = [
+      ...chains.flatMap((chain) => chain.slice(-1)),
+      ...paths.flatMap((path) => this.#resolvePath(file, path)),
+      ...(COMPUTED_USES[file] ?? []).flatMap((place) => this.#expand(place)),
+    ];
+    const indexes = chains.flatMap((chain) => chain.slice(0, -1));
+    return { files: [...new Set(files)], indexes: [...new Set(indexes)] };
+  }
+
+  /** One chain for each imported name. A name that cannot be traced uses the whole module. */
+  #chainsOf(file: string, { specifier, names }: Import): readonly (readonly string[])[] {
+    const target = resolveImport(file, specifier);
+    if (names === undefined) return [[target]];
+    return [...names.values()].map((name) => this.#trace(target, name) ?? [target]);
+  }
+
+  /** The files that re-export the name, and last the one that defines it. */
+  #trace(file: string, name: string): readonly string[] | undefined {
+    const { imports, exports } = this.#source(file);
+    if (exports.has(name)) return [file];
+    for (const { specifier, isReexport, names } of imports) {
+      const original = names === undefined ? name : names.get(name);
+      if (!isReexport || original === undefined) continue;
+      const chain = this.#trace(resolveImport(file, specifier), original);
+      if (chain !== undefined) return [file, ...chain];
+    }
+    return undefined;
+  }
+
+  #source(file: string): Source {
+    const known = this.#sources.get(file);
+    if (known !== undefined) return known;
+    const isCode = CODE.test(file) && this.#present.has(file);
+    const source = parseSource(isCode ? this.#tree.read(file).toString() : "");
+    this.#sources.set(file, source);
+    return source;
+  }
+
+  #expand(place: string): readonly string[] {
+    if (this.#known.has(place)) return [place];
+    return (this.#folders.get(place) ?? []).filter((file) => !NOT_SHIPPED.test(file));
+  }
+
+  /** A path is tried beside the file and below the root. A false match selects a suite too many. */
+  #resolvePath(file: string, name: string): readonly string[] {
+    return [resolveImport(file, name), posix.normalize(name)].flatMap((path) => {
+      if (this.#known.has(path)) return [path];
+      // The command oaas names its programs without an extension, which differs in the package.
+      if (path.endsWith("/main") && this.#known.has(`${path}.ts`)) return [`${path}.ts`];
+      // A folder that a test or a tool names stands for its data: manifests, archives, Go sources.
+      if (!/^(test|hack)\//.test(file)) return [];
+      const files = this.#folders.get(path.replace(/\/$/, "")) ?? [];
+      return files.filter((one) => !CODE.test(one) && !one.endsWith(".md"));
+    });
+  }
+}
+
+function resolveImport(file: string, specifier: string): string {
+  if (specifier.startsWith("#")) return specifier.slice(1);
+  return posix.join(posix.dirname(file), specifier);
+}

@@ -1,0 +1,34 @@
+// A suite is the smallest part of `npm test` that is selected, skipped or recorded.
+import type { JestProject } from "../process/jest.ts";
+
+/** Node with these arguments, or Jest with one file; without a file, with a whole project. */
+export type Command =
+  | { readonly kind: "node"; readonly args: readonly string[] }
+  | { readonly kind: "jest"; readonly project: JestProject; readonly file?: string };
+
+/** One suite. */
+export interface Suite {
+  /** Unique. For a test file, its path without `test/` and `.test.ts`. */
+  readonly name: string;
+  readonly step: string;
+  readonly command: Command;
+  /** Expected on two quiet cores, until the record has a real duration. */
+  readonly seconds: number;
+  /**
+   * `quick` suites are part of every run. `regular` and `long` ones run while they are unproven;
+   * `--only` runs the regular ones in any case. `random` ones run only with `--all`.
+   */
+  readonly tier: "quick" | "regular" | "long" | "random";
+  /** Files and folders. A change to them, or to anything that they use, concerns the suite. */
+  readonly about: readonly string[];
+  /** Files and folders whose own change concerns the suite; what they use is not followed. */
+  readonly harness?: readonly string[];
+  /** Further code that it runs. A change to them, or to what they use, outdates a pass. */
+  readonly system?: readonly string[];
+  /** It shows that no data is lost, so it goes before equally urgent suites. */
+  readonly guardsData?: boolean;
+  /** For e2e suites: the shared cluster, clusters of its own, or none. */
+  readonly cluster?: "shared" | "own" | "none";
+  /** The suite stays in its namespaces of the shared cluster, and runs beside other such suites. */
+  readonly isNamespaced?: boolean;
+}
