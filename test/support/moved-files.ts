@@ -8,6 +8,8 @@ const FORMER_PATHS: Readonly<Record<string, string>> = {
   "api/workload/oaas/programs/gateway.ts": "api/workload/gateway.ts",
   "api/workload/oaas/programs/odgm.ts": "api/workload/odgm.ts",
   "api/workload/rawstor/volume/volume-access.ts": "api/workload/volume-access.ts",
+  "test/conformance/odgm/support/durable-bed.ts": "test/conformance/odgm/durable-bed.ts",
+  "test/conformance/odgm/support/odgm-process.ts": "test/conformance/odgm/odgm-process.ts",
 };
 
 /** The absolute path, in the checkout at `root`, of the file that this tree has at `path`. */

@@ -44,20 +44,20 @@ describe("a change of one file", () => {
     {
       what: "the Raft core",
       file: "workloads/core/grid/raft/leader.ts",
-      selects: ["e2e/grid", "e2e/raft", "sim-odgm", "mutants-odgm", "conformance/odgm/raft"],
+      selects: ["e2e/grid", "e2e/raft", "sim-odgm", "mutants-odgm", "conformance/odgm/replication/raft"],
       spares: ["e2e/claim", "e2e/upgrade", "sim-volume", "sim-operators", "mutants"],
     },
     {
       what: "the store",
       file: "workloads/platform/kv/engine.ts",
-      selects: ["e2e/grid", "sim-odgm", "conformance/kv/power", "conformance/odgm/crash"],
+      selects: ["e2e/grid", "sim-odgm", "conformance/kv/power", "conformance/odgm/storage/crash"],
       spares: ["e2e/handover", "sim-volume", "conformance/ost/crash"],
     },
     {
       what: "the volume machine",
       file: "workloads/core/rawstor/volume/machine.ts",
       selects: ["e2e/claim", "e2e/handover", "sim-volume", "mutants-volume"],
-      spares: ["e2e/grid", "sim-odgm", "mutants-odgm", "conformance/odgm/raft"],
+      spares: ["e2e/grid", "sim-odgm", "mutants-odgm", "conformance/odgm/replication/raft"],
     },
     {
       what: "FUSE",
@@ -68,7 +68,7 @@ describe("a change of one file", () => {
     {
       what: "a stored format",
       file: "workloads/core/grid/store/record.ts",
-      selects: ["e2e/upgrade", "e2e/grid", "conformance/odgm/other-release"],
+      selects: ["e2e/upgrade", "e2e/grid", "conformance/odgm/releases/other-release"],
       spares: ["e2e/argocd", "sim-operators"],
     },
     {

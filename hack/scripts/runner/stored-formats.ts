@@ -59,10 +59,10 @@ export const STORED_FORMATS: readonly string[] = [
 /** The test files, and folders of them, that open the data of another release. */
 export const FORMAT_SUITES: readonly string[] = [
   "test/conformance/compat",
-  "test/conformance/odgm/durable-release.test.ts",
-  "test/conformance/odgm/grid-release.test.ts",
-  "test/conformance/odgm/other-release.test.ts",
-  "test/conformance/odgm/principals-release.test.ts",
+  "test/conformance/odgm/releases/durable-release.test.ts",
+  "test/conformance/odgm/releases/grid-release.test.ts",
+  "test/conformance/odgm/releases/other-release.test.ts",
+  "test/conformance/odgm/releases/principals-release.test.ts",
   "test/conformance/ost/other-release.test.ts",
   "test/e2e/upgrade.test.ts",
 ];

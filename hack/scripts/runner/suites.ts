@@ -9,7 +9,7 @@ import { isWithin } from "./tree.ts";
 export const QUICK_CONFORMANCE: readonly string[] = [
   "test/conformance/compat",
   ...[
-    ...["odgm/data-service", "odgm/durable", "odgm/backup", "gateway/routed"],
+    ...["odgm/objects/data-service", "odgm/calls/durable", "odgm/backup/backup", "gateway/routed"],
     ...["kv/suite", "ost/protocol", "mds/mds", "volume/volume", "runner/test-world"],
   ].map((name) => `test/conformance/${name}.test.ts`),
 ];

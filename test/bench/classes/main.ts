@@ -8,7 +8,7 @@ import { check } from "#hack/cluster/run.ts";
 import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 import { Reporter } from "#test/bench/odgm/report.ts";
 import { WRK } from "#test/bench/odgm/surface.ts";
-import { clearAll, scratch } from "#test/conformance/odgm/odgm-process.ts";
+import { clearAll, scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 
 import { startOursOnRaft } from "./raft-class.ts";
 import { measureRounds } from "./rounds.ts";

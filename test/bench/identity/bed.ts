@@ -13,8 +13,14 @@ import { cpuSeconds } from "#test/bench/operator/proc.ts";
 import type { GatewayProgram } from "#test/conformance/gateway/support/process.ts";
 import { startGatewayProgram } from "#test/conformance/gateway/support/process.ts";
 import { hashedClass } from "#test/conformance/gateway/support/routes.ts";
-import { COLLECTION, GATEWAY, Grid, MEMBER, options } from "#test/conformance/odgm/members.ts";
-import { scratch } from "#test/conformance/odgm/odgm-process.ts";
+import {
+  COLLECTION,
+  GATEWAY,
+  Grid,
+  MEMBER,
+  options,
+} from "#test/conformance/odgm/support/members.ts";
+import { scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 import type { OidcProvider } from "#test/support/oidc-provider.ts";
 import { waitUntil } from "#test/support/wait.ts";
 

@@ -9,7 +9,7 @@ import { ensureHostPrograms } from "#hack/cluster/host-packages.ts";
 import { Reporter } from "#test/bench/odgm/report.ts";
 import { removeBundles } from "#test/bench/odgm/subject.ts";
 import { WRK } from "#test/bench/odgm/surface.ts";
-import { clearAll } from "#test/conformance/odgm/odgm-process.ts";
+import { clearAll } from "#test/conformance/odgm/support/odgm-process.ts";
 import { start } from "#test/support/oidc-provider.ts";
 
 import { AUDIENCE, Bed, signIn } from "./bed.ts";

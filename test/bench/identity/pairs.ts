@@ -6,7 +6,7 @@ import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
 import type { Reporter } from "#test/bench/odgm/report.ts";
 import { atLeastTimes, median } from "#test/bench/odgm/report.ts";
-import { scratch } from "#test/conformance/odgm/odgm-process.ts";
+import { scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 
 import type { Bed, Side, User } from "./bed.ts";
 import { pathOf } from "./bed.ts";

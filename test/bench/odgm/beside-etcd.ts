@@ -3,7 +3,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import { COLLECTION } from "#test/conformance/odgm/members.ts";
+import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
 import { EtcdSubject } from "./etcd.ts";

@@ -3,7 +3,7 @@
 // running says where. Ours writes to a disk before it answers. Upstream encrypts nothing between its
 // programs, so ours do not either here.
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import { COLLECTION } from "#test/conformance/odgm/members.ts";
+import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
 
 import { runLoad } from "./load.ts";
 import { RecordClient, RecordRequests } from "./records.ts";

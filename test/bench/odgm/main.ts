@@ -5,7 +5,7 @@ import { parseArgs } from "node:util";
 
 import { hostRunner } from "#hack/cluster/run-host.ts";
 import { check } from "#hack/cluster/run.ts";
-import { clearAll } from "#test/conformance/odgm/odgm-process.ts";
+import { clearAll } from "#test/conformance/odgm/support/odgm-process.ts";
 
 import type { BesideEtcdOptions } from "./beside-etcd.ts";
 import { besideEtcd, failover } from "./beside-etcd.ts";

@@ -1,7 +1,7 @@
 // Many small objects in one collection: loading them, memory, starting again, listing all.
 import { readFileSync } from "node:fs";
 
-import { COLLECTION } from "#test/conformance/odgm/members.ts";
+import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
 
 import { RecordClient, RecordRequests } from "./records.ts";
 import type { Reporter } from "./report.ts";

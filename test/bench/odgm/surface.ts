@@ -10,7 +10,7 @@ import type { GatewayProgram } from "#test/conformance/gateway/support/process.t
 import { makeFolder, startGatewayProgram } from "#test/conformance/gateway/support/process.ts";
 import type { ClassInit } from "#test/conformance/gateway/support/routes.ts";
 import { writeRoutes } from "#test/conformance/gateway/support/routes.ts";
-import { COLLECTION, MEMBER } from "#test/conformance/odgm/members.ts";
+import { COLLECTION, MEMBER } from "#test/conformance/odgm/support/members.ts";
 import { buildGoProgram } from "#test/support/go-program.ts";
 
 import { GridSubject, nodeArgs } from "./subject.ts";

@@ -1,6 +1,6 @@
 // YCSB's mixes on one kind of shard with one size of value.
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import { COLLECTION } from "#test/conformance/odgm/members.ts";
+import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
 
 import type { LoadResult, Loop, OperationSource } from "./load.ts";
 import { runLoad } from "./load.ts";

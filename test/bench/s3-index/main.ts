@@ -9,8 +9,8 @@
 import { parseArgs } from "node:util";
 
 import { bundle, nodeArgs, removeBundles } from "#test/bench/odgm/subject.ts";
-import { GATEWAY } from "#test/conformance/odgm/members.ts";
-import { scratch } from "#test/conformance/odgm/odgm-process.ts";
+import { GATEWAY } from "#test/conformance/odgm/support/members.ts";
+import { scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 import { IndexBed } from "#test/conformance/s3/index-bed.ts";
 
 import { listAll, listPages, load, replaceUnderLoad } from "./entries.ts";

@@ -1,6 +1,6 @@
 // Backs up the index, and restores it in two attempts, with the code of the operator's Jobs.
 import { assert } from "#api/base/index.ts";
-import { COLLECTION, MEMBER } from "#test/conformance/odgm/members.ts";
+import { COLLECTION, MEMBER } from "#test/conformance/odgm/support/members.ts";
 import type { IndexBed } from "#test/conformance/s3/index-bed.ts";
 import { FolderStore } from "#workloads/odgm/archive/folder-store.ts";
 import { Members } from "#workloads/odgm/archive/members.ts";

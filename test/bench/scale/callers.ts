@@ -3,7 +3,7 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 
-import { COLLECTION } from "#test/conformance/odgm/members.ts";
+import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
 
 import type { Cluster } from "./cluster.ts";
 import type { Faults, Ledger } from "./ledger.ts";

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 
 import { errorMessage } from "#api/base/index.ts";
-import { clearAll, scratch } from "#test/conformance/odgm/odgm-process.ts";
+import { clearAll, scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 
 import { removeBundles } from "../odgm/subject.ts";
 import { Kept } from "./kept.ts";

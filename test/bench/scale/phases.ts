@@ -2,7 +2,7 @@
 import { rm } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 
-import { COLLECTION } from "#test/conformance/odgm/members.ts";
+import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
 
 import type { Mix } from "./callers.ts";
 import { ORDINALS } from "./cluster.ts";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 import { build, stop } from "esbuild";
 
-import { scratch } from "#test/conformance/odgm/odgm-process.ts";
+import { scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 import { checkSource } from "#workloads/runner/check.ts";
 
 import { bundle, nodeArgs } from "../odgm/subject.ts";

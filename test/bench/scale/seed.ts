@@ -8,7 +8,7 @@ import { ValDataSchema } from "#api/gen/oprc-data_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { ALARM_NAME_PREFIX, ALARM_OPTION } from "#api/workload/oaas/calls/write-limits.ts";
-import { COLLECTION } from "#test/conformance/odgm/members.ts";
+import { COLLECTION } from "#test/conformance/odgm/support/members.ts";
 import {
   encodeManifest,
   formatOf,

@@ -1,7 +1,7 @@
 // One loaded class with its processes and its ledger.
 import { rm } from "node:fs/promises";
 
-import { COLLECTION, MEMBER } from "#test/conformance/odgm/members.ts";
+import { COLLECTION, MEMBER } from "#test/conformance/odgm/support/members.ts";
 import { Members } from "#workloads/odgm/archive/members.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 

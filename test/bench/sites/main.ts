@@ -11,7 +11,7 @@ import { Callers } from "#test/conformance/peers/callers.ts";
 import { catchUp } from "#test/conformance/peers/catch-up.ts";
 import type { Content, Site } from "#test/conformance/peers/sites.ts";
 import { Sites } from "#test/conformance/peers/sites.ts";
-import { clearAll } from "#test/conformance/odgm/odgm-process.ts";
+import { clearAll } from "#test/conformance/odgm/support/odgm-process.ts";
 
 /** Crossed four times in a round trip. */
 const UPLINK = { oneWayMs: 25 };

@@ -17,7 +17,7 @@ import { oursAt } from "#test/bench/classes/subjects.ts";
 import type { Target } from "#test/bench/odgm/report.ts";
 import { median, Reporter } from "#test/bench/odgm/report.ts";
 import { WRK } from "#test/bench/odgm/surface.ts";
-import { clearAll, scratch } from "#test/conformance/odgm/odgm-process.ts";
+import { clearAll, scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 import { sourcesAt } from "#test/support/release-at.ts";
 
 const USAGE = `npm run bench -- tracing [OPTIONS]

@@ -4,7 +4,7 @@
 import { parseArgs } from "node:util";
 
 import { below, exactly, Reporter } from "#test/bench/odgm/report.ts";
-import { clearAll, scratch } from "#test/conformance/odgm/odgm-process.ts";
+import { clearAll, scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 
 import { measure } from "./measure.ts";
 

@@ -11,8 +11,8 @@ import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
-import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/members.ts";
-import { clearAll } from "../odgm/odgm-process.ts";
+import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/support/members.ts";
+import { clearAll } from "../odgm/support/odgm-process.ts";
 import type { GatewayProgram } from "./support/process.ts";
 import { makeFolder, startGatewayProgram } from "./support/process.ts";
 import { hashedClass, writeRoutes } from "./support/routes.ts";

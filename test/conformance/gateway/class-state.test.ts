@@ -1,11 +1,11 @@
 // What a class says about the state of its objects, as a client of REST sees it: the real gateway
-// before a real member. Types, defaults and ends are in test/conformance/odgm/class-state.test.ts.
+// before a real member. Types, defaults and ends are in test/conformance/odgm/objects/class-state.test.ts.
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";
 
-import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/members.ts";
-import { clearAll } from "../odgm/odgm-process.ts";
+import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/support/members.ts";
+import { clearAll } from "../odgm/support/odgm-process.ts";
 import type { GatewayProgram } from "./support/process.ts";
 import { makeFolder, startGatewayProgram } from "./support/process.ts";
 import { explicitClass, writeRoutes } from "./support/routes.ts";

@@ -14,7 +14,7 @@ import type { FunctionCall } from "#workloads/platform/functions/index.ts";
 import { FunctionPool } from "#workloads/platform/functions/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
-import { EventTarget } from "../odgm/event-target.ts";
+import { EventTarget } from "../odgm/support/event-target.ts";
 import type { ScriptedMember } from "./support/member.ts";
 import { startMember } from "./support/member.ts";
 import type { GatewayProgram } from "./support/process.ts";

@@ -8,7 +8,7 @@ import { createInterface } from "node:readline";
 
 import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
-import { clearAll, startStandalone } from "../odgm/odgm-process.ts";
+import { clearAll, startStandalone } from "../odgm/support/odgm-process.ts";
 import type { GatewayProgram } from "./support/process.ts";
 import { makeFolder, startGatewayProgram } from "./support/process.ts";
 import { hashedClass, writeRoutes } from "./support/routes.ts";

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { DataService, SingleObjectRequestSchema } from "#api/gen/oprc-data_pb.ts";
 import { frameMessage, methodPath } from "#workloads/platform/grpc/index.ts";
 
-import { clearAll, startStandalone } from "../odgm/odgm-process.ts";
+import { clearAll, startStandalone } from "../odgm/support/odgm-process.ts";
 import { http2Request } from "./support/http2.ts";
 import type { GatewayProgram } from "./support/process.ts";
 import { startGatewayProgram } from "./support/process.ts";

@@ -15,7 +15,7 @@ import { InvocationRequestSchema, InvocationResponseSchema } from "#api/gen/oprc
 import { waitUntil } from "#test/support/wait.ts";
 import { TOKEN_BYTES_MAX } from "#workloads/gateway/identity/jwt.ts";
 
-import { COLLECTION } from "../odgm/members.ts";
+import { COLLECTION } from "../odgm/support/members.ts";
 import { http2Request } from "./support/http2.ts";
 import { makeFolder } from "./support/process.ts";
 import type { Proxy } from "./support/proxies.ts";

@@ -25,7 +25,7 @@ import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 import { waitUntil } from "#test/support/wait.ts";
 
-import { HeldFunction } from "../odgm/held-function.ts";
+import { HeldFunction } from "../odgm/support/held-function.ts";
 import type { ScriptedMember } from "./support/member.ts";
 import { refuse, startMember } from "./support/member.ts";
 import type { GatewayProgram } from "./support/process.ts";

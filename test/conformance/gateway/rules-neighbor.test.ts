@@ -14,9 +14,9 @@ import type { FunctionServer } from "#workloads/sdk/index.ts";
 import { serveFunctions } from "#workloads/sdk/index.ts";
 import { Admission } from "#workloads/sdk/admission.ts";
 
-import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/members.ts";
-import { clearAll } from "../odgm/odgm-process.ts";
-import { encoded, LinkCaller, PRINCIPAL, requestOf } from "../odgm/principal-calls.ts";
+import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/support/members.ts";
+import { clearAll } from "../odgm/support/odgm-process.ts";
+import { encoded, LinkCaller, PRINCIPAL, requestOf } from "../odgm/support/principal-calls.ts";
 import type { ScriptedMember } from "./support/member.ts";
 import { startMember } from "./support/member.ts";
 import type { GatewayProgram } from "./support/process.ts";

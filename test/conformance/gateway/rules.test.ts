@@ -31,9 +31,9 @@ import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, frameMessage, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 import { CallerCredentials } from "#workloads/platform/tls/index.ts";
 
-import { EventTarget } from "../odgm/event-target.ts";
-import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/members.ts";
-import { clearAll } from "../odgm/odgm-process.ts";
+import { EventTarget } from "../odgm/support/event-target.ts";
+import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/support/members.ts";
+import { clearAll } from "../odgm/support/odgm-process.ts";
 import { http2Request } from "./support/http2.ts";
 import type { ScriptedMember } from "./support/member.ts";
 import { startMember } from "./support/member.ts";

@@ -10,11 +10,11 @@ import { sourcesAt } from "#test/support/release-at.ts";
 import { EARLY_RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import { DurableBed } from "../odgm/durable-bed.ts";
-import { DurableFunction, eventually } from "../odgm/durable-function.ts";
-import type { MemberProgram } from "../odgm/members.ts";
-import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/members.ts";
-import { clearAll, scratch } from "../odgm/odgm-process.ts";
+import { DurableBed } from "../odgm/support/durable-bed.ts";
+import { DurableFunction, eventually } from "../odgm/support/durable-function.ts";
+import type { MemberProgram } from "../odgm/support/members.ts";
+import { COLLECTION, GATEWAY, Grid, MEMBER } from "../odgm/support/members.ts";
+import { clearAll, scratch } from "../odgm/support/odgm-process.ts";
 import type { GatewayProgram } from "./support/process.ts";
 import { startGatewayProgram } from "./support/process.ts";
 import { hashedClass, writeRoutes } from "./support/routes.ts";

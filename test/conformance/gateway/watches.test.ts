@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "@jest/glob
 import { waitUntil } from "#test/support/wait.ts";
 import { connect, watch } from "#workloads/sdk/client/index.ts";
 
-import { COLLECTION } from "../odgm/members.ts";
+import { COLLECTION } from "../odgm/support/members.ts";
 import { keyOf, ORIGIN, pathOf, USERS, WatchBed } from "./support/watch-bed.ts";
 import type { Watched, WatchStream } from "./support/watch-stream.ts";
 import { openWatch, PROTOCOLS } from "./support/watch-stream.ts";

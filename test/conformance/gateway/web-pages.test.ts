@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 import { Chromium, CHROMIUM_SKIP_REASON } from "#test/support/chromium.ts";
 import { describeOrSkip } from "#test/support/skip.ts";
 
-import { clearAll, startStandalone } from "../odgm/odgm-process.ts";
+import { clearAll, startStandalone } from "../odgm/support/odgm-process.ts";
 import type { GatewayProgram } from "./support/process.ts";
 import { makeFolder, startGatewayProgram } from "./support/process.ts";
 

@@ -27,8 +27,8 @@ import {
   same,
 } from "#workloads/platform/index.ts";
 
-import type { OdgmProcess } from "../odgm/odgm-process.ts";
-import { clearAll, startStandalone } from "../odgm/odgm-process.ts";
+import type { OdgmProcess } from "../odgm/support/odgm-process.ts";
+import { clearAll, startStandalone } from "../odgm/support/odgm-process.ts";
 
 const TO = { clsId: "example.record", partitionId: 0, objectId: "one" };
 const SET = methodPath(DataService.method.set);

@@ -15,8 +15,8 @@ import { waitUntil } from "#test/support/wait.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { ADMIN_CONNECTIONS_MAX } from "#workloads/ost/serve/admin.ts";
 
-import type { Authority } from "../odgm/certificates.ts";
-import { makeAuthority, writeLeaf } from "../odgm/certificates.ts";
+import type { Authority } from "../odgm/support/certificates.ts";
+import { makeAuthority, writeLeaf } from "../odgm/support/certificates.ts";
 import { Scratch, startOst, stopOst } from "./ost-process.ts";
 import { RawPeer } from "./raw-peer.ts";
 

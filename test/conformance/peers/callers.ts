@@ -7,7 +7,7 @@ import { checkRegisters, tellViolation } from "#test/support/linearizability.ts"
 import { waitUntil } from "#test/support/wait.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
-import { values } from "../odgm/data-client.ts";
+import { values } from "../odgm/support/data-client.ts";
 import type { Site } from "./sites.ts";
 import { soon } from "./sites.ts";
 

@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto";
 import type { LinkShape } from "#test/support/slow-link.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import { COLLECTION } from "../odgm/members.ts";
+import { COLLECTION } from "../odgm/support/members.ts";
 import type { Callers } from "./callers.ts";
 import type { Site, Sites } from "./sites.ts";
 import { soon } from "./sites.ts";

@@ -19,7 +19,7 @@ import { openTlsFolder, silentLogger } from "#workloads/platform/index.ts";
 
 import type { Program } from "../gateway/support/process.ts";
 import { startProgram } from "../gateway/support/process.ts";
-import { scratch } from "../odgm/odgm-process.ts";
+import { scratch } from "../odgm/support/odgm-process.ts";
 
 /** The OdgmCollection of every site. */
 export const COLLECTION_KEY = { namespace: "shop", name: "cart" } as const;

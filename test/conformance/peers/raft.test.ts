@@ -5,9 +5,9 @@ import { afterAll, beforeAll, describe, expect, it, jest } from "@jest/globals";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import { failureOf } from "../odgm/data-client.ts";
-import { COLLECTION } from "../odgm/members.ts";
-import { clearAll } from "../odgm/odgm-process.ts";
+import { failureOf } from "../odgm/support/data-client.ts";
+import { COLLECTION } from "../odgm/support/members.ts";
+import { clearAll } from "../odgm/support/odgm-process.ts";
 import { Callers } from "./callers.ts";
 import { catchUp } from "./catch-up.ts";
 import type { Site } from "./sites.ts";

@@ -15,7 +15,7 @@ import { RelayConnections } from "#workloads/gateway/relay/connections.ts";
 import { helloOf } from "#workloads/gateway/relay/testing/hello.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
-import { clearAll } from "../odgm/odgm-process.ts";
+import { clearAll } from "../odgm/support/odgm-process.ts";
 import type { RelayProgram } from "./cluster.ts";
 import { startRelayProgram } from "./cluster.ts";
 

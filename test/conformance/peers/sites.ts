@@ -18,10 +18,10 @@ import { evenSlots } from "#workloads/core/grid/slots/index.ts";
 import type { GrpcClient, TlsFolder } from "#workloads/platform/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
-import { DataClient } from "../odgm/data-client.ts";
-import { COLLECTION } from "../odgm/members.ts";
-import type { OdgmProcess } from "../odgm/odgm-process.ts";
-import { scratch, startOdgm } from "../odgm/odgm-process.ts";
+import { DataClient } from "../odgm/support/data-client.ts";
+import { COLLECTION } from "../odgm/support/members.ts";
+import type { OdgmProcess } from "../odgm/support/odgm-process.ts";
+import { scratch, startOdgm } from "../odgm/support/odgm-process.ts";
 import type { RelayProgram } from "./cluster.ts";
 import { COLLECTION_KEY, startRelayProgram, TestCluster } from "./cluster.ts";
 

@@ -18,8 +18,8 @@ import {
   startGrpcServer,
 } from "#workloads/platform/index.ts";
 
-import { failureOf } from "../odgm/data-client.ts";
-import { clearAll } from "../odgm/odgm-process.ts";
+import { failureOf } from "../odgm/support/data-client.ts";
+import { clearAll } from "../odgm/support/odgm-process.ts";
 import type { RelayProgram } from "./cluster.ts";
 import { startRelayProgram, TestCluster } from "./cluster.ts";
 

@@ -16,8 +16,8 @@ import { openStore } from "#workloads/s3/store/index.ts";
 import { MemoryIndex } from "#workloads/s3/testing/memory-index.ts";
 import { MemorySegments } from "#workloads/s3/testing/memory-segments.ts";
 
-import { makeAuthority, writeLeaf } from "../odgm/certificates.ts";
-import { clearAll, scratch } from "../odgm/odgm-process.ts";
+import { makeAuthority, writeLeaf } from "../odgm/support/certificates.ts";
+import { clearAll, scratch } from "../odgm/support/odgm-process.ts";
 
 jest.setTimeout(60_000);
 

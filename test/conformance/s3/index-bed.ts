@@ -7,9 +7,15 @@ import { create } from "@bufbuild/protobuf";
 import type { ShardStatus } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema, RaftRole } from "#api/gen/oaas-admin_pb.ts";
 import { SERVER_IDENTITY_FILE } from "#api/workload/oaas/programs/odgm-names.ts";
-import type { MemberProgram } from "#test/conformance/odgm/members.ts";
-import { COLLECTION, GATEWAY, Grid, MEMBER, options } from "#test/conformance/odgm/members.ts";
-import { clearAll } from "#test/conformance/odgm/odgm-process.ts";
+import type { MemberProgram } from "#test/conformance/odgm/support/members.ts";
+import {
+  COLLECTION,
+  GATEWAY,
+  Grid,
+  MEMBER,
+  options,
+} from "#test/conformance/odgm/support/members.ts";
+import { clearAll } from "#test/conformance/odgm/support/odgm-process.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { GrpcFailure, silentLogger } from "#workloads/platform/index.ts";
 import { openOdgmIndex } from "#workloads/s3/index/odgm-index.ts";

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "@jest/globals";
 
 import { Backup } from "#api/gen/oaas-backup_pb.ts";
 import { DataService } from "#api/gen/oprc-data_pb.ts";
-import { COLLECTION, MEMBER, OPERATOR, options } from "#test/conformance/odgm/members.ts";
+import { COLLECTION, MEMBER, OPERATOR, options } from "#test/conformance/odgm/support/members.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient, status } from "#workloads/platform/index.ts";
 import type { Index } from "#workloads/s3/index/port.ts";

@@ -15,11 +15,11 @@ import { serveFunctions } from "#workloads/sdk/index.ts";
 
 import type { Program } from "../gateway/support/process.ts";
 import { startProgram } from "../gateway/support/process.ts";
-import type { BedShape } from "../odgm/backup-bed.ts";
-import { BackupBed } from "../odgm/backup-bed.ts";
-import type { MemberProgram } from "../odgm/members.ts";
-import { COLLECTION } from "../odgm/members.ts";
-import { scratch } from "../odgm/odgm-process.ts";
+import type { BedShape } from "../odgm/support/backup-bed.ts";
+import { BackupBed } from "../odgm/support/backup-bed.ts";
+import type { MemberProgram } from "../odgm/support/members.ts";
+import { COLLECTION } from "../odgm/support/members.ts";
+import { scratch } from "../odgm/support/odgm-process.ts";
 
 /** The class. Most methods log `ran METHOD ID COUNT`. `more` is added to its module. */
 export function counterSource(more = ""): string {

@@ -17,8 +17,8 @@ import { ObjectProxy, ObjectRef } from "#workloads/sdk/classes/index.ts";
 
 import type { Program } from "../gateway/support/process.ts";
 import { startProgram } from "../gateway/support/process.ts";
-import { COLLECTION, Grid } from "../odgm/members.ts";
-import { clearAll, scratch } from "../odgm/odgm-process.ts";
+import { COLLECTION, Grid } from "../odgm/support/members.ts";
+import { clearAll, scratch } from "../odgm/support/odgm-process.ts";
 
 const SOURCE = `import { method, OaaSError, OaaSObject } from "oaas";
 

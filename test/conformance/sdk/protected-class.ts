@@ -20,7 +20,7 @@ import {
 import { silentLogger } from "#workloads/platform/log/index.ts";
 import { CallerCredentials, openTlsFolder } from "#workloads/platform/tls/index.ts";
 
-import { makeAuthority, writeLeaf } from "../odgm/certificates.ts";
+import { makeAuthority, writeLeaf } from "../odgm/support/certificates.ts";
 
 /** The protected class, in the namespace "prod". */
 export const CLASS = "shop.Cart";

@@ -14,12 +14,12 @@ import { RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { CARRIED_BYTES_MAX } from "#workloads/core/grid/store/index.ts";
 
-import { DataClient } from "../odgm/data-client.ts";
-import type { Shape } from "../odgm/expansion.ts";
-import { Expander } from "../odgm/expansion.ts";
-import { COLLECTION, options } from "../odgm/members.ts";
-import { clearAll, ODGM_MAIN, startOdgm } from "../odgm/odgm-process.ts";
-import { movingId } from "../odgm/slot-bed.ts";
+import { DataClient } from "../odgm/support/data-client.ts";
+import type { Shape } from "../odgm/support/expansion.ts";
+import { Expander } from "../odgm/support/expansion.ts";
+import { COLLECTION, options } from "../odgm/support/members.ts";
+import { clearAll, ODGM_MAIN, startOdgm } from "../odgm/support/odgm-process.ts";
+import { movingId } from "../odgm/support/slot-bed.ts";
 import { CounterBed, counterSource, HOLDING } from "./counter-bed.ts";
 
 jest.setTimeout(240_000);

@@ -5,7 +5,7 @@ import { stop } from "esbuild";
 
 import { CARRIED_BYTES_MAX } from "#workloads/core/grid/store/index.ts";
 
-import { clearAll } from "../odgm/odgm-process.ts";
+import { clearAll } from "../odgm/support/odgm-process.ts";
 import { CounterBed, counterSource, HOLDING } from "./counter-bed.ts";
 
 jest.setTimeout(120_000);

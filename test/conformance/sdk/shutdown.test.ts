@@ -5,7 +5,7 @@ import { stop } from "esbuild";
 
 import { waitUntil } from "#test/support/wait.ts";
 
-import { clearAll, stopOdgm } from "../odgm/odgm-process.ts";
+import { clearAll, stopOdgm } from "../odgm/support/odgm-process.ts";
 import { CounterBed } from "./counter-bed.ts";
 
 const SOURCE = `import { method, OaaSObject } from "oaas";

@@ -18,10 +18,10 @@ import { checkSource } from "#workloads/runner/check.ts";
 import type { GatewayProgram } from "../gateway/support/process.ts";
 import { startGatewayProgram, startProgram } from "../gateway/support/process.ts";
 import { hashedClass, writeRoutes } from "../gateway/support/routes.ts";
-import { makeAuthority, writeLeaf } from "../odgm/certificates.ts";
-import { GATEWAY, OPERATOR, options } from "../odgm/members.ts";
-import type { OdgmProcess } from "../odgm/odgm-process.ts";
-import { clearAll, scratch, startOdgm } from "../odgm/odgm-process.ts";
+import { makeAuthority, writeLeaf } from "../odgm/support/certificates.ts";
+import { GATEWAY, OPERATOR, options } from "../odgm/support/members.ts";
+import type { OdgmProcess } from "../odgm/support/odgm-process.ts";
+import { clearAll, scratch, startOdgm } from "../odgm/support/odgm-process.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..", "..");
 

@@ -9,7 +9,7 @@ import type { OtelCollector, ReceivedSpan } from "#test/support/otel-collector.t
 import { startCollector } from "#test/support/otel-collector.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import { clearAll, scratch } from "../odgm/odgm-process.ts";
+import { clearAll, scratch } from "../odgm/support/odgm-process.ts";
 import { Shop } from "./shop.ts";
 
 const PATIENT = { deadlineMs: 30_000, intervalMs: 50 };

@@ -13,7 +13,7 @@ import { silentLogger } from "#workloads/platform/index.ts";
 import { startSpan, startTracing } from "#workloads/platform/tracing/index.ts";
 
 import { startGatewayProgram, startProgram } from "../gateway/support/process.ts";
-import { clearAll, scratch, standaloneArgs, startOdgm } from "../odgm/odgm-process.ts";
+import { clearAll, scratch, standaloneArgs, startOdgm } from "../odgm/support/odgm-process.ts";
 
 const HOOK = `import { registerHooks } from "node:module";
 registerHooks({ resolve(name, context, next) {

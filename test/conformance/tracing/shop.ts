@@ -16,9 +16,9 @@ import type { GatewayProgram, Program } from "../gateway/support/process.ts";
 import { startGatewayProgram, startProgram } from "../gateway/support/process.ts";
 import type { ClassInit } from "../gateway/support/routes.ts";
 import { explicitClass, writeRoutes } from "../gateway/support/routes.ts";
-import { Grid, options } from "../odgm/members.ts";
-import type { OdgmProcess } from "../odgm/odgm-process.ts";
-import { scratch } from "../odgm/odgm-process.ts";
+import { Grid, options } from "../odgm/support/members.ts";
+import type { OdgmProcess } from "../odgm/support/odgm-process.ts";
+import { scratch } from "../odgm/support/odgm-process.ts";
 
 const SOURCE = `import { method, OaaSError, OaaSObject } from "oaas";
 

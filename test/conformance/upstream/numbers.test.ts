@@ -15,8 +15,8 @@ import { pythonPackages } from "#test/support/services/python.ts";
 import { describeOrSkip } from "#test/support/skip.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import { DataClient } from "../odgm/data-client.ts";
-import { clearAll, startStandalone } from "../odgm/odgm-process.ts";
+import { DataClient } from "../odgm/support/data-client.ts";
+import { clearAll, startStandalone } from "../odgm/support/odgm-process.ts";
 import { endNodes, ZenohNode } from "../zenoh/runtime.ts";
 
 const CLS = "example.record";

@@ -20,10 +20,10 @@ import {
 import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import { DataClient, values } from "../odgm/data-client.ts";
-import { HeldFunction } from "../odgm/held-function.ts";
-import type { OdgmProcess } from "../odgm/odgm-process.ts";
-import { clearAll, startStandalone, stopOdgm } from "../odgm/odgm-process.ts";
+import { DataClient, values } from "../odgm/support/data-client.ts";
+import { HeldFunction } from "../odgm/support/held-function.ts";
+import type { OdgmProcess } from "../odgm/support/odgm-process.ts";
+import { clearAll, startStandalone, stopOdgm } from "../odgm/support/odgm-process.ts";
 import { endNodes, ZenohNode } from "./runtime.ts";
 
 const CLS = "example.record";

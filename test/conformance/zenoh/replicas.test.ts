@@ -8,9 +8,9 @@ import { ObjDataSchema } from "#api/gen/oprc-data_pb.ts";
 import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import { DataClient, values } from "../odgm/data-client.ts";
-import { COLLECTION, Grid, options } from "../odgm/members.ts";
-import { clearAll } from "../odgm/odgm-process.ts";
+import { DataClient, values } from "../odgm/support/data-client.ts";
+import { COLLECTION, Grid, options } from "../odgm/support/members.ts";
+import { clearAll } from "../odgm/support/odgm-process.ts";
 import { endNodes, ZenohNode } from "./runtime.ts";
 
 const ROOT = `oprc/${COLLECTION}/0`;

@@ -7,11 +7,11 @@ import { ObjDataSchema } from "#api/gen/oprc-data_pb.ts";
 import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import { makeAuthority } from "../odgm/certificates.ts";
-import { values } from "../odgm/data-client.ts";
-import { COLLECTION, options } from "../odgm/members.ts";
-import { clearAll } from "../odgm/odgm-process.ts";
-import { Site, specOver } from "../odgm/sites-bed.ts";
+import { makeAuthority } from "../odgm/support/certificates.ts";
+import { values } from "../odgm/support/data-client.ts";
+import { COLLECTION, options } from "../odgm/support/members.ts";
+import { clearAll } from "../odgm/support/odgm-process.ts";
+import { Site, specOver } from "../odgm/support/sites-bed.ts";
 import { endNodes, ZenohNode } from "./runtime.ts";
 
 const ROOT = `oprc/${COLLECTION}/0/objects`;

@@ -7,8 +7,8 @@ import { ListBucketsCommand } from "@aws-sdk/client-s3";
 import { afterAll, beforeAll, expect, it, jest } from "@jest/globals";
 import { stringify } from "yaml";
 
-import { COLLECTION, GATEWAY, Grid } from "#test/conformance/odgm/members.ts";
-import { clearAll, scratch } from "#test/conformance/odgm/odgm-process.ts";
+import { COLLECTION, GATEWAY, Grid } from "#test/conformance/odgm/support/members.ts";
+import { clearAll, scratch } from "#test/conformance/odgm/support/odgm-process.ts";
 import { Scratch, startOst, stopOst } from "#test/conformance/ost/ost-process.ts";
 import type { OstProcess } from "#test/conformance/ost/ost-process.ts";
 import type { GatewayProgram } from "#test/conformance/gateway/support/process.ts";

@@ -10,10 +10,10 @@ import { LATER_RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
-import { DurableBed } from "../../odgm/durable-bed.ts";
-import { eventually, textOf } from "../../odgm/durable-function.ts";
-import { COLLECTION, options } from "../../odgm/members.ts";
-import { clearAll, scratch } from "../../odgm/odgm-process.ts";
+import { DurableBed } from "../../odgm/support/durable-bed.ts";
+import { eventually, textOf } from "../../odgm/support/durable-function.ts";
+import { COLLECTION, options } from "../../odgm/support/members.ts";
+import { clearAll, scratch } from "../../odgm/support/odgm-process.ts";
 import { clockAfter, unpack } from "./archives.ts";
 import { CALLS_SHAPE, moveFunctions } from "./calls.ts";
 

@@ -4,11 +4,11 @@ import { join } from "node:path";
 
 import { assert } from "#api/base/index.ts";
 
-import type * as Beds from "../../odgm/durable-bed.ts";
-import type { Grid } from "../../odgm/members.ts";
-import { options } from "../../odgm/members.ts";
-import type * as Processes from "../../odgm/odgm-process.ts";
-import { scratch } from "../../odgm/odgm-process.ts";
+import type * as Beds from "../../odgm/support/durable-bed.ts";
+import type { Grid } from "../../odgm/support/members.ts";
+import { options } from "../../odgm/support/members.ts";
+import type * as Processes from "../../odgm/support/odgm-process.ts";
+import { scratch } from "../../odgm/support/odgm-process.ts";
 import { importFrom } from "./archives.ts";
 
 /** The collection of the store. */
@@ -32,9 +32,14 @@ export async function moveFunctions(grid: Grid, url: string): Promise<bigint> {
 
 /** Returns a folder with `store` and `backup`, written by the release at `root`. */
 export async function recordCalls(root: string): Promise<string> {
-  const beds = join(root, "test/conformance/odgm");
-  const { ASYNC, DurableBed } = await importFrom<typeof Beds>(beds, "durable-bed.ts");
-  const { clearAll } = await importFrom<typeof Processes>(beds, "odgm-process.ts");
+  const { ASYNC, DurableBed } = await importFrom<typeof Beds>(
+    root,
+    "test/conformance/odgm/support/durable-bed.ts",
+  );
+  const { clearAll } = await importFrom<typeof Processes>(
+    root,
+    "test/conformance/odgm/support/odgm-process.ts",
+  );
   const folder = scratch();
   const shop = await DurableBed.start(CALLS_SHAPE);
   const { bed, fn } = shop;

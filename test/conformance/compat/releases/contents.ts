@@ -1,5 +1,5 @@
 // The objects of the recorded Raft and Mst stores, and a reader that lists a whole collection.
-import type { DataClient } from "../../odgm/data-client.ts";
+import type { DataClient } from "../../odgm/support/data-client.ts";
 
 /** Entries by key, by object id. */
 export type Contents = Record<string, Record<string, string> | undefined>;

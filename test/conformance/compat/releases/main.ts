@@ -9,10 +9,10 @@ import type { Release } from "#test/support/releases.ts";
 import { LATER_RELEASES, RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import { BackupBed } from "../../odgm/backup-bed.ts";
-import { DataClient } from "../../odgm/data-client.ts";
-import { COLLECTION } from "../../odgm/members.ts";
-import { clearAll, scratch, stopOdgm } from "../../odgm/odgm-process.ts";
+import { BackupBed } from "../../odgm/support/backup-bed.ts";
+import { DataClient } from "../../odgm/support/data-client.ts";
+import { COLLECTION } from "../../odgm/support/members.ts";
+import { clearAll, scratch, stopOdgm } from "../../odgm/support/odgm-process.ts";
 import { keyFile, startOst } from "../../ost/ost-process.ts";
 import { releaseData } from "./archives.ts";
 import { recordCalls } from "./calls.ts";

@@ -4,10 +4,16 @@ import { afterEach, describe, expect, it } from "@jest/globals";
 import { RELEASES } from "#test/support/releases.ts";
 import { waitUntil } from "#test/support/wait.ts";
 
-import { BackupBed } from "../../odgm/backup-bed.ts";
-import { DataClient } from "../../odgm/data-client.ts";
-import { COLLECTION, Grid } from "../../odgm/members.ts";
-import { clearAll, scratch, standaloneArgs, startOdgm, stopOdgm } from "../../odgm/odgm-process.ts";
+import { BackupBed } from "../../odgm/support/backup-bed.ts";
+import { DataClient } from "../../odgm/support/data-client.ts";
+import { COLLECTION, Grid } from "../../odgm/support/members.ts";
+import {
+  clearAll,
+  scratch,
+  standaloneArgs,
+  startOdgm,
+  stopOdgm,
+} from "../../odgm/support/odgm-process.ts";
 import { releaseData, unpack } from "./archives.ts";
 import type { Contents } from "./contents.ts";
 import { numberedObjects, readAll, RECORDED, RECORDED_TYPES } from "./contents.ts";

@@ -4,7 +4,7 @@ import { afterEach, expect, it } from "@jest/globals";
 import { LATER_RELEASES } from "#test/support/releases.ts";
 import { startStandalone } from "#workloads/s3/standalone.ts";
 
-import { clearAll, scratch } from "../../odgm/odgm-process.ts";
+import { clearAll, scratch } from "../../odgm/support/odgm-process.ts";
 import { unpack } from "./archives.ts";
 import { BUCKET, HEADERS, OBJECTS, withStore } from "./s3.ts";
 

@@ -4,7 +4,7 @@ import { S3 } from "@aws-sdk/client-s3";
 import { silentLogger } from "#workloads/platform/index.ts";
 import type * as Standalone from "#workloads/s3/standalone.ts";
 
-import { scratch } from "../../odgm/odgm-process.ts";
+import { scratch } from "../../odgm/support/odgm-process.ts";
 import { importFrom } from "./archives.ts";
 
 /** The one bucket. */

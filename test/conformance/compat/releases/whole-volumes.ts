@@ -8,7 +8,7 @@ import { waitUntil } from "#test/support/wait.ts";
 import type * as Rawstor from "#workloads/rawstor/index.ts";
 
 import type * as Beds from "../../mds/volume-bed.ts";
-import { scratch } from "../../odgm/odgm-process.ts";
+import { scratch } from "../../odgm/support/odgm-process.ts";
 import { importFrom } from "./archives.ts";
 
 /** The size of both volumes. */

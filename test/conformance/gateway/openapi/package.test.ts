@@ -14,8 +14,8 @@ import { silentLogger } from "#workloads/platform/log/index.ts";
 import type { FunctionServer } from "#workloads/sdk/serve.ts";
 import { serveFunctions } from "#workloads/sdk/serve.ts";
 
-import { GATEWAY, Grid } from "../../odgm/members.ts";
-import { clearAll, scratch } from "../../odgm/odgm-process.ts";
+import { GATEWAY, Grid } from "../../odgm/support/members.ts";
+import { clearAll, scratch } from "../../odgm/support/odgm-process.ts";
 import type { GatewayProgram } from "../support/process.ts";
 import { startGatewayProgram } from "../support/process.ts";
 import { explicitClass, writeRoutes } from "../support/routes.ts";

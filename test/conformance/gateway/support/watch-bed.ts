@@ -13,8 +13,8 @@ import { freePorts } from "#test/support/free-ports.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import { checkSource } from "#workloads/runner/check.ts";
 
-import { COLLECTION, GATEWAY, Grid, MEMBER, options } from "../../odgm/members.ts";
-import { clearAll, scratch } from "../../odgm/odgm-process.ts";
+import { COLLECTION, GATEWAY, Grid, MEMBER, options } from "../../odgm/support/members.ts";
+import { clearAll, scratch } from "../../odgm/support/odgm-process.ts";
 import type { GatewayProgram, Program } from "./process.ts";
 import { startGatewayProgram, startProgram } from "./process.ts";
 import type { ClassInit } from "./routes.ts";

@@ -1,0 +1,57 @@
+// A member of a Basic collection whose store is gone and whose loss is accepted, or expected because
+// it was in memory: it begins anew and serves all that the generation gives to it, also slots that had
+// come to it from other partitions.
+import { rmSync } from "node:fs";
+
+import { create } from "@bufbuild/protobuf";
+import { afterAll, beforeAll, expect, it } from "@jest/globals";
+
+import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
+import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
+
+import { DataClient } from "../support/data-client.ts";
+import { COLLECTION, Grid } from "../support/members.ts";
+import { clearAll } from "../support/odgm-process.ts";
+
+const PARTITIONS = 2;
+/** In slots of both partitions. */
+const IDS = Array.from({ length: 16 }, (_, at) => `object-${at}`);
+
+let grid: Grid;
+
+/** As after a move of half of the slots to partition 1, for the store that is there now. */
+function spec(incarnation: string): CollectionSpec {
+  const content = grid.spec(PARTITIONS);
+  return create(CollectionSpecSchema, {
+    ...content,
+    members: content.members.map((member) => ({ ...member, incarnation })),
+    partitions: content.partitions.map((entry) => ({ ...entry, unslotted: entry.partition === 1 })),
+  });
+}
+
+beforeAll(async () => {
+  grid = await Grid.make();
+  await grid.start(0);
+}, 60_000);
+
+afterAll(async () => {
+  grid.close();
+  await clearAll();
+});
+
+it("a store that begins anew serves the slots that moves had brought to the one before", async () => {
+  for (let store = 0; store < 2; store += 1) {
+    const [incarnation = ""] = await grid.format();
+    expect(await grid.rollOut(0n, spec(incarnation))).toBe(1n);
+    const client = new DataClient(grid.pod(0).odgm.at("grpc"), COLLECTION);
+    try {
+      for (const id of IDS) await client.set(id, { k: `of ${store}` });
+      for (const id of IDS) expect(await client.get(id)).toEqual({ k: `of ${store}` });
+    } finally {
+      client.close();
+    }
+    await grid.kill(0);
+    rmSync(grid.pod(0).dataDir, { recursive: true });
+    await grid.start(0);
+  }
+}, 60_000);
