@@ -6,7 +6,7 @@ import { BACKUP_REFUSED_CODE, renderReport } from "#api/workload/oaas/programs/b
 import { createLogger, exitOnSignal, silentLogger } from "#workloads/platform/index.ts";
 import { startTracing } from "#workloads/platform/tracing/index.ts";
 
-import { leaveReport, runJob } from "./archive/job.ts";
+import { leaveReport, runJob } from "./backup/job/job.ts";
 import { memberClock } from "./base/member-clock.ts";
 import { compact, compactText } from "./process/compact.ts";
 import { startOdgm } from "./process/odgm.ts";

@@ -27,7 +27,7 @@ export const STORED_FORMATS: readonly string[] = [
     "time-keys",
   ),
   ...inFolder("workloads/platform/kv", "checkpoint-meta", "checkpoint-writer", "segment-log"),
-  ...inFolder("workloads/odgm", "storage/data-dir", "archive/partition-file"),
+  ...inFolder("workloads/odgm", "storage/data-dir", "backup/job/partition-file"),
   ...inFolder("workloads/odgm", "raft/commands", "shards/raft/raft-commands"),
   ...inFolder("workloads/odgm", "convert/records", "raft/state-digest", "shards/raft/raft-records"),
   ...inFolder("workloads/odgm", "member/grid-classes", "member/fixed-member", "meta/fixed-layout"),

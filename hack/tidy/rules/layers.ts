@@ -80,14 +80,14 @@ const FOLDER_ORDERS: readonly FolderOrder[] = [
   {
     unit: "workloads/odgm",
     folders: [
-      ...["base", "archive", "storage", "raft", "meta"],
+      ...["base", "backup/job", "storage", "raft", "meta"],
       ...["shards", "shards/basic", "shards/mst", "shards/raft"],
       "convert",
       ...[
         "member",
         "moves",
         "watch",
-        "backup",
+        "backup/server",
         "events",
         "invoke",
         "inspect",

@@ -2,10 +2,10 @@
 import { assert } from "#api/base/index.ts";
 import { COLLECTION, MEMBER } from "#test/conformance/odgm/support/members.ts";
 import type { IndexBed } from "#test/conformance/s3/index-bed.ts";
-import { FolderStore } from "#workloads/odgm/archive/folder-store.ts";
-import { Members } from "#workloads/odgm/archive/members.ts";
-import { runBackup } from "#workloads/odgm/archive/run-backup.ts";
-import { runRestore } from "#workloads/odgm/archive/run-restore.ts";
+import { FolderStore } from "#workloads/odgm/backup/job/folder-store.ts";
+import { Members } from "#workloads/odgm/backup/job/members.ts";
+import { runBackup } from "#workloads/odgm/backup/job/run-backup.ts";
+import { runRestore } from "#workloads/odgm/backup/job/run-restore.ts";
 import { silentLogger as log } from "#workloads/platform/index.ts";
 
 const CUT = new Error("the restore is interrupted");

@@ -20,9 +20,9 @@ import { INVOCATION_KINDS, queueLater } from "#workloads/core/grid/invocations/i
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import type { Entry } from "#workloads/core/grid/store/index.ts";
 import { encodeRecord, objectKey, parseKey } from "#workloads/core/grid/store/index.ts";
-import { FolderStore } from "#workloads/odgm/archive/folder-store.ts";
-import { writePartition } from "#workloads/odgm/archive/partition-file.ts";
-import { textChunks } from "#workloads/odgm/archive/store.ts";
+import { FolderStore } from "#workloads/odgm/backup/job/folder-store.ts";
+import { writePartition } from "#workloads/odgm/backup/job/partition-file.ts";
+import { textChunks } from "#workloads/odgm/backup/job/store.ts";
 import { KEY_OPTION } from "#workloads/odgm/invoke/inner/send.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 

@@ -2,7 +2,7 @@
 import { rm } from "node:fs/promises";
 
 import { COLLECTION, MEMBER } from "#test/conformance/odgm/support/members.ts";
-import { Members } from "#workloads/odgm/archive/members.ts";
+import { Members } from "#workloads/odgm/backup/job/members.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
 import { Audit } from "./audit.ts";

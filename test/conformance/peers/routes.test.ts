@@ -13,7 +13,7 @@ import { OwnCertificate } from "#operators/oaas/grpc/identity.ts";
 import { MemberClient } from "#operators/oaas/grpc/member-client.ts";
 import { classRoute } from "#operators/oaas/routes.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { runJob } from "#workloads/odgm/archive/job.ts";
+import { runJob } from "#workloads/odgm/backup/job/job.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
 import type { GatewayProgram } from "../gateway/support/process.ts";

@@ -8,7 +8,7 @@ import { refuse } from "../base/errors.ts";
 import { callerIn } from "../invoke/function-call.ts";
 import { isProtected } from "../meta/protection.ts";
 import type { Inquiry } from "./at-leader.ts";
-import type { Listed } from "./found.ts";
+import type { Listed } from "./call-ids.ts";
 
 /** What one caller may do. It knows only the functions of the classes that this member serves. */
 export class ClosedCalls {

@@ -26,8 +26,8 @@ import { isSuccessReason } from "../invoke/durable/letter-rules.ts";
 import { storedRequestOf } from "../invoke/durable/stored-request.ts";
 import type { KeptStep, ReportedFailure } from "./describe-steps.ts";
 import { errorOf, stepsOf, timedStep, valueOf } from "./describe-steps.ts";
-import type { Listed } from "./found.ts";
-import { callIdOf, isCallSummary, objectOf } from "./found.ts";
+import type { Listed } from "./call-ids.ts";
+import { callIdOf, isCallSummary, objectOf } from "./call-ids.ts";
 import type { LedPartition } from "./partition.ts";
 
 /** Bytes that are shown of an argument or result, and of an error's message in a listing. */

@@ -18,13 +18,13 @@ import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import { FailedAttempts } from "../invoke/durable/failed-attempts.ts";
 import type { InvocationProposal } from "../shards/invocations.ts";
 import { countPartition } from "./census.ts";
-import { findCall, parseCallId } from "./found.ts";
+import { findCall, parseCallId } from "./call-ids.ts";
 import { LETTERS_BYTES_MAX, trimLetters } from "./letter-limits.ts";
 import type { Position } from "./page.ts";
 import { FIRST_POSITION, PAGE_WORK_MAX, readPage } from "./page.ts";
 import type { LedPartition } from "./partition.ts";
 import type { CallFilter } from "./sections.ts";
-import { steer } from "./steer.ts";
+import { steer } from "./cancel-retry.ts";
 
 const NOW_MS = 100_000;
 const HOUR_MS = 3_600_000;

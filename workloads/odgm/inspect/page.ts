@@ -5,8 +5,8 @@ import type { StoreItem } from "#workloads/core/grid/store/index.ts";
 import { compareBytes } from "#workloads/core/grid/store/index.ts";
 
 import { summaryOf } from "./describe.ts";
-import type { Listed } from "./found.ts";
-import { objectOf, placeOf } from "./found.ts";
+import type { Listed } from "./call-ids.ts";
+import { objectOf, placeOf } from "./call-ids.ts";
 import type { LedPartition } from "./partition.ts";
 import type { CallFilter, Section } from "./sections.ts";
 import { sectionsOf } from "./sections.ts";

@@ -21,8 +21,8 @@ import { recordKeyOf } from "#workloads/core/grid/moves/index.ts";
 import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
 import { byteText, parseKey, textBytes } from "#workloads/core/grid/store/index.ts";
 
-import type { Found, Listed } from "./found.ts";
-import { foundDeadEvent, foundLetter, foundPending } from "./found.ts";
+import type { Found, Listed } from "./call-ids.ts";
+import { foundDeadEvent, foundLetter, foundPending } from "./call-ids.ts";
 
 /** Which calls are listed. An empty object or function admits all. */
 export interface CallFilter {

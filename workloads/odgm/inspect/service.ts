@@ -24,12 +24,12 @@ import type { Inquiry } from "./at-leader.ts";
 import { atLeader } from "./at-leader.ts";
 import { ClosedCalls } from "./closed-calls.ts";
 import { detailOf, summaryOf } from "./describe.ts";
-import type { Found } from "./found.ts";
-import { findCall, parseCallId, placeOfAddress } from "./found.ts";
+import type { Found } from "./call-ids.ts";
+import { findCall, parseCallId, placeOfAddress } from "./call-ids.ts";
 import { encodeCursor, parseListRequest } from "./list-request.ts";
 import { FIRST_POSITION, readPage } from "./page.ts";
 import type { InspectionHost, LedPartition } from "./partition.ts";
-import { steer } from "./steer.ts";
+import { steer } from "./cancel-retry.ts";
 
 /** Partitions that one page asks, one after the other. */
 const PARTITIONS_PER_PAGE_MAX = 32;

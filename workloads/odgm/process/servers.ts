@@ -20,7 +20,7 @@ import {
   startHealthServer,
 } from "#workloads/platform/index.ts";
 
-import { addBackup } from "../backup/service.ts";
+import { addBackup } from "../backup/server/service.ts";
 import type { ConnectionChecks } from "../member/connection-checks.ts";
 import type { FixedMember } from "../member/fixed-member.ts";
 import type { Member } from "../member/member.ts";

@@ -46,7 +46,7 @@ import { answerRead, answerWrite, forCaller } from "./answers.ts";
 import { classState, withClassRules, hiddenFromCaller } from "./class-state.ts";
 import type { DecodeSettings, ObjectRead } from "./decode.ts";
 import { decodeObjectList, decodeRead, decodeWrite } from "./decode.ts";
-import { admit, checkOutsideWrite, withWriter } from "./door.ts";
+import { admit, checkOutsideWrite, withWriter } from "./authorize.ts";
 import { cleanUpFiles } from "./file-cleanup.ts";
 import type { FileHost } from "./files.ts";
 import { answerFile, checkFileWrite } from "./files.ts";

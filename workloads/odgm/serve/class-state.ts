@@ -51,7 +51,7 @@ export function hiddenFromCaller(
   const declared = hasClosed ? hiddenFrom(state, caller) : NOTHING_HIDDEN;
   // A runner that cannot see the list of alarms skips them, so an expired credential still sees it.
   // Gateways pass on only credentials that they have verified. A protected class refuses calls with
-  // an expired credential instead (`door.ts`).
+  // an expired credential instead (`authorize.ts`).
   const mayBeOwn =
     caller === undefined ? isOpen && CALLER_HEADER in headers : caller === spec.collection;
   if (mayBeOwn) return declared;

@@ -26,7 +26,7 @@ import {
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import type { Member } from "#workloads/odgm/member/member.ts";
 import { addDataPort, addLinkPort } from "#workloads/odgm/process/servers.ts";
-import { LINK_REQUIREMENTS } from "#workloads/odgm/serve/door.ts";
+import { LINK_REQUIREMENTS } from "#workloads/odgm/serve/authorize.ts";
 import type { ServiceContext } from "#workloads/odgm/serve/services.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { GrpcMethod, StreamCall } from "#workloads/platform/index.ts";

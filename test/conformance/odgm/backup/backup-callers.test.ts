@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, expect, it, jest } from "@jest/globals";
 
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
-import { RestoreTarget } from "#workloads/odgm/archive/restore-target.ts";
+import { RestoreTarget } from "#workloads/odgm/backup/job/restore-target.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
 import { BackupBed } from "../support/backup-bed.ts";

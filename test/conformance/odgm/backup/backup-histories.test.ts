@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, it } from "@jest/globals";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import type { JobReport } from "#api/workload/oaas/programs/backup.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { runJob } from "#workloads/odgm/archive/job.ts";
+import { runJob } from "#workloads/odgm/backup/job/job.ts";
 import { createGrpcClient, silentLogger } from "#workloads/platform/index.ts";
 import { ObjectClient } from "#workloads/sdk/index.ts";
 

@@ -4,9 +4,9 @@ import { join } from "node:path";
 
 import { afterAll, afterEach, beforeAll, expect, it, jest } from "@jest/globals";
 
-import { FolderStore } from "#workloads/odgm/archive/folder-store.ts";
-import { isHeld } from "#workloads/odgm/archive/holds.ts";
-import { RestoreTarget } from "#workloads/odgm/archive/restore-target.ts";
+import { FolderStore } from "#workloads/odgm/backup/job/folder-store.ts";
+import { isHeld } from "#workloads/odgm/backup/job/holds.ts";
+import { RestoreTarget } from "#workloads/odgm/backup/job/restore-target.ts";
 
 import { BackupBed } from "../support/backup-bed.ts";
 import { clearAll, scratch } from "../support/odgm-process.ts";

@@ -8,9 +8,9 @@ import { GetObjectCommand } from "@aws-sdk/client-s3";
 import { afterAll, afterEach, beforeAll, expect, it } from "@jest/globals";
 
 import { S3_ENV } from "#api/workload/oaas/programs/backup.ts";
-import { createS3Client, credentialsOf } from "#workloads/odgm/archive/s3-client.ts";
-import { S3Store } from "#workloads/odgm/archive/s3-store.ts";
-import { textChunks } from "#workloads/odgm/archive/store.ts";
+import { createS3Client, credentialsOf } from "#workloads/odgm/backup/job/s3-client.ts";
+import { S3Store } from "#workloads/odgm/backup/job/s3-store.ts";
+import { textChunks } from "#workloads/odgm/backup/job/store.ts";
 
 import { BackupBed } from "../support/backup-bed.ts";
 import { makeAuthority, writeLeaf } from "../support/certificates.ts";

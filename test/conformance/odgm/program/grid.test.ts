@@ -14,7 +14,7 @@ import { waitUntil } from "#test/support/wait.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
 import { PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 import { SYSTEM_SHARD } from "#workloads/core/grid/store/index.ts";
-import { runJob } from "#workloads/odgm/archive/job.ts";
+import { runJob } from "#workloads/odgm/backup/job/job.ts";
 import { META_GROUP } from "#workloads/odgm/raft/group.ts";
 import { DataDir } from "#workloads/odgm/storage/data-dir.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";

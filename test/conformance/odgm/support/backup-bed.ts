@@ -8,7 +8,7 @@ import { ObjDataSchema } from "#api/gen/oprc-data_pb.ts";
 import type { BackupJob, JobReport, JobTarget } from "#api/workload/oaas/programs/backup.ts";
 import { BACKUP_JOB_ENV, parseReport } from "#api/workload/oaas/programs/backup.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { runJob } from "#workloads/odgm/archive/job.ts";
+import { runJob } from "#workloads/odgm/backup/job/job.ts";
 import { silentLogger } from "#workloads/platform/index.ts";
 
 import { DataClient } from "./data-client.ts";

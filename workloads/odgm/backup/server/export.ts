@@ -20,11 +20,11 @@ import {
 } from "#workloads/core/grid/store/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
-import { refuse } from "../base/errors.ts";
-import type { ServedCollection } from "../member/collection.ts";
-import type { Member } from "../member/member.ts";
-import { MstShard } from "../shards/mst/mst-shard.ts";
-import type { Shard } from "../shards/shard.ts";
+import { refuse } from "../../base/errors.ts";
+import type { ServedCollection } from "../../member/collection.ts";
+import type { Member } from "../../member/member.ts";
+import { MstShard } from "../../shards/mst/mst-shard.ts";
+import type { Shard } from "../../shards/shard.ts";
 
 /** How long the partition may take until everything that was answered before can be read. */
 const READABLE_MS = 10_000;

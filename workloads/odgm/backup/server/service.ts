@@ -11,9 +11,9 @@ import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
 import type { GrpcServices } from "#workloads/platform/index.ts";
 import { addService } from "#workloads/platform/index.ts";
 
-import { toFailure } from "../base/errors.ts";
-import { memberClock } from "../base/member-clock.ts";
-import type { Member } from "../member/member.ts";
+import { toFailure } from "../../base/errors.ts";
+import { memberClock } from "../../base/member-clock.ts";
+import type { Member } from "../../member/member.ts";
 import { exportPartition } from "./export.ts";
 import { Imports } from "./import.ts";
 

@@ -1,7 +1,7 @@
 // Refusals that imports into every type of partition share.
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
-import { refuse } from "../base/errors.ts";
+import { refuse } from "../../base/errors.ts";
 
 /** The partition that an import goes to. */
 export interface ImportPlace {

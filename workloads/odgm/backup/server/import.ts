@@ -35,11 +35,11 @@ import {
 } from "#workloads/core/grid/store/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
-import { refuse } from "../base/errors.ts";
-import type { ServedCollection } from "../member/collection.ts";
-import type { Member } from "../member/member.ts";
-import type { Shard } from "../shards/shard.ts";
-import type { ShardSlots } from "../shards/slots.ts";
+import { refuse } from "../../base/errors.ts";
+import type { ServedCollection } from "../../member/collection.ts";
+import type { Member } from "../../member/member.ts";
+import type { Shard } from "../../shards/shard.ts";
+import type { ShardSlots } from "../../shards/slots.ts";
 import { CallRemovals } from "./call-removals.ts";
 import { leadingShard } from "./export.ts";
 import { MstImports } from "./import-mst.ts";

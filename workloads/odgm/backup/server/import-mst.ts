@@ -9,11 +9,11 @@ import { decodeObject, endTimes, objectAsOf } from "#workloads/core/grid/merge/i
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { parseKey } from "#workloads/core/grid/store/index.ts";
 
-import { refuse } from "../base/errors.ts";
-import { memberClock } from "../base/member-clock.ts";
-import { storedView } from "../shards/mst/mst-records.ts";
-import { nodeTimers } from "../base/timers.ts";
-import type { Shard } from "../shards/shard.ts";
+import { refuse } from "../../base/errors.ts";
+import { memberClock } from "../../base/member-clock.ts";
+import { storedView } from "../../shards/mst/mst-records.ts";
+import { nodeTimers } from "../../base/timers.ts";
+import type { Shard } from "../../shards/shard.ts";
 import { pulledFromAll } from "./export.ts";
 import { refuseAt, requireEmpty } from "./refusals.ts";
 import type { Sent } from "./restored-objects.ts";
