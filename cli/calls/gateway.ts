@@ -9,7 +9,7 @@ import { setTimeout as delay } from "node:timers/promises";
 
 import { errorMessage } from "#api/base/index.ts";
 import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
-import { IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { IDEMPOTENCY_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { STATUS_HEADER } from "#workloads/core/net/rest/headers.ts";
 
 import { command } from "../command.ts";

@@ -4,7 +4,7 @@
 // members that know no namespaces read the others.
 import { namespaceOfMember } from "#api/workload/oaas/classes/class-address.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
-import { packageOf } from "#workloads/core/grid/demand/index.ts";
+import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { SaidCaller, TlsFolder } from "#workloads/platform/tls/index.ts";
 import { CallerCredentials } from "#workloads/platform/tls/index.ts";
 

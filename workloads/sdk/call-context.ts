@@ -10,7 +10,11 @@ import { assert } from "#api/base/index.ts";
 import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
-import { CALLER_HEADER, chainOf, EXCLUSIVE_HEADER } from "#workloads/core/grid/demand/index.ts";
+import {
+  CALLER_HEADER,
+  chainOf,
+  EXCLUSIVE_HEADER,
+} from "#workloads/core/grid/call-metadata/index.ts";
 import { activeTraceParent } from "#workloads/platform/tracing/spans.ts";
 
 import type { Caller } from "./caller.ts";

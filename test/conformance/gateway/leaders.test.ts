@@ -9,12 +9,12 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { Method, SessionRequestSchema } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectResponseSchema } from "#api/gen/oprc-data_pb.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
-import type { PlacedMark } from "#workloads/core/grid/demand/index.ts";
+import type { PlacedMark } from "#workloads/core/grid/call-metadata/index.ts";
 import {
   decodeSessionToken,
   encodeSessionToken,
   SESSION_HEADER,
-} from "#workloads/core/grid/demand/index.ts";
+} from "#workloads/core/grid/call-metadata/index.ts";
 import { waitUntil } from "#test/support/wait.ts";
 import type { Responder, WireCall } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";

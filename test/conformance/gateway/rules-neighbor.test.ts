@@ -8,7 +8,7 @@ import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { SetObjectRequestSchema } from "#api/gen/oprc-data_pb.ts";
 import { AccessModifier } from "#api/gen/oprc-route_pb.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { packageOf } from "#workloads/core/grid/demand/index.ts";
+import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import { silentLogger } from "#workloads/platform/log/index.ts";
 import type { FunctionServer } from "#workloads/sdk/index.ts";
 import { serveFunctions } from "#workloads/sdk/index.ts";

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { BatchSetValuesRequestSchema, DataService } from "#api/gen/oprc-data_pb.ts";
 import { openGrpcJs } from "#test/support/grpc-js.ts";
-import { encodeSessionToken } from "#workloads/core/grid/demand/index.ts";
+import { encodeSessionToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { methodPath, same } from "#workloads/platform/grpc/index.ts";
 
 import type { GatewayProgram, Program } from "./support/process.ts";

@@ -8,7 +8,7 @@ import { MANAGED_BY } from "#api/meta/index.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import type { Manifest } from "#hack/release/chart/manifest.ts";
 import { kustomize, objectsOf, withImages } from "#hack/release/config.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/headers.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/headers.ts";
 
 import { ROOT, SOURCE, UnpackedRelease, VALUES } from "./unpacked.ts";
 

@@ -7,7 +7,7 @@ import { testsOf } from "../killer.ts";
 const RUN = "workloads/gateway/calls/run.ts";
 const inRun = testsOf("workloads/gateway/calls/run.test.ts");
 const inSessions = testsOf("workloads/gateway/calls/sessions.test.ts");
-const inDemand = testsOf("workloads/core/grid/demand/demand.test.ts");
+const inDemand = testsOf("workloads/core/grid/call-metadata/demand.test.ts");
 const inPieces = testsOf("workloads/platform/stream/pieces.test.ts");
 const inTokens = testsOf("workloads/odgm/shards/basic/exclusive.test.ts");
 const inTurns = testsOf("workloads/odgm/invoke/turns/turns.test.ts");
@@ -81,7 +81,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
   {
     id: "fingerprint-without-values",
     breaks: "another value under the same key passes for a repetition",
-    file: "workloads/core/grid/demand/identity.ts",
+    file: "workloads/core/grid/call-metadata/identity.ts",
     find: "    .map(({ key, value }) => [key, latin1(value)]);",
     replace: "    .map(({ key }) => [key]);",
     killers: [inDemand("the fingerprint of a request depends on a value")],
@@ -89,7 +89,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
   {
     id: "class-bound-widened",
     breaks: "a request makes the bound of its class wider",
-    file: "workloads/core/grid/demand/demand.ts",
+    file: "workloads/core/grid/call-metadata/demand.ts",
     find: "Math.min(...bounds)",
     replace: "Math.max(...bounds)",
     killers: [inDemand("a demand of class and request together is never weaker than either")],
@@ -97,7 +97,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
   {
     id: "mark-goes-back",
     breaks: "a session forgets its newest write for an older one",
-    file: "workloads/core/grid/demand/session-token.ts",
+    file: "workloads/core/grid/call-metadata/session-token.ts",
     find: "  if (known !== undefined && known.index >= mark.index) return before;\n",
     replace: "",
     killers: [inDemand("a session token keeps the newest mark of each history of each partition")],
@@ -115,7 +115,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
   {
     id: "token-of-another-life",
     breaks: "a call that a dead process gave out writes over later ones",
-    file: "workloads/core/grid/demand/identity.ts",
+    file: "workloads/core/grid/call-metadata/identity.ts",
     find: "  if (token.term !== newest.term) return token.term < newest.term;\n",
     replace: "",
     killers: [

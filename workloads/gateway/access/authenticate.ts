@@ -12,7 +12,7 @@ import {
   parsePrincipal,
   PRINCIPAL_HEADER,
 } from "#api/workload/oaas/access/principal.ts";
-import { packageOf } from "#workloads/core/grid/demand/index.ts";
+import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 
 import type { RefusedToken, TokenVerifier } from "../identity/tokens.ts";
 import type { Caller } from "../routing/find-class.ts";

@@ -6,7 +6,7 @@ import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 import { ANONYMOUS } from "#api/workload/oaas/access/principal.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { REASON_ROWS } from "#api/workload/reasons.ts";
-import { packageOf } from "#workloads/core/grid/demand/index.ts";
+import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 
 import type { TokenVerifier } from "../identity/tokens.ts";

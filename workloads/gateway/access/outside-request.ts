@@ -9,7 +9,7 @@ import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
-import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
+import type { CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
 import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { hasOneTarget } from "#workloads/core/net/rest/index.ts";
 

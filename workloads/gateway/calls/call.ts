@@ -1,6 +1,6 @@
 // A call on its way through the gateway.
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
-import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
+import type { CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 
 import type { Admission, Intent } from "../access/guard.ts";

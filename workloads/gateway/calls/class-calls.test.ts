@@ -1,7 +1,7 @@
 import { expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
-import { readCallHeaders, renderSeal, sealOf } from "#workloads/core/grid/demand/index.ts";
+import { readCallHeaders, renderSeal, sealOf } from "#workloads/core/grid/call-metadata/index.ts";
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
 import { withFunction } from "#workloads/core/net/rest/index.ts";
 

@@ -1,7 +1,7 @@
 // What only classes may do, whatever their package: name a parent, an owner or an origin, seal a
 // key, and ask the leader of a partition.
 import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
-import { SEAL_HEADER, SEALED_PREFIX } from "#workloads/core/grid/demand/index.ts";
+import { SEAL_HEADER, SEALED_PREFIX } from "#workloads/core/grid/call-metadata/index.ts";
 import { withoutParent } from "#workloads/core/grid/turns/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, withFunction } from "#workloads/core/net/rest/index.ts";

@@ -4,7 +4,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 
 import { Method, SessionRequestSchema } from "#api/gen/oaas-stream_pb.ts";
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
-import { NO_CALL_HEADERS } from "#workloads/core/grid/demand/index.ts";
+import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, withFunction } from "#workloads/core/net/rest/index.ts";
 import type { StreamCall, StreamClient, WireReply } from "#workloads/platform/stream/index.ts";

@@ -3,8 +3,8 @@ import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { GrpcCode, REASON_ROWS } from "#api/workload/reasons.ts";
-import type { CallHeaders, CallIdentity } from "#workloads/core/grid/demand/index.ts";
-import { MARKS_MAX, NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
+import type { CallHeaders, CallIdentity } from "#workloads/core/grid/call-metadata/index.ts";
+import { MARKS_MAX, NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { ByteBudget } from "#workloads/platform/bytes/index.ts";
 import type { StreamCall, WireReply } from "#workloads/platform/stream/index.ts";

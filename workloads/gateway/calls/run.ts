@@ -3,13 +3,13 @@ import { assert, joined } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
 import { isNotDone, isPassing } from "#api/workload/reasons.ts";
-import type { CallIdentity, ReadDemand } from "#workloads/core/grid/demand/index.ts";
+import type { CallIdentity, ReadDemand } from "#workloads/core/grid/call-metadata/index.ts";
 import {
   CALLER_HEADER,
   encodeSessionToken,
   MARKS_MAX,
   mergeMarks,
-} from "#workloads/core/grid/demand/index.ts";
+} from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import {
   GrpcCode,

@@ -3,7 +3,7 @@
 // be sent again and is carried out once.
 import { randomUUID } from "node:crypto";
 
-import type { CallIdentity } from "#workloads/core/grid/demand/index.ts";
+import type { CallIdentity } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 

@@ -1,4 +1,4 @@
-import { NO_CALL_HEADERS } from "#workloads/core/grid/demand/index.ts";
+import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
 import { callError, callSpanOf, isTracing, startSpan } from "#workloads/platform/tracing/index.ts";
 
 import type { CallSink, GatewayCall } from "./call.ts";

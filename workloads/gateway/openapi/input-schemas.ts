@@ -7,7 +7,7 @@ import { errorMessage } from "#api/base/index.ts";
 import { ClassDescriptionSchema } from "#api/gen/oaas-runner_pb.ts";
 import { INPUT_SCHEMA_BYTES_MAX, REPORT_BYTES_MAX } from "#api/workload/oaas/classes/code.ts";
 import { ANONYMOUS, PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import type { InputSchema } from "#workloads/core/net/openapi/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 

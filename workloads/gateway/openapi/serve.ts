@@ -1,5 +1,5 @@
 // Serves the OpenAPI documents of the gateway and of packages.
-import { packageOf } from "#workloads/core/grid/demand/index.ts";
+import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { DescribedFunction } from "#workloads/core/net/openapi/index.ts";
 import { renderGatewayDocument, renderPackageDocument } from "#workloads/core/net/openapi/index.ts";
 import type { RestFault } from "#workloads/core/net/rest/index.ts";

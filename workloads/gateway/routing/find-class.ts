@@ -1,6 +1,6 @@
 // Which class a call means where several namespaces have one of the same name. Pure.
 import { classPath } from "#api/workload/oaas/classes/class-address.ts";
-import { packageOf } from "#workloads/core/grid/demand/index.ts";
+import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 

@@ -3,8 +3,8 @@
 import type { Hasher } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
-import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
-import { mayCall } from "#workloads/core/grid/demand/index.ts";
+import type { CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
+import { mayCall } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";

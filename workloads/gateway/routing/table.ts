@@ -3,7 +3,7 @@ import { equals } from "@bufbuild/protobuf";
 import type { ClsRouting, IssuerRoute } from "#api/gen/oprc-route_pb.ts";
 import { IssuerRouteSchema } from "#api/gen/oprc-route_pb.ts";
 import type { Logger } from "#api/base/index.ts";
-import { packageOf } from "#workloads/core/grid/demand/index.ts";
+import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 
 import type { ClassRoute } from "./class-route.ts";
 import { indexClass, rulesDigestOf } from "./class-route.ts";

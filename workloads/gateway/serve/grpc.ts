@@ -1,7 +1,7 @@
 // The gateway's side of a gRPC call: what the caller says beside the request, and answers in the
 // terms of the gateway's other edge.
-import type { CallHeadersResult } from "#workloads/core/grid/demand/index.ts";
-import { readCallHeaders, SESSION_HEADER } from "#workloads/core/grid/demand/index.ts";
+import type { CallHeadersResult } from "#workloads/core/grid/call-metadata/index.ts";
+import { readCallHeaders, SESSION_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { REPEATED_HEADER, TIMEOUT_MS_MAX } from "#workloads/core/net/rest/index.ts";
 import type { GrpcMethod, ServerCall } from "#workloads/platform/grpc/index.ts";

@@ -1,7 +1,7 @@
 // The credential of a class can act as any user of its package. The ports for outside clients
 // remove it and the principal from every request, so a leaked credential is useless there.
 import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import type { FieldList } from "#workloads/core/net/http2/index.ts";
 
 /** The headers that only classes may send. */

@@ -2,7 +2,7 @@
 // checks that a call belongs to the object that the path names and the rule has seen.
 import { CallRequestSchema, ListCallsRequestSchema } from "#api/gen/oaas-calls_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
-import { NO_CALL_HEADERS } from "#workloads/core/grid/demand/index.ts";
+import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, parseCallQuery, restFromCall } from "#workloads/core/net/rest/index.ts";
 

@@ -17,8 +17,8 @@ import {
   ObjectInvocationRequestSchema,
 } from "#api/gen/oprc-invoke_pb.ts";
 import { TYPED_JSON } from "#api/workload/oaas/classes/typed-json.ts";
-import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
-import { isIdempotencyKey, NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
+import type { CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
+import { isIdempotencyKey, NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
 import type { RestScope } from "#workloads/core/net/rest/index.ts";
 import {
   FUNCTION_HEADER,

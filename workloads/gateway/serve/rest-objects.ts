@@ -19,7 +19,7 @@ import {
   ValueResponseSchema,
 } from "#api/gen/oprc-data_pb.ts";
 import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import type {
   CallFault,
   EntityTag,

@@ -2,7 +2,7 @@
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
-import { NO_CALL_HEADERS } from "#workloads/core/grid/demand/index.ts";
+import { NO_CALL_HEADERS } from "#workloads/core/grid/call-metadata/index.ts";
 import { typedRequest } from "#workloads/core/net/rest/index.ts";
 
 import type { GatewayCall } from "../calls/call.ts";

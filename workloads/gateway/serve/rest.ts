@@ -7,8 +7,8 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { assertNever, errorMessage } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
-import type { CallHeaders } from "#workloads/core/grid/demand/index.ts";
-import { readCallHeaders, SESSION_HEADER } from "#workloads/core/grid/demand/index.ts";
+import type { CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
+import { readCallHeaders, SESSION_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import type {
   CallFault,
   CorsPolicy,

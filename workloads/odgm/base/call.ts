@@ -1,7 +1,7 @@
 // A call of the data plane, the same whatever it came over.
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
-import type { PlacedMark, ReadDemand } from "#workloads/core/grid/demand/index.ts";
-import { NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
+import type { PlacedMark, ReadDemand } from "#workloads/core/grid/call-metadata/index.ts";
+import { NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallExtras } from "#workloads/platform/index.ts";
 
 /** A call as every transport hands it in. */

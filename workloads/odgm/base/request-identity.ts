@@ -5,8 +5,11 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { errorMessage, utf8Encode } from "#api/base/index.ts";
 import type { SessionRequest } from "#api/gen/oaas-stream_pb.ts";
 import { SessionRequestSchema } from "#api/gen/oaas-stream_pb.ts";
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
-import { isIdempotencyKey, requestFingerprintInput } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
+import {
+  isIdempotencyKey,
+  requestFingerprintInput,
+} from "#workloads/core/grid/call-metadata/index.ts";
 import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";

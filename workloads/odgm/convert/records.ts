@@ -5,7 +5,7 @@
 // Every function can be repeated after a crash. The partition is a Raft group from the one commit
 // of `foundGroup` on; until then its own record holds the counters of the Basic shard.
 import { assert, utf8Decode } from "#api/base/index.ts";
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import { foundingBase, makeConfiguration } from "#workloads/core/grid/raft/index.ts";
 import type { Store, StoreItem, StoreRange, StoreWrite } from "#workloads/core/grid/store/index.ts";

@@ -11,7 +11,7 @@ import {
   IDEMPOTENCY_HEADER,
   PREFER_HEADER,
   PUBLIC_ONLY_HEADER,
-} from "#workloads/core/grid/demand/index.ts";
+} from "#workloads/core/grid/call-metadata/index.ts";
 import type { EventSource, Verdict } from "#workloads/core/grid/events/index.ts";
 import {
   eventCallKey,

@@ -1,5 +1,5 @@
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
-import { mayCall } from "#workloads/core/grid/demand/index.ts";
+import { mayCall } from "#workloads/core/grid/call-metadata/index.ts";
 import type { EventTarget, Verdict } from "#workloads/core/grid/events/index.ts";
 import { writerOf } from "#workloads/core/grid/events/index.ts";
 

@@ -1,5 +1,5 @@
 // Takes a request to the leader of a partition, which alone knows what runs and why it has failed.
-import { NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
+import { NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
 import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
 import { withPartition } from "#workloads/core/net/rest/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";

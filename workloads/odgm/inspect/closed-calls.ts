@@ -2,7 +2,7 @@
 // call the function can list and cancel them and retry failed ones, so that an operator can clear
 // them. It cannot read their values or run them early. In a class with rules, those decide.
 import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
-import { mayCall } from "#workloads/core/grid/demand/index.ts";
+import { mayCall } from "#workloads/core/grid/call-metadata/index.ts";
 
 import { refuse } from "../base/errors.ts";
 import { callerIn } from "../invoke/function-call.ts";

@@ -1,7 +1,7 @@
 // Decides whether a function call is permitted, and which path it takes.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
-import { mayCall } from "#workloads/core/grid/demand/index.ts";
+import { mayCall } from "#workloads/core/grid/call-metadata/index.ts";
 
 import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";

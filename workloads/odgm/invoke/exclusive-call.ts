@@ -1,6 +1,6 @@
 // An exclusive call without a key, of a function that writes directly under a logged token.
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
-import { renderExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
+import { renderExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 

@@ -10,7 +10,7 @@ import type { DurableAttempt } from "#api/workload/oaas/calls/durable.ts";
 import { NO_PRINCIPAL_MESSAGE } from "#api/workload/oaas/access/principal.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import {
   encodeDefaultArgs,
   refusedBy,

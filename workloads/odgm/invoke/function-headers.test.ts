@@ -2,7 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
 import { CollectionFunctionSchema, CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 
 import { functionHeaders } from "./function-headers.ts";
 

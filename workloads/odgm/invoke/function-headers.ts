@@ -11,7 +11,7 @@ import {
   RETRIED_BY_HEADER,
 } from "#api/workload/oaas/calls/durable.ts";
 import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
-import { CALLER_HEADER, SEAL_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER, SEAL_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { isFromTrustedTurn } from "#workloads/core/grid/turns/index.ts";
 
 import type { DataCall } from "../base/call.ts";

@@ -14,7 +14,7 @@ import { randomUUID } from "node:crypto";
 import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
-import { sealOf } from "#workloads/core/grid/demand/index.ts";
+import { sealOf } from "#workloads/core/grid/call-metadata/index.ts";
 import { withFunction } from "#workloads/core/net/rest/index.ts";
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";

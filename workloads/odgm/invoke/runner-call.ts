@@ -6,7 +6,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { InvocationResponseSchema, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { STATE_AWAY_MESSAGE } from "#api/workload/oaas/programs/function.ts";
-import { EXCLUSIVE_HEADER, parseExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import { EXCLUSIVE_HEADER, parseExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { RunnerAnswer } from "#workloads/core/grid/store/index.ts";
 import {
   CARRIED_BYTES_MAX,

@@ -1,10 +1,10 @@
-// The target's side of a seal (core/grid/demand): a refusal on which a caller is about to act
+// The target's side of a seal (core/grid/call-metadata): a refusal on which a caller is about to act
 // becomes the result of its key, so that no retry of the refused call can commit.
 import { create } from "@bufbuild/protobuf";
 
 import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";
-import type { Seal } from "#workloads/core/grid/demand/index.ts";
-import { SEALED_PREFIX } from "#workloads/core/grid/demand/index.ts";
+import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
+import { SEALED_PREFIX } from "#workloads/core/grid/call-metadata/index.ts";
 import { withFunction } from "#workloads/core/net/rest/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 

@@ -2,7 +2,7 @@ import { assert, errorReasons } from "#api/base/index.ts";
 import type { CollectionSpec, Grid, RaftStatus } from "#api/gen/oaas-admin_pb.ts";
 import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 import { hasFunctions } from "#api/workload/oaas/programs/odgm-sites.ts";
-import { packageOf } from "#workloads/core/grid/demand/index.ts";
+import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import { checkSpec, founderOf, historyProblem } from "#workloads/core/grid/meta/index.ts";
 import type {
   KvEngine,

@@ -6,7 +6,10 @@ import { joined } from "#api/base/index.ts";
 import { ALARM_NAME_PREFIX } from "#api/workload/oaas/calls/write-limits.ts";
 import type { LaterCall, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
-import { parseTraceParent, renderTraceParent } from "#workloads/core/grid/demand/traceparent.ts";
+import {
+  parseTraceParent,
+  renderTraceParent,
+} from "#workloads/core/grid/call-metadata/traceparent.ts";
 import { isTracing } from "#workloads/platform/tracing/index.ts";
 
 import type { DataCall } from "../base/call.ts";

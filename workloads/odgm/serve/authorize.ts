@@ -15,7 +15,7 @@ import {
   parsePrincipal,
   PRINCIPAL_HEADER,
 } from "#api/workload/oaas/access/principal.ts";
-import { CALLER_HEADER, packageOf } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER, packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import { withTriggerWriter } from "#workloads/core/grid/events/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { decodeInvokeRequest } from "#workloads/core/grid/store/index.ts";

@@ -2,7 +2,7 @@ import { create } from "@bufbuild/protobuf";
 import { expect, it } from "@jest/globals";
 
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { NOTHING_HIDDEN } from "#workloads/core/grid/entries/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 

@@ -1,7 +1,7 @@
 // What the class of a collection says about its entries, read once per generation.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ClassState, HiddenEntries } from "#workloads/core/grid/entries/index.ts";
 import {
   checkWrite,

@@ -4,7 +4,7 @@ import type { CancelTimer, Clock } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
 import { blobPrefixOf } from "#api/workload/oaas/classes/files.ts";
-import { CALLER_HEADER, NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER, NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
 import { blobOwnerOf } from "#workloads/core/grid/entries/index.ts";
 
 import { blobFolderOf } from "../files/bucket.ts";

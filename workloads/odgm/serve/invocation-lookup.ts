@@ -4,7 +4,7 @@ import { fromBinary } from "@bufbuild/protobuf";
 import { errorMessage } from "#api/base/index.ts";
 import type { GetInvocationRequest } from "#api/gen/oaas-invocation_pb.ts";
 import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
-import { NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
+import { NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
 import { findByKey, storedIdOf } from "#workloads/core/grid/invocations/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 

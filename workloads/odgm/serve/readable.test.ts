@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 
 import type { PartitionRead } from "./readable.ts";
 import { wishOf } from "./readable.ts";

@@ -3,14 +3,14 @@
 // the class says less: that is what the type is for.
 import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { Consistency, ReadDemand } from "#workloads/core/grid/demand/index.ts";
+import type { Consistency, ReadDemand } from "#workloads/core/grid/call-metadata/index.ts";
 import {
   CALLER_HEADER,
   demandOf,
   isConsistency,
   NO_DEMAND,
   strongerDemand,
-} from "#workloads/core/grid/demand/index.ts";
+} from "#workloads/core/grid/call-metadata/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../base/call.ts";

@@ -19,7 +19,7 @@ import {
   mergeMarks,
   readCallHeaders,
   SESSION_HEADER,
-} from "#workloads/core/grid/demand/index.ts";
+} from "#workloads/core/grid/call-metadata/index.ts";
 import { withoutParent } from "#workloads/core/grid/turns/index.ts";
 import type {
   GrpcMethod,

@@ -1,6 +1,6 @@
 // Reads and writes under a staged token. They see and change what the exclusive call has staged of
 // its object, at the member where it runs.
-import type { HeldToken } from "#workloads/core/grid/demand/index.ts";
+import type { HeldToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 

@@ -1,6 +1,6 @@
 // What a shard that remembers invocations offers to the code that calls functions for it.
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type {
   InvocationCommand,

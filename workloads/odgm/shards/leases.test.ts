@@ -3,7 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";

@@ -3,7 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { MoveCommand } from "#workloads/core/grid/moves/index.ts";
 import { SlotCopy } from "#workloads/core/grid/moves/index.ts";
 import type { GroupId, MemberId } from "#workloads/core/grid/raft/index.ts";

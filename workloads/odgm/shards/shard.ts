@@ -1,5 +1,9 @@
 // What every kind of shard offers to the calls: one partition as this member keeps it.
-import type { ExclusiveToken, ReadDemand, SessionMark } from "#workloads/core/grid/demand/index.ts";
+import type {
+  ExclusiveToken,
+  ReadDemand,
+  SessionMark,
+} from "#workloads/core/grid/call-metadata/index.ts";
 import type { RequestIdentity } from "#workloads/core/grid/raft/index.ts";
 import type {
   Entry,

@@ -3,7 +3,7 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import type { AwaitVersionRequest } from "#api/gen/oaas-stream_pb.ts";
 import { AwaitVersionRequestSchema, AwaitVersionResponseSchema } from "#api/gen/oaas-stream_pb.ts";
-import { NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
+import { NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../base/call.ts";

@@ -1,7 +1,7 @@
 import type { Duplex } from "node:stream";
 
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
-import { EXCLUSIVE_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { EXCLUSIVE_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { HpackEncoder } from "#workloads/core/net/http2/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 

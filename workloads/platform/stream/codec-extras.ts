@@ -7,7 +7,7 @@ import type {
   HeldToken,
   ReadDemand,
   SessionMark,
-} from "#workloads/core/grid/demand/index.ts";
+} from "#workloads/core/grid/call-metadata/index.ts";
 import type { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 

@@ -14,7 +14,7 @@ import type {
   PlacedMark,
   ReadDemand,
   SessionMark,
-} from "#workloads/core/grid/demand/index.ts";
+} from "#workloads/core/grid/call-metadata/index.ts";
 import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
 
 import {

@@ -28,7 +28,10 @@ import {
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 import type { TracingConfig } from "#api/workload/tracing.ts";
-import { parseTraceParent, renderTraceParent } from "#workloads/core/grid/demand/traceparent.ts";
+import {
+  parseTraceParent,
+  renderTraceParent,
+} from "#workloads/core/grid/call-metadata/traceparent.ts";
 
 import type { OpenSpan, SpanStart, Tracer } from "./spans.ts";
 

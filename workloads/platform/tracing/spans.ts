@@ -5,7 +5,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 
 import type { LogFields } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
-import { parseTraceParent } from "#workloads/core/grid/demand/traceparent.ts";
+import { parseTraceParent } from "#workloads/core/grid/call-metadata/traceparent.ts";
 
 /** A span to begin. */
 export interface SpanStart {

@@ -7,7 +7,7 @@ import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { SERVER_IDENTITY_FILE } from "#api/workload/oaas/programs/odgm-names.ts";
-import { demandOf } from "#workloads/core/grid/demand/index.ts";
+import { demandOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { GrpcFailure, TlsFolder } from "#workloads/platform/index.ts";
 import { openTlsFolder } from "#workloads/platform/index.ts";
 

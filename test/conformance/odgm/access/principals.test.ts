@@ -5,7 +5,7 @@ import { GetInvocationRequestSchema } from "#api/gen/oaas-invocation_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { SetObjectRequestSchema } from "#api/gen/oprc-data_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { parseExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import { parseExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { withStoredPrincipal } from "#workloads/core/grid/invocations/index.ts";
 
 import type { BedShape } from "../support/backup-bed.ts";

@@ -23,7 +23,7 @@ import {
   PRINCIPAL_HEADER,
   principalOf,
 } from "#api/workload/oaas/access/principal.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Member } from "#workloads/odgm/member/member.ts";
 import { addDataPort, addLinkPort } from "#workloads/odgm/process/servers.ts";
 import { LINK_REQUIREMENTS } from "#workloads/odgm/serve/authorize.ts";

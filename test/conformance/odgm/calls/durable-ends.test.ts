@@ -11,7 +11,7 @@ import {
   principalOf,
 } from "#api/workload/oaas/access/principal.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { CallerCredentials } from "#workloads/platform/tls/index.ts";
 

@@ -10,7 +10,7 @@ import { Steps } from "#api/gen/oaas-steps_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { DURABLE_RETRY_MS, RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { ASYNC_IF_DURABLE, CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { ASYNC_IF_DURABLE, CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 
 import { failureOf } from "../support/data-client.ts";

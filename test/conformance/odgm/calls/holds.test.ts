@@ -15,7 +15,7 @@ import {
   renderSeal,
   SEAL_HEADER,
   SEALED_PREFIX,
-} from "#workloads/core/grid/demand/index.ts";
+} from "#workloads/core/grid/call-metadata/index.ts";
 import type { GrpcClient } from "#workloads/platform/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 import { ObjectClient } from "#workloads/sdk/index.ts";

@@ -6,7 +6,7 @@ import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { ORIGIN_HEADER, OWNER_HEADER, parseOwner } from "#api/workload/oaas/calls/owners.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/index.ts";
 import { CallerCredentials } from "#workloads/platform/tls/index.ts";

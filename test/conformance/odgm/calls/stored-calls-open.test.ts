@@ -4,7 +4,7 @@ import { afterEach, expect, it } from "@jest/globals";
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";
 import { CallerCredentials } from "#workloads/platform/tls/index.ts";

@@ -14,7 +14,7 @@ import {
 } from "#api/workload/oaas/access/principal.ts";
 import { ALARM_OPTION } from "#api/workload/oaas/calls/write-limits.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import type { GrpcClient } from "#workloads/platform/index.ts";
 import { createGrpcClient } from "#workloads/platform/index.ts";

@@ -14,7 +14,7 @@ import { classCredentials } from "#cli/dev/callers.ts";
 import { collectionOf } from "#cli/dev/collection.ts";
 import { makeFolder, writeFiles } from "#test/integration/cli/project-folder.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { nodeTime } from "#workloads/odgm/base/timers.ts";
 import { blobFolderOf } from "#workloads/odgm/files/bucket.ts";
 import { startOdgm } from "#workloads/odgm/process/odgm.ts";

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "@jest/globals";
 
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { ROWS_MAX } from "#api/workload/oaas/classes/tables.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 
 import { BackupBed } from "../support/backup-bed.ts";
 import { DataClient } from "../support/data-client.ts";

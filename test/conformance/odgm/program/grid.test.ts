@@ -11,7 +11,7 @@ import { CollectionSpecSchema, ShardState } from "#api/gen/oaas-admin_pb.ts";
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import type { BackupJob } from "#api/workload/oaas/programs/backup.ts";
 import { waitUntil } from "#test/support/wait.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 import { SYSTEM_SHARD } from "#workloads/core/grid/store/index.ts";
 import { runJob } from "#workloads/odgm/backup/job/job.ts";

@@ -13,7 +13,7 @@ import {
   SetObjectRequestSchema,
   SingleObjectRequestSchema,
 } from "#api/gen/oprc-data_pb.ts";
-import type { ReadDemand, SessionMark } from "#workloads/core/grid/demand/index.ts";
+import type { ReadDemand, SessionMark } from "#workloads/core/grid/call-metadata/index.ts";
 import type { StreamCall, WireReply } from "#workloads/platform/index.ts";
 import { silentLogger, StreamClient } from "#workloads/platform/index.ts";
 import { waitUntil } from "#test/support/wait.ts";

@@ -4,7 +4,10 @@ import type { StoredCall } from "#api/gen/oaas-calls_pb.ts";
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
 import { DataService } from "#api/gen/oprc-data_pb.ts";
 import { OprcFunction, ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import { CONSISTENCY_HEADER, IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
+import {
+  CONSISTENCY_HEADER,
+  IDEMPOTENCY_HEADER,
+} from "#workloads/core/grid/call-metadata/index.ts";
 import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 

@@ -2,7 +2,7 @@
 // keyed writes, are backed up and are deleted. No month may leave more records than the first.
 import { Backup } from "#api/gen/oaas-backup_pb.ts";
 import { DataService } from "#api/gen/oprc-data_pb.ts";
-import { IDEMPOTENCY_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { IDEMPOTENCY_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import { parseKey } from "#workloads/core/grid/store/index.ts";
 import { createGrpcClient } from "#workloads/platform/grpc/index.ts";
 

@@ -1,6 +1,6 @@
 import type { Rng } from "#api/base/index.ts";
 import { assertNever } from "#api/base/index.ts";
-import type { SessionMark } from "#workloads/core/grid/demand/index.ts";
+import type { SessionMark } from "#workloads/core/grid/call-metadata/index.ts";
 import type { GroupId, MemberId, RequestIdentity } from "#workloads/core/grid/raft/index.ts";
 import type { RaftShard } from "#workloads/odgm/shards/raft/raft-shard.ts";
 import type { ReadWish } from "#workloads/odgm/shards/shard.ts";

@@ -1,6 +1,6 @@
 import type { Rng } from "#api/base/index.ts";
-import type { ReadDemand } from "#workloads/core/grid/demand/index.ts";
-import { NO_DEMAND } from "#workloads/core/grid/demand/index.ts";
+import type { ReadDemand } from "#workloads/core/grid/call-metadata/index.ts";
+import { NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
 import type { MstShard } from "#workloads/odgm/shards/mst/mst-shard.ts";
 
 import type { MstMachine } from "./mst-machine.ts";

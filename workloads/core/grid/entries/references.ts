@@ -4,7 +4,7 @@
 import type { ReferenceSpec, RelatedClass } from "#api/oaas/v1alpha1/index.ts";
 import { parseClassRef, wireClassId } from "#api/oaas/v1alpha1/index.ts";
 import { parseId, parseReference } from "#api/workload/oaas/classes/object-ids.ts";
-import { packageOf } from "#workloads/core/grid/demand/index.ts";
+import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 
 /** The classes that one class refers to or creates, by wire id. Ancestors are wire ids, too. */
 export type RelatedClasses = ReadonlyMap<string, RelatedClass>;

@@ -3,7 +3,7 @@
 // context is one deeper. So loops end also through functions that know nothing of events.
 import type { Hasher } from "#api/base/index.ts";
 import { utf8Encode } from "#api/base/index.ts";
-import { NO_SPAN_ID } from "#workloads/core/grid/demand/traceparent.ts";
+import { NO_SPAN_ID } from "#workloads/core/grid/call-metadata/traceparent.ts";
 
 const MEMBER = /(?:^|,)\s*oaas=d(\d{1,4})\s*(?:,|$)/;
 

@@ -7,7 +7,7 @@
 import { toBinary } from "@bufbuild/protobuf";
 
 import { ObjectEventSchema } from "#api/gen/oprc-data_pb.ts";
-import { packageOf } from "#workloads/core/grid/demand/index.ts";
+import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 
 import type { EventTarget } from "./event.ts";

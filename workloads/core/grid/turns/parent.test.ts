@@ -1,6 +1,6 @@
 import { expect, it } from "@jest/globals";
 
-import { withLockName, withoutLockNames } from "../demand/index.ts";
+import { withLockName, withoutLockNames } from "../call-metadata/index.ts";
 import { isFromTrustedTurn, isNested, parentOf, withoutParent, withParent } from "./parent.ts";
 
 const parent = {

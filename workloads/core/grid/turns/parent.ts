@@ -3,7 +3,7 @@
 // permits no reentry, and so may pass between packages.
 import { unescapeId } from "#api/workload/oaas/classes/object-ids.ts";
 
-import { lockNames, TraceMember } from "../demand/index.ts";
+import { lockNames, TraceMember } from "../call-metadata/index.ts";
 
 type Headers = Readonly<Record<string, string>>;
 

@@ -1,4 +1,4 @@
-import type { HeldToken } from "#workloads/core/grid/demand/index.ts";
+import type { HeldToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type {
   Invocation,
   InvocationCommand,

@@ -1,4 +1,4 @@
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type {
   InvocationCommand,
   InvocationOutcome,

@@ -5,7 +5,7 @@ import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { RETRIED_BY_HEADER, stillRunningMessage } from "#api/workload/oaas/calls/durable.ts";
 import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
 import { PRINCIPAL_HEADER } from "#api/workload/oaas/access/principal.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure, status } from "#workloads/platform/index.ts";
 

@@ -2,7 +2,7 @@
 // writes. Without one the attempt is dropped, which permits a retry.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { eventDepth } from "#workloads/core/grid/events/index.ts";
 import type { Invocation, InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import {

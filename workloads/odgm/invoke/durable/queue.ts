@@ -1,6 +1,6 @@
 import type { CancelTimer } from "#api/base/index.ts";
 import { STORED_CALLS_OPTION } from "#api/workload/oaas/programs/options.ts";
-import { lockNames } from "#workloads/core/grid/demand/index.ts";
+import { lockNames } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 

@@ -1,7 +1,7 @@
 import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import { EFFECT_BYTES_MAX } from "#api/workload/oaas/calls/write-limits.ts";
-import type { ExclusiveToken, HeldToken } from "#workloads/core/grid/demand/index.ts";
-import { renderExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken, HeldToken } from "#workloads/core/grid/call-metadata/index.ts";
+import { renderExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 
 import type { Member } from "../../member/member.ts";

@@ -14,7 +14,7 @@ import {
 } from "#api/gen/oprc-data_pb.ts";
 import { parseExactJson } from "#api/workload/oaas/classes/exact-json.ts";
 import { isNotDone } from "#api/workload/reasons.ts";
-import { EXCLUSIVE_HEADER, parseExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import { EXCLUSIVE_HEADER, parseExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { entryOfJson, jsonOfEntry } from "#workloads/core/grid/entries/index.ts";
 import { INVOCATION_HEADER } from "#workloads/core/net/rest/index.ts";
 import { xxh128Text } from "#workloads/platform/hash/index.ts";

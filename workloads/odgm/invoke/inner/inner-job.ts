@@ -3,8 +3,11 @@ import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { DataService } from "#api/gen/oprc-data_pb.ts";
 import type { ObjectInvocationRequest } from "#api/gen/oprc-invoke_pb.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
-import { parseTraceParent, renderTraceParent } from "#workloads/core/grid/demand/traceparent.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
+import {
+  parseTraceParent,
+  renderTraceParent,
+} from "#workloads/core/grid/call-metadata/traceparent.ts";
 import type { GrpcClient, Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../../base/call.ts";

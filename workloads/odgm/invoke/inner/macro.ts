@@ -10,7 +10,7 @@ import type { Macro } from "#api/oaas/v1alpha1/index.ts";
 import { encodeExactJson, parseExactJson } from "#api/workload/oaas/classes/exact-json.ts";
 import { readFlow } from "#api/workload/oaas/flow/index.ts";
 import { ORIGIN_HEADER, OWNER_HEADER } from "#api/workload/oaas/calls/owners.ts";
-import { IDEMPOTENCY_KEY_BYTES_MAX } from "#workloads/core/grid/demand/index.ts";
+import { IDEMPOTENCY_KEY_BYTES_MAX } from "#workloads/core/grid/call-metadata/index.ts";
 import { jsonOfEntry } from "#workloads/core/grid/entries/index.ts";
 import { eventDepth, eventTrace } from "#workloads/core/grid/events/index.ts";
 import type { FlowCall, StepEnd } from "#workloads/core/grid/flows/index.ts";

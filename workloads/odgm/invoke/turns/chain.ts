@@ -4,7 +4,7 @@ import {
   newChain,
   withChain,
   withoutLockNames,
-} from "#workloads/core/grid/demand/index.ts";
+} from "#workloads/core/grid/call-metadata/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
 
 import type { DataCall } from "../../base/call.ts";

@@ -13,7 +13,7 @@ import {
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 import type { OdgmConfig } from "#api/workload/oaas/programs/odgm.ts";
-import { CALLER_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import type { GrpcClient, Responder } from "#workloads/platform/index.ts";
 import { createGrpcClient, GrpcFailure, status } from "#workloads/platform/index.ts";
 

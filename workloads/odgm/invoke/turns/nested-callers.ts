@@ -5,7 +5,7 @@
 // its waiters together. A hot object with short turns thus costs at most one question per call.
 import type { CancelTimer } from "#api/base/index.ts";
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
-import { chainOf } from "#workloads/core/grid/demand/index.ts";
+import { chainOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Parent, Waiter } from "#workloads/core/grid/turns/index.ts";
 import { parentOf } from "#workloads/core/grid/turns/index.ts";
 

@@ -1,7 +1,7 @@
 import type { CancelTimer, Logger } from "#api/base/index.ts";
 import { backoffMs } from "#api/base/index.ts";
 import type { CycleVictim } from "#api/gen/oaas-leaders_pb.ts";
-import { chainOf } from "#workloads/core/grid/demand/index.ts";
+import { chainOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Conflict } from "#workloads/core/grid/turns/index.ts";
 import {
   isNested,

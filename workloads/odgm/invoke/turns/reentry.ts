@@ -1,5 +1,5 @@
 // Calls that come back to an object which one of their own callers has locked.
-import { EXCLUSIVE_HEADER } from "#workloads/core/grid/demand/index.ts";
+import { EXCLUSIVE_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Responder } from "#workloads/platform/index.ts";
 
 import type { Cancel, DataCall } from "../../base/call.ts";

@@ -1,4 +1,8 @@
-import { EXCLUSIVE_HEADER, lockNames, withLockName } from "#workloads/core/grid/demand/index.ts";
+import {
+  EXCLUSIVE_HEADER,
+  lockNames,
+  withLockName,
+} from "#workloads/core/grid/call-metadata/index.ts";
 import type { Parent } from "#workloads/core/grid/turns/index.ts";
 import { withParent } from "#workloads/core/grid/turns/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, jest } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
-import { withChain, withLockName } from "#workloads/core/grid/demand/index.ts";
+import { withChain, withLockName } from "#workloads/core/grid/call-metadata/index.ts";
 import { givingWayMessage, parseConflict } from "#workloads/core/grid/turns/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 import { silentLogger } from "#workloads/platform/index.ts";

@@ -1,4 +1,4 @@
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
 import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import {

@@ -2,7 +2,7 @@
 // newest state, durable or not, and answered when their batch is; reads see what is durable.
 import { assert, joined } from "#api/base/index.ts";
 import type { ConversionState } from "#api/gen/oaas-admin_pb.ts";
-import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/call-metadata/index.ts";
 import { entriesBefore, hasTriggers } from "#workloads/core/grid/events/index.ts";
 import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
 import { AHEAD_MS_MAX, RecordLayer } from "#workloads/core/grid/invocations/index.ts";

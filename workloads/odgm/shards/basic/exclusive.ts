@@ -1,8 +1,8 @@
 // Tokens of exclusive calls, as one shard gives them out and checks them. A token is (term,
 // sequence): the term grows with every life of the shard that gives out tokens, the sequence within
 // it, so that what a call of an earlier life still writes is known to be old.
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
-import { isOlderToken } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
+import { isOlderToken } from "#workloads/core/grid/call-metadata/index.ts";
 
 /** Objects whose newest token is remembered one by one; of the rest only a common bound is. */
 const OBJECTS_MAX = 10_000;

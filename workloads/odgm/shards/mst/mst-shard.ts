@@ -5,7 +5,7 @@
 // top of the other, durable or not; readers and other replicas see only the durable state.
 import type { Logger } from "#api/base/index.ts";
 import { assertNever } from "#api/base/index.ts";
-import type { SessionMark } from "#workloads/core/grid/demand/index.ts";
+import type { SessionMark } from "#workloads/core/grid/call-metadata/index.ts";
 import type { MergeWrite, Stamp } from "#workloads/core/grid/merge/index.ts";
 import { applyMergeWrite, objectVersion } from "#workloads/core/grid/merge/index.ts";
 import type { MstEffect, MstMessage } from "#workloads/core/grid/mst/index.ts";

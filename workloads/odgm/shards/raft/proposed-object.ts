@@ -1,4 +1,4 @@
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { RecordLayer } from "#workloads/core/grid/invocations/index.ts";
 import type { RecordReader, RecordWriter } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectChange, ObjectWrite } from "#workloads/core/grid/store/index.ts";

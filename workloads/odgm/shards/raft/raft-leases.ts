@@ -1,4 +1,4 @@
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";

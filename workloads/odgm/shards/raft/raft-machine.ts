@@ -1,8 +1,8 @@
 // The state machine of a Raft partition: objects as every shard has them, each write decided when
 // it is applied and so alike on every replica, and each request with an identity executed once.
 import { assertNever } from "#api/base/index.ts";
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
-import { isOlderToken } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
+import { isOlderToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { isWaitingEvent } from "#workloads/core/grid/events/index.ts";
 import {
   deleteMovedInvocation,

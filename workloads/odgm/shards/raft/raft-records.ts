@@ -11,7 +11,7 @@
 //   15          the version floor of workloads/core/grid/store
 //   16 to 23    workloads/core/grid/invocations
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
-import type { ExclusiveToken } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { EVENT_RECORD, slotOfEvent } from "#workloads/core/grid/events/index.ts";
 import {
   isInvocationRecord,

@@ -2,7 +2,7 @@
 // and are decided when they are applied; reads look at the applied state once they may.
 import { assertNever, utf8Encode } from "#api/base/index.ts";
 import type { Scheduler } from "#api/base/index.ts";
-import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/demand/index.ts";
+import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/call-metadata/index.ts";
 import { changesPlaces } from "#workloads/core/grid/moves/index.ts";
 import type { InvocationOutcome } from "#workloads/core/grid/invocations/index.ts";
 import type { LogIndex, MemberId } from "#workloads/core/grid/raft/index.ts";

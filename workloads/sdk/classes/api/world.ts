@@ -1,6 +1,6 @@
 // What an object reaches beyond itself. The grid implements it in the cluster, memory in tests.
 import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
-import type { Seal } from "#workloads/core/grid/demand/index.ts";
+import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 
 import type { Batch, EntryPage, EntryRange, EntryState, ObjectState } from "../../object-client.ts";
 import type { ObjectRef } from "./object-ref.ts";

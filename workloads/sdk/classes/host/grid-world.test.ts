@@ -15,7 +15,7 @@ import {
   CONSISTENCY_HEADER,
   IDEMPOTENCY_HEADER,
   SEAL_HEADER,
-} from "#workloads/core/grid/demand/index.ts";
+} from "#workloads/core/grid/call-metadata/index.ts";
 import {
   addService,
   GrpcFailure,

@@ -17,7 +17,7 @@ import type { OpenStep } from "#api/workload/oaas/calls/attempts.ts";
 import { CANCEL_POLL_MS } from "#api/workload/oaas/calls/attempts.ts";
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import { GrpcCode, isNotDone } from "#api/workload/reasons.ts";
-import type { Seal } from "#workloads/core/grid/demand/index.ts";
+import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import {
   CONSISTENCY_HEADER,
   IDEMPOTENCY_HEADER,
@@ -25,7 +25,7 @@ import {
   renderSeal,
   SEAL_HEADER,
   SEALED_PREFIX,
-} from "#workloads/core/grid/demand/index.ts";
+} from "#workloads/core/grid/call-metadata/index.ts";
 import type { ClientCallOptions, GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { createGrpcClient, GrpcFailure } from "#workloads/platform/grpc/index.ts";
 

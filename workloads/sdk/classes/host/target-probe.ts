@@ -6,7 +6,10 @@ import { create } from "@bufbuild/protobuf";
 import type { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
 import { ObjectInvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";
 import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
-import { parseTraceParent, renderTraceParent } from "#workloads/core/grid/demand/traceparent.ts";
+import {
+  parseTraceParent,
+  renderTraceParent,
+} from "#workloads/core/grid/call-metadata/traceparent.ts";
 import type { GrpcClient } from "#workloads/platform/grpc/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 

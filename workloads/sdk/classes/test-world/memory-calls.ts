@@ -4,7 +4,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 
 import { DEFAULT_FUNCTION_TIMEOUT_MS } from "#api/oaas/v1alpha1/function-spec.funcs.ts";
 import { GrpcCode } from "#api/workload/reasons.ts";
-import type { Seal } from "#workloads/core/grid/demand/index.ts";
+import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import type { Conflict, Parent, Waiter } from "#workloads/core/grid/turns/index.ts";
 import {
   findVictims,

@@ -3,7 +3,7 @@
 import type { DurableCalls } from "#api/oaas/v1alpha1/durable-calls.ts";
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
-import type { Seal } from "#workloads/core/grid/demand/index.ts";
+import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 
 import { ObjectError } from "../../errors.ts";
 import type {

@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 
 import { classPrincipal, principalOf } from "#api/workload/oaas/access/principal.ts";
-import { packageOf } from "#workloads/core/grid/demand/index.ts";
+import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 
 import type { Caller } from "../../caller.ts";
 import { frozenCaller } from "../../caller.ts";

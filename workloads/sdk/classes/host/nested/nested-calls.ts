@@ -3,7 +3,7 @@
 // compensated. Therefore the run either gives way, or seals the key before its next effect.
 // Where no target can seal it, the caller records the refusal: in its steps, or else in its notes.
 import { GrpcCode } from "#api/workload/reasons.ts";
-import type { Seal } from "#workloads/core/grid/demand/index.ts";
+import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import { givingWayMessage, parseConflict } from "#workloads/core/grid/turns/index.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 

@@ -1,7 +1,7 @@
 // What the failure of a nested call says about its target. `invoke` may throw only a failure after
 // which the target has committed nothing, so every reason that is not listed counts as unknown.
 import { GrpcCode } from "#api/workload/reasons.ts";
-import type { Seal } from "#workloads/core/grid/demand/index.ts";
+import type { Seal } from "#workloads/core/grid/call-metadata/index.ts";
 import type { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
 const SEALS: ReadonlyMap<string, Seal["reason"]> = new Map([
