@@ -43,7 +43,7 @@ import type { Admit, ClassTrust } from "./admission.ts";
 import { Admission } from "./admission.ts";
 import type { Caller } from "./caller.ts";
 import { FunctionError, isUndecided, MethodFailure, needsRollout, StorageFull } from "./errors.ts";
-import { Carried } from "./carried.ts";
+import { Carried } from "./inline-state.ts";
 import { runFor } from "./call-context.ts";
 import type { FunctionResponse } from "./wire.ts";
 import { encodeResponse } from "./wire.ts";

@@ -6,7 +6,7 @@ export type { DurableOptions, MethodOptions } from "./api/decorators.ts";
 export { isOaaSError, OaaSError } from "./errors.ts";
 export type { OaaSErrorOptions } from "./errors.ts";
 export type { Files } from "./api/files.ts";
-export type { When } from "./api/later.ts";
+export type { When } from "./api/deferred-effects.ts";
 export { TestWorld } from "./test-world/memory-world.ts";
 export type { TestCaller, TestWorldOptions } from "./test-world/memory-world.ts";
 export { extractPackageMetadata } from "./api/metadata.ts";

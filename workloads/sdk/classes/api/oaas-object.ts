@@ -6,7 +6,7 @@ import type { Key } from "../errors.ts";
 import { OaaSError } from "../errors.ts";
 import type { Files } from "./files.ts";
 import { filesOf } from "./files.ts";
-import type { Later, When } from "./later.ts";
+import type { Later, When } from "./deferred-effects.ts";
 import { ObjectRef } from "./object-ref.ts";
 import { readFields, readKeys } from "./proxy-reads.ts";
 import { parseEntry, setOf } from "../state/state.ts";

@@ -6,7 +6,7 @@ import { EFFECT_BYTES_MAX } from "#api/workload/oaas/calls/write-limits.ts";
 
 import type { Batch, ObjectState } from "../../object-client.ts";
 import { Backlog } from "../state/backlog.ts";
-import type { Later } from "../api/later.ts";
+import type { Later } from "../api/deferred-effects.ts";
 import type { Migrated, Migration } from "../state/migrations.ts";
 import { migrate } from "../state/migrations.ts";
 import { entryKeyOf, isTableMarker, TABLE_MARKER } from "../state/row-keys.ts";

@@ -2,7 +2,7 @@
 import { expect, it } from "@jest/globals";
 
 import { ObjectError } from "../../errors.ts";
-import type { When } from "../api/later.ts";
+import type { When } from "../api/deferred-effects.ts";
 import { FailedCall, OaaSError } from "../errors.ts";
 import { ScriptedCall } from "../testing/scripted-call.ts";
 import { decodeError, encodeError, ERROR_HEADER, errorOfAnswer } from "./error-codec.ts";

@@ -3,7 +3,7 @@
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 import { GrpcFailure } from "#workloads/platform/grpc/index.ts";
 
-import type { Carried } from "../../carried.ts";
+import type { Carried } from "../../inline-state.ts";
 import { FunctionError, ObjectError, stateAway, throwCommitFailure } from "../../errors.ts";
 import type { Answer, FunctionHandler, FunctionHandlers } from "../../serve.ts";
 import type { Alarms } from "../state/alarms.ts";
@@ -12,7 +12,7 @@ import type { Changes } from "./call-state.ts";
 import { CallState, openEmptyTables } from "./call-state.ts";
 import { callableMethods, durableOf } from "../api/decorators.ts";
 import type { MethodOptions } from "../api/decorators.ts";
-import { Later } from "../api/later.ts";
+import { Later } from "../api/deferred-effects.ts";
 import type { HostedClass, MethodCall, ObjectClass } from "./method-call.ts";
 import { completedAnswer, completedFailure } from "./answers.ts";
 import { Attempt } from "./attempt.ts";

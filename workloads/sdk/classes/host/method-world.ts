@@ -3,7 +3,7 @@
 import { WATCH_OPTION } from "#api/workload/oaas/calls/watch.ts";
 
 import type { ObjectState } from "../../object-client.ts";
-import type { Later } from "../api/later.ts";
+import type { Later } from "../api/deferred-effects.ts";
 import type { MethodCall } from "./method-call.ts";
 import type { ObjectRef } from "../api/object-ref.ts";
 import type { Attempt } from "./attempt.ts";

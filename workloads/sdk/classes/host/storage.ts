@@ -3,7 +3,7 @@
 // plain write usually travel with the call instead; see carried.ts.
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 
-import type { Carried } from "../../carried.ts";
+import type { Carried } from "../../inline-state.ts";
 import { ObjectError } from "../../errors.ts";
 import type { Batch, LaterCall, ObjectState } from "../../object-client.ts";
 import type { Loaded } from "./call-state.ts";

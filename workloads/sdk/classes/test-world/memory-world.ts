@@ -14,7 +14,7 @@ import type {
   LaterCall,
   ObjectState,
 } from "../../object-client.ts";
-import { Later } from "../api/later.ts";
+import { Later } from "../api/deferred-effects.ts";
 import { ObjectProxy } from "../api/oaas-object.ts";
 import { ObjectRef } from "../api/object-ref.ts";
 import type { Upload, UploadWish } from "../api/upload.ts";
