@@ -281,7 +281,8 @@ export type FailingConnection = Message<"oaas.FailingConnection"> & {
   error: string;
 
   /**
-   * Every attempt has failed for the time that api/workload/oaas/programs/connection-checks.ts names.
+   * Every attempt has failed for the time that api/workload/oaas/programs/connection-checks.ts
+   * names.
    *
    * @generated from field: bool lasting = 4;
    */
@@ -890,8 +891,8 @@ export type CollectionSpec = Message<"oaas.CollectionSpec"> & {
   founder: string;
 
   /**
-   * The format in which members may store calls (api/workload/oaas/calls/call-format.ts); 0 means 1. It never
-   * decreases. On a grid, each class has its own.
+   * The format in which members may store calls (api/workload/oaas/calls/call-format.ts); 0 means
+   * 1. It never decreases. On a grid, each class has its own.
    *
    * @generated from field: uint32 call_format = 71;
    */

@@ -58,7 +58,8 @@ export type MethodInput = Message<"oaas.MethodInput"> & {
   method: string;
 
   /**
-   * JSON Schema 2020-12; empty if there is a problem. Limits are in api/workload/oaas/classes/code.ts.
+   * JSON Schema 2020-12; empty if there is a problem. Limits are in
+   * api/workload/oaas/classes/code.ts.
    *
    * @generated from field: string schema_json = 2;
    */

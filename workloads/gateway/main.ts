@@ -1,6 +1,6 @@
 // Entry of the gateway image, and of `npm run workload -- gateway`. Flags are turned into the names
-// of api/workload/oaas/programs/gateway.ts and win over the environment; everything else is in program.ts, or
-// in relay/program.ts for a relay.
+// of api/workload/oaas/programs/gateway.ts and win over the environment; everything else is in
+// program.ts, or in relay/program.ts for a relay.
 import { Command } from "commander";
 
 import type { Logger } from "#api/base/index.ts";

@@ -1,6 +1,6 @@
 // RawstorMap: where the copies of one volume are and which of them are current. Named by the id of
-// the volume, changed only by compare-and-swap (`api/workload/rawstor/volume/volume-map.ts` has every change), and
-// cluster-scoped, so that it outlives the namespace of its volume.
+// the volume, changed only by compare-and-swap (`api/workload/rawstor/volume/volume-map.ts` has
+// every change), and cluster-scoped, so that it outlives the namespace of its volume.
 
 import type {
   DnsName,

@@ -1,7 +1,7 @@
-// The bundles of a runtime (api/workload/oaas/classes/bundle.ts). The user's parts change with every deploy, so
-// pods mount immutable copies instead. A bundle is rolled out only when its copies are complete;
-// until then the previous version serves. A copy is deleted once neither the spec nor a Deployment,
-// ReplicaSet or pod names it, so a restarted pod and a rollback find their own code.
+// The bundles of a runtime (api/workload/oaas/classes/bundle.ts). The user's parts change with
+// every deploy, so pods mount immutable copies instead. A bundle is rolled out only when its copies
+// are complete; until then the previous version serves. A copy is deleted once neither the spec nor
+// a Deployment, ReplicaSet or pod names it, so a restarted pod and a rollback find their own code.
 
 import type { Deployment, ReplicaSet } from "kubernetes-types/apps/v1.js";
 import type { PodSpec } from "kubernetes-types/core/v1.js";

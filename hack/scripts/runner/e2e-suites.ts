@@ -26,7 +26,7 @@ const OST = "workloads/ost/main.ts";
 const DRIVER = "workloads/csi-driver/main.ts";
 const OPERATOR = ["operators/oaas", "config/operators"];
 const GRID = [ODGM, GATEWAY, "controllers/odgm-collection"];
-const BACKUPS = ["controllers/odgm-backup", "workloads/odgm/backup/job", "workloads/odgm/backup/server"];
+const BACKUPS = ["controllers/odgm-backup", "workloads/odgm/backup"];
 const CLAIMS = [DRIVER, OST, "workloads/mds", "operators/rawstor", "config/csi", "config/mds"];
 const RUNBOOKS = [
   "docs/runbooks/member-lost-its-data.md",

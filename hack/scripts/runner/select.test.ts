@@ -44,7 +44,13 @@ describe("a change of one file", () => {
     {
       what: "the Raft core",
       file: "workloads/core/grid/raft/leader.ts",
-      selects: ["e2e/grid", "e2e/raft", "sim-odgm", "mutants-odgm", "conformance/odgm/replication/raft"],
+      selects: [
+        "e2e/grid",
+        "e2e/raft",
+        "sim-odgm",
+        "mutants-odgm",
+        "conformance/odgm/replication/raft",
+      ],
       spares: ["e2e/claim", "e2e/upgrade", "sim-volume", "sim-operators", "mutants"],
     },
     {

@@ -1,5 +1,6 @@
 // What a class says about the state of its objects, as a client of REST sees it: the real gateway
-// before a real member. Types, defaults and ends are in test/conformance/odgm/objects/class-state.test.ts.
+// before a real member. Types, defaults and ends are in
+// test/conformance/odgm/objects/class-state.test.ts.
 import { join } from "node:path";
 
 import { afterAll, beforeAll, expect, it } from "@jest/globals";

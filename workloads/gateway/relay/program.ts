@@ -1,6 +1,6 @@
 // The gateway program as a relay: the one address at which other clusters reach the members of this
-// one (api/workload/oaas/programs/relay.ts). It runs in pods of its own, so that neither client load nor a
-// rollout of the gateways disturbs Raft.
+// one (api/workload/oaas/programs/relay.ts). It runs in pods of its own, so that neither client
+// load nor a rollout of the gateways disturbs Raft.
 import { once } from "node:events";
 import { createServer } from "node:net";
 

@@ -1,5 +1,6 @@
 // A conversion on the real engine in memory: what the records are afterwards, also after a power
-// failure, and what blocks it. Calls are tested in test/conformance/odgm/replication/conversion*.test.ts.
+// failure, and what blocks it. Calls are tested in
+// test/conformance/odgm/replication/conversion*.test.ts.
 import { setImmediate as nextTurn } from "node:timers/promises";
 
 import { expect, it } from "@jest/globals";

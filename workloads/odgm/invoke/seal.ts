@@ -1,5 +1,5 @@
-// The target's side of a seal (core/grid/call-metadata): a refusal on which a caller is about to act
-// becomes the result of its key, so that no retry of the refused call can commit.
+// The target's side of a seal (core/grid/call-metadata): a refusal on which a caller is about to
+// act becomes the result of its key, so that no retry of the refused call can commit.
 import { create } from "@bufbuild/protobuf";
 
 import { CollectionFunctionSchema } from "#api/gen/oaas-admin_pb.ts";

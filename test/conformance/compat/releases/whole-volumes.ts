@@ -37,7 +37,10 @@ export async function recordWholeVolume(
     "test/conformance/mds/volume-bed.ts",
   );
   const { openVolume } = await importFrom<typeof Rawstor>(root, "workloads/rawstor/index.ts");
-  const { NEW_ENCRYPTION } = await importFrom<typeof Access>(root, "api/workload/rawstor/volume/volume-access.ts");
+  const { NEW_ENCRYPTION } = await importFrom<typeof Access>(
+    root,
+    "api/workload/rawstor/volume/volume-access.ts",
+  );
   const bed = await startVolumeBed(1, SIZE_BYTES);
   const snapshot = async (id: string): Promise<void> => {
     await bed.store.change(ID, { kind: "request-snapshot", snapshot: { id, name: id } });

@@ -1,5 +1,5 @@
-// Binds the names of blobs to their entries (api/workload/oaas/classes/files.ts). A caller who may write one
-// object could otherwise read another's file, by storing its name and asking for a URL.
+// Binds the names of blobs to their entries (api/workload/oaas/classes/files.ts). A caller who may
+// write one object could otherwise read another's file, by storing its name and asking for a URL.
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import { sha256 } from "#api/meta/index.ts";
 import {

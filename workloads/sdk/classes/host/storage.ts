@@ -1,6 +1,6 @@
 // The two places where a call touches its stored object: `loadObject` before the method, and
 // `commitOutcome` after it. Rows are read in between, through `entrySourceOf`. The object and a
-// plain write usually travel with the call instead; see carried.ts.
+// plain write usually travel with the call instead; see sdk/inline-state.ts.
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 
 import type { Carried } from "../../inline-state.ts";

@@ -7,7 +7,9 @@ import { FunctionError } from "../../errors.ts";
 import type { Answer } from "../../serve.ts";
 import type { Run } from "./run.ts";
 
-/** The answer or application error of a run, with the headers of api/workload/oaas/calls/watch.ts. */
+/**
+ * The answer or application error of a run, with the headers of api/workload/oaas/calls/watch.ts.
+ */
 export async function withWatchHeaders(answering: Promise<Answer>, run: Run): Promise<Answer> {
   try {
     const answer = await answering;
