@@ -1,4 +1,4 @@
-// Clusters for tests and doors: `openCluster` brings one up (or finds it up) and hands out a
+// Clusters for tests and scripts: `openCluster` brings one up (or finds it up) and hands out a
 // handle.
 import { createHash } from "node:crypto";
 

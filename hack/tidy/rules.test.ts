@@ -147,7 +147,7 @@ describe("cycles", () => {
 });
 
 describe("dead", () => {
-  it("tells files that no program, door or test reaches", () => {
+  it("tells files that no program, script or test reaches", () => {
     const files = {
       "workloads/odgm/main.ts": 'import "./a.ts";\nspawn(join(here, "child.ts"));',
       "workloads/odgm/a.ts": 'import "#api/b.ts";',
@@ -266,7 +266,7 @@ describe("comments", () => {
       `// @${todo}(#12): later`,
       "// @NOTE: surprising",
       "// @ts-" + "expect-error the library's types lack it",
-      "// eslint-" + "disable-next-line no-console -- the door speaks",
+      "// eslint-" + "disable-next-line no-console -- the script prints",
       `const ${todo}_LIST = "${todo}";`,
       "/** Doc. */\nexport type A = 1;\nexport { b } from './b.ts';",
     ].join("\n");

@@ -1,4 +1,4 @@
-// Starts Jest for some of the projects of jest.config.mjs. Everything that a door may not forget
+// Starts Jest for some of the projects of jest.config.mjs. Everything that a script must set
 // is here: modules as ECMAScript modules, one file at a time where a cluster or a port is shared.
 import { join } from "node:path";
 

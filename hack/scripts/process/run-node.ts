@@ -1,4 +1,4 @@
-// Starts Node for the doors, as a process group: what a program starts itself ends with it.
+// Starts Node for the scripts, as a process group: what a program starts itself ends with it.
 import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { statSync } from "node:fs";

@@ -37,7 +37,7 @@ interface Plan extends Selection {
  * anything failed, 2 for a wrong command line. A signal stops the programs, removes the clusters
  * and ends the run without a result.
  */
-export async function runDoor(
+export async function runSteps(
   available: readonly string[],
   args: readonly string[],
 ): Promise<number> {

@@ -97,11 +97,11 @@ async function run(
   say(`samples ${SAMPLES.join(", ")}`);
   for (const name of SAMPLES) await applyManifest(cluster, readSample(name), images);
   for (const name of SAMPLES) await packageReady(cluster, name);
-  const door = await gatewayDoor(cluster);
+  const endpoint = await reachGateway(cluster);
   try {
-    for (const call of CALLS) await show(door.url, call);
+    for (const call of CALLS) await show(endpoint.url, call);
   } finally {
-    door.close();
+    endpoint.close();
   }
   if (storage) {
     await deployStorage(cluster, images, say);
@@ -110,7 +110,7 @@ async function run(
     if (written !== undefined) process.stdout.write(`\n${written}`);
   }
   const prometheus = monitoring ? await deployMonitoring(cluster, say) : undefined;
-  await farewell(cluster, door.forwarded ? undefined : door.url, prometheus);
+  await farewell(cluster, endpoint.forwarded ? undefined : endpoint.url, prometheus);
 }
 
 /** Volumes with ext4 need none of them. */
@@ -151,14 +151,14 @@ async function packageReady(cluster: Cluster, name: string): Promise<void> {
 }
 
 /** Where this machine reaches the gateway. */
-interface Door {
+interface GatewayEndpoint {
   readonly url: string;
   readonly forwarded: boolean;
   readonly close: () => void;
 }
 
 /** A node's port where nodes can be reached from here, else a forwarded port. */
-async function gatewayDoor(cluster: Cluster): Promise<Door> {
+async function reachGateway(cluster: Cluster): Promise<GatewayEndpoint> {
   const path = '{.items[0].status.addresses[?(@.type=="InternalIP")].address}';
   const { stdout: address } = await cluster.kubectl(["get", "nodes", "-o", `jsonpath=${path}`]);
   const url = `http://${address}:${NODE_PORT}`;

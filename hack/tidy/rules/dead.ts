@@ -1,4 +1,4 @@
-// Files that nothing uses: not imported, directly or not, by a program, a door or a test, and not
+// Files that nothing uses: not imported, directly or not, by a program, a script or a test, and not
 // started by name. Declarations are for the compiler, which needs no import to see them.
 import { posix } from "node:path";
 

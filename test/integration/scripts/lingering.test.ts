@@ -1,4 +1,4 @@
-// A program of the doors that has done its work and does not end.
+// A program started by an npm script that has done its work and does not end.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

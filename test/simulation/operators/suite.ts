@@ -1,4 +1,4 @@
-// The operators' simulation, as the doors run it.
+// The operators' simulation, as `npm run sim` runs it.
 import type { SeedOptions, Suite } from "../run/suite.ts";
 import { BUGS } from "./bugs.ts";
 import { oaasSimulation } from "./oaas.ts";

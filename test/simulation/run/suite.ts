@@ -1,4 +1,4 @@
-// What the doors need to know of a simulation: its name and how to run one seed of it.
+// A simulation as `npm run sim` sees it: its name and how to run one seed of it.
 
 /** How a seed went. */
 export interface SeedReport {

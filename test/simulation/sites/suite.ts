@@ -1,4 +1,4 @@
-// The simulation of a hub and its sites, as the doors run it.
+// The simulation of a hub and its sites, as `npm run sim` runs it.
 import { utf8Encode } from "#api/base/index.ts";
 import { sha256Hex } from "#api/meta/index.ts";
 import type { OdgmGroupSpec } from "#api/oaas/v1alpha1/index.ts";

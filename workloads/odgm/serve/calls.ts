@@ -168,7 +168,7 @@ export class Calls {
     return admit(this.#member.collections, this.#callers, call);
   }
 
-  /** Every case passes the door, either here or once per attempt in `#withRetries`. */
+  /** Every case is authorized, either here or once per attempt in `#withRetries`. */
   #handle(call: DataCall, respond: Responder): Cancel {
     switch (call.method) {
       case Method.GET:

@@ -56,7 +56,7 @@ export interface FileHost {
   /** See `blobOwnerOf`. */
   readonly issuer: string;
   readonly callers: Callers | undefined;
-  /** Answers a call of GET_VALUE that has passed the door. */
+  /** Answers a call of GET_VALUE that has been authorized. */
   readonly read: (call: DataCall, respond: Responder) => Cancel;
 }
 

@@ -76,7 +76,7 @@ export class ZenohServing {
 
   #declare(): void {
     // Zenoh carries no identity. Until the keys of a class that has just received rules are
-    // withdrawn, the door refuses its calls.
+    // withdrawn, authorize.ts refuses its calls.
     const { collections, gridClasses } = this.#host.member;
     const elsewhere = gridClasses.flatMap((one) => (one.withoutZenoh ? [one.collection] : []));
     const served = collections
