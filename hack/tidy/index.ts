@@ -13,6 +13,7 @@ import { checkLayers } from "./rules/layers.ts";
 import { checkLinks } from "./rules/links.ts";
 import { checkPackages, type PackageManifest } from "./rules/packages.ts";
 import { checkPlaces } from "./rules/places.ts";
+import { checkProducts } from "./rules/products.ts";
 import { checkSizes } from "./rules/sizes.ts";
 import { checkTwice } from "./rules/twice.ts";
 import { checkWords } from "./rules/words.ts";
@@ -49,6 +50,7 @@ export function checkFiles(
   return [
     ...checkDead(sources),
     ...checkLayers(sources),
+    ...checkProducts(sources),
     ...checkPackages(sources, manifest),
     ...checkCycles(sources),
     ...checkTwice(sources),

@@ -13,6 +13,7 @@ export interface Finding {
 /** Every rule; an exception names one of these. */
 export type RuleName =
   | "layers"
+  | "products"
   | "packages"
   | "cycles"
   | "twice"

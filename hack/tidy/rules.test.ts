@@ -99,14 +99,42 @@ describe("layers", () => {
       "workloads/odgm/a.ts": [
         'import { x } from "#operators/oaas/options.ts";',
         'import type { y } from "../gateway/y.ts";',
-        'export { z } from "../ost/z.ts";',
-        'const w = await import("../mds/w.ts");',
+        'export { z } from "../runner/z.ts";',
+        'const w = await import("../s3/w.ts");',
         'type V = import("../cli/v.ts").V;',
       ].join("\n"),
     });
     expect(findings.map((finding) => finding.split(" ")[0])).toEqual(
       [2, 3, 4, 5, 6].map((line) => `workloads/odgm/a.ts:${line}`),
     );
+  });
+});
+
+describe("products", () => {
+  const findingsOf = (from: string, to: string): readonly string[] =>
+    tidy({ [from]: `import type { B } from "#${to}";` });
+
+  it.each([
+    ["workloads/odgm/a.ts", "workloads/rawstor/index.ts", "OaaS may not import Rawstor"],
+    ["api/workload/oaas/a.ts", "api/rawstor/b.ts", "OaaS may not import Rawstor"],
+    ["workloads/ost/a.ts", "api/workload/oaas/b.ts", "Rawstor may not import OaaS"],
+    ["workloads/core/rawstor/a.ts", "workloads/core/grid/b.ts", "Rawstor may not import OaaS"],
+    ["api/rawstor/v1alpha1/ost-target.ts", "api/oaas/b.ts", "Rawstor may not import OaaS"],
+  ])("%s may not import %s", (from, to, message) => {
+    expect(findingsOf(from, to)).toEqual([`${from}:2 products: ${message} (${to})`]);
+  });
+
+  it.each([
+    ["workloads/ost/a.ts", "api/workload/rawstor/b.ts"],
+    ["workloads/ost/a.ts", "api/workload/host-port.ts"],
+    ["workloads/odgm/a.ts", "workloads/core/s3/b.ts"],
+    ["workloads/s3/a.ts", "workloads/core/grid/b.ts"],
+    ["workloads/s3/a.ts", "workloads/rawstor/index.ts"],
+    ["api/rawstor/v1alpha1/s3-store.ts", "api/oaas/b.ts"],
+    ["cli/a.ts", "api/rawstor/b.ts"],
+    ["workloads/ost/a.test.ts", "api/oaas/b.ts"],
+  ])("%s may import %s", (from, to) => {
+    expect(findingsOf(from, to)).toEqual([]);
   });
 });
 
