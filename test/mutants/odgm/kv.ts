@@ -48,7 +48,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
     file: `${FOLDER}/open.ts`,
     find: "  if (found.tail.hasFrames) await last?.file.truncate(offset);\n",
     replace: "  if (offset < 0) await last?.file.truncate(offset);\n",
-    killers: [inFaults("a torn tail is cut for good: what lay behind the tear never comes back")],
+    killers: [inFaults("a torn tail is truncated for good, so frames after the tear never reappear")],
   },
   {
     id: "damage-taken-for-a-torn-tail",

@@ -20,7 +20,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     file: RUN,
     find: "(mayBeDone && (isRepeatable || isKnown))",
     replace: "mayBeDone",
-    killers: [inRun("what may have been done and has no identity is never sent again")],
+    killers: [inRun("a call that may have been executed and has no identity is never sent again")],
   },
   {
     id: "doubt-forgotten",
@@ -29,7 +29,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     find: "    if (mayBeDone && !isRepeatable) this.#inDoubt = true;\n",
     replace: "",
     killers: [
-      inRun("what may have been done is not called undone because of what the next attempt says"),
+      inRun("a call that may have been executed keeps its unknown outcome when the next attempt is"),
     ],
   },
   {
@@ -39,7 +39,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     find: "    if (!needsTurn || this.#turn !== undefined) {",
     replace: "    if (!needsTurn) {",
     killers: [
-      inRun("what may have been done is sent again under the same identity after LINK_LOST"),
+      inRun("a call that may have been executed is sent again under the same identity after LINK_LOST"),
     ],
   },
   {
@@ -50,7 +50,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     replace: "      if (this.#again(true)) return;",
     killers: [
       inRun(
-        "what may have been done under a session that has expired meanwhile is not sent under another one",
+        "a call that may have been executed under a session that has expired meanwhile is not",
       ),
     ],
   },
@@ -68,7 +68,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     file: RUN,
     find: "    this.#turn?.end();\n  }",
     replace: "  }",
-    killers: [inRun("a session gives its number back when the write has ended, however it did")],
+    killers: [inRun("a session releases the write's sequence number when the write ends in any way")],
   },
   {
     id: "settled-too-far",
@@ -76,7 +76,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     file: "workloads/gateway/calls/sessions.ts",
     find: "  for (const sequence of session.unanswered) return sequence;\n",
     replace: "",
-    killers: [inSessions("client sessions settle only what has no unanswered write below")],
+    killers: [inSessions("client sessions settle only the numbers below the oldest unanswered write")],
   },
   {
     id: "fingerprint-without-values",

@@ -51,7 +51,7 @@ export const MERGE_MUTANTS: readonly Mutant[] = [
     file: WRITE,
     find: "  const id = own ?? `${stamp.node}@${stamp.time}`;",
     replace: "  const id = own ?? `${stamp.node}@`;",
-    killers: [inMerge("counter counts on after its tombstone is purged here and not yet there")],
+    killers: [inMerge("counter keeps counting when only one replica has purged its tombstone")],
   },
   {
     id: "map-write-stamps-everything",
@@ -114,7 +114,7 @@ export const MERGE_MUTANTS: readonly Mutant[] = [
     find: "      return all.reduce((a, b) => documents.merge(a, b));",
     replace: "      return all.reduce((a) => a);",
     killers: [
-      inMerge("document joins lives that began apart, and ends only the lives that were seen"),
+      inMerge("document merges documents created concurrently, and deletes only those it has seen"),
     ],
   },
 ];

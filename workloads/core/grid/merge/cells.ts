@@ -1,11 +1,11 @@
 // Cells: the mergeable values that entries of Mst objects are made of. Every kind is a join
-// semilattice, so replicas that have seen the same writes hold the same value in whatever order,
-// how often and over whomever the writes came. What is deleted stays as a tombstone until every
+// semilattice, so replicas that have seen the same writes hold the same value, regardless of the
+// order, repetition or route of those writes. A deleted value stays as a tombstone until every
 // member has acknowledged it (workloads/core/grid/mst/acks.ts).
 //
-// Sources: Shapiro et al., "A comprehensive study of CRDTs" (INRIA RR-7506) 3.1.3 PN-Counter,
-// 3.2.1 LWW-Register; Baquero et al., "The problem with embedded CRDT counters" (PaPoC 2016) for
-// counters that can be reset: what a reset has seen is recorded, not subtracted.
+// Sources: Shapiro et al., "A comprehensive study of CRDTs" (INRIA RR-7506) 3.1.3 PN-Counter, 3.2.1
+// LWW-Register; Baquero et al., "The problem with embedded CRDT counters" (PaPoC 2016) for counters
+// that can be reset: the increments that a reset has seen are recorded, not subtracted.
 //
 // | kind     | concurrent writes                     | delete                                  |
 // |----------|---------------------------------------|-----------------------------------------|
@@ -19,26 +19,26 @@ import { compareBytes } from "../store/index.ts";
 import type { Stamp } from "./stamp.ts";
 import { compareStamps } from "./stamp.ts";
 
-/** The last write wins. */
+/** A last-writer-wins register. */
 export interface RegisterCell {
   readonly kind: "register";
   readonly stamp: Stamp;
-  /** Undefined: a tombstone. */
+  /** Undefined if the register is a tombstone. */
   readonly value: Uint8Array | undefined;
 }
 
-/** The increments of one node since it first counted here. All counts only grow. */
+/** One node's share of a counter. All of its counts only grow. */
 export interface CounterPart {
-  /** Of the last change of this part, a reset included. */
+  /** The stamp of the last increment or reset of this part. */
   readonly stamp: Stamp;
   readonly plus: number;
   readonly minus: number;
-  /** How much of `plus` and `minus` resets have taken back. */
+  /** The amounts of `plus` and `minus` that resets have cancelled. */
   readonly basePlus: number;
   readonly baseMinus: number;
 }
 
-/** Sum of what every node has counted. Parts are keyed `<node>@<time of their first increment>`. */
+/** A counter: the sum of the parts of all nodes, keyed `<node>@<time of first increment>`. */
 export interface CounterCell {
   readonly kind: "counter";
   readonly parts: ReadonlyMap<string, CounterPart>;
@@ -50,11 +50,11 @@ export interface MapField {
   readonly value: Uint8Array | undefined;
 }
 
-/** A register per field. */
+/** A map with one last-writer-wins register per field. */
 export interface MapCell {
   readonly kind: "map";
   readonly fields: ReadonlyMap<string, MapField>;
-  /** Makes the map be there without fields: the last write of one that had none. */
+  /** The last write that set the map without any field. It lets an empty map exist. */
   readonly bare: MapField | undefined;
 }
 
@@ -70,22 +70,22 @@ export interface DocumentCell {
   readonly lives: ReadonlyMap<string, DocumentLife>;
 }
 
-/** Any cell. */
+/** A cell of any kind. */
 export type Cell = RegisterCell | CounterCell | MapCell | DocumentCell;
 /** The kinds of cells. */
 export type CellKind = Cell["kind"];
 
-/** What merging documents takes; workloads/odgm gives it Automerge. */
+/** The operations needed to merge documents. workloads/odgm implements them with Automerge. */
 export interface Documents {
-  /** Both histories joined; commutative, associative and idempotent up to {@link identity}. */
+  /** Joins both histories. Commutative, associative and idempotent up to {@link identity}. */
   merge(a: Uint8Array, b: Uint8Array): Uint8Array;
-  /** The same bytes for documents with the same history, however they are encoded. */
+  /** Returns equal bytes for documents with the same history, however they are encoded. */
   identity(document: Uint8Array): Uint8Array;
   /** Whether these bytes, which a client sent, are a document. */
   isValid(document: Uint8Array): boolean;
 }
 
-/** Counts stay exact below this. */
+/** The largest count that a number represents exactly. */
 export const COUNT_MAX = Number.MAX_SAFE_INTEGER;
 
 /** The join of two cells of one kind. */
@@ -122,7 +122,10 @@ export function registersOf({ fields, bare }: MapCell): readonly MapField[] {
   return bare === undefined ? [...fields.values()] : [...fields.values(), bare];
 }
 
-/** One stamp is one write; if damage made two of it, the bytes decide, a tombstone first. */
+/**
+ * Compares stamps. Only damage gives two values one stamp; then a tombstone wins, or else the
+ * greater bytes.
+ */
 function isLater(a: MapField, b: MapField): boolean {
   const order = compareStamps(a.stamp, b.stamp);
   if (order !== 0) return order > 0;
@@ -180,7 +183,7 @@ export function isLive(cell: Cell): boolean {
   }
 }
 
-/** The cell with everything that is seen of it deleted, under this stamp. */
+/** Returns the cell with all its visible values replaced by tombstones with this stamp. */
 export function endCell(cell: Cell, stamp: Stamp): Cell {
   switch (cell.kind) {
     case "register":
@@ -212,9 +215,9 @@ export function endCell(cell: Cell, stamp: Stamp): Cell {
   }
 }
 
-/** Whether resets have taken back all that this part counted. */
+/** Whether resets have cancelled all increments of this part. */
 export function isSpent(part: CounterPart): boolean {
-  // A part that counted up and down by the same amount still is a counter of zero.
+  // A part with equal increments and decrements is still visible, as a count of zero.
   return part.plus <= part.basePlus && part.minus <= part.baseMinus;
 }
 
@@ -238,8 +241,8 @@ export function latestStamp(cell: Cell): Stamp | undefined {
 }
 
 /**
- * The latest stamp of what a reader sees of the cell; undefined if that is nothing. Unlike
- * {@link latestStamp} it stays the same when tombstones are purged.
+ * The latest stamp among the cell's visible values; undefined if it has none. Unlike
+ * {@link latestStamp}, it stays the same when tombstones are purged.
  */
 export function latestLiveStamp(cell: Cell): Stamp | undefined {
   switch (cell.kind) {
@@ -270,12 +273,12 @@ export function purgeCell(cell: Cell, cutTime: number): Cell | undefined {
   return partsOnly(cell, ({ time }, isTombstone) => !isTombstone || time > cutTime);
 }
 
-/** What of the cell is stamped after `cutTime`, tombstone or not; undefined if nothing is. */
+/** The parts of the cell stamped after `cutTime`, including tombstones; undefined if none. */
 export function cellSince(cell: Cell, cutTime: number): Cell | undefined {
   return partsOnly(cell, ({ time }) => time > cutTime);
 }
 
-/** The same cell if every part passes; undefined if none does. */
+/** Filters the cell's parts. Returns the same cell if all pass, and undefined if none does. */
 function partsOnly(
   cell: Cell,
   passes: (stamp: Stamp, isTombstone: boolean) => boolean,
@@ -329,7 +332,7 @@ function partsOf(cell: Exclude<Cell, RegisterCell>): Iterable<{ readonly stamp: 
   return cell.kind === "map" ? registersOf(cell) : cell.lives.values();
 }
 
-/** What passes; undefined if everything does. */
+/** Filters a map by value. Returns undefined if no entry would be removed. */
 function keep<T>(
   all: ReadonlyMap<string, T>,
   passes: (value: T) => boolean,

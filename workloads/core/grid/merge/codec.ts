@@ -1,5 +1,5 @@
-// Bytes of an object's state, at rest and between members: protobuf fields in a canonical order, so
-// that the same state has the same bytes everywhere, and the digest that trees compare.
+// Encodes an object's state for storage and replication. Protobuf fields are written in a canonical
+// order, so that equal states have equal bytes and equal digests on every member.
 //
 //   object: 1 deletedAt | 2 existsAt | 3 modified | 4 cell, sorted by cell key
 //   stamp:  1 time | 2 node
@@ -19,17 +19,17 @@ import { cellKey, endKey, entryKeyOf } from "./object.ts";
 import type { Stamp } from "./stamp.ts";
 import { NODE_LENGTH_MAX } from "./stamp.ts";
 
-/** What is encoded is copied or used up before the next object is, so all share these bytes. */
+/** One shared buffer is enough: each encoding is copied or consumed before the next begins. */
 const SCRATCH = new WireWriter(4096);
 
-/** The canonical bytes. */
+/** Encodes the object in its canonical form. */
 export function encodeObject(state: ObjectState): Uint8Array {
   return encode(state, (bytes) => bytes).slice();
 }
 
 /**
- * What a digest is taken over: as {@link encodeObject}, with the identity of each document. A view
- * that the next call of either overwrites.
+ * The input of an object's digest: like {@link encodeObject}, but with each document replaced by
+ * its identity. The result is a view that the next call of either function overwrites.
  */
 export function digestInput(state: ObjectState, documents: Documents): Uint8Array {
   return encode(state, (bytes) => documents.identity(bytes));

@@ -1,7 +1,7 @@
-// Objects and entries that end by themselves. When they do stands in a register beside the cells,
-// under the stamp of the write that said so, and merges like every other. Then they are as if their
-// last write had deleted them: every replica that has the same writes makes the same of it, and a
-// write that was not heard of when an object ended is not undone.
+// Expiry of objects and entries. The expiry time (the "end") is stored in a register beside the
+// value cells, stamped by the write that set it, and merges like any other register. An expired
+// value is treated as if its last write had deleted it. Replicas with the same writes therefore
+// agree, and expiry does not undo a write that the replica had not yet received.
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 
 import type { Cell } from "./cells.ts";
@@ -11,17 +11,17 @@ import { entryKeyOf, isEndKey, normalise, objectExists } from "./object.ts";
 import type { Stamp } from "./stamp.ts";
 import { laterStamp, timeOfMs } from "./stamp.ts";
 
-/** The register that says when an object or entry that is written under this stamp ends. */
+/** Creates the register that holds the expiry time of an object or entry. */
 export function endRegister(stamp: Stamp, endMs: number): Cell {
   return { kind: "register", stamp, value: utf8Encode(String(endMs)) };
 }
 
 interface End {
   readonly cellKey: string;
-  /** Empty: the object. */
+  /** The key of the expiring entry; empty if the whole object expires. */
   readonly entryKey: string;
   readonly atMs: number;
-  /** Something is there that can end. */
+  /** Whether the entry or object still has a visible value that can expire. */
   readonly hasValue: boolean;
 }
 
@@ -37,7 +37,7 @@ function endsOf(state: ObjectState): readonly End[] {
   return ends;
 }
 
-/** When entries end, by their key, in milliseconds since the epoch. The empty key is the object. */
+/** Expiry times by entry key, in ms since the epoch. The empty key stands for the object. */
 export function endTimes(state: ObjectState): ReadonlyMap<string, number> {
   const ends = endsOf(state).filter((end) => end.hasValue);
   return new Map(ends.map(({ entryKey, atMs }) => [entryKey, atMs]));
@@ -52,7 +52,7 @@ function cellsOf(state: ObjectState, entryKey: string): readonly (readonly [stri
   return [...state.cells].filter(([key]) => entryKeyOf(key) === entryKey);
 }
 
-/** The last write of what an end is about, and of the end itself. */
+/** The latest stamp of the entry (or object), including that of its expiry register. */
 function lastOf(state: ObjectState, entryKey: string): Stamp {
   if (entryKey === "") return state.modified;
   let last: Stamp | undefined;
@@ -61,9 +61,9 @@ function lastOf(state: ObjectState, entryKey: string): Stamp {
 }
 
 /**
- * The first stamp time at which a cut that every member has acknowledged lets go of something by an
- * end; undefined: there is none. An end outlives what it is about until then: a count or an edit
- * that a deletion had not seen goes on, and has to end like the rest.
+ * The earliest cut time at which expiry lets a purge remove data; undefined if the object has no
+ * expiry register. The register is kept after a deletion until that cut is acknowledged, because a
+ * concurrent increment or edit survives the deletion and must still expire.
  */
 export function firstEndTime(state: ObjectState): number | undefined {
   const times = endsOf(state).map((end) =>
@@ -72,7 +72,7 @@ export function firstEndTime(state: ObjectState): number | undefined {
   return times.length === 0 ? undefined : times.reduce((a, b) => Math.min(a, b));
 }
 
-/** Ends of which nothing is left that they are about, as of such a cut. */
+/** Keys of the expiry registers whose entry has no value and no write after `cutTime`. */
 export function idleEnds(state: ObjectState, cutTime: number): ReadonlySet<string> {
   const idle = endsOf(state).filter(
     (end) => !end.hasValue && lastOf(state, end.entryKey).time <= cutTime,
@@ -80,17 +80,17 @@ export function idleEnds(state: ObjectState, cutTime: number): ReadonlySet<strin
   return new Set(idle.map(({ cellKey }) => cellKey));
 }
 
-/** What is left of an object when some of it has ended. */
+/** An object's cells after expiry has been applied. */
 export interface EndedCells {
-  /** With what has ended deleted, under the given stamp or that of its last write. */
+  /** Expired values are tombstones, with the given stamp or that of their last write. */
   readonly cells: Map<string, Cell>;
-  /** The object is not there any more. */
+  /** Whether the object itself has expired. */
   readonly isOver: boolean;
-  /** The last end, in stamp time. */
+  /** The latest expiry time that has passed, as a stamp time. */
   readonly lastTime: number;
 }
 
-/** The cells as of this wall-clock time; undefined: nothing has ended. */
+/** Applies expiry as of this wall-clock time. Returns undefined if no value has expired. */
 export function endedCells(
   state: ObjectState,
   nowMs: number,
@@ -110,8 +110,8 @@ export function endedCells(
 }
 
 /**
- * The object as a reader sees it at this wall-clock time; the same one if nothing has ended. Its
- * tombstones are as old as the values were.
+ * The object as a reader sees it at this wall-clock time; the same instance if no value has
+ * expired. The tombstone of an expired value keeps the stamp of the value's last write.
  */
 export function objectAsOf(state: ObjectState, nowMs: number): ObjectState {
   const { modified } = state;
@@ -119,7 +119,7 @@ export function objectAsOf(state: ObjectState, nowMs: number): ObjectState {
   if (ended === undefined) return state;
   const { cells, isOver, lastTime } = ended;
   if (isOver) return normalise({ deletedAt: modified, existsAt: undefined, modified, cells });
-  // The object has changed, and so does its version: to just before any write that can follow.
+  // Expiry changes the object, so raise its version to just below that of any later write.
   const changed = { time: lastTime - 1, node: modified.node };
   return { ...state, modified: laterStamp(modified, changed) ?? modified, cells };
 }

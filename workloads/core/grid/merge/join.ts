@@ -1,4 +1,4 @@
-// What two replicas know of an object, joined. Objects are a join semilattice like their cells:
+// Merges two replicas' states of an object. Objects are a join semilattice like their cells:
 // `mergeObjects` is commutative, associative and idempotent, which object.test.ts checks as
 // properties.
 import type { Documents } from "./cells.ts";
@@ -9,10 +9,9 @@ import { normalise } from "./object.ts";
 import { laterStamp, msOfTime } from "./stamp.ts";
 
 /**
- * The join of what two replicas know of one object. Data that had expired on one side when the
- * other was last written is expired first: the writing replica may have purged it and no longer
- * lists it. A stamp in the future does not tell when that was, so data that expires after
- * `latestMs` is kept.
+ * Joins two states of one object. Data that had expired on one side when the other was last written
+ * is expired first: the writing replica may have purged it and no longer lists it. A stamp in the
+ * future does not tell when that was, so data that expires after `latestMs` is kept.
  */
 export function mergeObjects(
   one: ObjectState,

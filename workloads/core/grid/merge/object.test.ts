@@ -42,7 +42,7 @@ function set(kind: CellKind, value: string, key = "k"): MergeWrite {
 
 const dropKey: MergeWrite = { kind: "mutate", sets: [], deletes: ["k"], create: false };
 
-/** What a reader sees; of a document its identity, because equal ones may differ in their bytes. */
+/** The visible entries. Documents are given by identity, since equal ones may differ in bytes. */
 function view(state: ObjectState): Record<string, string | undefined> {
   const entries = visibleEntries(state, wordDocuments).map(({ key, kind, value }) => {
     const shown = kind === "document" ? wordDocuments.identity(value) : value;
@@ -57,10 +57,10 @@ function merged(a: ObjectState, b: ObjectState): ObjectState {
   return one;
 }
 
-describe("kinds under one key", () => {
-  it("are chosen by what is seen of them: purging tombstones changes nothing", () => {
+describe("cells of several kinds under one key", () => {
+  it("are ranked by their visible values, so purging tombstones changes nothing", () => {
     const base = written(undefined, set("map", '{"f":1,"g":1}'), 10);
-    // The map and the register do not know of each other; the map's tombstone is the latest of all.
+    // The map and the register are written concurrently; the map's tombstone is the latest.
     const register = written(undefined, set("register", "r"), 20, "b");
     const state = join(written(base, set("map", '{"f":1}'), 30), register);
     const purged = purgeObject(state ?? base, 40);
@@ -102,7 +102,7 @@ describe("laws of the join", () => {
     );
   });
 
-  it("survives its bytes", () => {
+  it("is unchanged by encoding and decoding", () => {
     fc.assert(
       fc.property(anyHistory(2), (steps) => {
         for (const state of play(steps, 2).seen) {
@@ -116,7 +116,7 @@ describe("laws of the join", () => {
     );
   });
 
-  it("learns nothing from what is newer than a cut of the same object", () => {
+  it("changes nothing when an object is merged with its own part after a cut", () => {
     fc.assert(
       fc.property(anyHistory(3), fc.nat(250), (steps, cut) => {
         for (const state of play(steps, 3).seen) {
@@ -178,13 +178,13 @@ describe("register", () => {
 describe("counter", () => {
   const base = written(undefined, set("counter", "5"), 10);
 
-  it("counts what everybody adds at the same time", () => {
+  it("sums concurrent increments of all nodes", () => {
     const left = written(base, { kind: "add", key: "k", amount: 3 }, 20, "a");
     const right = written(base, { kind: "add", key: "k", amount: -1 }, 20, "b");
     expect(view(merged(left, right))).toEqual({ k: "7" });
   });
 
-  it("takes a plain set as the difference to what is seen", () => {
+  it("stores a set as the difference from the visible count", () => {
     const left = written(base, set("counter", "9"), 20, "a");
     const right = written(base, set("counter", "4"), 20, "b");
     expect(view(merged(left, right))).toEqual({ k: "8" });
@@ -197,7 +197,7 @@ describe("counter", () => {
     expect(view(merged(dropped, added))).toEqual({ k: "2" });
   });
 
-  it("counts on after its tombstone is purged here and not yet there", () => {
+  it("keeps counting when only one replica has purged its tombstone", () => {
     const dropped = written(base, dropKey, 20, "a");
     const purged = purgeObject(dropped, 20);
     const again = written(purged, { kind: "add", key: "k", amount: 1 }, 30, "a");
@@ -205,7 +205,7 @@ describe("counter", () => {
     expect(view(merged(again, there))).toEqual({ k: "2" });
   });
 
-  it("is there when it is set to zero", () => {
+  it("exists after it is set to zero", () => {
     expect(view(written(undefined, set("counter", "0"), 10))).toEqual({ k: "0" });
     expect(view(written(written(base, dropKey, 20), set("counter", "0"), 30))).toEqual({ k: "0" });
   });
@@ -230,7 +230,7 @@ describe("map", () => {
     expect(view(merged(left, right))).toEqual({ k: '{"a":9}' });
   });
 
-  it("without fields is there, until it or its object is deleted", () => {
+  it("exists without fields until it or its object is deleted", () => {
     const bare = written(undefined, set("map", "{}"), 10);
     expect(view(bare)).toEqual({ k: "{}" });
     const emptied = written(base, set("map", "{}"), 20);
@@ -256,7 +256,7 @@ describe("map", () => {
 });
 
 describe("document", () => {
-  it("joins lives that began apart, and ends only the lives that were seen", () => {
+  it("merges documents created concurrently, and deletes only those it has seen", () => {
     const left = written(undefined, set("document", "one"), 10, "a");
     const right = written(undefined, set("document", "two"), 11, "b");
     expect(view(merged(left, right))).toEqual({ k: "one,two" });
@@ -265,7 +265,7 @@ describe("document", () => {
 });
 
 describe("an entry that changes its kind", () => {
-  it("shows the new kind, and what is written there later", () => {
+  it("shows the new kind and later writes to it", () => {
     const text = written(undefined, set("register", "5"), 10);
     const counter = written(text, set("counter", "7"), 20);
     expect(view(counter)).toEqual({ k: "7" });
@@ -275,14 +275,14 @@ describe("an entry that changes its kind", () => {
 });
 
 describe("writes", () => {
-  it("change nothing where there is nothing", () => {
+  it("change nothing when they delete an absent object or entry", () => {
     const stamp = { time: 5, node: "a" };
     for (const write of [dropKey, { kind: "delete" }] as const) {
       expect(applyMergeWrite(undefined, write, stamp, wordDocuments).kind).toBe("unchanged");
     }
   });
 
-  it("make an object exist without entries, and leave it there without its last one", () => {
+  it("can create an empty object, and keep an object whose last entry is deleted", () => {
     const create: MergeWrite = { kind: "mutate", sets: [], deletes: [], create: true };
     expect(objectExists(written(undefined, create, 10))).toBe(true);
     const one = written(undefined, set("register", "x"), 10);
@@ -304,10 +304,10 @@ describe("writes", () => {
   });
 });
 
-describe("bytes that are no object", () => {
+describe("malformed object bytes", () => {
   const whole = encodeObject(written(undefined, set("map", '{"a":1}'), 10));
 
-  it("are rejected and never thrown at", () => {
+  it("are rejected without throwing", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const state = decodeObject(bytes);

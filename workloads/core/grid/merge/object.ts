@@ -7,13 +7,13 @@ import { isCovered } from "./stamp.ts";
 
 /** An object as one replica knows it. */
 export interface ObjectState {
-  /** Everything of kinds register and map stamped at or before it is gone. */
+  /** The last deletion. It removes all registers and map fields stamped at or before it. */
   readonly deletedAt: Stamp | undefined;
   /** Makes the object exist even without entries; always after `deletedAt`. */
   readonly existsAt: Stamp | undefined;
   /** The latest stamp of any write to the object, a purged tombstone's included. */
   readonly modified: Stamp;
-  /** By {@link cellKey}. No cell is empty, none is covered by `deletedAt`. */
+  /** Keyed by {@link cellKey}. No cell is empty or covered by `deletedAt`. */
   readonly cells: ReadonlyMap<string, Cell>;
 }
 
@@ -25,8 +25,8 @@ const KIND_LETTERS: Readonly<Record<CellKind, string>> = {
 };
 
 /**
- * Where the cell of an entry lies. Each kind has its own, so that cells of different kinds never
- * meet in a merge; a write removes what it sees of the other kinds.
+ * The key of an entry's cell. Each kind has its own prefix, so that cells of different kinds are
+ * never merged with each other; a write deletes the visible cells of the other kinds.
  */
 export function cellKey(kind: CellKind, entryKey: string): string {
   return KIND_LETTERS[kind] + entryKey;
@@ -34,12 +34,12 @@ export function cellKey(kind: CellKind, entryKey: string): string {
 
 const END_LETTER = "x";
 
-/** Where it stands when the entry ends by itself; of the empty key: when the object does. */
+/** The key of an entry's expiry register. The empty entry key stands for the object. */
 export function endKey(entryKey: string): string {
   return END_LETTER + entryKey;
 }
 
-/** Whether the cell is no value but says when one ends. */
+/** Whether the key is that of an expiry register rather than a value. */
 export function isEndKey(key: string): boolean {
   return key.startsWith(END_LETTER);
 }
@@ -49,13 +49,13 @@ export function entryKeyOf(key: string): string {
   return key.slice(1);
 }
 
-/** Drops what `deletedAt` covers; the result does not depend on when this is done. */
+/** Drops the values that `deletedAt` covers. The result does not depend on when this runs. */
 export function normalise(state: ObjectState): ObjectState {
   const { deletedAt } = state;
   if (deletedAt === undefined) return state;
   const cells = new Map<string, Cell>();
   for (const [key, cell] of state.cells) {
-    // What was counted unseen survives a deletion, and still ends when it was to end.
+    // Keep expiry registers: a concurrent increment survives the deletion and must expire.
     const left = isEndKey(key) ? cell : uncovered(cell, deletedAt);
     if (left !== undefined) cells.set(key, left);
   }
@@ -80,9 +80,9 @@ export function objectExists(state: ObjectState): boolean {
 }
 
 /**
- * Version of the object: a pure function of what was written to it, below 2^53, higher after every
- * write. 0 if it does not exist. Two replicas with the same writes have the same version; two
- * versions that are equal need not be the same object, therefore an ETag is version and digest.
+ * The object's version: a pure function of its writes, below 2^53 and higher after every write; 0
+ * if the object does not exist. Replicas with the same writes have the same version. Equal versions
+ * do not imply equal content, so an ETag contains both version and digest.
  */
 export function objectVersion(state: ObjectState | undefined): number {
   return state !== undefined && objectExists(state) ? state.modified.time : 0;

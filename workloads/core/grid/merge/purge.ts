@@ -1,4 +1,4 @@
-// What may be forgotten of an object once every member has acknowledged a cut.
+// Removes tombstones and expired values below a cut that every member has acknowledged.
 import type { Cell } from "./cells.ts";
 import { cellSince, earliestTombstone, purgeCell } from "./cells.ts";
 import { firstEndTime, idleEnds, objectAsOf } from "./ends.ts";
@@ -7,9 +7,9 @@ import type { Stamp } from "./stamp.ts";
 import { msOfTime } from "./stamp.ts";
 
 /**
- * The object without what ended, and tombstones that are stamped, at or below `cutTime`; undefined
- * if nothing is left of it. The same object if there is nothing to purge. Only for a cut that every
- * member has acknowledged.
+ * Removes the values that expired, and the tombstones that were stamped, at or before `cutTime`.
+ * Returns undefined if the object is then empty, and the same instance if there is nothing to
+ * purge. Every member must have acknowledged the cut.
  */
 export function purgeObject(stored: ObjectState, cutTime: number): ObjectState | undefined {
   const state = objectAsOf(stored, msOfTime(cutTime));
@@ -28,9 +28,9 @@ export function purgeObject(stored: ObjectState, cutTime: number): ObjectState |
 }
 
 /**
- * What of the object is stamped after `cutTime`; undefined if nothing is. Of a replica that may
- * have lost deletions this can be merged, with such a cut: what is older every other one has,
- * unless it was deleted.
+ * The part of the object stamped after `cutTime`; undefined if there is none. If every member has
+ * acknowledged the cut, this part is safe to merge even from a replica that may have missed
+ * deletions: the other replicas already hold all older data that was not deleted.
  */
 export function objectSince(state: ObjectState, cutTime: number): ObjectState | undefined {
   const since = (stamp: Stamp | undefined): Stamp | undefined =>

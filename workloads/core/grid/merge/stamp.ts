@@ -6,15 +6,15 @@
 export interface Stamp {
   /** Milliseconds since {@link STAMP_EPOCH_MS} times 4096, plus a count; below 2^53. */
   readonly time: number;
-  /** Whose write it is; one incarnation of one member. At most 64 characters. */
+  /** The writer: one incarnation of one member. At most 64 characters. */
   readonly node: string;
 }
 
 /** 2024-01-01T00:00:00Z; 41 bits of milliseconds from here reach the year 2093. */
 export const STAMP_EPOCH_MS = 1_704_067_200_000;
-/** Writes that one millisecond can name before the next one is borrowed. */
+/** Stamps per millisecond. Further writes use the stamps of the next millisecond. */
 export const STAMPS_PER_MS = 4096;
-/** Longest name of a node. */
+/** Maximum length of a node name. */
 export const NODE_LENGTH_MAX = 64;
 
 /** The first stamp time of a wall-clock millisecond; 0 before the epoch. */
@@ -34,7 +34,7 @@ export function compareStamps(a: Stamp, b: Stamp): number {
   return a.node < b.node ? -1 : 1;
 }
 
-/** The later one; an absent stamp is before every other. */
+/** The later of two stamps. An absent stamp counts as earlier than any other. */
 export function laterStamp(a: Stamp | undefined, b: Stamp | undefined): Stamp | undefined {
   if (a === undefined) return b;
   if (b === undefined) return a;

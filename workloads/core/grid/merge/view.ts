@@ -1,4 +1,4 @@
-// What a reader sees of an object: one value per entry, in the byte forms that writes take.
+// The reader's view of an object: one value per entry, in the same format that writes use.
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 
 import { compareText } from "../store/index.ts";
@@ -16,7 +16,7 @@ export interface VisibleEntry {
   readonly value: Uint8Array;
 }
 
-/** The visible entries, sorted by key. Of several kinds under one key the latest is seen. */
+/** The visible entries, sorted by key. If a key has cells of several kinds, the latest wins. */
 export function visibleEntries(state: ObjectState, documents: Documents): readonly VisibleEntry[] {
   const cells = new Map<string, Cell>();
   for (const [key, cell] of state.cells) {
@@ -31,7 +31,7 @@ export function visibleEntries(state: ObjectState, documents: Documents): readon
 }
 
 function isAfter(a: Cell, b: Cell): boolean {
-  // Of what is seen only: purging a tombstone must not change which kind that is.
+  // Compare visible values only: purging a tombstone must not change which kind wins.
   const [x, y] = [latestLiveStamp(a), latestLiveStamp(b)];
   if (x === undefined || y === undefined) return x !== undefined;
   const order = compareStamps(x, y);
@@ -65,7 +65,7 @@ function mapText(fields: ReadonlyMap<string, { readonly value: Uint8Array | unde
   return `{${parts.join(",")}}`;
 }
 
-/** Field values are JSON text; `applyMergeWrite` and the codec let nothing else in. */
+/** Field values are always JSON text, which `applyMergeWrite` and the codec both enforce. */
 function textOf(value: Uint8Array): string {
   const text = utf8Decode(value);
   assert(text !== undefined, "a field of a map is UTF-8");

@@ -1,5 +1,5 @@
-// Local writes: what one request makes of an object, under one stamp for all of it, so that the
-// request is atomic wherever it is merged.
+// Applies local writes. All changes of a request share one stamp, so that the request is atomic on
+// every replica that merges it.
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 
 import { compareBytes, compareText } from "../store/index.ts";
@@ -20,7 +20,7 @@ export interface EntrySet {
    * map: a JSON object; fields that are missing are deleted. document: bytes of the library.
    */
   readonly value: Uint8Array;
-  /** The entry ends so long after this write; absent: with the object. */
+  /** The entry's time to live; if absent, the entry lives as long as the object. */
   readonly ttlMs?: number | undefined;
 }
 
@@ -28,31 +28,31 @@ export interface EntrySet {
 export type MergeWrite =
   | {
       readonly kind: "mutate";
-      /** Of several with one key the last counts. */
+      /** If several sets have the same key, the last one wins. */
       readonly sets: readonly EntrySet[];
-      /** Entry keys, after the sets. */
+      /** Keys of the entries to delete, applied after the sets. */
       readonly deletes: readonly string[];
       /** Makes the object exist even if nothing is set. */
       readonly create: boolean;
-      /** The object ends so long after this write; absent: it does not end. */
+      /** The object's time to live; if absent, the object does not expire. */
       readonly ttlMs?: number | undefined;
     }
-  /** Adds to a counter; what replicas add at the same time all counts. */
+  /** Adds to a counter. Concurrent additions on different replicas are all counted. */
   | { readonly kind: "add"; readonly key: string; readonly amount: number }
   | { readonly kind: "delete" };
 
 /** The wall-clock times of a write, which differ only while the clock is in doubt. */
 export interface WriteTimes {
-  /** The write deletes what has expired by this time. */
+  /** The write deletes the values that have expired by this time. */
   readonly expiredMs: number;
   /** The write's own times to live begin at this time. */
   readonly beginsMs: number;
 }
 
-/** What a write comes to. */
+/** The result of a write. */
 export type MergeOutcome =
   | { readonly kind: "written"; readonly state: ObjectState }
-  /** Nothing changes: a delete of what is not there. */
+  /** The write changes nothing, for example because it deletes an absent entry. */
   | { readonly kind: "unchanged" }
   /** The value does not fit the entry's kind, or a count would leave the exact integers. */
   | { readonly kind: "invalid"; readonly key: string; readonly why: string };
@@ -72,7 +72,7 @@ export function applyMergeWrite(
   const isBehind = stored !== undefined && compareStamps(stored.modified, issued) >= 0;
   const stamp = isBehind ? { time: stored.modified.time + 1, node: issued.node } : issued;
   const base = stored ?? { deletedAt: undefined, existsAt: undefined, cells: new Map() };
-  // What has ended by now is deleted by this very write.
+  // Values that have expired are deleted under this write's stamp.
   const ended = stored && endedCells(stored, expiredMs, stamp);
   const cells = ended?.cells ?? new Map(base.cells);
   const draft: Draft = { cells, stamp, beginsMs, documents, changed: false };
@@ -127,7 +127,7 @@ function mutate(
   return undefined;
 }
 
-/** A write that says nothing of an end takes back what an earlier one said. */
+/** Sets the expiry time. A write without a time to live clears an earlier one. */
 function setEnd(draft: Draft, entryKey: string, ttlMs: number | undefined): void {
   const key = endKey(entryKey);
   const known = draft.cells.get(key);
@@ -203,7 +203,7 @@ function count(draft: Draft, entryKey: string, delta: number): Failure | undefin
     .pop();
   const id = own ?? `${stamp.node}@${stamp.time}`;
   const part = cell.parts.get(id) ?? { plus: 0, minus: 0, basePlus: 0, baseMinus: 0 };
-  // Setting zero on an absent counter must leave something to see.
+  // Setting an absent counter to zero counts +1 and -1, so that the counter becomes visible.
   const isNew = !isLive(cell) && delta === 0;
   const plus = part.plus + Math.max(delta, 0) + (isNew ? 1 : 0);
   const minus = part.minus + Math.max(-delta, 0) + (isNew ? 1 : 0);
