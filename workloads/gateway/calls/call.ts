@@ -1,4 +1,4 @@
-// A call on its way through the gateway.
+// Types that describe a call inside the gateway.
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import type { CallHeaders } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
@@ -7,24 +7,24 @@ import type { Admission, Intent } from "../access/guard.ts";
 import type { ClassSubject } from "../routing/find-class.ts";
 import type { CallSubject } from "../routing/resolve.ts";
 
-/** A call as an edge hands it over. `request` names the subject's partition, or 0 without one. */
+/** A call as a protocol edge passes it in. `request` names the subject's partition, or else 0. */
 export interface GatewayCall extends CallSubject {
   readonly request: Uint8Array;
-  /** undefined = the caller said nothing: the function's own time, else the gateway's default. */
+  /** The caller's timeout. If undefined, the function's or else the gateway's applies. */
   readonly timeoutMs: number | undefined;
-  /** What the caller says beside the request; absent = nothing. */
+  /** The metadata that the caller sent with the request, if any. */
   readonly headers?: CallHeaders | undefined;
   /** A run of a watched method. It keeps its watch option, which an outside call would lose. */
   readonly isWatch?: boolean;
-  /** It does not wait for the end of an election or a restart, because its sender will retry. */
+  /** Set if the sender retries, so the call need not wait for an election or a restart. */
   readonly isImpatient?: boolean;
 }
 
-/** What goes with the last reply beside its response. */
+/** Metadata that accompanies the last reply. */
 export interface ReplyAbout {
-  /** The caller's session with this write in it. */
+  /** The caller's session token, updated to include this write. */
   readonly sessionToken?: string | undefined;
-  /** The answer that the same request had before. */
+  /** Set if the response is the stored result of an earlier, identical request. */
   readonly repeated?: boolean | undefined;
 }
 
@@ -48,12 +48,12 @@ export interface CallHead extends Intent {
   readonly peerAddress: string;
 }
 
-/** Whatever carries calls out. */
+/** Executes calls on behalf of the gateway's protocol edges. */
 export interface Caller {
-  /** Asks the guard. A call of a protected class needs the pass that this returns. */
+  /** Checks access. A call of a protected class needs the pass that this returns. */
   admit(head: CallHead): Admission | Promise<Admission>;
-  /** Starts a call; answers how to cancel it (the sink hears nothing after that). */
+  /** Starts a call and returns a function that cancels it. The sink is not called after that. */
   call(call: GatewayCall, sink: CallSink): () => void;
-  /** The id rule of the class that a caller with this credential means. */
+  /** The object id rule of the class, which is looked up with the caller's credential. */
   objectIdsOf(subject: ClassSubject, credential: string | undefined): ObjectIds;
 }

@@ -20,12 +20,12 @@ function passed(given: Readonly<Record<string, string>>, isClass: boolean) {
   return passedHeaders(read, isClass) ?? {};
 }
 
-it("a class keeps parent, owner, origin and seal", () => {
+it("a call from a class keeps its parent, owner, origin and seal headers", () => {
   expect(passed(GIVEN, true)).toEqual(GIVEN);
   expect(sealOf(GIVEN)).toEqual({ reason: "CALL_CYCLE", message: '"ü" waits \ufffd' });
 });
 
-it("a client loses them", () => {
+it("a call from a client loses the headers that are reserved for classes", () => {
   expect(passed(GIVEN, false)).toEqual({ tracestate: "vendor=1" });
 });
 

@@ -1,5 +1,5 @@
-// What only classes may do, whatever their package: name a parent, an owner or an origin, seal a
-// key, and ask the leader of a partition.
+// Privileges that classes of any package have and clients lack: naming a parent, an owner or an
+// origin, sealing a key, and querying the leader of a partition.
 import { RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
 import { SEAL_HEADER, SEALED_PREFIX } from "#workloads/core/grid/call-metadata/index.ts";
 import { withoutParent } from "#workloads/core/grid/turns/index.ts";
@@ -17,7 +17,7 @@ export const FOR_CLASSES_ONLY: CallFault = {
   message: "oaas.Leaders needs the credential of a class in x-oprc-caller",
 };
 
-/** Whether a class calls. Without certificates, callers cannot be told apart and all count. */
+/** Whether the caller is a class. Without certificates, every caller counts as one. */
 export function isFromClass(
   { caller }: GatewayCall,
   { callerOf }: Pick<DispatcherOptions, "callerOf">,
@@ -25,7 +25,7 @@ export function isFromClass(
   return caller?.isTrusted ?? callerOf === undefined;
 }
 
-/** The call of a class, marked if it is a seal. */
+/** Sets `isSeal` on a call from a class if the call seals an idempotency key. */
 export function asClassCall(call: GatewayCall): GatewayCall {
   const isSeal =
     isInvocation(call.method) &&
@@ -34,7 +34,7 @@ export function asClassCall(call: GatewayCall): GatewayCall {
   return isSeal ? { ...call, isSeal } : call;
 }
 
-/** The request that a member gets. */
+/** The request to send to a member. A seal gets a prefix on its function name. */
 export function passedRequest({
   request,
   fn,
@@ -43,7 +43,7 @@ export function passedRequest({
   return isSeal === true ? withFunction(request, SEALED_PREFIX + fn) : request;
 }
 
-/** The headers that go on with a call, to a member or a function. */
+/** The headers to forward to a member or a function. */
 export function passedHeaders(
   { headers }: Pick<GatewayCall, "headers">,
   isClass: boolean,

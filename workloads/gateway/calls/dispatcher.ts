@@ -30,9 +30,8 @@ import type { Wanted } from "./sessions.ts";
 import { ClientSessions } from "./sessions.ts";
 
 /**
- * Carries calls to where they belong: resolves them and sends them to the members' links or the
- * functions. What one call does over all its attempts is run.ts. Callbacks instead of promises:
- * this is the hot path.
+ * Routes each call and sends it to a member's link or to a function. Retries are handled in run.ts.
+ * This is the hot path, so it uses callbacks instead of promises.
  */
 export class Dispatcher implements Caller {
   readonly options: DispatcherOptions;
@@ -54,22 +53,22 @@ export class Dispatcher implements Caller {
     return this.guard.admit(this.routeOf({ cls, namespace, caller }), head, presented);
   }
 
-  /** The class that a call means now; undefined if there is none. */
+  /** The current route of the call's class; undefined if the class is unknown. */
   routeOf(subject: ClassSubject): ClassRoute | undefined {
     const { targets } = this.options;
     return targets.kind === "routed" ? findClass(targets.routes, subject) : undefined;
   }
 
-  /** Where a call would go now. */
+  /** Resolves a call's destination from the current routing table. */
   resolve(subject: CallSubject): Destination {
     const { targets, hash } = this.options;
     if (targets.kind === "routed") return resolveCall(targets.routes, subject, hash);
     return resolveStandalone(targets, subject);
   }
 
-  /** Where a client's call would go now, given the credential in its headers. */
+  /** Resolves the destination of a client's call, using the credential in its headers. */
   destinationOf(call: GatewayCall): Destination {
-    return this.resolve(named(call, this.options.callerOf));
+    return this.resolve(identified(call, this.options.callerOf));
   }
 
   /** The fault as the caller of this call may see it. */
@@ -79,23 +78,23 @@ export class Dispatcher implements Caller {
     return { ...fault, message: shownMessage(fault, call, this.guard.audit) };
   }
 
-  /** Starts a call that no client has made, and that the metrics of calls leave out. */
+  /** Starts a call of the gateway itself, which the call metrics leave out. */
   callForItself(call: GatewayCall, sink: CallSink): () => void {
     return this.#run(call, sink, undefined);
   }
 
-  /** Passes a question of a class on to a leader. No rule or rate limit applies to it. */
+  /** Forwards a query from a class to a partition's leader, without access rules or rate limits. */
   askLeader(call: GatewayCall, sink: CallSink): () => void {
-    const known = named(call, this.options.callerOf);
+    const known = identified(call, this.options.callerOf);
     if (isFromClass(known, this.options)) return this.callForItself(known, sink);
     sink.fail(FOR_CLASSES_ONLY);
     return () => undefined;
   }
 
-  /** Starts a call; answers how to cancel it (the sink hears nothing after that). */
+  /** Starts a call and returns a function that cancels it. The sink is not called after that. */
   call(call: GatewayCall, sink: CallSink): () => void {
     const { callerOf, onCall } = this.options;
-    const known = this.#asDurable(this.#withFunction(named(call, callerOf)));
+    const known = this.#asDurable(this.#withFunction(identified(call, callerOf)));
     const whole = isFromClass(known, this.options) ? asClassCall(known) : known;
     if (call.pass?.outside === undefined) return this.#run(whole, sink, onCall);
     return startOutside(whole, sink, this.guard.audit, (confined, filtered) =>
@@ -113,7 +112,9 @@ export class Dispatcher implements Caller {
 
   #callerOf(credential: string | undefined): CallingClass | undefined {
     const { callerOf } = this.options;
-    return credential === undefined ? undefined : callerOf && (callerOf(credential) ?? STRANGER);
+    return credential === undefined
+      ? undefined
+      : callerOf && (callerOf(credential) ?? UNKNOWN_CALLER);
   }
 
   #run(call: GatewayCall, sink: CallSink, onCall: DispatcherOptions["onCall"]): () => void {
@@ -122,7 +123,7 @@ export class Dispatcher implements Caller {
     return () => run.cancel();
   }
 
-  /** A call that names no function is one of the default of its class. */
+  /** Fills in the class's default function if the call names none. */
   #withFunction(call: GatewayCall): GatewayCall {
     const { targets } = this.options;
     if (call.fn !== "" || !isInvocation(call.method) || targets.kind !== "routed") return call;
@@ -130,7 +131,7 @@ export class Dispatcher implements Caller {
     return fn === "" ? call : { ...call, fn, request: withFunction(call.request, fn) };
   }
 
-  /** A call of a durable function gets a key, under which it is retried and its result is found. */
+  /** Gives a durable call an idempotency key, which identifies its retries and its result. */
   #asDurable(call: GatewayCall): GatewayCall {
     const { targets } = this.options;
     if (!isInvocation(call.method) || targets.kind !== "routed") return call;
@@ -149,7 +150,7 @@ export class Dispatcher implements Caller {
     return this.options.members.isAway(address, identity);
   }
 
-  /** Sends a call to one member, without routing or retry. Answers how to cancel it. */
+  /** Sends a call to one member, without routing or retry. Returns a function that cancels it. */
   send(member: MemberAddress, call: StreamCall, onReply: (reply: WireReply) => void): () => void {
     const link = this.options.members.get(member.address, member.identity);
     if (typeof link === "string") {
@@ -188,7 +189,7 @@ export class Dispatcher implements Caller {
     this.callForItself(call, { reply: () => done(undefined), fail: done });
   }
 
-  /** Every member that owns something, once; with `open`, only those of open classes. */
+  /** Lists each member that owns a partition once; with `open`, only those of open classes. */
   members(of: "open" | "all"): readonly MemberAddress[] {
     const { targets } = this.options;
     if (targets.kind === "standalone") return [{ address: targets.address, identity: "" }];
@@ -206,19 +207,19 @@ export class Dispatcher implements Caller {
   }
 }
 
-/** A function whose credential is too old, or no credential: its namespace is not known. */
-const STRANGER = { cls: "an unknown class", namespace: "", isTrusted: false };
+/** Stands for a caller whose credential is expired or invalid, so its namespace is unknown. */
+const UNKNOWN_CALLER = { cls: "an unknown class", namespace: "", isTrusted: false };
 
 /**
- * The call with its caller's identity. An invocation that is remembered is found by its id. An
- * asynchronous one gets its id here, so that it can be retried.
+ * Adds the caller's identity and the invocation id to a call. The id is the idempotency key; an
+ * asynchronous invocation without a key gets a random one, so that it can be retried.
  */
-function named(anyCall: GatewayCall, callerOf: DispatcherOptions["callerOf"]): GatewayCall {
+function identified(anyCall: GatewayCall, callerOf: DispatcherOptions["callerOf"]): GatewayCall {
   const { headers } = anyCall;
   if (headers === undefined) return anyCall;
   const { respondAsync, idempotencyKey, caller } = headers;
-  const isTold = caller !== undefined && callerOf !== undefined;
-  const call = isTold ? { ...anyCall, caller: callerOf(caller) ?? STRANGER } : anyCall;
+  const hasCredential = caller !== undefined && callerOf !== undefined;
+  const call = hasCredential ? { ...anyCall, caller: callerOf(caller) ?? UNKNOWN_CALLER } : anyCall;
   if (!isInvocation(call.method)) return call;
   if (idempotencyKey !== undefined) return { ...call, invocation: idempotencyKey };
   if (!respondAsync) return call;

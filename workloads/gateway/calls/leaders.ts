@@ -1,7 +1,7 @@
 // The last reported leader of each partition. Only a hint: a member that does not lead names the
 // leader, so a stale entry costs one more hop.
 
-/** Partitions that are remembered; beyond, those longest unused are forgotten. */
+/** Maximum number of cached leaders. Beyond it, the oldest entry is evicted. */
 const PARTITIONS_MAX = 65_536;
 
 /** Addresses of leaders by class and partition. */
@@ -13,13 +13,13 @@ export class Leaders {
     this.#partitionsMax = partitionsMax;
   }
 
-  /** The link of the member that led the partition last. */
+  /** The link address of the partition's last known leader. */
   get(cls: string, partition: number): string | undefined {
     if (this.#addresses.size === 0) return undefined;
     return this.#addresses.get(keyOf(cls, partition));
   }
 
-  /** It answered as leader, or another member said that it leads. */
+  /** Records the leader, after it has answered as leader or another member has named it. */
   remember(cls: string, partition: number, address: string): void {
     const key = keyOf(cls, partition);
     if (this.#addresses.get(key) === address) return;
@@ -32,7 +32,7 @@ export class Leaders {
     }
   }
 
-  /** The member at this address could not be reached, or does not lead. */
+  /** Drops the cached leader if it is this address, which was unreachable or is not the leader. */
   forget(cls: string, partition: number, address: string): void {
     const key = keyOf(cls, partition);
     if (this.#addresses.get(key) === address) this.#addresses.delete(key);

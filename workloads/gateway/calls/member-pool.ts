@@ -8,10 +8,10 @@ export type LinkSecurity =
   | { readonly kind: "tls"; readonly folder: TlsFolder }
   | { readonly kind: "plaintext"; readonly service: "Link" | "DataStream" };
 
-/** Calls in flight on one link; beyond, OVERLOADED. */
+/** Maximum number of calls in flight on one link. Further calls fail with OVERLOADED. */
 export const MEMBER_CALLS_MAX = 8192;
 
-/** No longer than a group needs for another leader. */
+/** Silence after which a link counts as unresponsive; at most the time of a leader election. */
 const SILENT_MS = 1_000;
 const IDLE_MAX_MS = 300_000;
 const SWEEP_MS = 30_000;
@@ -25,7 +25,7 @@ interface Member {
 export class MemberPool {
   readonly #security: LinkSecurity;
   readonly #log: Logger;
-  /** By identity and address. */
+  /** Links, keyed by the member's identity and then by its address. */
   readonly #members = new Map<string, Map<string, Member>>();
   readonly #sweeper: NodeJS.Timeout;
 
@@ -36,14 +36,14 @@ export class MemberPool {
     this.#sweeper.unref();
   }
 
-  /** Links that are open or opening. */
+  /** The number of links that are open or opening. */
   get size(): number {
     let count = 0;
     for (const members of this.#members.values()) count += members.size;
     return count;
   }
 
-  /** The link to this address, or why there must not be one. */
+  /** Returns the link to this address, or a message that explains why it is refused. */
   get(address: string, identity: string): StreamClient | string {
     const known = this.#members.get(identity)?.get(address);
     if (known !== undefined) {
@@ -58,7 +58,7 @@ export class MemberPool {
     return made;
   }
 
-  /** A call to this member would wait for a connection; see `StreamClient.isAway`. */
+  /** Whether a call to this member would wait for a connection; see `StreamClient.isAway`. */
   isAway(address: string, identity: string): boolean {
     return this.#members.get(identity)?.get(address)?.client.isAway ?? false;
   }

@@ -1,4 +1,4 @@
-// What the gateway's calls work with.
+// The dependencies and settings of the dispatcher.
 import type { Hasher } from "#api/base/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import type { FunctionPool } from "#workloads/platform/functions/index.ts";
@@ -10,15 +10,15 @@ import type { Routes } from "../routing/table.ts";
 import type { MemberPool } from "./member-pool.ts";
 import type { RetryOptions } from "./retries.ts";
 
-/** A member that can be asked directly. */
+/** The address and identity of a member that the gateway can call directly. */
 export interface MemberAddress {
   readonly address: string;
   readonly identity: string;
-  /** Of its class, as far as it is known. */
+  /** The namespace of the member's class, if known. */
   readonly namespace?: string;
 }
 
-/** Where calls go: a table, or one odgm for everything. */
+/** The destinations of calls: a routing table, or a single odgm for all calls. */
 export type Targets =
   | { readonly kind: "routed"; readonly routes: Routes }
   | {
@@ -26,33 +26,34 @@ export type Targets =
       readonly address: string;
     };
 
-/** Hears of the end of one call, by one of the two. */
+/** Observes the end of one call. Exactly one of the two methods is called. */
 export interface CallWatch {
-  /** Its caller gets the last answer now: a fault, or else this response. */
+  /** Called when the caller gets the final answer: the fault if defined, else the response. */
   answered(fault: CallFault | undefined, response: Uint8Array, seconds: number): void;
-  /** Its caller has gone before. */
+  /** Called when the caller cancels before the final answer. */
   left(seconds: number): void;
 }
 
-/** What the dispatcher works with. */
+/** The dependencies and settings of a dispatcher. */
 export interface DispatcherOptions extends RetryOptions, GuardOptions {
   readonly targets: Targets;
   readonly members: MemberPool;
   readonly functions: FunctionPool;
   readonly hash: Hasher;
-  /** Time of a call if neither the caller nor the function says otherwise. */
+  /** The timeout of a call for which neither the caller nor the function sets one. */
   readonly requestTimeoutMs: number;
-  /** The caller that a credential names; undefined: it is worth nothing here. */
+  /** Returns the caller that a credential names; undefined if the credential is not valid here. */
   readonly callerOf?: (credential: string) => Caller | undefined;
   /**
-   * The credential that says that functions of this class call. `isForProtected`: its recipient is
-   * of the same protected package. Other recipients get none for a protected class.
+   * Issues the credential that identifies this class as the caller. `isForProtected` means that the
+   * recipient belongs to the same protected package; other recipients get no credential for a
+   * protected class.
    */
   readonly credentialOf?: (
     cls: string,
     namespace: string,
     isForProtected: boolean,
   ) => string | undefined;
-  /** Told of every call of an edge as it begins. */
+  /** Called at the start of every call that arrives through a protocol edge. */
   readonly onCall?: (call: CallSubject) => CallWatch;
 }

@@ -1,24 +1,24 @@
-// When a call is sent again: after a pause that grows, as long as there are attempts and time. What
-// passes by itself, as the start of a member or an election, is waited for until the deadline.
+// Retries a call with growing backoff while attempts and time remain. After a transient failure,
+// such as a member's restart or an election, it retries until the deadline.
 import { backoffMs } from "#api/base/index.ts";
 import type { ByteBudget } from "#workloads/platform/bytes/index.ts";
 
-/** How often and after how long. */
+/** The retry policy. */
 export interface RetryOptions {
-  /** For what waiting alone does not mend. */
+  /** Maximum number of retries after a failure that is not transient. */
   readonly retryAttempts: number;
   readonly retryBackoffMs: number;
   /** Uniform in [0, 1); spreads retries. */
   readonly random?: () => number;
-  /** Told of every further attempt. */
+  /** Called for every retry. */
   readonly onRetry?: () => void;
-  /** Requests that wait for what passes; those for which there is no room do not. */
+  /** Memory for calls that wait out a transient failure. The others get only `retryAttempts`. */
   readonly waiting: ByteBudget;
 }
 
-/** What passes is asked for this often at least. */
+/** The longest backoff after a transient failure. */
 const PASSING_BACKOFF_MAX_MS = 250;
-/** What a call costs beside its request. */
+/** The estimated memory of a waiting call, in addition to its request. */
 const CALL_BYTES = 4_096;
 
 /** The attempts of one call. */
@@ -34,7 +34,7 @@ export class Retries {
     this.#requestBytes = requestBytes;
   }
 
-  /** Calls `start` after a pause; false: there is no attempt left, no time or no room. */
+  /** Schedules `start` after a backoff. Returns false if attempts, time or memory are used up. */
   again(endsAtMs: number, isPassing: boolean, start: () => void): boolean {
     const { retryAttempts, retryBackoffMs, random, onRetry, waiting } = this.#options;
     const mayWait = isPassing && this.#hasRoom(waiting);
@@ -48,7 +48,7 @@ export class Retries {
     return true;
   }
 
-  /** The call has ended. */
+  /** Cancels a scheduled retry and releases the call's share of the waiting budget. */
   end(): void {
     if (this.#timer !== undefined) clearTimeout(this.#timer);
     this.#free?.();

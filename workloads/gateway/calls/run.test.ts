@@ -30,7 +30,7 @@ const SITE_MEMBERS = new Map<string, SiteMember>(
   MEMBERS.map((address) => [address, { identity: address, distance: address === "b:1" ? 0 : 2 }]),
 );
 
-/** What members say, one after the other; the last is said again and again. */
+/** Runs a call against scripted replies of the members. The last reply repeats. */
 function play(options: {
   readonly says: readonly Said[];
   readonly method?: Method;
@@ -43,19 +43,19 @@ function play(options: {
   readonly replicas?: readonly string[];
   /** Members that are not connected. */
   readonly away?: readonly string[];
-  /** Who owns the slot since it has moved to partition 1. */
+  /** The member that owns the slot after it has moved to partition 1. */
   readonly newOwner?: string;
-  /** The name of all members together. */
+  /** The address that resolves to any member. */
   readonly any?: string;
-  /** Nobody answers when a session is asked for. */
+  /** Requests to open a session get no reply. */
   readonly isMute?: boolean;
-  /** Room for calls that wait. */
+  /** The memory budget for waiting calls. */
   readonly waitingBytesMax?: number;
   /** "b:1" is in the gateway's site, the others are in other clusters. */
   readonly hasSites?: boolean;
-  /** What the routing table gives once an attempt was sent. */
+  /** The fault that the routing table returns after the first attempt. */
   readonly laterRoute?: CallFault;
-  /** Who calls. Without it the gateway has no certificates. */
+  /** The caller. If absent, the gateway has no certificates. */
   readonly from?: "a class" | "a stranger" | "a client";
 }) {
   const { says, method = Method.SET, headers, hasLeader = true, away = [] } = options;
@@ -85,7 +85,7 @@ function play(options: {
   };
   let names = 0;
   const host: RunHost = {
-    // Functions and members are the scripted `send`; nothing else of the options is reached.
+    // The scripted `send` replaces functions and members; no other option is used.
     options: {
       requestTimeoutMs: options.timeoutMs ?? 5_000,
       retryAttempts: 2,
@@ -196,7 +196,7 @@ describe("a hint", () => {
     expect(read.host.leaders.get("p.C", 0)).toBe("b:1");
   });
 
-  it("that leads in circles does not", () => {
+  it("is not followed endlessly in a circle", () => {
     const says = Array.from({ length: 400 }, (_, at): Said => ({
       leads: MEMBERS[(at + 1) % 3] ?? "",
     }));
@@ -231,19 +231,19 @@ describe("with several sites", () => {
   });
 });
 
-describe("whoever counts calls", () => {
+describe("the call observer", () => {
   it.each<[string, readonly Said[]]>([
     ["went well", ["ok"]],
     ["went well at last", ["LINK_DOWN", "ok"]],
     ["failed", ["KEY_REUSED"]],
-  ])("is told once what the caller hears of one that %s", (_how, says) => {
+  ])("gets the caller's answer once for a call that %s", (_how, says) => {
     const { ends, counted } = play({ says });
     expect(counted).toHaveLength(1);
     expect(counted).toEqual(ends);
   });
 });
 
-describe("what was surely not done", () => {
+describe("a call that was certainly not executed", () => {
   it("is tried at the other members until one takes it", () => {
     const says: readonly Said[] = ["NO_LEADER", "SHARD_NOT_READY", "LINK_DOWN", "NO_LEADER", "ok"];
     const { sent, ends } = play({ says });
@@ -251,14 +251,14 @@ describe("what was surely not done", () => {
     expect(ends).toEqual(["ok"]);
   });
 
-  it("is tried at the same member while the slot is on its way there", () => {
+  it("is retried at the same member while the slot is moving there", () => {
     const says: readonly Said[] = [...Array<Said>(5).fill("SLOT_MOVING"), "ok"];
     const { sent, ends } = play({ says, hasLeader: false });
     expect(sent.map(({ address }) => address)).toEqual(Array(6).fill("a:1"));
     expect(ends).toEqual(["ok"]);
   });
 
-  it("is given up at the deadline, and said to be so", () => {
+  it("fails at the deadline as not executed", () => {
     const { ends } = play({ says: ["NO_LEADER"], timeoutMs: 1_000 });
     expect(ends.map(reasonOf)).toEqual(["NO_LEADER"]);
   });
@@ -269,7 +269,7 @@ describe("what was surely not done", () => {
     expect([sent.length, ends.map(reasonOf)]).toEqual([1, ["DEADLINE_EXCEEDED"]]);
   });
 
-  it("is told as the members said it, not as who could not be reached", () => {
+  it("reports the members' refusal rather than a connection failure", () => {
     const { ends } = play({ says: ["NO_LEADER", "LINK_DOWN"], timeoutMs: 1_000 });
     expect(ends).toMatchObject([{ reason: "NO_LEADER", message: "says NO_LEADER" }]);
     const lost = play({ says: ["NO_LEADER", "LINK_LOST"], method: Method.GET, timeoutMs: 1_000 });
@@ -278,7 +278,7 @@ describe("what was surely not done", () => {
     expect(silent.map(reasonOf)).toEqual(["LINK_DOWN"]);
   });
 
-  it("is a write that gets no session, because only a leader gives one", () => {
+  it("includes a write that gets no session because there is no leader", () => {
     const { sent, ends } = play({ says: ["ok"], isMute: true, timeoutMs: 1_000 });
     expect([sent, ends.map(reasonOf)]).toEqual([[], ["NO_LEADER"]]);
   });
@@ -297,52 +297,52 @@ describe("what was surely not done", () => {
     },
   );
 
-  it("does not wait where calls that wait have taken their memory", () => {
+  it("does not wait once the memory budget for waiting calls is used up", () => {
     const { sent, ends } = play({ says: ["LINK_DOWN"], hasLeader: false, waitingBytesMax: 100 });
     expect([sent.length, ends.map(reasonOf)]).toEqual([3, ["LINK_DOWN"]]);
   });
 });
 
-describe("a member that is away", () => {
-  it("is not waited for while another one is there", () => {
+describe("a disconnected member", () => {
+  it("is not waited for while another member is connected", () => {
     const { sent } = play({ says: ["NO_LEADER", "NO_LEADER", "ok"], away: ["a:1"] });
     expect(sent.map(({ address }) => address)).toEqual(["b:1", "c:1", "b:1"]);
   });
 
-  it("is not believed to lead by whoever has not noticed", () => {
+  it("is ignored when a stale hint names it as leader", () => {
     const says = [{ leads: "a:1" }, "NO_LEADER", { leads: "c:1" }, "ok"] as const;
     const { sent, ends, host } = play({ says, away: ["a:1"] });
     expect(sent.map(({ address }) => address)).toEqual(["b:1", "c:1", "b:1", "c:1"]);
     expect([ends, host.leaders.get("p.C", 0)]).toEqual([["ok"], "c:1"]);
   });
 
-  it("may be behind the name of all: that is asked last, once a group had time to elect", () => {
+  it("may be behind the any-member address, which is tried last, after an election", () => {
     const play_ = (timeoutMs: number) =>
       play({ says: ["NO_LEADER"], away: ["a:1"], any: "any:1", timeoutMs }).sent;
     expect(new Set(play_(2_000).map(({ address }) => address))).toEqual(new Set(["b:1", "c:1"]));
     expect(play_(4_000).map(({ address }) => address)).toContain("any:1");
   });
 
-  it("may be behind the name of all, which is asked soon if the others are no group", () => {
+  it("may be behind the any-member address, tried soon if the others are no group", () => {
     const says = ["SHARD_NOT_READY"] as const;
     const { sent } = play({ says, away: ["a:1"], any: "any:1", timeoutMs: 1_000 });
     const asked = sent.map(({ address }) => address);
     expect(asked.slice(0, 5)).toEqual(["b:1", "c:1", "b:1", "c:1", "any:1"]);
   });
 
-  it("is asked last, and asked, where nobody can lead in its place", () => {
+  it("is still tried, last, if no other member can lead in its place", () => {
     const { sent } = play({ says: ["STORE_REFUSED"], hasLeader: false, away: ["a:1"] });
     expect(sent.map(({ address }) => address)).toEqual(["b:1", "c:1", "a:1"]);
   });
 
-  it("is asked where nobody else is there", () => {
+  it("is tried if there is no other member", () => {
     const { sent, ends } = play({ says: ["ok"], away: MEMBERS });
     expect([sent.map(({ address }) => address), ends]).toEqual([["a:1"], ["ok"]]);
   });
 });
 
 describe("a slot that has moved", () => {
-  it("is asked for at its new owner, also if that is away, and not where it was", () => {
+  it("is requested from its new owner, even a disconnected one, not the old owner", () => {
     const says = ["WRONG_PARTITION", "ok"] as const;
     const moved = { newOwner: "b:1", any: "a:1", away: ["b:1"], hasLeader: false };
     expect(play({ says, ...moved }).sent.map(({ address }) => address)).toEqual(["a:1", "b:1"]);
@@ -350,7 +350,7 @@ describe("a slot that has moved", () => {
 });
 
 describe("a member that is silent", () => {
-  it("is given up for another one by what can be sent again", () => {
+  it("is abandoned for another member if the call is safe to resend", () => {
     const read = play({ says: ["ok"], method: Method.GET });
     const numbered = play({ says: ["ok"] });
     const key = { idempotencyKey: "k" };
@@ -360,7 +360,7 @@ describe("a member that is silent", () => {
       expect(canFailOver).toEqual([true]);
   });
 
-  it("is waited for by what nobody would recognise, and where there is nobody else", () => {
+  it("is waited for if the call has no identity or there is no other member", () => {
     const write = play({ says: ["ok"], hasLeader: false });
     const invocation = play({ says: ["ok"], method: Method.INVOKE_OBJ });
     const lonely = play({ says: ["ok"], method: Method.GET, replicas: ["a:1"], any: "a:1" });
@@ -368,7 +368,7 @@ describe("a member that is silent", () => {
   });
 });
 
-describe("what may have been done", () => {
+describe("a call that may have been executed", () => {
   it.each(["LINK_LOST", "OUTCOME_UNKNOWN"] as const)(
     "is sent again under the same identity after %s",
     (lost) => {
@@ -383,7 +383,7 @@ describe("what may have been done", () => {
     expect([sent.length, ends.map(reasonOf)]).toEqual([1, ["OUTCOME_UNKNOWN"]]);
   });
 
-  it("is not called undone because of what the next attempt says", () => {
+  it("keeps its unknown outcome when the next attempt is refused", () => {
     for (const next of ["NO_LEADER", "LINK_DOWN", "OVERLOADED", "SESSION_EXPIRED"] as const) {
       const { ends } = play({ says: ["LINK_LOST", next], timeoutMs: 500 });
       expect(ends.map(reasonOf)).toEqual(["OUTCOME_UNKNOWN"]);
@@ -391,7 +391,7 @@ describe("what may have been done", () => {
   });
 
   it.each(["NO_CLASS", "NO_PARTITION", "NO_FUNCTION", "ACCESS_DENIED", "UNSUPPORTED"] as const)(
-    "is not called undone because a member then says %s",
+    "keeps its unknown outcome when a member then replies %s",
     (next) => {
       const call = { method: Method.INVOKE_OBJ, headers: { idempotencyKey: "k" } };
       const endsOf = (says: readonly Said[]) => play({ ...call, says }).ends.map(reasonOf);
@@ -400,7 +400,7 @@ describe("what may have been done", () => {
   );
 
   it.each(["NO_CLASS", "INVALID_OBJECT_ID"] as const)(
-    "is not called undone because its route then gives %s",
+    "keeps its unknown outcome when its route then gives %s",
     (reason) => {
       const laterRoute = { code: REASON_ROWS[reason].code, reason, message: "no" };
       const call = { method: Method.INVOKE_OBJ, headers: { idempotencyKey: "k" }, laterRoute };
@@ -417,7 +417,7 @@ describe("what may have been done", () => {
     expect([sent.length, ends.map(reasonOf)]).toEqual([2, ["OUTCOME_UNKNOWN"]]);
   });
 
-  it("is what the partition says when it decides about the same identity", () => {
+  it("takes the partition's verdict on a retry with the same identity", () => {
     const { ends } = play({ says: ["LINK_LOST", "VERSION_MISMATCH"] });
     expect(ends.map(reasonOf)).toEqual(["VERSION_MISMATCH"]);
     const headers = { idempotencyKey: "k" };
@@ -425,7 +425,7 @@ describe("what may have been done", () => {
     expect(reused.ends.map(reasonOf)).toEqual(["KEY_REUSED"]);
   });
 
-  it("is no matter for a read", () => {
+  it("is simply retried if it is a read", () => {
     const { sent, ends } = play({ says: ["LINK_LOST", "ok"], method: Method.GET });
     expect(sent).toEqual([
       { address: "a:1", identity: undefined },
@@ -434,7 +434,7 @@ describe("what may have been done", () => {
     expect(ends).toEqual(["ok"]);
   });
 
-  it("is never an invocation's second run", () => {
+  it("is not sent again if it is an invocation without a key", () => {
     const { sent, ends } = play({ says: ["LINK_LOST"], method: Method.INVOKE_OBJ });
     expect([sent.length, ends.map(reasonOf)]).toEqual([1, ["OUTCOME_UNKNOWN"]]);
   });
@@ -447,7 +447,7 @@ describe("a session", () => {
     expect(ends).toEqual(["ok"]);
   });
 
-  it("gives its number back when the write has ended, however it did", () => {
+  it("releases the write's sequence number when the write ends in any way", () => {
     const { host } = play({ says: ["LINK_LOST", "NO_LEADER"], timeoutMs: 300 });
     const found: unknown[] = [];
     host.sessions.turn({ cls: "p.C", partition: 0, timeoutMs: 1 }, (turn) => {
@@ -456,7 +456,7 @@ describe("a session", () => {
     expect(found).toEqual([session("s1", 2)]);
   });
 
-  it("of an outside client that has written to too much is refused before the write", () => {
+  it("of a client that has written to too many partitions is refused before the write", () => {
     const marks = Array.from({ length: MARKS_MAX }, (_, partition) => {
       return { cls: "p.Other", partition, incarnation: "i", index: 1 };
     });

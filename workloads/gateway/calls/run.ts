@@ -32,7 +32,7 @@ import { Retries } from "./retries.ts";
 import type { ClientSessions, Turn } from "./sessions.ts";
 import { isVerdict, unknownOutcome } from "./write-outcome.ts";
 
-/** What a call runs on. */
+/** The services that a call needs from the dispatcher. */
 export interface RunHost {
   readonly options: DispatcherOptions;
   readonly leaders: Leaders;
@@ -56,7 +56,7 @@ const READS: ReadonlySet<number> = new Set([
   Method.SIGN_DOWNLOAD,
 ]);
 
-/** These go to the leader and can be repeated: opening a session that is open keeps it. */
+/** Methods that are safe to repeat. Opening a session again keeps the open one. */
 const REPEATABLE: ReadonlySet<number> = new Set([
   ...READS,
   Method.OPEN_SESSION,
@@ -73,17 +73,17 @@ const WRITES: ReadonlySet<number> = new Set([
   Method.BATCH_SET_VALUES,
 ]);
 
-/** Moves of slots that one call runs into. */
-const TURNS_MAX = 4;
-/** Hints that one call follows at once; beyond, each costs an attempt. */
+/** Maximum number of slot moves that one call follows. */
+const SLOT_MOVES_MAX = 4;
+/** Maximum number of leader hints that a call follows at once. Further ones cost a retry. */
 const HINTS_MAX = 4;
-/** A session is asked for so long at a time: calls that wait longer take of the waiting budget. */
+/** Timeout of one session request. Longer waits count against the waiting budget. */
 const SESSION_MS_MAX = 5_000;
-/** Each replica is asked more often before any member is: that may be the one that is gone. */
+/** Rank penalty of the any-member address, which may resolve to the member that is down. */
 const ASKED_BEFORE_ANY = 1.5;
 /**
- * While a group elects, any member knows no better than its replicas, and the one that is gone
- * would cost more than a second.
+ * How long the any-member address is avoided during an election. It knows no more than the replicas
+ * do, and reaching the member that is down would cost more than a second.
  */
 const ELECTION_MS = 2_000;
 const NO_REFUSALS: ReadonlyMap<string, number> = new Map();
@@ -97,10 +97,10 @@ const NOTHING = new Uint8Array(0);
 const NOTHING_TO_CANCEL = (): void => undefined;
 
 /**
- * One call from start to end, over all its attempts. It follows the leader of a partition, turns to
- * the new owner when a slot has moved, and tries again, within its deadline, only what
- * is safe: what surely was not done, what changes nothing, and writes that the partition recognises
- * when they come again. Whatever else may have been done ends as OUTCOME_UNKNOWN.
+ * Runs one call through all its attempts. It follows the leader of a partition and goes to the new
+ * owner when a slot has moved. Within the deadline it retries only when that is safe: if the call
+ * was certainly not executed, changes nothing, or is a write that the partition deduplicates. Any
+ * other call that may have been executed fails with OUTCOME_UNKNOWN.
  */
 export class CallRun {
   readonly #host: RunHost;
@@ -114,16 +114,16 @@ export class CallRun {
   #hints = 0;
   /** How often a member refused this call, by address. */
   #refusals: ReadonlyMap<string, number> = NO_REFUSALS;
-  /** The number of this write in a session of the gateway. */
+  /** This write's sequence number in a session of the gateway. */
   #turn: Turn | undefined;
-  /** What a member that could be asked said last, if nothing was done. */
-  #told: CallFault | undefined;
-  /** An attempt ended without telling whether it was carried out. */
+  /** The last refusal from a reachable member that guarantees the call was not executed. */
+  #lastRefusal: CallFault | undefined;
+  /** Set once an attempt ends with an unknown outcome; never reset. */
   #inDoubt = false;
   #delivered = false;
-  /** Where the object is, as a member has said: its slot has moved and our table is older. */
+  /** The object's new partition, as a member reported it, if our routing table is out of date. */
   #moved: number | undefined;
-  #turns = 0;
+  #slotMoves = 0;
   #ended = false;
 
   constructor(host: RunHost, call: GatewayCall, sink: CallSink, watch?: CallWatch) {
@@ -167,7 +167,7 @@ export class CallRun {
     this.#turn?.end();
   }
 
-  /** The caller gets its last answer now. */
+  /** Reports the final answer to the call's observer. */
   #answered(fault: CallFault | undefined, response: Uint8Array = NOTHING): void {
     this.#watch?.answered(fault, response, this.#seconds());
   }
@@ -247,13 +247,13 @@ export class CallRun {
     return { ...headers, [CALLER_HEADER]: credential };
   }
 
-  /** The calling class as members are told it. Those of a protected class learn only their own. */
+  /** The calling class to report to a member. A protected class is not told of outside callers. */
   #callingClass(namespace: string): string | undefined {
     const { pass, caller } = this.#call;
     return pass?.outside === undefined ? callerWithin(caller, namespace) : undefined;
   }
 
-  /** With a leader a write gets a number in a session first, unless the caller sent a key. */
+  /** Starts an attempt. A write to a leader first gets a session number, unless it has a key. */
   #begin(destination: MemberDestination): void {
     const { method, cls, headers } = this.#call;
     const isWrite = WRITES.has(method);
@@ -271,7 +271,7 @@ export class CallRun {
       return;
     }
     const timeoutMs = this.#remainingMs(destination.fn);
-    // The write itself has not left: a session is the leader's to give.
+    // The write has not been sent yet, and only a leader can open a session: report NO_LEADER.
     const message = "no leader has answered in time";
     const late = { code: GrpcCode.unavailable, reason: "NO_LEADER", message };
     const timer = setTimeout(() => this.#fail(late), timeoutMs);
@@ -279,7 +279,8 @@ export class CallRun {
     this.#host.sessions.turn(wanted, (turn) => {
       clearTimeout(timer);
       if ("code" in turn) {
-        // The write has not left, and the session may have been asked for with less time.
+        // Retrying is safe, since the write is unsent. The session request may have timed out
+        // before the call's own deadline.
         const isLate = turn.reason === "LINK_LOST" || turn.code === GrpcCode.deadlineExceeded;
         const mayCome = isLate || isNotDone(turn.reason);
         this.#note(turn);
@@ -299,15 +300,15 @@ export class CallRun {
   }
 
   /**
-   * The leader if one is known, else the owner; after refusals, in turn, the other members that
-   * hold the partition and then any member, because it may know others.
+   * Chooses the member to ask: the leader if one is known, else the owner. After refusals it tries
+   * the other replicas in turn, and then the any-member address, which may know further members.
    */
   #candidate(destination: MemberDestination): string {
     const { name, partition, address } = destination;
     const first =
       this.#nearReader(destination) ?? this.#host.leaders.get(name, partition) ?? address;
     const isFirst = this.#refusals.size === 0 && first !== "" && !isAnyMember(destination, first);
-    // As nearly always: then it is asked first.
+    // Fast path for the usual case: the first choice is connected.
     if (isFirst && !this.#isAway(destination, first)) return first;
     return this.#nextCandidate(destination, first);
   }
@@ -328,9 +329,9 @@ export class CallRun {
   }
 
   /**
-   * An absent member is asked after those not yet asked; where there is a leader it is left
-   * out while another member is there, since that one may lead, but an owner without a group
-   * has to be asked again.
+   * Chooses the member with the fewest refusals. A disconnected member ranks after those not yet
+   * asked. If the partition has a leader, it is skipped while another member is connected, since
+   * that one may lead; an owner without a group has to be asked again.
    */
   #nextCandidate(destination: MemberDestination, first: string): string {
     const { address, replicas, anyAddress, hasLeader } = destination;
@@ -338,10 +339,10 @@ export class CallRun {
     const isAny = (other: string): boolean => isAnyMember(destination, other);
     const all = [first, address, ...replicas.map((other) => other.address), anyAddress];
     const candidates = [...new Set(all)].filter((candidate) => candidate !== "");
-    const there = candidates.filter(
+    const reachable = candidates.filter(
       (other) => !isAway(other) && !(isAny(other) && this.#isElecting()),
     );
-    const asked = hasLeader && there.length > 0 ? there : candidates;
+    const asked = hasLeader && reachable.length > 0 ? reachable : candidates;
     const refused = (other: string): number =>
       this.#refusals.get(other) ?? (isAway(other) ? 0.5 : 0);
     const rank = (other: string): number => refused(other) + (isAny(other) ? ASKED_BEFORE_ANY : 0);
@@ -350,11 +351,11 @@ export class CallRun {
     return chosen;
   }
 
-  /** A replica has said that there is no leader, and there may be one soon. */
+  /** Whether a replica has reported that it has no leader, and an election may still be running. */
   #isElecting(): boolean {
-    const reason = this.#told?.reason;
-    const isToldSo = reason === "NO_LEADER" || reason === "NOT_LEADER";
-    return isToldSo && performance.now() - this.#startedMs < ELECTION_MS;
+    const reason = this.#lastRefusal?.reason;
+    const hasNoLeader = reason === "NO_LEADER" || reason === "NOT_LEADER";
+    return hasNoLeader && performance.now() - this.#startedMs < ELECTION_MS;
   }
 
   #callMember(destination: MemberDestination, request: Rope): void {
@@ -372,7 +373,7 @@ export class CallRun {
       wantsHint: destination.hasLeader,
       exactIds: destination.exactIds,
       headers: this.#headersFor(this.#callingClass(namespace), namespace),
-      // An object of the same name in another namespace is another one.
+      // Drop the token across namespaces, where the same name means a different object.
       token: isFromElsewhere(this.#call.caller, namespace) ? undefined : headers?.token,
       respondAsync: headers?.respondAsync,
       canFailOver: maySendAgain && hasOthers(destination),
@@ -386,7 +387,7 @@ export class CallRun {
       if (reply.code === GrpcCode.ok) this.#deliver(destination, reply);
       else if (!this.#turnTo(destination, reply)) this.#refused(destination, reply);
     });
-    // If it was answered at once another attempt may be under way already.
+    // After a synchronous reply, the next attempt may already have set its own cancel function.
     if (!isAnswered) this.#cancelAttempt = cancel;
   }
 
@@ -414,7 +415,7 @@ export class CallRun {
     this.#delivered = true;
     const { method, headers } = this.#call;
     const { name, partition, address, hasLeader, replicas } = destination;
-    // A member asked as "any member" has handed the call on.
+    // Cache only replicas as leaders: a member behind the any-member address forwards the call.
     const isReplica = replicas.some((replica) => replica.address === address);
     if (hasLeader && isReplica && !READS.has(method)) {
       this.#host.leaders.remember(name, partition, address);
@@ -436,18 +437,18 @@ export class CallRun {
   }
 
   /**
-   * The slot has moved and the member knows better than our table: nothing was done, so the new
-   * owner is asked.
+   * Follows a WRONG_PARTITION reply to the slot's new partition, which is safe because the call was
+   * not executed. Returns false if the reply is not followed.
    */
   #turnTo(destination: MemberDestination, reply: WireReply): boolean {
     const { reroute } = destination;
     const { reason, rightPartition: right } = reply;
     if (reason !== "WRONG_PARTITION" || reroute === undefined) return false;
     const isNews = right !== destination.partition && this.#call.object !== "";
-    if (this.#delivered || !isNews || this.#turns >= TURNS_MAX) return false;
-    this.#turns += 1;
+    if (this.#delivered || !isNews || this.#slotMoves >= SLOT_MOVES_MAX) return false;
+    this.#slotMoves += 1;
     this.#countRefusal(destination.address);
-    // A session of the old partition has gone along, for writes with an unknown outcome.
+    // The session moved with the slot, so a write with an unknown outcome keeps its number.
     if (!this.#inDoubt) {
       this.#turn?.end();
       this.#turn = undefined;
@@ -458,7 +459,7 @@ export class CallRun {
       this.#begin(turned);
       return true;
     }
-    // A partition that our table does not know yet.
+    // The routing table does not have the new partition yet, so use the reroute address.
     this.#moved = undefined;
     const request = this.#requestFor(right);
     const unknown = { replicas: [], generation: 0n, reroute: undefined };
@@ -470,7 +471,7 @@ export class CallRun {
     const { code, reason, message } = reply;
     const { name, partition, address } = destination;
     if (this.#followHint(destination, reply)) return;
-    // A slot on its way is nothing about the member: the next try is its, too.
+    // A moving slot is no fault of the member, so the retry goes to the same member.
     if (reason !== "SLOT_MOVING") {
       this.#host.leaders.forget(name, partition, address);
       this.#countRefusal(address);
@@ -483,7 +484,8 @@ export class CallRun {
       this.#turn.expire();
       this.#turn.end();
       this.#turn = undefined;
-      // Nothing that was sent under the session before can be told apart any more.
+      // Retry in a new session only if no earlier attempt may have been executed, because the
+      // partition can no longer deduplicate it.
       if (!this.#inDoubt && this.#again(true)) return;
     }
     const isKnown = this.#identity() !== undefined && reason !== "SESSION_EXPIRED";
@@ -497,14 +499,14 @@ export class CallRun {
     this.#refusals = refusals.set(address, (refusals.get(address) ?? 0) + 1);
   }
 
-  /** Another member leads, and this one says who: that one is asked at once. */
+  /** Resends the call at once to the leader that a NOT_LEADER reply names, if there is one. */
   #followHint(destination: MemberDestination, reply: WireReply): boolean {
     const { leader, reason } = reply;
     if (reason !== "NOT_LEADER" || leader === undefined || this.#hints >= HINTS_MAX) return false;
     const listed = destination.replicas.find(({ member }) => member === leader.member);
     const address = listed?.address ?? leader.address;
     if (address === "" || address === destination.address) return false;
-    // The member has not noticed yet; another one will lead.
+    // Ignore a stale hint to a disconnected leader; another member will be elected.
     if (this.#isAway(destination, address)) return false;
     this.#hints += 1;
     this.#host.leaders.remember(destination.name, destination.partition, address);
@@ -523,18 +525,18 @@ export class CallRun {
   /** A stalled process can get here long after the deadline, when stored results have expired. */
   #retry(): void {
     if (performance.now() < this.#deadlineAtMs) this.start();
-    else this.#fail(this.#told ?? TOO_LATE);
+    else this.#fail(this.#lastRefusal ?? TOO_LATE);
   }
 
   #note({ code, reason, message }: CallFault): void {
-    if (isNotDone(reason) && reason !== "LINK_DOWN") this.#told = { code, reason, message };
+    if (isNotDone(reason) && reason !== "LINK_DOWN") this.#lastRefusal = { code, reason, message };
   }
 
-  /** The fault as a caller shall hear it that knows nothing of members. */
+  /** Translates a member's fault for the caller, who does not know about individual members. */
   #outward(fault: CallFault): CallFault {
-    // That one member could not be reached explains less than what another one has said.
+    // An earlier refusal by another member explains more than a connection failure does.
     const isLink = fault.reason === "LINK_DOWN" || fault.reason === "LINK_LOST";
-    const { code, reason, message } = isLink ? (this.#told ?? fault) : fault;
+    const { code, reason, message } = isLink ? (this.#lastRefusal ?? fault) : fault;
     if (reason !== "NOT_LEADER") return { code, reason, message };
     return { code, reason: "NO_LEADER", message: "no leader could be reached in time" };
   }
@@ -542,9 +544,9 @@ export class CallRun {
   #fail(fault: CallFault, isDecided = isVerdict(fault)): void {
     if (this.#ended) return;
     this.#end();
-    const told = this.#inDoubt && !isDecided ? unknownOutcome(fault) : this.#outward(fault);
-    this.#answered(told);
-    this.#sink.fail(told);
+    const reported = this.#inDoubt && !isDecided ? unknownOutcome(fault) : this.#outward(fault);
+    this.#answered(reported);
+    this.#sink.fail(reported);
   }
 }
 

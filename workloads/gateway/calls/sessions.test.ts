@@ -24,7 +24,7 @@ function make() {
   return { opens, sessions, take };
 }
 
-/** The turn that was given at once. */
+/** Returns the single turn that was granted synchronously. */
 function one(turns: readonly Turn[]): Turn {
   const [turn] = turns;
   if (turn === undefined) throw new Error("no turn was given");
@@ -46,7 +46,7 @@ describe("client sessions", () => {
     expect(one(second).identity()).toMatchObject({ sequence: 2, settledBelow: 1 });
   });
 
-  it("settle only what has no unanswered write below", () => {
+  it("settle only the numbers below the oldest unanswered write", () => {
     const { opens, take } = make();
     const first = take();
     opens[0]?.done(undefined);
@@ -59,7 +59,7 @@ describe("client sessions", () => {
     expect(one(take()).identity()).toMatchObject({ sequence: 4, settledBelow: 4 });
   });
 
-  it("that are not known any more are replaced", () => {
+  it("are replaced when the partition no longer knows them", () => {
     const { opens, take } = make();
     const first = take();
     opens[0]?.done(undefined);
@@ -69,7 +69,7 @@ describe("client sessions", () => {
     expect(one(next).identity()).toMatchObject({ session: "s2", sequence: 1 });
   });
 
-  it("give way to another one before a write that hangs closes their window", () => {
+  it("are replaced before a hanging write exhausts their window", () => {
     const { opens, take } = make();
     take();
     opens[0]?.done(undefined);
@@ -80,7 +80,7 @@ describe("client sessions", () => {
     expect(one(beyond).identity()).toMatchObject({ session: "s2", sequence: 1 });
   });
 
-  it("that cannot be opened fail all who wait, and the next write tries anew", () => {
+  it("that cannot be opened fail all waiting writes, and the next write tries again", () => {
     const { opens, sessions, take } = make();
     const faults: string[] = [];
     for (let count = 0; count < 2; count += 1) {

@@ -1,6 +1,6 @@
-// The gateway as a client of Raft partitions: sessions that were opened through the log of a
-// partition, and the numbers that its writes get there, so that a write whose answer was lost can
-// be sent again and is carried out once.
+// The gateway's client sessions with Raft partitions. A session is opened through the partition's
+// log and gives each write a sequence number, so that a write whose reply was lost can be resent
+// and is still executed only once.
 import { randomUUID } from "node:crypto";
 
 import type { CallIdentity } from "#workloads/core/grid/call-metadata/index.ts";
@@ -10,7 +10,7 @@ import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 /** A partition of a class. */
 export interface PartitionName {
   readonly cls: string;
-  /** Empty: not known. */
+  /** Empty if the namespace is unknown. */
   readonly namespace?: string;
   readonly partition: number;
 }
@@ -27,19 +27,19 @@ export type OpenSession = (
   done: (fault: CallFault | undefined) => void,
 ) => void;
 
-/** A number in a session, to be given back when the write has ended, however it did. */
+/** A sequence number in a session. The holder must call `end` on every outcome of the write. */
 export interface Turn {
-  /** Made anew for each attempt: what is settled moves on. */
+  /** The write's identity. Call it for each attempt, because `settledBelow` advances. */
   identity(): CallIdentity;
-  /** The answer of the write is known, or the write will not be retried. */
+  /** Releases the number, once the write has its answer or will not be retried. */
   end(): void;
-  /** The partition does not know the session (any more): no write gets it again. */
+  /** Retires a session that the partition no longer knows, so that no new write uses it. */
   expire(): void;
 }
 
 /** How far numbers may run ahead of the oldest write without an answer; partitions hold 1,024. */
 const WINDOW = 1000;
-/** Sessions of one partition that have room or unanswered writes. */
+/** Maximum number of sessions per partition. */
 const SESSIONS_MAX = 16;
 
 interface Session {
@@ -61,7 +61,7 @@ export class ClientSessions {
     this.#newName = newName;
   }
 
-  /** Calls back once, in this turn if there is a session with room. */
+  /** Assigns a sequence number. Calls back once, synchronously if an open session has room. */
   turn(at: Wanted, done: (turn: Turn | CallFault) => void): void {
     this.#withSession(at, (session) => {
       if ("code" in session) done(session);
@@ -129,7 +129,7 @@ export class ClientSessions {
   }
 }
 
-/** Everything below has its answer. Sets keep the order in which numbers were given out. */
+/** The lowest unanswered sequence number. The set iterates in the order of assignment. */
 function oldest(session: Session): number {
   for (const sequence of session.unanswered) return sequence;
   return session.next;

@@ -1,8 +1,8 @@
-// What a failure says of a write that was sent.
+// Decides from a failure whether a write that was sent may have been executed.
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 
-/** A member gives these before it looks for the result of an earlier attempt. */
+/** Refusals that a member gives before it looks for the result of an earlier attempt. */
 const BEFORE_PARTITION: ReadonlySet<string> = new Set([
   "NO_CLASS",
   "NO_PARTITION",
@@ -31,7 +31,7 @@ export function isVerdict({ code, reason }: CallFault): boolean {
   }
 }
 
-/** The error for a write that may have been carried out. A member's OUTCOME_UNKNOWN says that. */
+/** Builds the OUTCOME_UNKNOWN error for a write that may have been executed. */
 export function unknownOutcome({ reason, message }: CallFault): CallFault {
   const doubt = reason === "OUTCOME_UNKNOWN" ? message : `${message}: it may have been carried out`;
   const advice = "with Idempotency-Key it can be sent again safely";
