@@ -3,7 +3,7 @@ import { byteText, textBytes } from "#workloads/core/grid/store/index.ts";
 
 const AFTER_ALL = "\u00ff".repeat(1_600);
 
-/** The checkpoint as the oldest layer of a reading. */
+/** Presents the checkpoint as the oldest layer of a merged read. */
 export function checkpointLayer(checkpoint: Checkpoint): Layer {
   return {
     page: ({ start, end }, options, isHidden) =>

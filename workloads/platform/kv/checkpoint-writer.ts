@@ -13,9 +13,9 @@ import { PRESERVED_KEYS } from "./preserved-range.ts";
 const READER_RETRY_MS = 200;
 
 /**
- * Moves a frozen overlay into the checkpoint: transactions of at most 500 puts, one at a time.
- * Until the last one the checkpoint says that it is complete up to where the previous one was, so
- * that after a crash the log is replayed from there, over values that are already there.
+ * Moves a frozen overlay into the checkpoint, in sequential transactions of at most 500 puts. Only
+ * the last transaction advances the checkpoint's position. After a crash, the log is therefore
+ * replayed from the previous position, over the values that were already written.
  */
 export class CheckpointWriter {
   /** The range that a snapshot is copying. The engine sets it between two checkpoints. */
@@ -35,7 +35,7 @@ export class CheckpointWriter {
     this.#target = parts.meta;
   }
 
-  /** The checkpoint is complete up to here. */
+  /** The log position up to which the checkpoint is complete. */
   get position(): number {
     return this.#meta.position;
   }
@@ -49,12 +49,12 @@ export class CheckpointWriter {
     return this.#count;
   }
 
-  /** Most CPU time that a step has taken of the event loop. */
+  /** The longest CPU time for which one checkpoint step has blocked the event loop. */
   get stepMsMax(): number {
     return this.#stepMsMax;
   }
 
-  /** What is written next makes the checkpoint complete up to this (durable) end of the log. */
+  /** Sets the durable log position that the next checkpoint will reach. */
   aim(end: { readonly position: number; readonly sequence: number }): void {
     this.#target = end;
     this.#awaited = undefined;
@@ -67,7 +67,7 @@ export class CheckpointWriter {
     });
   }
 
-  /** Durable when it resolves. Waits for old readers unless `isUrgent` says that it cannot. */
+  /** Writes the overlay durably. Waits for old readers to finish unless `isUrgent` returns true. */
   async write(frozen: Overlay, isUrgent: () => boolean): Promise<void> {
     const isBehind = segmentOf(this.#target.position) > segmentOf(this.#meta.position);
     if (frozen.size === 0 && !isBehind) return;
@@ -168,7 +168,7 @@ export class CheckpointWriter {
 
 interface Slice {
   readonly writes: readonly SealedWrite[];
-  /** Where the next one begins; undefined: this is the last. */
+  /** The start key of the next slice; undefined if this is the last. */
   readonly next: string | undefined;
 }
 

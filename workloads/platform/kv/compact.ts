@@ -1,6 +1,6 @@
-// LMDB's file never shrinks. Offline its records are written to a new one, which is compared with
-// the original record by record and takes its name in one step: after a crash at any point there is
-// the one or the other, whole. LMDB's own compacting copy is not used: the one in lmdb 3.5 leaves a
+// Offline compaction, needed because LMDB's file never shrinks. The records are copied to a new
+// file, which is compared with the original record by record and then renamed over it, so a crash
+// leaves one complete file. LMDB's own compacting copy is not used: the one in lmdb 3.5 leaves a
 // list of free pages on which the next removal aborts (key.mv_size > 0 in mdb_page_alloc).
 import { existsSync, rmSync, statSync } from "node:fs";
 import { rename, statfs } from "node:fs/promises";
@@ -14,23 +14,23 @@ import { storeCrc32 } from "./crc32.ts";
 import { LmdbFile } from "./lmdb.ts";
 import { CHECKPOINT_FILE, openLogStore } from "./log-store.ts";
 
-/** What a compaction did. */
+/** The result of a compaction. */
 export interface CompactReport {
   readonly bytesBefore: number;
   readonly bytesAfter: number;
   /** Records that are the same in both files. */
   readonly records: number;
-  /** Of these, records whose checksum does not hold; they were copied as they are. */
+  /** How many of the records have a wrong checksum. They were copied unchanged. */
   readonly damaged: number;
 }
 
-/** Records of one transaction of the copy. */
+/** Records copied per transaction. */
 const COPY_PAGE = 2_000;
 const SUFFIX = ".compact";
 
 /**
- * Compacts the store in this folder, which must not be open elsewhere. Throws STORE_REFUSED if it
- * cannot be opened whole or if the disk has no room for the copy; then it is as it was.
+ * Compacts the store in this folder, which must not be open elsewhere. Throws STORE_REFUSED, and
+ * leaves the data unchanged, if the store is damaged or the disk has no room for the copy.
  */
 export async function compactStore(folder: string): Promise<CompactReport> {
   const path = join(folder, CHECKPOINT_FILE);
@@ -43,7 +43,7 @@ export async function compactStore(folder: string): Promise<CompactReport> {
     const found = await copy(original, path);
     await original.close();
     await rename(`${path}${SUFFIX}`, path);
-    // Readers and the writer of a process meet there; it is made anew.
+    // The lock file holds the reader table of the old file. LMDB creates a new one.
     rmSync(`${path}-lock`, { force: true });
     await syncDirectory(folder);
     return { bytesBefore, bytesAfter: statSync(path).size, ...found };
@@ -55,13 +55,13 @@ export async function compactStore(folder: string): Promise<CompactReport> {
   }
 }
 
-/** Removes what a compaction that was cut short has left. */
+/** Removes the files that an interrupted compaction has left. */
 export function clearCompaction(folder: string): void {
   const path = join(folder, `${CHECKPOINT_FILE}${SUFFIX}`);
   for (const each of [path, `${path}-lock`]) if (existsSync(each)) rmSync(each);
 }
 
-/** Everything that the log holds goes where it rests. */
+/** Moves the whole content of the log into the checkpoint. */
 async function settle(folder: string): Promise<void> {
   const opened = await openLogStore({ folder });
   if (opened.kind === "damaged") throw new StoreError("STORE_REFUSED", opened.message);

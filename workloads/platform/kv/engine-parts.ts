@@ -1,4 +1,4 @@
-// What an engine is made of, and its bounds.
+// The components and limits of an engine.
 import type { Checkpoint, Crc32, Disk, Overlay, Timers } from "#workloads/core/grid/store/index.ts";
 
 import type { CheckpointMeta } from "./checkpoint-meta.ts";
@@ -8,24 +8,24 @@ import type { SegmentLog } from "./segment-log.ts";
 export interface EngineLimits {
   /** Size of a segment; room for it is reserved. */
   readonly segmentBytes: number;
-  /** Commits that came together share frames up to this size. */
+  /** Concurrent commits share a frame up to this size. */
   readonly frameBytes: number;
-  /** A checkpoint begins when the log holds so much beyond the last one. */
+  /** A checkpoint begins when the log has grown by this many bytes since the last one. */
   readonly checkpointBytes: number;
   /** Commits wait while the log holds more than this and a checkpoint is being made. */
   readonly logBytesMax: number;
   /** Commits keep pace with a checkpoint once this many keys have changed since it began. */
   readonly unpacedKeysMax: number;
-  /** Puts and bytes of one transaction of a checkpoint. */
+  /** Maximum puts and bytes in one checkpoint transaction. */
   readonly putsMax: number;
   readonly putBytesMax: number;
-  /** Time without writes after which a mark says that the last one was synced. */
+  /** Idle time after which an empty frame records that the last write was synced. */
   readonly markMs: number;
-  /** While a reader of the checkpoint is older, none is made: its file would only grow. */
+  /** Checkpoints wait while a reader is older than this, because the file would only grow. */
   readonly readerAgeMaxMs: number;
 }
 
-/** Bounds that hold unless a disk is small. */
+/** The default limits, for any disk that is not small. */
 export const ENGINE_LIMITS: EngineLimits = {
   segmentBytes: 8 * 1024 * 1024,
   frameBytes: 1024 * 1024,
@@ -38,18 +38,18 @@ export const ENGINE_LIMITS: EngineLimits = {
   readerAgeMaxMs: 10_000,
 };
 
-/** What an engine stands on. */
+/** The dependencies of an engine. */
 export interface EngineBackend {
   readonly disk: Disk;
   readonly checkpoint: Checkpoint;
   readonly timers: Timers;
   readonly crc32: Crc32;
   readonly limits: EngineLimits;
-  /** The disk is full: makes room if it can and says whether it did. */
+  /** Called when the disk is full. Tries to free space and returns whether it did. */
   readonly freeSpace: () => Promise<boolean>;
 }
 
-/** An engine that has been opened. */
+/** The components of an opened engine. */
 export interface EngineParts extends EngineBackend {
   readonly log: SegmentLog;
   readonly overlay: Overlay;

@@ -42,22 +42,23 @@ import type { SegmentLog } from "./segment-log.ts";
 import { restoreSnapshot, takeSnapshot } from "./snapshots.ts";
 import { SyncSpeed } from "./sync-speed.ts";
 
-/** Something that waits for its place in the log. */
+/** A commit that waits to be appended to the log. */
 interface Pending {
   readonly writes: readonly StoreWrite[];
   readonly sync: boolean;
   readonly isAlone?: boolean;
-  /** Called in the turn in which the writes can be read. */
+  /** Called in the event loop turn in which the writes become readable. */
   readonly applied: () => void;
   readonly failed: (cause: StoreError) => void;
 }
 
 /**
- * The engine: a log that makes commits durable, an overlay of what it holds, a checkpoint where
- * values rest. Reads ask the overlay, then the part of it that is on its way to the checkpoint,
- * then the checkpoint. Everything that is committed in one turn of the event loop is one frame and
- * one sync; what comes meanwhile is the next. One checkpoint runs at a time. A snapshot begins with
- * a checkpoint, and later checkpoints run while it is copied.
+ * The storage engine. A log makes commits durable, an overlay holds the log's content in memory,
+ * and a checkpoint stores the values for the long term. Reads consult the active overlay, then the
+ * frozen overlay that is being checkpointed, then the checkpoint. All commits of one event loop
+ * turn share one frame and one sync; commits that arrive meanwhile form the next frame. One
+ * checkpoint runs at a time. A snapshot begins with a checkpoint, and later checkpoints run while
+ * it is copied.
  *
  * Opened by open.ts.
  */
@@ -69,13 +70,13 @@ export class LogEngine implements KvEngine {
   readonly #failureCallbacks: ((cause: StoreError) => void)[] = [];
   #active: Overlay;
   #frozen: Overlay | undefined;
-  /** Settled when nothing is frozen any more. */
+  /** Resolves when the write of the frozen overlay has ended. */
   #thaw: { readonly promise: Promise<void>; readonly done: () => void } | undefined;
   /** The next frame waits for this. Set by `#pace`, and reset by `#room`. */
   #paced: Promise<void> | undefined;
   #queue: Pending[] = [];
   #inflight: readonly Pending[] = [];
-  /** Indexes of what is accepted and cannot be read yet; built on first use. */
+  /** Indexes of the writes that are accepted but not yet readable, by key; built on first use. */
   #accepted: Map<string, number | undefined> | undefined;
   #isRunning = false;
   readonly #maintenance = new SerialQueue();
@@ -86,7 +87,7 @@ export class LogEngine implements KvEngine {
   readonly #restoring = new SerialQueue();
   #cancelMark: (() => void) | undefined;
   #broken: StoreError | undefined;
-  /** No maintenance begins any more; then nothing is committed any more. */
+  /** Set by `close` to stop new maintenance. `#isClosed` follows and stops new commits. */
   #isEnding = false;
   #isClosed = false;
   #lastSyncMs = 0;
@@ -175,7 +176,7 @@ export class LogEngine implements KvEngine {
       for (const condition of conditions) {
         const actual = this.#acceptedIndex(condition.key);
         if (actual === condition.index) continue;
-        // What the refusal rests on is durable before it is told.
+        // Report the refusal only after the writes that caused it are durable.
         this.#enqueue([], options, () => resolve({ kind: "refused", condition, actual }), reject);
         return;
       }
@@ -269,7 +270,7 @@ export class LogEngine implements KvEngine {
     // Set before the last frames: a commit queued behind them would write to a closed file.
     this.#isClosed = true;
     if (this.#broken === undefined) {
-      // The last mark says that everything before it is durable.
+      // The last frame records that all earlier frames are durable.
       await this.#closingFrame();
       if (!this.#log.isMarked) await this.#closingFrame();
     }
@@ -277,7 +278,7 @@ export class LogEngine implements KvEngine {
     await this.#parts.checkpoint.close();
   }
 
-  /** For the engine's own keys: no check of what they are. */
+  /** Commits without checking the keys, so that reserved keys can be written. */
   commitReserved(writes: readonly StoreWrite[], options: CommitOptions = {}): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#enqueue(writes, options, resolve, reject);
@@ -321,7 +322,7 @@ export class LogEngine implements KvEngine {
       this.#fail(cause);
       return;
     }
-    // In one step with the last look at the queue, so that no commit is left in it.
+    // Reset in the same turn as the last check of the queue, so that no commit is stranded.
     this.#isRunning = false;
     this.#markSoon();
   }
@@ -346,7 +347,7 @@ export class LogEngine implements KvEngine {
     this.checkpoint().catch((cause: unknown) => this.#fail(cause));
   }
 
-  /** Whole commits, up to the size of a frame. */
+  /** Takes whole commits from the queue, up to the size of a frame. */
   #takeFrame(): readonly Pending[] {
     let bytes = 0;
     let count = 0;
@@ -361,7 +362,7 @@ export class LogEngine implements KvEngine {
   async #sync(): Promise<void> {
     const { monotonicMs } = this.#parts.timers;
     const startedMs = monotonicMs();
-    // A checkpoint keeps the disk busy.
+    // Never sync inline during a checkpoint, which keeps the disk busy.
     const isAlone = !this.#isMaintaining && this.#inflight.every((one) => one.isAlone);
     const isInline = isAlone && this.#speed.isFast(startedMs);
     await this.#log.sync(isInline);
@@ -379,7 +380,7 @@ export class LogEngine implements KvEngine {
     this.#paced = Promise.race([this.#thaw.promise, this.#writer.awaitKeys(PACE * keys)]);
   }
 
-  /** Waits while the log runs away from the checkpoint. */
+  /** Applies backpressure: waits while the log is too far ahead of the running checkpoint. */
   async #room(): Promise<void> {
     if (this.#paced !== undefined) await this.#paced;
     this.#paced = undefined;
@@ -391,7 +392,7 @@ export class LogEngine implements KvEngine {
     return this.#log.bytesSince(this.#writer.position);
   }
 
-  /** When nothing is to be written, a mark in the log says that the last frame was synced. */
+  /** Schedules an empty frame, which records in an idle log that the last frame was synced. */
   #markSoon(): void {
     if (this.#cancelMark !== undefined || this.#log.isMarked) return;
     this.#cancelMark = this.#parts.timers.schedule(this.#parts.limits.markMs, () => {
@@ -555,7 +556,7 @@ export class LogEngine implements KvEngine {
   }
 }
 
-/** Items of the first page of a scan, which is often the only one, and of the largest. */
+/** Sizes of the first page of a scan, which is often the only one, and of the largest page. */
 const FIRST_PAGE = 16;
 const LAST_PAGE = 256;
 /**
@@ -563,7 +564,7 @@ const LAST_PAGE = 256;
  * checkpointed the first scan of their range steps over them.
  */
 const REMOVED_MAX = 20_000;
-/** Keys that a checkpoint writes for each paced one. Above 1, so the next one is smaller. */
+/** Keys that a checkpoint must write per newly committed key. Above 1, so the backlog shrinks. */
 const PACE = 2;
 const ZERO = new Uint8Array(1);
 const NOTHING = (): void => undefined;

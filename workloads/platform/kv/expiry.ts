@@ -1,6 +1,6 @@
-// Values that expire. Reads see to it by themselves; the sweep removes them from the disk. It finds
-// them by an index among the engine's own keys, whose records are written with the value and may
-// outlive it: they are removed when they are due, whatever has become of the key.
+// Expiry of values. Reads hide expired values, and the sweep removes them from the disk. The sweep
+// finds them through an index in the reserved key range. An index record is written with its value
+// and may outlive it: it is removed when it is due, even if the key has changed since.
 //
 //   | reserved | "t" | u64 expiry, big-endian | key |
 import type { LayerItem, StoreWrite, TextRange } from "#workloads/core/grid/store/index.ts";
@@ -10,10 +10,10 @@ import { reservedKey } from "./checkpoint-meta.ts";
 
 const EMPTY = new Uint8Array(0);
 const INDEX_HEAD = reservedKey("t");
-/** Index records that are looked at in one turn. */
+/** Index records examined per turn of the event loop. */
 const PAGE = 200;
 
-/** The writes, and the records of the index that belong to them. */
+/** Returns the writes together with an index record for each value that expires. */
 export function expiryRecords(writes: readonly StoreWrite[]): readonly StoreWrite[] {
   if (writes.every(({ expiresAtMs }) => expiresAtMs === undefined)) return writes;
   const records = writes.flatMap(({ key, value, expiresAtMs }) => {
@@ -23,17 +23,17 @@ export function expiryRecords(writes: readonly StoreWrite[]): readonly StoreWrit
   return [...writes, ...records];
 }
 
-/** What a sweep reads, all of one moment. */
+/** The sweep's read access to the engine. */
 export interface SweepView {
   readonly nowMs: number;
-  /** Of the value that can be read now; undefined if it stays or there is none. */
+  /** The expiry time of the key's current value; undefined if it is absent or never expires. */
   readonly expiryOf: (key: Uint8Array) => number | undefined;
-  /** Is a write of the key on its way? */
+  /** Whether a write of the key is accepted but not yet readable. */
   readonly isPending: (key: Uint8Array) => boolean;
   readonly page: (rest: TextRange, limit: number) => readonly LayerItem[];
 }
 
-/** Removes what has expired; answers the number of keys. */
+/** Removes the expired values and returns their number. */
 export async function sweepExpired(
   engine: {
     readonly commitReserved: (
@@ -56,7 +56,7 @@ export async function sweepExpired(
     const writes = [...due.map(({ key }) => key), ...gone].map((key) => {
       return { key, value: undefined, index: 0 };
     });
-    // No sync is needed: what a crash brings back is swept again.
+    // No sync is needed: values that reappear after a crash are swept again.
     await engine.commitReserved(writes, { sync: false });
     start = `${last.text}\u0000`;
   }

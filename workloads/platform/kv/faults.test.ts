@@ -1,5 +1,5 @@
-// What an engine does when its disk fails, fills, rots or is not its own: each fault of the README
-// with its stated outcome, on the disk in memory.
+// Tests each fault in the README's table on an in-memory disk: a disk that fails, fills up,
+// corrupts data or holds another store's files.
 import { describe, expect, it } from "@jest/globals";
 
 import { seededRng } from "#api/base/testing/seeded-rng.ts";
@@ -47,7 +47,7 @@ function world(freeSpace?: () => Promise<boolean>): World {
   return made;
 }
 
-/** How a promise ended, after everything that waits for no timer has come to its end. */
+/** The state of a promise after all work that needs no timer has finished. */
 async function stateOf(timers: VirtualTimers, promise: Promise<unknown>): Promise<string> {
   let state = "pending";
   promise.then(
@@ -81,7 +81,7 @@ describe("a failed write, sync or checkpoint", () => {
     await engine.close();
   });
 
-  it("of a segment that is made ahead is told at once, although nobody writes", async () => {
+  it("of a preallocated segment is reported at once, even without a write", async () => {
     const { backend, open, timers } = world();
     const engine = await open();
     const failures: StoreError[] = [];
@@ -113,7 +113,7 @@ describe("a failed write, sync or checkpoint", () => {
     expect(syncs).toBe(1);
   });
 
-  it("of the checkpoint ends the store although nobody commits", async () => {
+  it("of the checkpoint ends the store even without a commit", async () => {
     const { backend, open } = world();
     const engine = await open();
     await engine.commit([put("a", "1")]);
@@ -125,7 +125,7 @@ describe("a failed write, sync or checkpoint", () => {
     expect(() => engine.get(bytes("a"))).toThrow(StoreError);
   });
 
-  it("of a read at the start is told, and nothing is opened", async () => {
+  it("of a read at the start is reported, and the store is not opened", async () => {
     const made = world();
     const engine = await made.open();
     await engine.commit([put("a", "1")]);
@@ -149,7 +149,7 @@ describe("a full disk", () => {
     expect(await stateOf(timers, last)).toBe("pending");
     await timers.pass(5_000);
     expect([await stateOf(timers, last), engine.stats().waitsForSpace]).toEqual(["pending", true]);
-    // What is durable is still served.
+    // Durable values are still readable.
     expect([engine.get(bytes("before"))?.index, engine.get(bytes("k0"))]).toEqual([1, undefined]);
     delete backend.disk.faults.capacityBytes;
     await timers.pass(600);
@@ -263,7 +263,7 @@ describe("bit rot", () => {
     const made = world();
     const engine = await made.open();
     await engine.commit([put("a", "precious")]);
-    // No clean end: the mark comes by itself when there is nothing to do.
+    // The store is not closed cleanly; the idle timer writes the mark.
     await made.timers.pass(50);
     const backend = crashed(made.backend, { next: () => 0.5, bytes: () => new Uint8Array(0) });
     const [name = ""] = await backend.disk.names();
@@ -275,7 +275,7 @@ describe("bit rot", () => {
     });
   });
 
-  it("leaves a store that may be accepted with what is left; the damage is remembered", async () => {
+  it("leaves a store whose remaining data can be accepted; the damage is remembered", async () => {
     const made = await written();
     const [first = ""] = await made.backend.disk.names();
     const lost = Buffer.from(made.backend.disk.bytesOf(first)).indexOf("3".repeat(400));
@@ -319,19 +319,19 @@ describe("bit rot", () => {
 });
 
 describe("a torn tail", () => {
-  it("is cut for good: what lay behind the tear never comes back", async () => {
+  it("is truncated for good, so frames after the tear never reappear", async () => {
     const made = world();
     const engine = await made.open();
     await engine.commit([put("a", "kept")]);
     await engine.commit([put("b", "torn")], { sync: false });
     await engine.commit([put("c", "whole")], { sync: false });
-    // Of what was not synced: no name, not the first write, all of the second.
+    // The crash loses the unsynced name and the first write, and keeps the second write.
     const choices = [0, 0.1, 0.5];
     const rng = { next: () => choices.shift() ?? 0.5, bytes: () => new Uint8Array(0) };
     made.backend = crashed(made.backend, rng);
     const second = await made.open();
     expect(contentOf(second)).toEqual(["a=kept"]);
-    // As long as the torn one, so that the whole one would follow it.
+    // This frame is as long as the torn one, so the intact old frame would follow it directly.
     await second.commit([put("d", "next")]);
     made.backend = crashed(made.backend, seededRng(1));
     expect(contentOf(await made.open())).toEqual(["a=kept", "d=next"]);
@@ -355,20 +355,20 @@ describe("the end of a segment", () => {
 });
 
 describe("a segment that the log needs no more", () => {
-  /** A segment full of this letter, which is in the checkpoint then. */
+  /** Fills a segment with this letter and checkpoints it. */
   async function fill(engine: KvEngine, letter: string): Promise<void> {
     for (const key of ["x", "y", "z"]) await engine.commit([put(key, letter.repeat(1_000))]);
     await engine.checkpoint();
   }
 
-  it("is a later one, and nothing of what it held comes back", async () => {
+  it("is reused as a later segment, and its old frames never reappear", async () => {
     const made = world();
     const engine = await made.open();
     for (const letter of "abcdef") await fill(engine, letter);
     await engine.commit([put("x", "new".padEnd(1_000))]);
     const { disk } = made.backend;
     const texts = (await disk.names()).map((name) => Buffer.from(disk.bytesOf(name)).toString());
-    // Behind the last frame lies what the segment held before.
+    // The segment's old content still follows the last frame.
     expect(texts.find((text) => text.includes("new"))).toMatch(/new[^]*(aaa|bbb|ccc|ddd|eee)/);
     made.backend = crashed(made.backend, seededRng(1));
     const content = contentOf(await made.open()).map((each) => each.slice(0, 5));
@@ -387,7 +387,7 @@ describe("a segment that the log needs no more", () => {
       await disk.create(name, LIMITS.segmentBytes);
     }
     await made.open();
-    // One is kept for later.
+    // One segment is kept as a spare.
     const names = await disk.names();
     expect([names.length, names[0]]).toEqual([2, first]);
   });
@@ -438,7 +438,7 @@ describe("a log that is not whole or not ours", () => {
 });
 
 describe("a restore that the power interrupts", () => {
-  it("is done or not done", async () => {
+  it("takes effect completely or not at all", async () => {
     const source = await world().open();
     await source.commit(Array.from({ length: 30 }, (_, at) => put(`m${at + 10}`, "new", 7)));
     const range = { start: bytes("m"), end: bytes("n") };

@@ -1,4 +1,4 @@
-// A folder of the file system under an engine.
+// Implements an engine's `Disk` on a folder of the file system.
 import {
   closeSync,
   constants,

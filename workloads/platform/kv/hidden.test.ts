@@ -1,4 +1,4 @@
-// What a newer value hides is not read: a small value may have replaced a large one.
+// Scans must not read overwritten values: a small value may have replaced a large one.
 import { expect, test } from "@jest/globals";
 
 import { MemoryCheckpoint } from "#workloads/core/grid/store/testing/memory-checkpoint.ts";
@@ -6,7 +6,7 @@ import { MemoryCheckpoint } from "#workloads/core/grid/store/testing/memory-chec
 import { memoryBackend, memoryEngine, openMemoryEngine } from "./testing/memory-engine.ts";
 import { VirtualTimers } from "./testing/virtual-timers.ts";
 
-/** Counts the bytes of the values that it hands out. */
+/** A checkpoint that counts the bytes of the values it returns. */
 class CountingCheckpoint extends MemoryCheckpoint {
   readBytes = 0;
 

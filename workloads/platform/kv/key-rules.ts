@@ -1,4 +1,4 @@
-// Which keys belong to the users of a store, and which to the engine.
+// Separates the keys of a store's users from those reserved for the engine.
 import { assert } from "#api/base/index.ts";
 import type { StoreRange, StoreWrite, TextRange } from "#workloads/core/grid/store/index.ts";
 import {

@@ -1,6 +1,7 @@
-// LMDB under the store. Durable before resolved (`overlappingSync: false`; with the default,
-// readers see a commit whose sync has failed), and no second try after an error: what is on disk is
-// unknown then. LMDB has no checksums on its pages, so that the writers of values seal them.
+// The checkpoint on LMDB. A commit is durable before it resolves (`overlappingSync: false`; with
+// the default, readers see a commit whose sync has failed). A failed commit is never retried,
+// because the state on disk is then unknown. LMDB has no page checksums, so every value is sealed
+// with its own.
 import { statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 
@@ -28,7 +29,7 @@ export class LmdbFile implements Checkpoint {
   readonly #nowMs: () => number;
   #broken = false;
   #reader: { readonly id: string; readonly sinceMs: number } | undefined;
-  /** Bytes that were scanned or written since their pages were given back. */
+  /** Bytes scanned or written since the mapped pages were last released. */
   #passedBytes = 0;
 
   /**
@@ -47,7 +48,7 @@ export class LmdbFile implements Checkpoint {
         keyEncoding: "binary",
         overlappingSync: false,
         mapSize: initialMapBytes(MAP_BYTES),
-        // Batches are ours; see `commit`.
+        // `commit` forms the batches itself.
         eventTurnBatching: false,
       });
     } catch (cause: unknown) {
@@ -81,7 +82,7 @@ export class LmdbFile implements Checkpoint {
       for (const { key, value } of this.#db.getRange(options)) page.push({ key, sealed: value });
     } else {
       for (const key of [...this.#db.getKeys(options)]) {
-        // Both are read in one turn and so in one transaction.
+        // Keys and values are read in one turn, and therefore in one transaction.
         page.push({ key, sealed: isHidden(key) ? EMPTY : (this.#db.getBinary(key) ?? EMPTY) });
       }
     }
@@ -94,7 +95,7 @@ export class LmdbFile implements Checkpoint {
     try {
       await this.#db.batch(() => {
         for (const { key, sealed } of writes) {
-          // The promises are those of the batch, which is awaited as a whole.
+          // A failure also rejects the batch, which is awaited, so these promises can be ignored.
           const done =
             sealed === undefined
               ? this.#db.remove(bufferOf(key))
@@ -107,7 +108,7 @@ export class LmdbFile implements Checkpoint {
       this.#broken = true;
       throw await rootOf(cause);
     }
-    // What was read in this turn may have been of the transaction before.
+    // A read earlier in this turn may have pinned the previous transaction.
     this.#db.resetReadTxn();
     this.#release();
   }
@@ -133,8 +134,8 @@ export class LmdbFile implements Checkpoint {
   }
 
   /**
-   * On a full disk LMDB writes a part, calls that EIO and is over. So there must be room for all
-   * the pages that the transaction may add before it begins.
+   * Throws FILES_NO_SPACE unless all pages that the transaction may add fit on the disk. On a full
+   * disk LMDB would write partially, report EIO and become unusable.
    */
   async room(writes: readonly SealedWrite[]): Promise<void> {
     const { pageSize } = this.#db.getStats() as LmdbStats;
@@ -148,8 +149,8 @@ export class LmdbFile implements Checkpoint {
   }
 
   /**
-   * Scans and checkpoints go through everything and would leave all of it mapped, so that the
-   * process counted as that much larger. LMDB ends no map before it is closed.
+   * Releases the mapped pages from time to time. Scans and checkpoints touch the whole file, which
+   * would then count towards the process's memory, and LMDB unmaps nothing until it is closed.
    */
   #release(): void {
     if (this.#passedBytes < PASSED_BYTES_MAX) return;
@@ -164,15 +165,15 @@ export class LmdbFile implements Checkpoint {
 }
 
 /**
- * Addresses for the file's map; no memory. Where a file outgrows its map, lmdb makes a larger one
- * and keeps the old, so that pages would be mapped, and counted, twice.
+ * Address space, not memory, reserved for the file's map. If a file outgrows its map, lmdb creates
+ * a larger one and keeps the old one, so pages would be mapped and counted twice.
  */
 const MAP_BYTES = 64 * 2 ** 30;
 const EMPTY = Buffer.alloc(0);
 const PASSED_BYTES_MAX = 32 * 2 ** 20;
 /** Pages that one write may copy; those near the root are shared by all. */
 const PAGES_PER_WRITE = 2;
-/** For the list of free pages, and for other writers to the same disk meanwhile. */
+/** Extra room for the list of free pages and for other writers to the same disk. */
 const ROOM_BYTES = 1024 * 1024;
 
 /** Bytes that a transaction with these writes may add to a file with such pages. */
@@ -182,7 +183,7 @@ export function roomFor(writes: readonly SealedWrite[], pageBytes: number): numb
   return needed;
 }
 
-/** Why a commit of lmdb failed; lmdb tells it apart from the failure itself, a moment later. */
+/** The root cause of a failed commit, which lmdb delivers later through a separate promise. */
 async function rootOf(cause: unknown): Promise<unknown> {
   if (typeof cause !== "object" || cause === null || !("commitError" in cause)) return cause;
   try {

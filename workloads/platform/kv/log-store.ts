@@ -1,7 +1,7 @@
-// The store of a program: a folder with a log and LMDB as its checkpoint.
+// Opens a store on real files: a folder with a log, and LMDB as its checkpoint.
 //
-//   store.mdb      values at rest; format version 1 had nothing else
-//   log/*.seg      what is not there yet
+//   store.mdb      the checkpoint; format version 1 had only this file
+//   log/*.seg      commits that are not yet in the checkpoint
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 
@@ -15,12 +15,12 @@ import { LmdbFile } from "./lmdb.ts";
 import type { OpenOutcome } from "./open.ts";
 import { openEngine } from "./open.ts";
 
-/** File in which values rest. */
+/** The name of the checkpoint's LMDB file. */
 export const CHECKPOINT_FILE = "store.mdb";
 /** Folder of the log. */
 export const LOG_FOLDER = "log";
 
-/** The time of this process. */
+/** The real clocks and timers of this process. */
 export const PROCESS_TIMERS: Timers = {
   nowMs: () => Date.now(),
   monotonicMs: () => performance.now(),
@@ -41,7 +41,7 @@ export interface LogStoreOptions {
   readonly limits?: Partial<EngineLimits>;
   /** The time by which keys expire. Default: the system clock. */
   readonly nowMs?: () => number;
-  /** The disk is full: makes room if it can and says whether it did. */
+  /** Called when the disk is full. Tries to free space and returns whether it did. */
   readonly freeSpace?: () => Promise<boolean>;
 }
 

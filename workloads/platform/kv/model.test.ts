@@ -1,6 +1,6 @@
-// Random operations on an engine in memory, with the power failing at any operation of the disk:
-// what is found afterwards is what the first n commits leave, and n counts everything that was
-// acknowledged. So nothing acknowledged is lost, batches are whole and their order is kept.
+// Runs random operations on an in-memory engine and cuts the power at any disk operation. The
+// recovered state must equal the state after the first n commits, where n covers every acknowledged
+// commit. So no acknowledged commit is lost, and commits stay atomic and in order.
 import { describe, expect, it } from "@jest/globals";
 
 import type { Rng } from "#api/base/index.ts";
@@ -26,10 +26,10 @@ const keyOf = (n: number): Uint8Array => new Uint8Array([1, n]);
 /** Key number -> the commit that wrote its value. */
 type State = ReadonlyMap<number, number>;
 
-/** Every commit that was asked for, in order, and how far the acknowledgements go. */
+/** The state after each requested commit, and the number of acknowledged commits. */
 class Model {
   readonly states: State[] = [new Map()];
-  /** All of these are durable. */
+  /** The number of commits that were acknowledged and must therefore be durable. */
   acked = 0;
 
   get newest(): State {
@@ -45,7 +45,7 @@ class Model {
     return this.states.push(next) - 1;
   }
 
-  /** How many commits this is the state after, counting all acknowledged ones; -1 if none. */
+  /** The number of commits, at least `acked`, that produces this state; -1 if none does. */
   prefixOf(found: State): number {
     for (let n = this.states.length - 1; n >= this.acked; n -= 1) {
       if (sameState(this.states[n] ?? new Map(), found)) return n;
@@ -53,7 +53,7 @@ class Model {
     return -1;
   }
 
-  /** What the power has taken never happened. */
+  /** Forgets the commits that the power failure has lost. */
   cut(count: number): void {
     this.states.length = count + 1;
     this.acked = count;
@@ -104,7 +104,7 @@ async function run(engine: KvEngine, model: Model, rng: Rng): Promise<void> {
   if (ended.some(({ status }) => status === "rejected")) throw new Error("the power has failed");
 }
 
-/** What a snapshot holds is what could be read at its moment. */
+/** Checks that a snapshot holds exactly the values that were readable when it was taken. */
 async function takeAndDiscard(engine: KvEngine, model: Model): Promise<void> {
   let seen: State = new Map();
   const snapshot = await engine.snapshot(EVERYTHING, () => {
@@ -121,7 +121,7 @@ async function open(backend: MemoryBackend): Promise<KvEngine> {
   return opened.engine;
 }
 
-/** Lives through `lives` power failures; answers how many commits were ever lost. */
+/** Runs through `lives` power failures and returns the number of commits that were lost. */
 async function live(seed: number, lives: number): Promise<number> {
   const rng = seededRng(seed);
   const model = new Model();
@@ -158,7 +158,7 @@ describe("an engine whose power fails", () => {
   it("keeps every acknowledged commit and a prefix of the others, whole", async () => {
     let lost = 0;
     for (let seed = 1; seed <= 15; seed += 1) lost += await live(seed, 6);
-    // The test would see nothing if nothing was ever cut.
+    // The test proves nothing unless some commits were lost.
     expect(lost).toBeGreaterThan(10);
   });
 

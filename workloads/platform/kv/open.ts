@@ -1,5 +1,5 @@
-// Opens an engine on a backend: finds out where checkpoint and log stand, replays, cuts a
-// torn tail, and says so if something that was acknowledged is lost.
+// Opens an engine on a backend: reads the checkpoint's position, replays the log, truncates a torn
+// tail, and reports any loss of acknowledged writes.
 import { errorMessage } from "#api/base/index.ts";
 import type {
   KvEngine,
@@ -34,13 +34,16 @@ export type OpenOutcome =
   | {
       readonly kind: "damaged";
       readonly message: string;
-      /** Reads what is left. */
+      /** Reads a key from the data that survived. */
       readonly get: (key: Uint8Array) => StoreValue | undefined;
-      /** Serves what is left; the damage is remembered until it is cleared. */
+      /** Opens the engine on the surviving data. The damage stays recorded until it is cleared. */
       readonly accept: () => Promise<KvEngine>;
     };
 
-/** `newStoreId`: eight random bytes. Throws STORE_REFUSED if it is not ours to open. */
+/**
+ * Opens the engine. `newStoreId` returns eight random bytes. Throws STORE_REFUSED for a log that
+ * this program must not open, such as that of another store.
+ */
 export async function openEngine(
   backend: EngineBackend,
   newStoreId: () => Uint8Array,
@@ -75,7 +78,7 @@ interface Opening {
   readonly found: ReadLog;
 }
 
-/** A checkpoint without a log is empty, or of format version 1: everything is in it. */
+/** Starts a log for a checkpoint that has none: a new one, or one of format version 1. */
 async function beginLog(backend: EngineBackend, storeId: Uint8Array): Promise<CheckpointMeta> {
   const identity = { crc32: backend.crc32, storeId };
   for (const number of await listSegments(backend.disk)) {
@@ -121,7 +124,7 @@ async function openDamaged(opening: Opening, damage: string): Promise<KvEngine> 
   const end = { position: positionOf(number, SEGMENT_HEADER_BYTES), sequence };
   const log = new SegmentLog(context, [...all, fresh], end);
   const engine = await start({ ...opening, meta: { ...opening.meta, damage }, overlay, log });
-  // Everything that is left goes to the checkpoint, and the damaged log away.
+  // The checkpoint saves all surviving data and then removes the damaged log.
   await engine.checkpoint();
   return engine;
 }

@@ -1,6 +1,7 @@
-// Reads a log after a start. Frames follow each other by sequence from where the checkpoint is
-// complete. Where that ends, either the log ends, or something is lost: the marks in later frames
-// say how far everything was durable, and only what lies above all of them may be a torn tail.
+// Reads the log at startup. From the checkpoint's position on, frames must have consecutive
+// sequence numbers. A break in the sequence is either the end of the log or data loss. Later frames
+// record how far the log was durable, and only a break at or above all those positions is a
+// harmless torn tail.
 import type {
   Disk,
   Frame,
@@ -26,25 +27,25 @@ import { segmentName, segmentNumber } from "./segment-log.ts";
 const MAGIC = Buffer.alloc(4);
 MAGIC.writeUInt32BE(FRAME_MAGIC);
 
-/** What the checkpoint says of the log. */
+/** The checkpoint's record of its position in the log. */
 export interface LogMark extends FrameMark {
   readonly storeId: Uint8Array;
 }
 
-/** What was found. */
+/** The result of reading the log. */
 export interface ReadLog {
   /** Segments from the first that is needed; the log ends in the last. */
   readonly segments: readonly Segment[];
-  /** After the last frame that follows the others. */
+  /** The position after the last frame of the unbroken sequence. */
   readonly end: Omit<FrameMark, "synced">;
   /**
-   * What follows the end and was never durable as a whole. Other bytes may follow, too: of a torn
-   * frame, or of what the segment was before. They cannot be mistaken for frames of this log.
+   * The segments and frames after `end`, which were never completely durable. Bytes of a torn frame
+   * or of a reused segment may also follow, but cannot be mistaken for frames of this log.
    */
   readonly tail: { readonly segments: readonly Segment[]; readonly hasFrames: boolean };
   /** Segments that the log needs no more. */
   readonly older: readonly Segment[];
-  /** Acknowledged frames are missing: where and why, in words. */
+  /** If acknowledged frames are missing, a message that describes where and why. */
   readonly damage: string | undefined;
 }
 
@@ -89,9 +90,9 @@ class LogReader {
   readonly #beyond: Frame[] = [];
   /** Highest position that any mark calls durable. */
   #synced: number;
-  /** After the last frame that follows the others, until one does not. */
+  /** The position after the last frame of the unbroken sequence. */
   #stop: Omit<FrameMark, "synced">;
-  /** After the last frame of all. */
+  /** The position after the last readable frame, even beyond a gap. */
   #end: Omit<FrameMark, "synced">;
 
   constructor(
@@ -151,7 +152,7 @@ class LogReader {
     return `the log is damaged at ${places}`;
   }
 
-  /** A bad header was torn when the segment was made, or has rotted: the frames tell. */
+  /** Refuses a foreign or newer segment. The frames decide whether a bad header is damage. */
   #checkHeader(number: number, bytes: Uint8Array): void {
     const header = decodeSegmentHeader(this.#identity.crc32, bytes);
     const name = segmentName(number);
@@ -160,7 +161,7 @@ class LogReader {
       throw new StoreError("STORE_REFUSED", text);
     }
     if (header.kind === "bad") return;
-    // One of ours with another number has lost its new header; the frames tell here, too.
+    // A wrong number only means that a reused segment lost its new header; the frames decide.
     if (header.storeId.every((byte, at) => byte === this.#identity.storeId[at])) return;
     throw new StoreError("STORE_REFUSED", `${name} belongs to the log of another store`);
   }
@@ -175,7 +176,7 @@ class LogReader {
     } else this.#beyond.push(frame);
   }
 
-  /** The next offset with a frame's whole header; its mark counts whatever became of the rest. */
+  /** Finds the next intact frame header. Its synced position counts even if the body is damaged. */
   #nextMark(
     bytes: Uint8Array,
     from: { readonly number: number; readonly offset: number },

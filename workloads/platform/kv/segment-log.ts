@@ -23,14 +23,14 @@ export interface Segment {
   readonly file: DiskFile;
 }
 
-/** What a log needs. */
+/** The dependencies and settings of a log. */
 export interface LogContext {
   readonly disk: Disk;
   readonly identity: LogIdentity;
   readonly timers: Timers;
-  /** A new segment is begun when a frame would end beyond. */
+  /** The segment size. A frame that would exceed it starts a new segment. */
   readonly segmentBytes: number;
-  /** The disk is full: makes room if it can and says whether it did. */
+  /** Called when the disk is full. Tries to free space and returns whether it did. */
   readonly freeSpace: () => Promise<boolean>;
 }
 
@@ -49,10 +49,10 @@ export class SegmentLog {
   #offset: number;
   #sequence: number;
   #synced: number;
-  /** Up to here the log itself says that it is durable. */
+  /** The synced position recorded in the newest frame; may lag `#synced`. */
   #marked: number;
   #prepared: Promise<Segment | undefined> | undefined;
-  /** One that the log needs no more, for the next one; see {@link reuseSegment}. */
+  /** An obsolete segment, kept to become the next one; see {@link reuseSegment}. */
   #spare: Segment | undefined;
   #onFailure: (cause: unknown) => void = () => undefined;
   #waiting = 0;
@@ -91,7 +91,7 @@ export class SegmentLog {
     return this.#sequence;
   }
 
-  /** Does a frame say that everything synced is durable? */
+  /** Whether the newest frame records the current synced position. */
   get isMarked(): boolean {
     return this.#marked >= this.#synced;
   }
@@ -100,7 +100,7 @@ export class SegmentLog {
     return this.#waiting > 0;
   }
 
-  /** Bytes of the files. */
+  /** The total size of the segment files. */
   get fileBytes(): number {
     return this.#segments.reduce((sum, { file }) => sum + file.size, 0);
   }
@@ -144,7 +144,7 @@ export class SegmentLog {
     this.#synced = end;
   }
 
-  /** Lets go of segments that end below this position. */
+  /** Releases the segments that end below this position. */
   async trim(position: number): Promise<void> {
     const { number } = placeOfPosition(position);
     while ((this.#segments[0]?.number ?? number) < number) {
@@ -153,14 +153,14 @@ export class SegmentLog {
     }
   }
 
-  /** Takes a segment that is no part of the log any more: it will be a later one, or goes. */
+  /** Keeps an obsolete segment as the spare, or removes it. */
   async letGo(segment: Segment): Promise<void> {
     const isWhole = segment.file.size === this.#context.segmentBytes;
     if (isWhole && this.#spare === undefined) this.#spare = segment;
     else await removeSegment(this.#context.disk, segment);
   }
 
-  /** Does it, again and again while the disk is full. Other failures are thrown. */
+  /** Runs `write`, and retries it while the disk is full. Other failures are thrown. */
   async withSpace<T>(write: () => Promise<T>): Promise<T> {
     for (let isFirst = true; ; isFirst = false) {
       try {
@@ -198,7 +198,7 @@ export class SegmentLog {
     this.#offset = SEGMENT_HEADER_BYTES;
   }
 
-  /** Without room there is none ahead, and the rotation waits for it. */
+  /** Preallocates the next segment. If the disk is full, the rotation waits for space instead. */
   #prepare(): void {
     this.#prepared ??= this.#make(this.#current.number + 1).catch((cause: unknown) => {
       if (isNoSpace(cause)) return undefined;
@@ -228,7 +228,7 @@ export function segmentName(number: number): string {
   return `${number.toString(16).padStart(8, "0")}.seg`;
 }
 
-/** The number in such a name. */
+/** Parses the number in a segment's file name; undefined for any other name. */
 export function segmentNumber(name: string): number | undefined {
   const digits = /^([0-9a-f]{8})\.seg$/.exec(name)?.[1];
   return digits === undefined ? undefined : Number.parseInt(digits, 16);
@@ -248,9 +248,9 @@ export async function createSegment(
 }
 
 /**
- * Makes an old segment the one of this number. Blocks that were written before are synced faster:
- * the file system has nothing to note about them. What the segment held is no part of the new one,
- * because frames say where they belong.
+ * Reuses an old segment under a new number. Blocks that were written before sync faster, because
+ * the file system has no metadata to update. The old frames cannot be mistaken for new ones,
+ * because every frame records its position.
  */
 export async function reuseSegment(
   { disk, identity }: Pick<LogContext, "disk" | "identity">,
@@ -258,7 +258,7 @@ export async function reuseSegment(
   number: number,
 ): Promise<Segment> {
   const { file } = segment;
-  // Under its old name its header is never read again.
+  // Overwriting the header before the rename is safe: the old segment is never read again.
   await file.write(0, encodeSegmentHeader(identity, number));
   await file.sync();
   await disk.rename(segmentName(segment.number), segmentName(number));
@@ -272,7 +272,7 @@ export async function removeSegment(disk: Disk, segment: Segment): Promise<void>
   await disk.remove(segmentName(segment.number));
 }
 
-/** Did it fail for lack of room? */
+/** Whether the error means that the disk is full. */
 export function isNoSpace(cause: unknown): boolean {
   return cause instanceof Error && "code" in cause && cause.code === "FILES_NO_SPACE";
 }

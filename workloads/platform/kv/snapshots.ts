@@ -1,7 +1,7 @@
-// Snapshots of a range: a file that is written at disk speed from a frozen view and read from
-// there, and the way back. The stream is frames as in the log, each as if alone in its segment:
-// numbered by sequence from 0, at most 256 KiB; an empty frame ends it, and its mark `synced` says
-// how many items there are. Keys ascend.
+// Takes and restores snapshots of a key range. A snapshot is copied from a frozen view to a file at
+// disk speed, and streamed from that file. It consists of log frames, each encoded as if alone in
+// its segment, numbered from 0 and at most 256 KiB long. An empty frame ends the snapshot, and its
+// `synced` field holds the number of items. Keys are in ascending order.
 import { assert } from "#api/base/index.ts";
 import type {
   DiskFile,
@@ -44,7 +44,7 @@ const PAGE = 256;
 
 let snapshotCount = 0;
 
-/** What a snapshot reads. */
+/** The unchanging view of a range from which a snapshot is copied. */
 export interface FrozenView {
   /** The next items, which may be none; undefined at the end. */
   readonly read: (limit: number) => MergedPage["items"] | undefined;
@@ -88,7 +88,7 @@ export async function takeSnapshot(
   }
 }
 
-/** What a restore writes through. */
+/** The engine operations that a restore uses. */
 export interface RestoreTarget {
   scan(range: StoreRange): Iterable<{ readonly key: Uint8Array }>;
   get(key: Uint8Array): { readonly value: Uint8Array } | undefined;
@@ -133,7 +133,7 @@ export async function restoreSnapshot(
   await finishRestore(backend, target, { file, range: from.range });
 }
 
-/** Carries on with a restore that a crash has interrupted; clears away what snapshots have left. */
+/** Finishes a restore that a crash has interrupted, and removes leftover snapshot files. */
 export async function resumeRestore(backend: EngineBackend, target: RestoreTarget): Promise<void> {
   const { disk } = backend;
   const stored = target.get(RESTORE_KEY);

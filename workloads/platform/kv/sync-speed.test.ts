@@ -9,7 +9,7 @@ function after(tookMs: number, speed = new SyncSpeed()): SyncSpeed {
   return speed;
 }
 
-it("a disk is fast only while its syncs have been", () => {
+it("a disk counts as fast only while its recent syncs were fast", () => {
   const disks = [new SyncSpeed(), after(10), after(0.2), after(2, after(0.2))];
   expect(disks.map((speed) => speed.isFast(0))).toEqual([false, false, true, false]);
 });
@@ -32,7 +32,7 @@ it("an engine syncs only a lone commit inline, and ends if that fails", async ()
   if (opened.kind === "damaged") throw new Error(opened.message);
   const { engine } = opened;
   const writes = [{ key: Uint8Array.of(1), value: Uint8Array.of(1), index: 1 }];
-  // The disk has not proved itself yet.
+  // The disk does not count as fast yet.
   await engine.commit(writes, { isAlone: true });
   for (let count = 0; count < 30; count += 1) await engine.commit(writes);
   await expect(engine.commit(writes, { isAlone: true })).rejects.toThrow("EIO inline");

@@ -4,7 +4,7 @@ const FAST_MS = 0.5;
 const WEIGHT = 1 / 32;
 /** After an inline sync that takes longer than this, the disk counts as slow for a while. */
 const STALL_MS = 20;
-/** That while is this many times the stall, so stalls block the event loop 0.1 % of the time. */
+/** The disk counts as slow for this multiple of a stall, so stalls take 0.1 % of the time. */
 const STALL_FACTOR = 1_000;
 
 /**
@@ -12,7 +12,7 @@ const STALL_FACTOR = 1_000;
  * takes about as long as the sync itself.
  */
 export class SyncSpeed {
-  /** Updated by `note`. It begins high, so that a disk has to prove itself. */
+  /** The average sync time, updated by `note`. It starts high, so a disk is slow at first. */
   #averageMs = 2 * FAST_MS;
   /** Monotonic time. Raised by `note` after a stall. */
   #slowUntilMs = 0;
