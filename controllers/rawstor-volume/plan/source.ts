@@ -1,5 +1,5 @@
 // Gives a new volume its source. Pure. The source is checked once, before the volume's map is
-// created; from then on the map names the snapshot, and mds copies it (docs/design/clones.md).
+// created; from then on the map names the snapshot, and mds copies it (docs/design/snapshots.md).
 import { REASONS } from "#api/meta/index.ts";
 import type { MapSnapshot, MapSource } from "#api/rawstor/v1alpha1/index.ts";
 import { changeMap } from "#api/workload/rawstor/volume/volume-map.ts";

@@ -1,4 +1,4 @@
-// Fills clones from their snapshots (docs/design/clones.md). mds opens the clone under a background
+// Fills clones from their snapshots (docs/design/snapshots.md). mds opens the clone under a background
 // lease, so only one instance writes at a time, and records its progress in the clone's map, so any
 // instance can continue. Clients cannot open the clone until its map has lost `source`.
 import type { Logger } from "#api/base/index.ts";

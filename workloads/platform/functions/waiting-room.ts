@@ -47,7 +47,7 @@ interface Queue {
 /**
  * Calls of functions that scale to zero. Unless the function has just answered, its calls wait
  * until its Service accepts a new connection; one probe serves them all, and the operator hears of
- * the wait. A call is sent again only if it has not left (`docs/design/scale-to-zero.md`).
+ * the wait. A call is sent again only if it has not left (`docs/design/goals.md`).
  */
 export class WaitingRoom {
   readonly #use: FunctionUse;

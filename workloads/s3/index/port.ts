@@ -1,5 +1,5 @@
 // The index of a store: an ordered map from text to bytes that changes in atomic, conditional
-// batches. Every read and every commit is linearizable. See docs/design/s3-index.md.
+// batches. Every read and every commit is linearizable. See docs/design/s3.md.
 import { PlatformError } from "#api/base/index.ts";
 
 /** What every implementation accepts. Input past a limit is refused with INVALID. */

@@ -1,4 +1,4 @@
-// Other clusters, as the programs of one cluster know them (docs/design/peers.md).
+// Other clusters, as the programs of one cluster know them (docs/design/sites.md).
 //
 // Each cluster keeps its own CA, and the first part of a URI name, `spiffe://CLUSTER/...`, says
 // whose CA must have signed the certificate. The operator puts the peers document beside the

@@ -1,7 +1,7 @@
 // The changes of maps that make a clone. The operator first lists the clone as a reader of the
 // snapshot, which defers the snapshot's deletion, and then creates the clone's map with `source`.
 // mds copies the snapshot and removes `source`; the operator then removes the reader. Each step
-// changes one map (docs/design/clones.md). `changeMap` of volume-map.ts applies these changes.
+// changes one map (docs/design/snapshots.md). `changeMap` of volume-map.ts applies these changes.
 import type { MapSnapshot, RawstorMapSpec } from "../../../rawstor/v1alpha1/index.ts";
 import type { MapOutcome, MapRefusal } from "./map-outcome.ts";
 import { changeSnapshots, snapshotOf } from "./volume-snapshots.ts";

@@ -1,4 +1,4 @@
-// The keys and values of all entries of a store's index. See docs/design/s3-store.md.
+// The keys and values of all entries of a store's index. See docs/design/s3.md.
 export * from "./codec.ts";
 export * from "./keys.ts";
 export * from "./objects.ts";
