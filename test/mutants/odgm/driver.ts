@@ -30,7 +30,7 @@ const RETURNING: Killer = inGrid(
 );
 
 const REMAINS: Killer = testsOf(`${SHARDS}/mst/mst-remains.test.ts`)(
-  "what is newer than the cut comes back, once the rest is learned",
+  "data newer than the cut is restored once the resync is complete",
 );
 
 /** Everything in workloads/odgm that Raft shards rest on. */
@@ -255,7 +255,7 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
     replace: "return false;",
     killers: [
       testsOf(`${SHARDS}/mst/mst-handover.test.ts`)(
-        "a replica that is to go leaves writes to another one, and has retired when its own are durable and handed out",
+        "a retiring replica redirects writes, and has retired once its own are durable and handed out",
       ),
     ],
   },

@@ -29,7 +29,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     find: "    if (mayBeDone && !isRepeatable) this.#inDoubt = true;\n",
     replace: "",
     killers: [
-      inRun("a call that may have been executed keeps its unknown outcome when the next attempt is"),
+      inRun("a call that may have been executed keeps its unknown outcome when the next attempt is refused"),
     ],
   },
   {
@@ -50,7 +50,7 @@ export const LINKS_MUTANTS: readonly Mutant[] = [
     replace: "      if (this.#again(true)) return;",
     killers: [
       inRun(
-        "a call that may have been executed under a session that has expired meanwhile is not",
+        "a call that may have been executed under a session that has expired meanwhile",
       ),
     ],
   },

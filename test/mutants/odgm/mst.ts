@@ -75,7 +75,7 @@ export const MST_MUTANTS: readonly Mutant[] = [
     file: HLC,
     find: "    for (const time of this.#pending) promise = Math.min(promise, time - 1);\n",
     replace: "",
-    killers: [inClock("HybridClock promises nothing that is still on its way into the tree")],
+    killers: [inClock("HybridClock keeps its promise below writes that are not yet in the tree")],
   },
   {
     id: "promise-above-the-mark",
@@ -96,7 +96,7 @@ export const MST_MUTANTS: readonly Mutant[] = [
     file: HLC,
     find: "    if (time > timeOfMs(nowMs + CLOCK_BOUND_MS)) return false;\n",
     replace: "",
-    killers: [inClock("HybridClock is after what it observed, unless that lies beyond the bound")],
+    killers: [inClock("HybridClock stamps after an observed stamp, unless that lies beyond the bound")],
   },
   {
     id: "one-wrong-clock-stops-all",
@@ -122,7 +122,7 @@ export const MST_MUTANTS: readonly Mutant[] = [
     replace: "if (isMoving && header.ack < 0)",
     killers: [
       testsOf("workloads/core/grid/mst/replica.test.ts")(
-        "a member that learns everything anew is taught once a purge has ended, or it would bring back what that has removed",
+        "a member that resyncs is served only after a running purge",
       ),
     ],
   },
@@ -142,7 +142,7 @@ export const MST_MUTANTS: readonly Mutant[] = [
     replace: "",
     killers: [
       inGroup(
-        "clocks of a new member that runs behind never write below what the others have acknowledged",
+        "clocks of a new member that runs behind never stamp below the others' acks",
       ),
     ],
   },
@@ -152,7 +152,7 @@ export const MST_MUTANTS: readonly Mutant[] = [
     file: REPLICA,
     find: "    const joined = this.#wanted.joined || this.unpulled.length === 0;",
     replace: "    const joined = true;",
-    killers: [inGroup("members that come and go serve only once they have pulled from everybody")],
+    killers: [inGroup("members that come and go serve only after they have pulled from every member")],
   },
   {
     id: "missed-purges-unnoticed",
@@ -171,7 +171,7 @@ export const MST_MUTANTS: readonly Mutant[] = [
     find: '    if (highWater !== undefined) effects.push({ kind: "reserve", highWater });\n',
     replace: "",
     killers: [
-      inGroup("a group of three keeps no dead object once everybody knows that it is dead"),
+      inGroup("a group of three purges a deleted object once all members know of the deletion"),
     ],
   },
   {
@@ -188,7 +188,7 @@ export const MST_MUTANTS: readonly Mutant[] = [
     file: PULL,
     find: "      if (this.#tree.rangeDigest(child) !== digest) this.#ranges.push(child);",
     replace: "      this.#ranges.push(child);",
-    killers: [inGroup("the cost of a pull grows with what differs and hardly with what there is")],
+    killers: [inGroup("the cost of a pull grows with the difference and hardly with the size of the data")],
   },
   {
     id: "pieces-begin-again",
@@ -206,7 +206,7 @@ export const MST_MUTANTS: readonly Mutant[] = [
     find: "      const range = ranges[at];\n",
     replace: "      const range = ranges[0] ?? ranges[at];\n",
     killers: [
-      inGroup("the cost of a pull grows with what differs and hardly with what there is"),
+      inGroup("the cost of a pull grows with the difference and hardly with the size of the data"),
       inGroup("the cost of a pull is one exchange of roots when nothing differs"),
     ],
   },
@@ -219,7 +219,7 @@ export const MST_MUTANTS: readonly Mutant[] = [
       "    const pull = this.#pulls.get(from) ?? this.#current(from, id);\n    if (pull === undefined || !pull.isMerging) return [];",
     killers: [
       inGroup(
-        "a pull that a new generation has ended says nothing about the one after it, although its objects become durable",
+        "a pull that a new generation has ended does not advance the next pull",
       ),
     ],
   },

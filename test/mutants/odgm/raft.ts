@@ -127,7 +127,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     replace: "Math.min(message.commit, core.log.last)",
     killers: [
       inPaper(
-        "log replication (5.3) a follower never commits what it holds beyond what was compared",
+        "log replication (5.3) a follower never commits entries beyond the prefix that matched",
       ),
     ],
   },
@@ -150,7 +150,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     find: "  if (standing.logEpoch > progress.logEpoch) {",
     replace: "  if (standing.logEpoch < progress.logEpoch) {",
     killers: [
-      inGroup("a member that lost part of its log is not counted by what it acknowledged before"),
+      inGroup("a member that lost part of its log no longer counts with its earlier acknowledgements"),
     ],
   },
   {
@@ -161,7 +161,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     replace: "",
     killers: [
       inGroup(
-        "a member that lost part of its log heals when it holds what the leader had, and only for its own epoch",
+        "a member that lost part of its log heals when it holds the leader's former log",
       ),
     ],
   },
@@ -187,7 +187,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     file: `${FOLDER}/quorum.ts`,
     find: "  if (config.outgoing.length === 0) return incoming;",
     replace: "  if (config.outgoing.length >= 0) return incoming;",
-    killers: [inQuorum("a majority has reached what counting says, in both halves")],
+    killers: [inQuorum("a majority reaches the value that plain counting gives, in both halves")],
   },
   {
     id: "half-is-a-majority",
@@ -195,7 +195,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     file: `${FOLDER}/quorum.ts`,
     find: "  return values[count - (Math.floor(count / 2) + 1)] ?? 0;",
     replace: "  return values[Math.floor(count / 2)] ?? 0;",
-    killers: [inQuorum("a majority has reached what counting says, in both halves")],
+    killers: [inQuorum("a majority reaches the value that plain counting gives, in both halves")],
   },
   {
     id: "truncates-what-is-committed",
@@ -243,7 +243,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     file: SESSIONS,
     find: '    if (sequence < session.settledBelow) return { kind: "settled" };\n',
     replace: "",
-    killers: [inSessions("a session forgets what the client has the answer of, and says so")],
+    killers: [inSessions("a session forgets results that the client has confirmed, and reports them as settled")],
   },
   {
     id: "late-snapshot-over-a-newer-log",
@@ -254,7 +254,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
       "if (base.index <= log.committed || (!core.suspect && log.matches(base.index, base.term))) {",
     killers: [
       inSuspect(
-        "a suspect replica that meets a snapshot keeps what it has acknowledged beyond it, and learns what is committed",
+        "a suspect replica that meets a snapshot keeps the entries it acknowledged beyond it",
       ),
     ],
   },
@@ -264,6 +264,6 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     file: `${FOLDER}/group.ts`,
     find: "      core.tellsCommit = true;\n      maybeQuiesce(core);",
     replace: "      maybeQuiesce(core);",
-    killers: [inLazy("a lazy leader tells on the next tick if there are none, once")],
+    killers: [inLazy("a lazy leader sends it once on the next tick if there are no entries")],
   },
 ];

@@ -1,24 +1,22 @@
-// Reading and writing of small binary forms: bytes, varints below 2^53, texts and byte strings with
-// a length before them. A reader never throws; after a bad read it is `failed` and answers zeros.
+// Reads and writes compact binary data: bytes, varints below 2^53, and length-prefixed texts and
+// byte strings. A reader never throws; after a bad read it sets `failed` and returns zeros.
 import type { Rope } from "#api/base/index.ts";
 import { assert, joined, References, ropeBytes, utf8Decode, utf8Encode } from "#api/base/index.ts";
 
 const VARINT_BYTES_MAX = 8;
-/** Arrays up to this length live in the heap of the engines we use, and cost next to nothing. */
+/** V8 allocates typed arrays up to this length on its own heap, which is very cheap. */
 const FIRST_BYTES = 64;
 const GROWTH = 4;
-/** From here on memory costs more than another copy. */
+/** Above this size, spare buffer capacity costs more than another copy. */
 const LARGE_BYTES = 4096;
 
-/**
- * Grows as it is written to. Large values are referred to and must not change any more.
- */
+/** A growing buffer. Large values are referenced, not copied, and must not change afterwards. */
 export class ByteWriter {
   private buffer: Uint8Array;
   private length = 0;
   private references: References | undefined;
 
-  /** `expectedBytes`: about what will be written beside large values. */
+  /** `expectedBytes` estimates the size of the output without its large values. */
   constructor(expectedBytes = 0) {
     this.buffer = new Uint8Array(Math.max(FIRST_BYTES, expectedBytes));
   }
@@ -52,7 +50,7 @@ export class ByteWriter {
     this.length += 1;
   }
 
-  /** Length before; several arrays are written as one. */
+  /** Writes a length-prefixed byte string. The parts of a rope are concatenated. */
   bytes(value: Uint8Array | Rope): void {
     this.varint(ropeBytes(value));
     if (value instanceof Uint8Array) this.put(value);
@@ -70,9 +68,9 @@ export class ByteWriter {
     this.length += value.byteLength;
   }
 
-  /** UTF-8, length before. */
+  /** Writes a length-prefixed UTF-8 text. */
   text(value: string): void {
-    // Names are short and plain nearly always; the general way costs microseconds.
+    // Fast path for short ASCII names; the general encoder costs microseconds.
     const length = value.length;
     this.reserve(length + VARINT_BYTES_MAX);
     const start = this.length;
@@ -88,12 +86,12 @@ export class ByteWriter {
     }
   }
 
-  /** What was written, in one array; the writer must not be used afterwards. */
+  /** Returns the output as one array. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return joined(this.finishRope());
   }
 
-  /** The same without a copy of large values. */
+  /** Like `finish`, but returns a rope, so that large values are not copied. */
   finishRope(): Rope {
     const written = this.buffer.subarray(0, this.length);
     return this.references?.among(written) ?? [written];
@@ -107,11 +105,11 @@ const CONCATENATED_MAX = 12;
 export class ByteReader {
   private readonly buffer: Uint8Array;
   private offset = 0;
-  /** Something did not make sense; everything read since is worthless. */
+  /** Set by the first invalid read. All values read after it are meaningless. */
   failed = false;
 
   constructor(buffer: Uint8Array) {
-    // What is read of a Node Buffer must not be one: its `slice` is a view, where a copy is meant.
+    // Use a plain Uint8Array: the `slice` of a Node Buffer returns a view instead of a copy.
     const { byteOffset, byteLength } = buffer;
     this.buffer = new Uint8Array(buffer.buffer, byteOffset, byteLength);
   }
@@ -120,7 +118,7 @@ export class ByteReader {
     return this.buffer.byteLength - this.offset;
   }
 
-  /** Marks what was read as senseless. */
+  /** Marks the input as malformed. */
   fail(): void {
     this.failed = true;
   }

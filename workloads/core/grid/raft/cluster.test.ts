@@ -1,4 +1,4 @@
-// Random clusters under faults; see testing/cluster.ts for what is done and what is checked.
+// Runs random clusters under faults. testing/cluster.ts describes the actions and the checks.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -37,7 +37,7 @@ describe("a cluster under faults", () => {
         total.set(what, (total.get(what) ?? 0) + count);
       }
     }
-    // All of it happened, and more than once.
+    // Every kind of event must have occurred several times.
     for (const [what, count] of total) expect([what, count > 5]).toEqual([what, true]);
   });
 

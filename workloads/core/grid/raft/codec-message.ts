@@ -82,7 +82,7 @@ const REFUSALS: readonly (RefusalReason | undefined)[] = [
 ];
 const HANDLE_BYTES_MAX = 255;
 
-/** kind, term and body; the members are known from around it. */
+/** Writes kind, term and body. The enclosing frame names the sender and the receiver. */
 export function encodeMessage(writer: ByteWriter, message: Message): void {
   writer.byte(KIND_NUMBERS.get(message.kind) ?? 0xff);
   writer.varint(message.term);
@@ -152,7 +152,7 @@ export function encodeMessage(writer: ByteWriter, message: Message): void {
   }
 }
 
-/** Undefined if the kind is unknown; otherwise the reader tells whether the value is worth it. */
+/** Returns undefined for an unknown kind. Otherwise check `reader.failed` before using it. */
 export function decodeMessage(
   reader: ByteReader,
   members: { readonly from: MemberId; readonly to: MemberId },
@@ -242,7 +242,7 @@ function decodeAppend(reader: ByteReader, term: number): MessageBody {
   return { kind: "append", prevIndex, prevTerm, entries, commit, refetch };
 }
 
-/** term, kind, data. */
+/** Writes an entry's term, kind and data. */
 export function writeEntry(writer: ByteWriter, entry: Entry): void {
   writer.varint(entry.term);
   writer.byte(ENTRY_KINDS.indexOf(entry.kind));
@@ -340,7 +340,7 @@ function decodeOutcomes(reader: ByteReader): readonly ForwardOutcome[] {
   return outcomes;
 }
 
-/** index, term, level, autoLeave, four lists of members. */
+/** Writes a log base: index, term, level, autoLeave and four lists of members. */
 export function encodeBase(writer: ByteWriter, base: LogBase): void {
   writer.varint(base.index);
   writer.varint(base.term);
@@ -385,18 +385,18 @@ function readMembers(reader: ByteReader): readonly MemberId[] {
 export function readMember(reader: ByteReader): MemberId {
   const member = readOptionalMember(reader);
   if (member === undefined) reader.fail();
-  // An empty one has failed the reader.
+  // The empty id is only a placeholder: the reader is already marked as failed.
   return member ?? ("" as MemberId);
 }
 
 /** A member id, or undefined for an empty text. */
 export function readOptionalMember(reader: ByteReader): MemberId | undefined {
   const text = reader.text(MEMBER_ID_BYTES_MAX);
-  // The place where bytes become a member id.
+  // The codec is where a text becomes a branded member id.
   return text === "" ? undefined : (text as MemberId);
 }
 
 function readHandle(reader: ByteReader): SnapshotHandle {
-  // The place where bytes become a handle.
+  // The codec is where a text becomes a branded snapshot handle.
   return reader.text(HANDLE_BYTES_MAX) as SnapshotHandle;
 }

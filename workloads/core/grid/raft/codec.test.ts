@@ -1,4 +1,4 @@
-// Frames and records: whatever is written is read again, and nothing else is.
+// Frames and records survive a round trip, and malformed bytes are rejected.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -196,7 +196,7 @@ describe("frames", () => {
     );
   });
 
-  it("never throw, whatever the bytes, and what is read can be written", () => {
+  it("never throw on arbitrary bytes, and can be encoded again once decoded", () => {
     const damaged = fc.tuple(frame, fc.nat(), fc.nat(255)).map(([each, at, byte]) => {
       const bytes = frameBytes(each);
       bytes[at % bytes.byteLength] = byte;
@@ -276,7 +276,7 @@ describe("records", () => {
 });
 
 describe("the core's own entries", () => {
-  it("are read as they were written, and nothing else is", () => {
+  it("survive a round trip, and are rejected if malformed", () => {
     fc.assert(
       fc.property(change, data, (each, noise) => {
         expect(decodeConfigChange(encodeConfigChange(each))).toEqual(each);

@@ -34,21 +34,21 @@ export interface GroupMessage {
   readonly message: Message;
 }
 
-/** What one member says to one other in one go. */
+/** A batch of messages from one member to another. */
 export interface Frame {
   readonly from: MemberId;
   readonly to: MemberId;
   readonly messages: readonly GroupMessage[];
 }
 
-/** Why bytes were not taken. */
+/** The reason why decoding failed. */
 export type RejectReason = "version" | "malformed";
 /** The value, or why there is none. */
 export type Decoded<T> =
   | { readonly kind: "decoded"; readonly value: T }
   | { readonly kind: "reject"; readonly reason: RejectReason };
 
-/** What a write leaves behind: a `Persist` without its number and duties. */
+/** The stored form of a `Persist`, without its id and its follow-up messages. */
 export interface DurableRecord {
   readonly group: GroupId;
   readonly hard: HardState | undefined;
@@ -57,7 +57,7 @@ export interface DurableRecord {
   readonly base: LogBase | undefined;
 }
 
-/** Bytes of a frame; all messages must be from `from` to `to`. Large entries are referred to. */
+/** Encodes a frame whose messages all go from `from` to `to`. Large entries are not copied. */
 export function encodeFrame(frame: Frame): Rope {
   const writer = new ByteWriter();
   writer.byte(CODEC_VERSION);

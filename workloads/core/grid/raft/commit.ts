@@ -1,6 +1,6 @@
-// Moving the commit index, and what happens the moment an entry is committed: the configuration and
-// the feature level change. Both take effect at commit and not at apply, so that they never lag
-// behind what a majority has decided.
+// Advances the commit index and puts committed configuration and feature level entries into effect.
+// Both take effect at commit and not at apply, so that they never lag behind the majority's
+// decision.
 import { assert } from "#api/base/index.ts";
 
 import type { GroupCore } from "./core.ts";
@@ -10,7 +10,7 @@ import { quorumValue } from "./quorum.ts";
 import { bestSuccessor, flush, flushAll, maybeAutoLeave, sendTimeoutNow } from "./replicate.ts";
 import type { Configuration, Entry, LogIndex } from "./types.ts";
 
-/** Everything up to `index` is committed; lower values change nothing. */
+/** Raises the commit index to `index`. Lower values are ignored. */
 export function commitTo(core: GroupCore, index: LogIndex): void {
   if (index <= core.log.committed) return;
   assert(index <= core.log.last, `commit ${index} is beyond the log's end: entries were lost`);
@@ -26,9 +26,9 @@ export function commitTo(core: GroupCore, index: LogIndex): void {
 }
 
 /**
- * Leader: commits what a majority holds, if it ends in an entry of this term (figure 8 of the Raft
- * paper). A committed change of members may complete another majority, so it goes on while it can.
- * The leader may have stepped down afterwards.
+ * On the leader, commits the highest entry of this term that a majority holds (figure 8 of the Raft
+ * paper). It loops, because a committed membership change may complete another majority. The leader
+ * may have stepped down when it returns.
  */
 export function maybeCommit(core: GroupCore): boolean {
   let moved = false;
@@ -43,7 +43,7 @@ export function maybeCommit(core: GroupCore): boolean {
     stepDownIfRemoved(core);
   }
   if (!moved) return false;
-  // A follower that is being probed has nothing on its way that would tell it.
+  // A probed follower has no append in flight that would carry the new commit index.
   for (const progress of core.progress.values()) {
     if (progress.state === "probe") progress.mustSend = true;
   }
@@ -55,7 +55,7 @@ function commitConfig(core: GroupCore, entry: Entry): void {
   const change = decodeConfigChange(entry.data);
   assert(change !== undefined, `the change of members at ${entry.index} cannot be read`);
   const result = changeConfiguration(core.config, change);
-  // The leader checked it against this very configuration; all members decide alike in any case.
+  // The leader validated the change against this configuration, and all members decide alike.
   if (result.kind === "rejected") return;
   tellRemoved(core, result.config);
   core.switchConfig(entry.index, result.config);
@@ -63,7 +63,7 @@ function commitConfig(core: GroupCore, entry: Entry): void {
   if (transferee !== undefined && !isVoter(core.config, transferee)) core.transferee = undefined;
 }
 
-/** Members that have no part in the next configuration hear the commit that removes them. */
+/** Sends removed members the commit index of the entry that removes them. */
 function tellRemoved(core: GroupCore, next: Configuration): void {
   if (core.role !== "leader") return;
   const members = membersOf(next);
@@ -82,7 +82,7 @@ function commitLevel(core: GroupCore, entry: Entry): void {
   if (level > core.settings.supports) core.halted = "level";
 }
 
-/** A leader without a vote tells all members what is committed, names a successor and goes. */
+/** A leader that is no longer a voter sends the commit index, names a successor and steps down. */
 function stepDownIfRemoved(core: GroupCore): void {
   if (isVoter(core.config, core.self)) return;
   flushAll(core);

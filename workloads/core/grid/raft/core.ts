@@ -1,7 +1,7 @@
-// The state of one replica of one group, and the few changes of it that everything else is made of:
-// queueing messages, changing role and term, switching the configuration. What to do when is in
-// election.ts, leader.ts, follower.ts, proposals.ts, reading.ts and quiesce.ts; group.ts is the
-// edge. Nothing outside this folder sees this class.
+// The state of one replica of one group, and its primitive operations: queueing messages, changing
+// role and term, and switching the configuration. The protocol rules are in election.ts, leader.ts,
+// follower.ts, proposals.ts, reading.ts and quiesce.ts; group.ts is the public interface. This
+// class is private to the folder.
 import type { Rng } from "#api/base/index.ts";
 
 import type {
@@ -33,21 +33,21 @@ import type {
   Term,
 } from "./types.ts";
 
-/** What held from an index on. */
+/** The configuration and feature level that apply from a log index on. */
 export interface ConfigPoint {
   readonly index: LogIndex;
   readonly config: Configuration;
   readonly level: number;
 }
 
-/** The state; changed by the functions of this folder. */
+/** A replica's mutable state, changed only by the functions of this folder. */
 export class GroupCore {
   readonly self: MemberId;
   readonly settings: RaftSettings;
   readonly log: RaftLog;
   private readonly rng: Rng;
 
-  // Durable, beside the log.
+  // State that is persisted in addition to the log.
   term: Term;
   vote: MemberId | undefined;
   logEpoch: number;
@@ -61,28 +61,28 @@ export class GroupCore {
 
   config: Configuration;
   level: number;
-  /** Ascending; the first one is at or before the log's base. */
+  /** Configurations in index order. The first is at or before the log's base. */
   history: ConfigPoint[];
   /** Entries of kind config and level above the commit index, ascending. */
   pendingSpecial: Entry[] = [];
 
-  // Time, in ticks.
+  // Timers, counted in ticks.
   electionElapsed = 0;
   heartbeatElapsed = 0;
   electionTimeout = 0;
   electionDelay = 0;
   /** The highest feature level that was asked for here. */
   levelAsked = 0;
-  /** The highest of those that were asked for with `isAssured`. */
+  /** The highest feature level that was requested with `isAssured`. */
   levelAssured = 0;
-  /** Since a message of a leader was heard, or since the start. */
+  /** Ticks since the last message from a leader, or since the start. */
   sinceLeader = 0;
   /** Whether a leader may read by lease. Set by `leaseReads` or by `keep-leases`; never reset. */
   keepsLeases: boolean;
   idleTicks = 0;
 
   // Candidate.
-  /** It has left an election to another one since it followed a leader last. */
+  /** Whether this replica has yielded an election since it last followed a leader. */
   hasYielded = false;
   readonly votes = new Map<MemberId, boolean>();
   /** Our own vote, which counts once the write that holds it is durable. */
@@ -97,7 +97,7 @@ export class GroupCore {
   pendingChangeIndex: LogIndex = 0;
   uncommittedBytes = 0;
   round = 0;
-  /** Members are told what is committed now, even if nothing else is to be sent. */
+  /** Whether the next flush sends the commit index even to members that get no entries. */
   tellsCommit = true;
 
   // Follower.
@@ -107,12 +107,12 @@ export class GroupCore {
 
   readonly reads: ReadQueue;
   readonly forwards = new ForwardQueue();
-  /** Tells the runs of one member apart. */
+  /** Distinguishes this run of the member from earlier ones. */
   readonly run: number;
   readonly ownDigests = new Map<LogIndex, Uint8Array>();
   readonly loggedDigests = new Map<LogIndex, Uint8Array>();
 
-  // What follows, until it is taken.
+  // Effects that accumulate until `take` collects them.
   send: Message[] = [];
   sendAfter: Message[] = [];
   proposalOutcomes: ProposalOutcome[] = [];
@@ -121,7 +121,7 @@ export class GroupCore {
   discards: SnapshotHandle[] = [];
   traces: Trace[] = [];
   newBase: LogBase | undefined = undefined;
-  /** The commit index made a change of members effective and must not be forgotten. */
+  /** Set when a commit has changed the membership, so the commit index must be persisted. */
   commitMatters = false;
   diverged: LogIndex | undefined = undefined;
 
@@ -171,12 +171,12 @@ export class GroupCore {
     return { commitIndex, commitTerm: this.log.term(commitIndex) ?? 0 };
   }
 
-  /** Queues a message that depends on nothing durable. */
+  /** Queues a message that may be sent without waiting for the disk. */
   post(to: MemberId, body: MessageBody, term: Term = this.term): void {
     this.send.push({ from: this.self, to, term, ...body });
   }
 
-  /** Queues a message that promises something: it leaves when everything so far is durable. */
+  /** Queues a message that may be sent only when all earlier writes are durable. */
   postAfterPersist(to: MemberId, body: MessageBody, term: Term = this.term): void {
     this.sendAfter.push({ from: this.self, to, term, ...body });
   }
@@ -189,20 +189,20 @@ export class GroupCore {
     this.proposalOutcomes.push({ kind: "refused", id, reason, leader: this.lead });
   }
 
-  /** In `electionTicks`..2 x electionTicks - 1, plus the delay of a less preferred leader. */
+  /** Picks a timeout of 1 to 2 times `electionTicks`, plus the delay of a less preferred leader. */
   randomizeTimeout(): void {
     const spread = Math.floor(this.rng.next() * this.settings.electionTicks);
     this.electionTimeout = this.settings.electionTicks + spread + this.electionDelay;
   }
 
-  /** Follower of `lead`, if known, in `term`. */
+  /** Becomes a follower in `term`, of `lead` if the leader is known. */
   becomeFollower(term: Term, lead: MemberId | undefined): void {
     this.reset(term);
     this.role = "follower";
     this.lead = lead;
   }
 
-  /** Asks around; changes neither term nor vote. */
+  /** Becomes a pre-candidate, which changes neither term nor vote. */
   becomePreCandidate(): void {
     this.lead = undefined;
     this.abortRequests();
@@ -219,7 +219,7 @@ export class GroupCore {
     this.selfVote = { term: this.term, persistId: undefined };
   }
 
-  /** Leader of its term; the empty entry that opens the term is election.ts' duty. */
+  /** Becomes the leader of the current term. election.ts appends the term's empty first entry. */
   becomeLeader(): void {
     this.reset(this.term);
     this.role = "leader";
@@ -256,7 +256,7 @@ export class GroupCore {
     this.refetch = undefined;
   }
 
-  /** Whatever waited for the leader there was, or for our leading, has its outcome now. */
+  /** Aborts the pending reads and forwarded proposals, because the leader has changed. */
   abortRequests(): void {
     if (this.reads.count > 0 || this.reads.hasAsked) this.abortReads(this.reads.abort());
     if (this.forwards.count === 0) return;
@@ -283,7 +283,7 @@ export class GroupCore {
     return progress;
   }
 
-  /** From `index` on this is the configuration. */
+  /** Makes `config` the current configuration from `index` on. */
   switchConfig(index: LogIndex, config: Configuration): void {
     this.config = config;
     this.commitMatters = true;
@@ -295,7 +295,7 @@ export class GroupCore {
       if (!members.includes(member)) this.progress.delete(member);
     }
     for (const member of members) {
-      // A new member counts as heard of, or the leader might step down before it could answer.
+      // A new member counts as active, or the leader might step down before it could answer.
       const progress = this.progress.get(member) ?? this.addProgress(member, this.log.last);
       if (progress.match === 0 && progress.supports === 0) progress.isActive = true;
       progress.isLearner = config.learners.includes(member);
@@ -303,7 +303,7 @@ export class GroupCore {
     this.lease.void();
   }
 
-  /** Remembers entries that do something when they are committed. */
+  /** Tracks configuration and level entries, which take effect when they are committed. */
   noteAppended(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;
@@ -315,7 +315,7 @@ export class GroupCore {
     }
   }
 
-  /** What held at `index`, which is at or above the log's base. */
+  /** The configuration and level at `index`, which must be at or above the log's base. */
   pointAt(index: LogIndex): ConfigPoint {
     let found = this.history[0];
     for (const point of this.history) if (point.index <= index) found = point;

@@ -1,7 +1,7 @@
-// Digests of the applied state. Every replica takes one after each 10,000th entry and gives it to
-// the core; the leader logs its own; where the two differ, the replica is not what the log says.
-// Which of the two is wrong the log cannot tell: a driver whose replicas all differ from the leader
-// must suspect the leader.
+// Detects diverged replicas. Every replica hashes its applied state after each 10,000th entry and
+// passes the digest to the core, and the leader appends its own digest to the log. A replica whose
+// digest differs from the logged one has diverged. The log cannot show which side is wrong: if all
+// replicas differ from the leader, the driver must suspect the leader.
 import { assert } from "#api/base/index.ts";
 
 import type { GroupCore } from "./core.ts";
@@ -10,10 +10,10 @@ import { appendOwn } from "./replicate.ts";
 import type { Entry, LogIndex } from "./types.ts";
 import { ENTRY_KIND_LEVELS } from "./types.ts";
 
-/** Digests kept on each side while the other one is awaited. */
+/** How many own and logged digests are kept while their counterparts are awaited. */
 const DIGESTS_MAX = 4;
 
-/** The digest of the state here after `index`. A leader logs it if the group's level allows. */
+/** Records this replica's digest after `index`. A leader logs it if the group's level allows. */
 export function noteOwnDigest(core: GroupCore, index: LogIndex, digest: Uint8Array): void {
   keep(core.ownDigests, index, digest);
   compare(core, index);
@@ -21,7 +21,7 @@ export function noteOwnDigest(core: GroupCore, index: LogIndex, digest: Uint8Arr
   if (core.transferee === undefined) appendOwn(core, "digest", encodeDigest({ index, digest }));
 }
 
-/** Digests among the entries that are handed out for applying. */
+/** Records the leader's digests found among the entries that are handed out for applying. */
 export function takeDigests(core: GroupCore, entries: readonly Entry[]): void {
   for (const entry of entries) {
     if (entry.kind !== "digest") continue;

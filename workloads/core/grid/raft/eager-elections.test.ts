@@ -1,5 +1,5 @@
-// Elections that wait for nobody's timeout: what a member says that has lost its leader, and hears
-// from others that have.
+// Elections that do not wait for a timeout: the messages between members that have lost their
+// leader.
 import { describe, expect, it } from "@jest/globals";
 
 import { foundingBase, makeConfiguration } from "./index.ts";
@@ -8,7 +8,7 @@ import { N1, N2, N3, NO_COMMIT, Solo } from "./testing/solo.ts";
 const EAGER = { preVote: true, checkQuorum: true, eagerElections: true };
 const heartbeat = { term: 1, commit: 1, round: 1, refetch: undefined };
 
-/** Follows N2 in term 1, and has not heard of it for so many ticks. */
+/** A follower of N2 in term 1 that has not heard from N2 for this many ticks. */
 function lost(ticks: number, settings = {}, self = {}): Solo {
   const solo = new Solo({ terms: [1], settings: { ...EAGER, ...settings }, ...self });
   solo.hear(N2, "heartbeat", heartbeat).tick(ticks);
@@ -19,7 +19,7 @@ function lost(ticks: number, settings = {}, self = {}): Solo {
 const question = { term: 2, lastIndex: 2, lastTerm: 1 };
 
 describe("a member that asks for pre-votes", () => {
-  it("asks who said nothing again with every heartbeat that is missed", () => {
+  it("asks silent members again after every missed heartbeat", () => {
     const solo = lost(9, { heartbeatTicks: 3 }).tick();
     const asked = (): readonly string[] => solo.saidOf("pre-vote").map(({ to }) => to);
     expect(asked()).toEqual([N2, N3]);
@@ -43,7 +43,7 @@ describe("two members that ask at the same moment", () => {
     const solo = lost(10).hear(N3, "pre-vote", question);
     expect(solo.saidOf("pre-vote-reply")).toMatchObject([{ to: N3, granted: true }]);
     expect(solo.status.role).toBe("follower");
-    // It was late: whoever yields hears the question first.
+    // This reply is too late: the yielding member received the other's request first.
     solo.hear(N3, "pre-vote-reply", { term: 2, granted: true, ...NO_COMMIT });
     expect(solo.status).toMatchObject({ role: "follower", term: 1 });
     solo.tick(10).hear(N3, "pre-vote", question);
@@ -53,7 +53,7 @@ describe("two members that ask at the same moment", () => {
   });
 });
 
-describe("a member whose log is longer than that of who asks", () => {
+describe("a member whose log is longer than the candidate's", () => {
   const shorter = { term: 2, lastIndex: 1, lastTerm: 1 };
   const roleAfter = (solo: Solo): string => solo.hear(N3, "pre-vote", shorter).status.role;
 

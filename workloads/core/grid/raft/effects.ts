@@ -1,6 +1,6 @@
-// The edge of a group: what may happen to it and what follows. Inputs are stepped one by one, the
-// effects of a whole turn are taken together (`RaftGroup.take`), so that a turn costs one write and
-// one message per peer whatever came in. The duties of the driver are in the types below.
+// The inputs and effects of a group. Inputs are stepped one by one, and the effects of a whole turn
+// are taken together (`RaftGroup.take`), so that a turn costs one write and one message per peer
+// for any number of inputs. The types below describe the driver's duties.
 import type { Message, RefusalReason } from "./messages.ts";
 import type {
   Entry,
@@ -35,17 +35,17 @@ export interface ConfigChange {
   readonly changes: readonly MemberChange[];
 }
 
-/** What may happen to a group. */
+/** An event or request that the driver passes to a group. */
 export type Input =
   /**
    * One tick of the clock has passed. `nowMs` is monotonic. `isBeat` says whether leaders heartbeat
    * on this tick, so that all groups of a node do it on the same one; without it each counts alone.
    */
   | { readonly kind: "tick"; readonly nowMs: number; readonly isBeat?: boolean }
-  /** The event loop stood still: leases are void. */
+  /** The event loop has stalled, which invalidates leases. */
   | { readonly kind: "lag" }
   | { readonly kind: "receive"; readonly message: Message }
-  /** Everything of this write and those before is durable, and the LogView shows it. */
+  /** This write and all earlier ones are durable and visible in the LogView. */
   | { readonly kind: "persisted"; readonly id: PersistId }
   /** Entries up to `index` have been applied. */
   | { readonly kind: "applied"; readonly index: LogIndex }
@@ -59,16 +59,16 @@ export type Input =
   | { readonly kind: "change"; readonly id: RequestId; readonly change: ConfigChange }
   /** A linearizable read: `quorum` asks a majority, `lease` trusts the leader's clock. */
   | { readonly kind: "read"; readonly id: RequestId; readonly mode: "quorum" | "lease" }
-  /** Hand leadership to `target`; on a follower the wish is passed to the leader. */
+  /** Hands leadership to `target`. A follower forwards the request to the leader. */
   | { readonly kind: "transfer"; readonly target: MemberId }
   /**
    * A leader logs this feature level as soon as every member knows it; others do nothing. With
    * `isAssured`, a member that the leader has not heard from counts as knowing it.
    */
   | { readonly kind: "raise"; readonly level: number; readonly isAssured?: boolean }
-  /** Campaign now, whatever the timer says. */
+  /** Starts an election now, regardless of the election timer. */
   | { readonly kind: "campaign" }
-  /** The snapshot asked for has been delivered, or not. Exactly once per request. */
+  /** Reports whether a requested snapshot was delivered. Exactly once per request. */
   | {
       readonly kind: "snapshot-sent";
       readonly to: MemberId;
@@ -77,7 +77,7 @@ export type Input =
     }
   /** Messages to this member were probably lost. */
   | { readonly kind: "unreachable"; readonly member: MemberId }
-  /** Node-level liveness: nothing of this member reaches us; or something does again. */
+  /** Node-level liveness: this member has become unreachable, or reachable again. */
   | { readonly kind: "peer-down"; readonly member: MemberId }
   | { readonly kind: "peer-up"; readonly member: MemberId }
   /** Entries up to `index`, which is applied and durable, are no longer needed. */
@@ -90,13 +90,13 @@ export type Input =
   | { readonly kind: "digest"; readonly index: LogIndex; readonly digest: Uint8Array };
 
 /**
- * One write, to be done in order of `id`; several may be in flight. After a crash all of a write is
- * there or nothing of it: entries without the commit index that came with them would break the rule
- * that a member knows the last change of members but one to be committed. In it, in this order:
- * `snapshot` replaces log and state (after the applies handed out before have ended or been
- * dropped); `entries` replace everything in the log from the first one's index on; `hard` replaces
- * the hard state; `base` is the new beginning of the log, entries up to it may be removed.
- * Answer with `persisted` once it is durable, never if it failed: then the replica must end.
+ * One write to stable storage. Writes are performed in order of `id`, and several may be in flight.
+ * Each must be atomic across a crash: entries without their commit index would break the rule that
+ * a member knows its second-to-last membership change to be committed. The parts apply in this
+ * order: `snapshot` replaces log and state (after earlier applies have ended or been dropped);
+ * `entries` replace the log from their first index on; `hard` replaces the hard state; `base` is
+ * the new start of the log, and entries up to it may be removed. Step `persisted` once the write is
+ * durable. If it fails, the replica must stop instead.
  */
 export interface Persist {
   readonly id: PersistId;
@@ -104,15 +104,15 @@ export interface Persist {
   readonly entries: readonly Entry[];
   readonly snapshot: Snapshot | undefined;
   readonly base: LogBase | undefined;
-  /** False if nothing here needs an fsync of its own; `persisted` still only follows its order. */
+  /** False if this write needs no fsync of its own. `persisted` must still come in order. */
   readonly sync: boolean;
-  /** To be sent once this write and all before it are durable, never earlier. */
+  /** Messages to send once this write and all before it are durable, never earlier. */
   readonly then: readonly Message[];
 }
 
-/** What became of a proposal or change. */
+/** The outcome of a proposal or a membership change. */
 export type ProposalOutcome =
-  /** It is an entry; it happened if the entry applied at `index` has this `term`, else never. */
+  /** Appended to the log. It takes effect only if the entry applied at `index` has this `term`. */
   | {
       readonly kind: "appended";
       readonly id: RequestId;
@@ -125,10 +125,10 @@ export type ProposalOutcome =
       readonly reason: RefusalReason;
       readonly leader: MemberId | undefined;
     }
-  /** It was forwarded and nothing came back: it may or may not become an entry. */
+  /** Forwarded to the leader without a reply, so it may or may not become an entry. */
   | { readonly kind: "unknown"; readonly id: RequestId };
 
-/** What became of a read. */
+/** The outcome of a read. */
 export type ReadOutcome =
   /**
    * The applied state now reflects everything acknowledged before the read was asked for. With
@@ -158,23 +158,23 @@ export interface SnapshotRequest {
   readonly minIndex: LogIndex;
 }
 
-/** What a replica is in its group. */
+/** The role of a replica in its group. */
 export type Role = "follower" | "pre-candidate" | "candidate" | "leader";
 
 /**
- * Why a replica cannot go on: `level`, the group uses features that this release does not know;
- * `damaged`, an entry of the log cannot be read: cut the log there and open it again as damaged.
+ * Why a replica has halted. `level`: the group uses features that this release does not know.
+ * `damaged`: a log entry cannot be read; truncate the log there and reopen it as damaged.
  */
 export type HaltReason = "level" | "damaged";
 
-/** Told when any of it changed. */
+/** Reported whenever one of its fields changes. */
 export interface RoleChange {
   readonly role: Role;
   readonly term: Term;
   readonly leader: MemberId | undefined;
 }
 
-/** Worth a line in a log or a count in a metric; nothing depends on it. */
+/** An event for logs and metrics. The protocol does not depend on it. */
 export type Trace =
   | { readonly kind: "config"; readonly index: LogIndex; readonly config: LogBase["config"] }
   | { readonly kind: "level"; readonly index: LogIndex; readonly level: number }
@@ -190,12 +190,12 @@ export type Trace =
   | { readonly kind: "woke" };
 
 /**
- * What follows from the inputs since the last `take`. Lists are owned by the receiver.
- * - `send` may go at once, in any order; `persist.then` may not.
- * - `apply` in order, at any pace; each is committed and durable here. Answer with `applied`.
+ * The effects of the inputs since the last `take`. The receiver owns the lists.
+ * - `send` may be sent at once, in any order; `persist.then` must wait for the write.
+ * - `apply` in order, at any pace; each entry is committed and durable. Answer with `applied`.
  * - `discard`: snapshots that were delivered and are not needed.
  * - `diverged`: the state here differs from the leader's at this index; quarantine and rebuild.
- * - `halted`: this replica cannot go on; nothing will ever follow again.
+ * - `halted`: this replica has stopped and will have no further effects.
  */
 export interface Effects {
   readonly persist: Persist | undefined;

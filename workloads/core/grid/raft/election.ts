@@ -1,5 +1,5 @@
-// Elections: when a member campaigns, how it votes, and what winning and losing mean. Source: Raft
-// paper 5.2 and 5.4.1, dissertation 4.2.3 (disruptive members), 9.6 (PreVote), 3.10 (transfer).
+// Elections: campaigning, voting and counting votes. Source: Raft paper 5.2 and 5.4.1, dissertation
+// 4.2.3 (disruptive members), 9.6 (PreVote), 3.10 (transfer).
 import { commitTo } from "./commit.ts";
 import type { GroupCore } from "./core.ts";
 import { isVoter } from "./membership.ts";
@@ -22,14 +22,14 @@ export function mayCampaign(core: GroupCore): boolean {
   return isPromotable(core) && (core.term === 0 || !hasPromisedLease(core));
 }
 
-/** Starts an election if this replica may; a pre-vote comes first where that is set. */
+/** Starts an election if this replica may, with a pre-vote if `preVote` is enabled. */
 export function campaign(core: GroupCore): void {
   if (core.role === "leader" || !mayCampaign(core)) return;
   if (core.settings.preVote) startPreVote(core);
   else startVote(core, false);
 }
 
-/** The leader asked for it: no pre-vote, and voters forget that they have a leader. */
+/** Campaigns for a leadership transfer: without a pre-vote, and voters ignore their leases. */
 export function campaignAtOnce(core: GroupCore): void {
   if (core.role === "leader" || !isPromotable(core)) return;
   startVote(core, true);
@@ -38,7 +38,7 @@ export function campaignAtOnce(core: GroupCore): void {
 function startPreVote(core: GroupCore): void {
   core.becomePreCandidate();
   askPreVotes(core);
-  // It promises nothing, so our own answer need not be durable first.
+  // A pre-vote promises nothing, so our own need not be durable before it counts.
   recordPreVote(core, core.self, true);
 }
 
@@ -73,7 +73,7 @@ function voters(core: GroupCore): readonly MemberId[] {
 }
 
 /**
- * True for an election timeout after a leader was heard, also if that leader is considered down.
+ * True for one election timeout after a leader was heard, even if that leader is considered down.
  * The start of a replica counts too, because it may have answered a leader just before.
  */
 function hasPromisedLease(core: GroupCore): boolean {
@@ -89,7 +89,7 @@ export function isInLease(core: GroupCore): boolean {
   return core.lead !== undefined && core.electionElapsed < electionTicks;
 }
 
-/** Answers a request for a vote; the message's term is at least ours and was adopted for a vote. */
+/** Answers a vote or pre-vote request. Its term is at least ours; a vote's was already adopted. */
 export function handleVote(core: GroupCore, message: MessageOf<"vote" | "pre-vote">): void {
   const { from, term, lastIndex, lastTerm } = message;
   const isPre = message.kind === "pre-vote";
@@ -102,7 +102,7 @@ export function handleVote(core: GroupCore, message: MessageOf<"vote" | "pre-vot
   // A granted pre-vote echoes the term asked for, or the sender would ignore it as an old one.
   const body = { kind, granted, ...core.knownCommit() } as const;
   if (!granted || isPre) {
-    // Nothing is promised.
+    // A refusal or a pre-vote changes no durable state, so send it at once.
     core.post(from, body, granted ? term : core.term);
     if (!core.settings.eagerElections || !isPre) return;
     if (granted) maybeYield(core, from);
@@ -115,9 +115,10 @@ export function handleVote(core: GroupCore, message: MessageOf<"vote" | "pre-vot
 }
 
 /**
- * Two that ask at the same moment would both hear yes, and then split the votes. Messages between
- * two members keep their order, so the one that yields hears the other's question before its
- * answer. Once only until there is a leader: the other one may not be heard by a majority.
+ * Breaks the tie between two simultaneous pre-candidates, which would otherwise both win the
+ * pre-vote and split the real vote. Messages between two members keep their order, so the yielding
+ * one gets the other's request before its reply. It yields only once until there is a leader,
+ * because the other one may be unable to reach a majority.
  */
 function maybeYield(core: GroupCore, other: MemberId): void {
   if (core.role !== "pre-candidate" || core.hasYielded || core.self > other) return;
@@ -136,7 +137,7 @@ function maybeRunInstead(core: GroupCore): void {
   campaign(core);
 }
 
-/** Commits what the sender knows to be committed, if that very entry is here. */
+/** Adopts the sender's commit index if our log has the same entry at that index. */
 export function learnCommit(core: GroupCore, known: KnownCommit): void {
   if (core.suspect || core.log.isRestoring || known.commitTerm === 0) return;
   if (!core.log.matches(known.commitIndex, known.commitTerm)) return;
@@ -145,7 +146,7 @@ export function learnCommit(core: GroupCore, known: KnownCommit): void {
   if (isCandidate && !isPromotable(core)) core.becomeFollower(core.term, undefined);
 }
 
-/** Takes an answer to our own request. */
+/** Handles a reply to our own vote or pre-vote request. */
 export function handleVoteReply(
   core: GroupCore,
   message: MessageOf<"vote-reply" | "pre-vote-reply">,

@@ -1,6 +1,6 @@
-// The data of the core's own entries as bytes: changes of members, levels, digests. They go through
-// the log like any other data; the codec checks them at the door, so that a replica never meets one
-// that it cannot read.
+// Encodes the data of the core's own entries: membership changes, levels and digests. They go
+// through the log like other data. The codec validates them on arrival, so that a replica never
+// commits one that it cannot read.
 import { ByteReader, ByteWriter } from "./bytes.ts";
 import type { ConfigChange, MemberChange } from "./effects.ts";
 import type { EntryKind, LogIndex, MemberId } from "./types.ts";
@@ -43,7 +43,7 @@ export function decodeConfigChange(data: Uint8Array): ConfigChange | undefined {
   return reader.failed || reader.remaining > 0 ? undefined : { transition, changes };
 }
 
-/** level varint. */
+/** Encodes a feature level as a varint. */
 export function encodeLevel(level: number): Uint8Array {
   const writer = new ByteWriter();
   writer.varint(level);
@@ -57,7 +57,7 @@ export function decodeLevel(data: Uint8Array): number | undefined {
   return reader.failed || reader.remaining > 0 || level < 1 ? undefined : level;
 }
 
-/** What a state was after an index. */
+/** The digest of the applied state after an index. */
 export interface StateDigest {
   readonly index: LogIndex;
   readonly digest: Uint8Array;

@@ -1,12 +1,12 @@
-// What a replica does with the messages of its leader: append, heartbeat, snapshot. Source: Raft
-// paper 5.3, 7; the hint of a rejection as in etcd-io/raft.
+// Handles the leader's messages on a follower: append, heartbeat, snapshot. Source: Raft paper 5.3,
+// 7; the hint of a rejection as in etcd-io/raft.
 import { commitTo } from "./commit.ts";
 import type { GroupCore } from "./core.ts";
 import { membersOf } from "./membership.ts";
 import type { MessageOf, Refetch } from "./messages.ts";
 import type { LogIndex, MemberId } from "./types.ts";
 
-/** A message of this term's leader: whatever our role was, we are its follower. */
+/** Makes this replica a follower of the term's leader, and restarts its election timer. */
 export function heardLeader(core: GroupCore, leader: MemberId): void {
   if (core.role !== "follower") core.becomeFollower(core.term, leader);
   core.lead = leader;
@@ -15,13 +15,13 @@ export function heardLeader(core: GroupCore, leader: MemberId): void {
   core.hasYielded = false;
 }
 
-/** Takes entries, or says where the logs may meet. */
+/** Appends the leader's entries, or rejects them with a hint at where the logs may match. */
 export function handleAppend(core: GroupCore, message: MessageOf<"append">): void {
   const { log } = core;
   const { from, prevIndex, prevTerm, entries } = message;
   takeRefetch(core, message.refetch);
   if (prevIndex < log.committed) {
-    // Stale or repeated. What is committed here is in the leader's log, so it may count on it.
+    // A stale or repeated append. Committed entries match the leader's, so acknowledge them.
     acknowledge(core, from, log.committed);
     return;
   }
@@ -29,7 +29,7 @@ export function handleAppend(core: GroupCore, message: MessageOf<"append">): voi
   if (appended === undefined) {
     const hint = log.findMatch(Math.min(prevIndex, log.last), prevTerm);
     const hints = { hintIndex: hint.index, hintTerm: hint.term };
-    // It promises nothing, so it need not wait for the disk.
+    // A rejection promises nothing, so it need not wait for the disk.
     core.post(from, { kind: "append-reject", prevIndex, ...hints, ...core.standing() });
     return;
   }
@@ -44,16 +44,17 @@ function acknowledge(core: GroupCore, leader: MemberId, index: LogIndex): void {
   healIfWhole(core);
 }
 
-/** Learns the commit index as far as the leader may tell it, and answers. */
+/** Adopts the heartbeat's commit index and acknowledges the heartbeat. */
 export function handleHeartbeat(core: GroupCore, message: MessageOf<"heartbeat">): void {
   takeRefetch(core, message.refetch);
-  // The leader speaks of what we acknowledged; after a loss that may no longer be there.
+  // The commit index relies on our acknowledgements, and a suspect replica may have lost those
+  // entries.
   if (!core.suspect) commitTo(core, message.commit);
   const { round } = message;
   core.post(message.from, { kind: "heartbeat-ack", round, ...core.standing() });
 }
 
-/** A snapshot whose bytes are here: replaces the log, unless the log has got there by itself. */
+/** Replaces the log by a received snapshot, unless the log already contains its last entry. */
 export function handleSnapshot(core: GroupCore, message: MessageOf<"snapshot">): void {
   const { log } = core;
   const { from, base, handle } = message;
@@ -63,7 +64,7 @@ export function handleSnapshot(core: GroupCore, message: MessageOf<"snapshot">):
     core.discards.push(handle);
     return;
   }
-  // Even after a loss: what is there has been acknowledged since, and counts at the leader.
+  // Keep the log even if suspect: the leader counts the entries acknowledged since the loss.
   if (base.index <= log.committed || log.matches(base.index, base.term)) {
     commitTo(core, base.index);
     core.discards.push(handle);
@@ -84,14 +85,14 @@ function takeRefetch(core: GroupCore, refetch: Refetch | undefined): void {
 }
 
 /**
- * A replica that lost entries votes again once it durably holds everything that the leader had when
- * it learned of the loss: all that this replica can ever have acknowledged is among it.
+ * A replica that lost entries votes again once it durably holds the log that the leader had when it
+ * learned of the loss. That log includes every entry this replica can have acknowledged.
  */
 export function healIfWhole(core: GroupCore): void {
   if (!core.suspect || core.refetch === undefined) return;
   if (Math.min(core.matchedTo, core.log.stable) < core.refetch.target) return;
   core.suspect = false;
-  // Should a vote of this term be among what was lost, no other than its leader can profit.
+  // A vote in this term may have been lost, so rule out voting for any other than its leader.
   core.vote ??= core.lead;
   core.trace({ kind: "suspect", suspect: false, epoch: core.logEpoch });
 }

@@ -1,13 +1,13 @@
-// Proposals of a follower on their way to the leader. Each has exactly one outcome: the leader's
-// answer, or "unknown" when the leader or the term changes or no answer comes. Nothing is sent
-// twice; the leader recognises what the network repeats by the id.
+// Tracks the proposals that a follower forwards to the leader. Each has exactly one outcome: the
+// leader's answer, or "unknown" if the leader or term changes or no answer comes. No proposal is
+// resent; the leader detects network duplicates by their id.
 import type { RequestId } from "./effects.ts";
 import type { ForwardedProposal } from "./messages.ts";
 
-/** Changed in place by its group alone. */
+/** The queue of forwarded proposals. Only its group mutates it. */
 export class ForwardQueue {
   private unsent: ForwardedProposal[] = [];
-  /** Id to the ticks it has waited for; in order of ids. */
+  /** Maps the id of each sent proposal to the ticks it has waited, in order of ids. */
   private readonly sent = new Map<RequestId, number>();
 
   get count(): number {
@@ -22,7 +22,7 @@ export class ForwardQueue {
     this.unsent.push(proposal);
   }
 
-  /** What goes to the leader now, in messages of at most `bytesMax`, one proposal at least. */
+  /** Takes the unsent proposals, in batches of at most `bytesMax` but at least one proposal. */
   take(bytesMax: number): readonly (readonly ForwardedProposal[])[] {
     const messages: ForwardedProposal[][] = [];
     let bytes = 0;
@@ -41,18 +41,18 @@ export class ForwardQueue {
     return messages;
   }
 
-  /** Every id below has its outcome. */
+  /** The lowest id that has no outcome yet. */
   settledBelow(): number {
     for (const id of this.sent.keys()) return id;
     return this.unsent[0]?.id ?? 0;
   }
 
-  /** The leader answered; false if no request waits for it. */
+  /** Records the leader's answer. Returns false if the proposal is not pending. */
   settle(id: RequestId): boolean {
     return this.sent.delete(id);
   }
 
-  /** A tick; what has waited for `ticksMax`. */
+  /** Counts a tick, and returns the proposals that have now waited for `ticksMax`. */
   tick(ticksMax: number): readonly RequestId[] {
     const lost: RequestId[] = [];
     for (const [id, ticks] of this.sent) {
@@ -63,7 +63,7 @@ export class ForwardQueue {
     return lost;
   }
 
-  /** The leader is another: `unknown` may have happened, `unsent` did not. */
+  /** Aborts all after a leader change. `unknown` may have been appended; `unsent` were not. */
   abort(): { readonly unknown: readonly RequestId[]; readonly unsent: readonly RequestId[] } {
     const unknown = [...this.sent.keys()];
     const unsent = this.unsent.map((proposal) => proposal.id);

@@ -1,5 +1,5 @@
-// One replica: what goes beyond the paper. Leases, sleeping, limits, forwarding, transfer, feature
-// levels, digests, members that lost part of their log.
+// Tests a single replica's features beyond the Raft paper: leases, sleeping, limits, forwarding,
+// transfer, feature levels, digests, and members that lost part of their log.
 import { describe, expect, it } from "@jest/globals";
 
 import { encodeDigest, encodeLevel } from "./entry-data.ts";
@@ -26,7 +26,7 @@ const LEASE_MS = 410;
 const vote = { term: 9, lastIndex: 99, lastTerm: 9, transfer: false };
 const heartbeat = { term: 1, commit: 1, round: 1, refetch: undefined };
 
-/** A leader that has sent a heartbeat at `atMs`; the number of its round. */
+/** Makes the leader send a heartbeat at `atMs`, and returns the number of its round. */
 function beat(solo: Solo, atMs: number): number {
   solo.said();
   solo.tick(1, atMs);
@@ -85,7 +85,7 @@ describe("lease reads", () => {
     expect(solo.reads).toEqual([]);
   });
 
-  it("are kept by who has answered, even if it forgets the leader or hears a newer term", () => {
+  it("are honoured by a voter even if it forgets the leader or sees a newer term", () => {
     const solo = new Solo({ settings: LEASES }).tick(9).hear(N2, "heartbeat", heartbeat);
     solo.step({ kind: "peer-down", member: N2 });
     solo.hear(N2, "newer-term", { term: 8 });
@@ -106,7 +106,7 @@ describe("lease reads", () => {
     expect(solo.tick(11).status.role).toBe("candidate");
   });
 
-  it("are kept by who has just started, for it may have answered before", () => {
+  it("are honoured by a replica that has just started, as it may have answered before", () => {
     const solo = new Solo({ settings: LEASES });
     solo.hear(N3, "vote", vote);
     expect(solo.said()).toEqual([]);
@@ -158,7 +158,7 @@ describe("proposals", () => {
     expect(solo.proposals).toMatchObject([{ id: 3, reason: "overloaded" }]);
   });
 
-  it("that the network repeats become one entry, in the next run of the member another", () => {
+  it("that the network repeats become one entry per run of the member", () => {
     const solo = new Solo().lead();
     const data = new Uint8Array(1);
     const proposals = [1, 2].map((id) => ({ id, kind: "command" as const, data }));
@@ -261,14 +261,14 @@ describe("leader transfer", () => {
     expect(solo.proposals.at(-1)).toMatchObject({ kind: "appended" });
   });
 
-  it("goes to no learner, to nobody outside, and not to itself", () => {
+  it("is refused for a learner, a non-member and the leader itself", () => {
     const base = foundingBase(makeConfiguration([N1, N2], [N3]));
     const solo = new Solo({ base }).lead([N2]);
     for (const target of [N3, N4, N1]) solo.step({ kind: "transfer", target });
     expect(solo.status.transferee).toBeUndefined();
   });
 
-  it("is asked of the leader by others", () => {
+  it("is forwarded to the leader by other members", () => {
     const solo = new Solo().hear(N2, "heartbeat", heartbeat);
     solo.said();
     solo.step({ kind: "transfer", target: N1 });
@@ -276,7 +276,7 @@ describe("leader transfer", () => {
   });
 });
 
-describe("votes that tell what is committed", () => {
+describe("commit indexes in vote replies", () => {
   it.each([
     { name: "the same entry", commitTerm: 1, want: 3 },
     { name: "another entry at its index", commitTerm: 2, want: 1 },
@@ -291,7 +291,7 @@ describe("votes that tell what is committed", () => {
 describe("a leader that the node hears no more", () => {
   it.each([
     { lostAt: 5, want: 14 },
-    // The timeout has got to its random part by itself: it does not begin again.
+    // The timer is already in its random part, and is not restarted.
     { lostAt: 16, want: 19 },
     { lostAt: 99, want: 19 },
   ])("from tick $lostAt on is given up at tick $want of 10 to 20", ({ lostAt, want }) => {
@@ -373,7 +373,7 @@ describe("a member that lost part of its log", () => {
     expect(granted).toEqual([false, false]);
   });
 
-  it("does not believe commits that a heartbeat takes for acknowledged", () => {
+  it("ignores a heartbeat's commit index, which relies on lost acknowledgements", () => {
     const solo = damaged().hear(N2, "heartbeat", { ...heartbeat, commit: 4 });
     expect(solo.status.committed).toBe(2);
     expect(() =>
@@ -381,7 +381,7 @@ describe("a member that lost part of its log", () => {
     ).toThrow("entries were lost");
   });
 
-  it("heals when it holds what the leader had, and only for its own epoch", () => {
+  it("heals when it holds the leader's former log, and only for its own epoch", () => {
     const solo = damaged();
     const append = { term: 2, prevIndex: 2, prevTerm: 1, commit: 2 };
     const entries = makeEntries(3, [1, 1]);
@@ -395,7 +395,7 @@ describe("a member that lost part of its log", () => {
     expect(solo.log.hard).toMatchObject({ suspect: false, logEpoch: 1 });
   });
 
-  it("is not counted by what it acknowledged before", () => {
+  it("no longer counts with its earlier acknowledgements", () => {
     const solo = new Solo().lead().propose("a");
     const { last } = solo.status;
     solo.hear(N2, "heartbeat-ack", { term: 1, round: 1, ...SOUND, logEpoch: 1, suspect: true });

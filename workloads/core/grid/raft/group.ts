@@ -37,16 +37,16 @@ import type { GroupStatus } from "./status.ts";
 import { statusOf } from "./status.ts";
 import type { Entry, HardState, LogBase, LogIndex, MemberId, Snapshot } from "./types.ts";
 
-/** What a replica starts from. */
+/** The initial state and dependencies of a replica. */
 export interface GroupStart {
   readonly self: MemberId;
   readonly settings: RaftSettings;
   readonly rng: Rng;
-  /** The durable log; stays the group's to read for its whole life. */
+  /** The durable log. The group reads from it for as long as it lives. */
   readonly view: LogView;
   /** As last persisted; EMPTY_HARD_STATE for a new replica. */
   readonly hard: HardState;
-  /** Everything up to here is in the applied state already; 0 if nothing. */
+  /** The last index that the applied state already includes; 0 if none. */
   readonly applied: LogIndex;
   /**
    * Part of the log was lost (damage before the last synced mark) and what follows was cut off,
@@ -132,7 +132,7 @@ export class RaftGroup {
     core.commitMatters = false;
   }
 
-  /** Takes one input. What follows from it is in the next {@link take}. */
+  /** Processes one input. The next {@link take} returns its effects. */
   step(input: Input): void {
     const { core } = this;
     if (core.halted !== undefined) return;
@@ -296,7 +296,7 @@ export class RaftGroup {
   }
 
   /**
-   * What a snapshot of the state after `index` must be labelled with. `index` is applied and not
+   * The log base that labels a snapshot of the state after `index`. `index` must be applied and not
    * below the log's base.
    */
   baseAt(index: LogIndex): LogBase {
@@ -307,7 +307,7 @@ export class RaftGroup {
     return { index, term, config, level };
   }
 
-  /** What follows from all inputs since the last call; the same empty value if nothing does. */
+  /** Returns the effects of all inputs since the last call; a shared empty value if none. */
   take(): Effects {
     if (!this.isTouched) return NOTHING;
     this.isTouched = false;
@@ -358,7 +358,7 @@ export class RaftGroup {
     const mustSync = isHardDue || core.log.hasUnwritten;
     const then = core.sendAfter;
     core.sendAfter = [];
-    // Nothing to write: what is promised holds as soon as the writes on their way are durable.
+    // With nothing to write, the messages only have to wait for the writes in flight.
     const mustWait = then.length > 0 && this.pendingWrites > 0;
     if (!mustSync && !mustWait && core.newBase === undefined) {
       for (const message of then) core.send.push(message);
@@ -369,8 +369,8 @@ export class RaftGroup {
     this.pendingWrites += 1;
     const { entries, snapshot } = core.log.takeUnwritten(id);
     if (core.selfVote !== undefined) core.selfVote.persistId ??= id;
-    // The commit index goes along: a member that holds a change of members must know, after a
-    // restart too, that the change before it is committed.
+    // Persist the commit index too: a member that holds a membership change must know, even after a
+    // restart, that the previous change is committed.
     const isHard = isHardDue || (mustSync && hard.commit !== this.written.commit);
     core.commitMatters = false;
     const base = core.newBase;
@@ -417,9 +417,7 @@ export class RaftGroup {
     return this.core.role === "leader";
   }
 
-  /**
-   * Leads and has committed an entry of its own term: it knows everything that was acknowledged.
-   */
+  /** Whether this is a leader that has committed an entry of its term, and so all earlier ones. */
   get isEstablished(): boolean {
     return this.isLeader && this.core.committedInTerm;
   }
@@ -429,18 +427,18 @@ export class RaftGroup {
     return this.core.level;
   }
 
-  /** Everything up to here is committed, as far as known here. */
+  /** The highest index that this replica knows to be committed. */
   get commitIndex(): LogIndex {
     return this.core.log.committed;
   }
 
-  /** For status, metrics and tests; a copy. */
+  /** Returns a copy of the replica's state for status, metrics and tests. */
   status(): GroupStatus {
     return statusOf(this.core);
   }
 }
 
-/** True if the difference must not be forgotten; the commit index may be. */
+/** Whether the hard state must be persisted. A change of only the commit index may be lost. */
 function isDifferent(hard: HardState, written: HardState): boolean {
   return (
     hard.term !== written.term ||
@@ -450,7 +448,7 @@ function isDifferent(hard: HardState, written: HardState): boolean {
   );
 }
 
-/** What the leader's driver delivers to the peer once the snapshot's bytes are there. */
+/** The message that the leader's driver sends once the peer has the snapshot's bytes. */
 export function snapshotMessage(
   from: MemberId,
   request: SnapshotRequest,

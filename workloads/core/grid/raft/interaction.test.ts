@@ -1,4 +1,4 @@
-// Transcripts: every file of testdata is a scenario with what must follow from each command.
+// Each file in testdata is a transcript of commands with their expected effects.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 

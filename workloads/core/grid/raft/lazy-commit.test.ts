@@ -1,4 +1,4 @@
-// When a leader that is lazy about it tells its members what is committed.
+// Tests when a leader with `lazyCommit` sends the commit index to its members.
 import { describe, expect, it } from "@jest/globals";
 
 import type { MessageOf } from "./index.ts";
@@ -7,13 +7,13 @@ import { N2, N3, N4, Solo } from "./testing/solo.ts";
 // No heartbeat comes in between.
 const LAZY = { lazyCommit: true, heartbeatTicks: 9 };
 
-/** Appends without entries by the commit index that they tell. */
+/** The commit indexes of the appends that carry no entries. */
 function told(appends: readonly MessageOf<"append">[]): readonly number[] {
   return appends.filter(({ entries }) => entries.length === 0).map(({ commit }) => commit);
 }
 
 describe("a lazy leader", () => {
-  it("says nothing when something is committed, and tells with the next entries", () => {
+  it("sends a new commit index only with the next entries", () => {
     const solo = new Solo({ settings: LAZY }).lead().tick();
     solo.propose("a").said();
     solo.acknowledge(N2);
@@ -29,7 +29,7 @@ describe("a lazy leader", () => {
     expect(told(appends)).toEqual([]);
   });
 
-  it("tells on the next tick if there are none, once", () => {
+  it("sends it once on the next tick if there are no entries", () => {
     const solo = new Solo({ settings: LAZY }).lead().tick();
     solo.propose("a").said();
     solo.acknowledge(N2).acknowledge(N3).said();
@@ -39,7 +39,7 @@ describe("a lazy leader", () => {
     expect(solo.saidOf("append")).toEqual([]);
   });
 
-  it("tells a change of members at once", () => {
+  it("announces a committed membership change at once", () => {
     const solo = new Solo({ settings: LAZY }).lead().tick();
     const changes = [{ kind: "add-learner" as const, member: N4 }];
     solo.step({ kind: "change", id: 1, change: { transition: "auto", changes } }).said();
@@ -47,7 +47,7 @@ describe("a lazy leader", () => {
     expect(told(solo.saidOf("append"))).toContain(solo.status.last);
   });
 
-  it("tells who shall lead what is committed before it campaigns", () => {
+  it("sends its successor the commit index before that one campaigns", () => {
     const solo = new Solo({ settings: LAZY }).lead().tick();
     solo.propose("a").said();
     solo.acknowledge(N2).acknowledge(N3).said();
@@ -57,7 +57,7 @@ describe("a lazy leader", () => {
   });
 });
 
-it("tells at once unless it is lazy", () => {
+it("sends the commit index at once if lazyCommit is off", () => {
   const solo = new Solo({ settings: { heartbeatTicks: 9 } }).lead().tick();
   solo.propose("a").said();
   solo.acknowledge(N2);

@@ -1,5 +1,5 @@
-// What a leader does with the answers of its members, and with requests to hand over leadership.
-// Source: Raft paper 5.3, dissertation 3.10; probing by term hints as in etcd-io/raft.
+// Handles the replies of followers and leadership transfers on the leader. Source: Raft paper 5.3,
+// dissertation 3.10; probing by term hints as in etcd-io/raft.
 import { maybeCommit } from "./commit.ts";
 import type { GroupCore } from "./core.ts";
 import { encodeLevel } from "./entry-data.ts";
@@ -11,7 +11,7 @@ import { confirmReads } from "./reading.ts";
 import { appendOwn, maybeAutoLeave, sendHeartbeats, sendTimeoutNow } from "./replicate.ts";
 import type { LogIndex, MemberId } from "./types.ts";
 
-/** Ticks of a leader: heartbeats, and every election timeout the check that it is still one. */
+/** A leader's tick: sends heartbeats, and checks its quorum once per election timeout. */
 export function tickLeader(core: GroupCore, isBeat: boolean | undefined): void {
   core.heartbeatElapsed += 1;
   core.electionElapsed += 1;
@@ -19,7 +19,7 @@ export function tickLeader(core: GroupCore, isBeat: boolean | undefined): void {
     core.electionElapsed = 0;
     checkQuorum(core);
     if (core.role === "leader" && core.transferee !== undefined) {
-      // It did not take over in time; we go on leading.
+      // The transfer has timed out, so this replica stays the leader.
       core.transferee = undefined;
       maybeAutoLeave(core);
     }
@@ -30,7 +30,7 @@ export function tickLeader(core: GroupCore, isBeat: boolean | undefined): void {
   sendHeartbeats(core);
 }
 
-/** On a common beat, or alone when it is overdue, as it is after waking. */
+/** A heartbeat is due on the node's common beat, or when it is overdue, as after waking. */
 function isHeartbeatDue(core: GroupCore, isBeat: boolean | undefined): boolean {
   const { heartbeatTicks } = core.settings;
   if (isBeat === undefined) return core.heartbeatElapsed >= heartbeatTicks;
@@ -63,7 +63,7 @@ export function maybeRaiseLevel(core: GroupCore): void {
   if (lowest > core.level) appendOwn(core, "level", encodeLevel(lowest));
 }
 
-/** What a member says of itself; false if it speaks of a log that it has lost since. */
+/** Records the standing in a member's reply. Returns false if it predates a loss of its log. */
 function takeStanding(core: GroupCore, progress: Progress, standing: Standing): boolean {
   if (standing.logEpoch < progress.logEpoch) return false;
   progress.isActive = true;
@@ -75,12 +75,12 @@ function takeStanding(core: GroupCore, progress: Progress, standing: Standing): 
   return true;
 }
 
-/** A member holds more than we knew: commit what a majority holds, send it what it lacks. */
+/** Handles an acknowledgement: advances the commit index and sends the missing entries. */
 export function handleAppendAck(core: GroupCore, message: MessageOf<"append-ack">): void {
   const progress = core.progress.get(message.from);
   if (progress === undefined || !takeStanding(core, progress, message)) return;
   const { index } = message;
-  // Beyond the end: it speaks of a log that is not ours, which only a broken member can.
+  // Only a broken member can acknowledge an index beyond the end of our log.
   if (index > core.log.last) return;
   const isNews = progress.acknowledge(index);
   if (!isNews && !(progress.match === index && progress.state === "probe")) return;
@@ -88,7 +88,7 @@ export function handleAppendAck(core: GroupCore, message: MessageOf<"append-ack"
     progress.inflights.free(index);
   } else if (progress.state === "probe" || progress.match + 1 >= core.log.first) {
     progress.becomeReplicate();
-    // What told it the commit index may have met a log that could not take it.
+    // Resend the commit index: the member may have lacked the entries when it was last sent.
     progress.mustSend = true;
   }
   maybeCommit(core);
@@ -101,7 +101,7 @@ function finishTransfer(core: GroupCore, progress: Progress): void {
   }
 }
 
-/** A member's log does not meet ours there: try again further back. */
+/** Handles a rejected append by probing at a lower index. */
 export function handleAppendReject(core: GroupCore, message: MessageOf<"append-reject">): void {
   const progress = core.progress.get(message.from);
   if (progress === undefined || !takeStanding(core, progress, message)) return;
@@ -114,7 +114,7 @@ export function handleAppendReject(core: GroupCore, message: MessageOf<"append-r
   if (progress.reject(prevIndex, hint)) progress.mustSend = true;
 }
 
-/** A member answers: it gets what it lacks, and reads of the round may be granted. */
+/** Handles a heartbeat reply: resumes replication and confirms the reads of that round. */
 export function handleHeartbeatAck(core: GroupCore, message: MessageOf<"heartbeat-ack">): void {
   const progress = core.progress.get(message.from);
   if (progress === undefined || !takeStanding(core, progress, message)) return;
@@ -127,7 +127,7 @@ export function handleHeartbeatAck(core: GroupCore, message: MessageOf<"heartbea
   confirmReads(core);
 }
 
-/** The driver tells what became of a snapshot. Wait for an answer before sending more. */
+/** Records whether a snapshot was delivered. Replication pauses until the member replies. */
 export function handleSnapshotSent(
   core: GroupCore,
   report: { readonly to: MemberId; readonly index: LogIndex; readonly delivered: boolean },
@@ -139,7 +139,7 @@ export function handleSnapshotSent(
   progress.isPaused = true;
 }
 
-/** Appends on their way to the member are probably lost: ask first, when it answers again. */
+/** Switches the member to probing, because the appends in flight are probably lost. */
 export function handleUnreachable(core: GroupCore, member: MemberId): void {
   const progress = core.progress.get(member);
   if (progress === undefined || progress.state !== "replicate") return;
@@ -147,7 +147,7 @@ export function handleUnreachable(core: GroupCore, member: MemberId): void {
   progress.isPaused = true;
 }
 
-/** Hands leadership over as soon as the target's log is complete; proposals are refused so long. */
+/** Hands leadership over once the target's log is complete. Proposals are refused meanwhile. */
 export function startTransfer(core: GroupCore, target: MemberId): void {
   const progress = core.progress.get(target);
   if (progress === undefined || target === core.self || !isVoter(core.config, target)) return;
@@ -158,7 +158,7 @@ export function startTransfer(core: GroupCore, target: MemberId): void {
   else progress.mustSend = true;
 }
 
-/** The leader's own entries up to here are durable: it counts as one of its members. */
+/** Counts the leader's own durable entries towards the majority, like those of a follower. */
 export function noteOwnStable(core: GroupCore): void {
   const own = core.progress.get(core.self);
   if (own === undefined || core.log.stable <= own.match) return;

@@ -1,13 +1,13 @@
-// The leader's lease. A member that answered a heartbeat grants no vote for an election timeout; so
-// from the sending of a heartbeat that a majority answered no other leader can exist for that long,
-// less what the clocks may drift apart. Source: Raft dissertation, section 6.4.1.
+// The leader's lease. A member that has answered a heartbeat grants no vote for one election
+// timeout. So once a majority has answered, no other leader can exist for that long after the
+// heartbeat was sent, minus the clock drift. Source: Raft dissertation, section 6.4.1.
 import type { RaftSettings } from "./settings.ts";
 import { leaseMs } from "./settings.ts";
 
 /** Rounds remembered while they wait for their majority. */
 const ROUNDS_MAX = 64;
 
-/** Changed in place by the leader alone. */
+/** The lease of one leader. Only that leader mutates it. */
 export class Lease {
   private readonly enabled: boolean;
   private readonly lengthMs: number;
@@ -20,12 +20,12 @@ export class Lease {
     this.lengthMs = leaseMs(settings);
   }
 
-  /** The monotonic time until which this member is certainly the only leader, if it is now. */
+  /** The monotonic time at which the lease ends; undefined if there is no valid lease now. */
   untilMs(nowMs: number): number | undefined {
     return this.end > nowMs ? this.end : undefined;
   }
 
-  /** Heartbeats of `round` leave; `atMs` is the time or one before it. */
+  /** Records that the heartbeats of `round` are sent. `atMs` must not be later than the sending. */
   roundSent(round: number, atMs: number): void {
     if (!this.enabled || this.refused) return;
     this.sent.push({ round, atMs });
@@ -41,22 +41,22 @@ export class Lease {
     this.sent = this.sent.filter((each) => each.round > round);
   }
 
-  /** Nothing sent so far grants a lease: the clock or the majority is not what it was. */
+  /** Invalidates the lease and all pending rounds, after a stall or a change of the majority. */
   void(): void {
     this.sent = [];
     this.end = Number.NEGATIVE_INFINITY;
   }
 
   /**
-   * No lease any more in this term: a member was asked to campaign at once, and the request may
-   * reach it at any time.
+   * Disables the lease for the rest of the term, because a member was asked to campaign at once and
+   * the request may reach it at any time.
    */
   refuse(): void {
     this.void();
     this.refused = true;
   }
 
-  /** A new term begins. */
+  /** Resets the lease for a new term. */
   restart(): void {
     this.void();
     this.refused = false;

@@ -1,4 +1,4 @@
-// The log: where durable and not yet durable meet.
+// Tests the log at the boundary between durable and unwritten entries.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -47,7 +47,7 @@ describe("the log", () => {
     expect(log.stable).toBe(3);
   });
 
-  it("never takes a late completion for that of what replaced the entries", () => {
+  it("does not count the late write of replaced entries for their replacements", () => {
     const { disk, log } = make();
     const write = (id: number): Persist => persist({ id, entries: log.takeUnwritten(id).entries });
     log.tryAppend({ index: 1, term: 0 }, makeEntries(2, [1, 1]));
@@ -174,7 +174,7 @@ describe("the log", () => {
             model = [...model.slice(0, keep), ...added];
           }
           expect(termsOf()).toEqual(model);
-          // What counts as durable is on the disk.
+          // Every entry that counts as durable must be on the disk.
           for (let at = 2; at <= log.stable; at += 1) {
             const here = log.entries(at, 1)?.[0]?.data ?? new Uint8Array(0);
             const there = disk.entries(at, at, 1)?.[0]?.data ?? new Uint8Array(0);

@@ -1,5 +1,5 @@
-// The log of one replica: what is durable, read through the port LogView, and the tail that is not
-// yet, kept in memory together with what is being written.
+// The log of one replica. Its durable part is read through the port LogView. The tail that is
+// unwritten or being written is kept in memory.
 //
 //        base            offset        writing          last
 //   ......|.................|.............|................|
@@ -46,7 +46,7 @@ export interface MatchHint {
   readonly term: Term;
 }
 
-/** Changed in place by its group alone. */
+/** The log of one replica. Only its group mutates it. */
 export class RaftLog {
   private readonly view: LogView;
   private tail: Entry[] = [];
@@ -88,7 +88,7 @@ export class RaftLog {
     return this.offset + this.tail.length - 1;
   }
 
-  /** Everything up to here is durable. */
+  /** The last index that is durable. */
   get stable(): LogIndex {
     return this.incoming === undefined ? this.offset - 1 : 0;
   }
@@ -166,8 +166,8 @@ export class RaftLog {
   }
 
   /**
-   * Takes what a leader sent behind (prevIndex, prevTerm): the last index that now equals the
-   * leader's log, or undefined if the logs do not meet there. Entries already held stay untouched.
+   * Appends a leader's entries after `prev`. Returns the last index that now matches the leader's
+   * log, or undefined if the logs differ at `prev`. Entries already held stay untouched.
    */
   tryAppend(
     prev: { readonly index: LogIndex; readonly term: Term },
@@ -216,7 +216,7 @@ export class RaftLog {
     for (const write of this.writes) write.last = 0;
   }
 
-  /** What is to be written now; remembers it as the write `id`. */
+  /** Returns the entries and snapshot to write next, and records them as the write `id`. */
   takeUnwritten(id: PersistId): {
     readonly entries: readonly Entry[];
     readonly snapshot: Snapshot | undefined;
@@ -283,7 +283,7 @@ export class RaftLog {
     return entries;
   }
 
-  /** Entries up to `index` were applied; older news is ignored. */
+  /** Records that entries up to `index` were applied. A lower index than before is ignored. */
   appliedTo(index: LogIndex): void {
     assert(index <= this.applying, `applied ${index} was never handed out`);
     if (index <= this.applied) return;

@@ -1,4 +1,4 @@
-// Changes of members: examples, and the law that makes them safe.
+// Tests membership changes by examples, and the quorum overlap that makes them safe.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -49,7 +49,7 @@ describe("a change of members", () => {
     expect(changeConfiguration(abc, change)).toEqual({ kind: "changed", config: want });
   });
 
-  it("leaves a joint configuration and lets the demoted learn", () => {
+  it("turns demoted voters into learners when it leaves a joint configuration", () => {
     const joint = { ...makeConfiguration([A, B], [D]), outgoing: [A, C], learnersNext: [C] };
     const result = changeConfiguration(joint, auto());
     expect(result).toEqual({ kind: "changed", config: makeConfiguration([A, B], [C, D]) });
@@ -67,7 +67,7 @@ describe("a change of members", () => {
     expect(changeConfiguration(config, change).kind).toBe("rejected");
   });
 
-  it("never lets the old and the new decide without each other", () => {
+  it("always keeps the old and the new majorities overlapping", () => {
     const kinds = fc.constantFrom("add-voter" as const, "add-learner" as const, "remove" as const);
     const one = fc.record({ kind: kinds, member: fc.constantFrom(...ALL) });
     const changes = fc.record({

@@ -1,5 +1,5 @@
-// A LogView in memory that does what `Persist` asks, at once: for tests, simulators and benches,
-// and for what a driver keeps of the recent log in front of its store.
+// An in-memory LogView that performs each `Persist` at once. It serves tests, simulators and
+// benchmarks, and a driver's cache of the recent log.
 import { assert } from "#api/base/index.ts";
 
 import type { Persist } from "./effects.ts";
@@ -67,7 +67,7 @@ export class MemoryLog implements LogView {
     }
   }
 
-  /** A copy that later writes do not change: what a crash at this moment leaves. */
+  /** Returns an independent copy: the log as a crash at this moment would leave it. */
   copy(): MemoryLog {
     const copy = new MemoryLog(this.start, this.hard);
     for (const entry of this.list) copy.list.push(entry);

@@ -1,4 +1,4 @@
-// What members of one group say to each other. A message is a plain value; which group it belongs
+// The messages between the members of a group. A message is a plain value; which group it belongs
 // to and how it becomes bytes is added outside (node.ts, codec.ts). Delivery may lose, repeat and
 // reorder messages; the sender is authenticated by the transport, which must refuse a message whose
 // `from` is not the peer's.
@@ -12,7 +12,7 @@ import type {
   EntryKind,
 } from "./types.ts";
 
-/** What every message has. `term` is the sender's, or the one it campaigns for. */
+/** The fields of every message. `term` is the sender's, or the one it campaigns for. */
 export interface Envelope {
   readonly from: MemberId;
   readonly to: MemberId;
@@ -20,15 +20,15 @@ export interface Envelope {
 }
 
 /**
- * A leader's answer to a member with a log epoch: what the member must hold durably before it may
- * vote again. `target` is the leader's last index when it first heard of `epoch`.
+ * Tells a member that lost entries how far it must refetch the log before it may vote again.
+ * `target` is the leader's last index when it first heard of `epoch`.
  */
 export interface Refetch {
   readonly epoch: number;
   readonly target: LogIndex;
 }
 
-/** What an answer to a leader tells about the member that answers. */
+/** The state that a member reports about itself in every reply to the leader. */
 export interface Standing {
   /** See {@link HardState.logEpoch}. */
   readonly logEpoch: number;
@@ -57,11 +57,11 @@ export interface ForwardedProposal {
 
 /** Why a proposal did not become an entry; nothing happened then and it may be proposed again. */
 export type RefusalReason =
-  /** No leader here; the outcome names the one known, if any. */
+  /** This replica is not the leader. The outcome names the leader if one is known. */
   | "not-leader"
   /** Too many bytes of entries wait for their commit, or too many proposals for the leader. */
   | "overloaded"
-  /** The entry is larger than any may be; will never do. */
+  /** The entry exceeds the size limit, so a retry cannot succeed. */
   | "too-large"
   /** Leadership is being handed to another member. */
   | "transferring"
@@ -72,20 +72,20 @@ export type RefusalReason =
    * voter of the next configuration is suspect.
    */
   | "change-pending"
-  /** The change of members makes no sense from here; will never do in this configuration. */
+  /** The membership change is invalid in the current configuration. */
   | "change-invalid";
 
-/** What became of a forwarded proposal. */
+/** The leader's answer to a forwarded proposal. */
 export interface ForwardOutcome {
   readonly id: number;
-  /** Where the entry is, if it became one. */
+  /** The index of the new entry, unless the proposal was refused. */
   readonly index: LogIndex;
   readonly refused: RefusalReason | undefined;
 }
 
-/** Everything members say to each other, without the envelope. */
+/** The content of a message, without its envelope. */
 export type MessageBody =
-  /** Leader: these entries follow (prevIndex, prevTerm); may be none. */
+  /** From the leader: entries, possibly none, that follow (prevIndex, prevTerm). */
   | {
       readonly kind: "append";
       readonly prevIndex: LogIndex;
@@ -94,16 +94,18 @@ export type MessageBody =
       readonly commit: LogIndex;
       readonly refetch: Refetch | undefined;
     }
-  /** My log is durable and equal to yours up to `index`. */
+  /** The sender's log is durable and matches the leader's up to `index`. */
   | ({ readonly kind: "append-ack"; readonly index: LogIndex } & Standing)
-  /** My log does not hold (prevIndex, prevTerm); it may match at (hintIndex, hintTerm) or below. */
+  /**
+   * The sender lacks (prevIndex, prevTerm); its log may match at (hintIndex, hintTerm) or below.
+   */
   | ({
       readonly kind: "append-reject";
       readonly prevIndex: LogIndex;
       readonly hintIndex: LogIndex;
       readonly hintTerm: Term;
     } & Standing)
-  /** Leader: I am here. `commit` never exceeds what the receiver acknowledged. */
+  /** The leader's heartbeat. `commit` never exceeds the index that the receiver acknowledged. */
   | {
       readonly kind: "heartbeat";
       readonly commit: LogIndex;
@@ -111,7 +113,7 @@ export type MessageBody =
       readonly refetch: Refetch | undefined;
     }
   | ({ readonly kind: "heartbeat-ack"; readonly round: number } & Standing)
-  /** Would you vote for me at `term`? Changes nothing in the receiver. */
+  /** Asks whether the receiver would grant its vote at `term`, without changing its state. */
   | { readonly kind: "pre-vote"; readonly lastIndex: LogIndex; readonly lastTerm: Term }
   | ({ readonly kind: "pre-vote-reply"; readonly granted: boolean } & KnownCommit)
   /** `transfer`: the leader itself asked the sender to campaign. */
@@ -124,11 +126,11 @@ export type MessageBody =
   | ({ readonly kind: "vote-reply"; readonly granted: boolean } & KnownCommit)
   /** Leader's driver, through the bulk stream: the bytes behind `handle` are complete. */
   | { readonly kind: "snapshot"; readonly base: LogBase; readonly handle: SnapshotHandle }
-  /** Leader: your log is complete, campaign at once. */
+  /** From the leader: the receiver's log is complete, and it should campaign at once. */
   | { readonly kind: "timeout-now" }
-  /** Please hand leadership to `target`. */
+  /** Asks the leader to hand leadership to `target`. */
   | { readonly kind: "transfer"; readonly target: MemberId }
-  /** Answer to a leader of an older term; its term is all there is to it. */
+  /** Tells a leader of an older term the current term. It has no body. */
   | { readonly kind: "newer-term" }
   /**
    * Proposals for the leader; those below `settledBelow` have had their outcome. Ids count within
@@ -141,10 +143,10 @@ export type MessageBody =
       readonly settledBelow: number;
     }
   | { readonly kind: "propose-reply"; readonly outcomes: readonly ForwardOutcome[] }
-  /** What is the commit index now? `batch` is the asker's own number. */
+  /** Asks the leader for its commit index. `batch` identifies the request to the sender. */
   | { readonly kind: "read"; readonly batch: number }
   | { readonly kind: "read-reply"; readonly batch: number; readonly index: LogIndex }
-  /** Leader: everything up to `commit`, our last entry, is everywhere; sleep until spoken to. */
+  /** From the leader: all members hold the whole log, up to `commit`, so the group sleeps. */
   | { readonly kind: "quiesce"; readonly commit: LogIndex };
 
 /** One message. */

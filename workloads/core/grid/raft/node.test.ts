@@ -48,7 +48,7 @@ class Nodes {
     return node;
   }
 
-  /** Does what one turn of a node asks for. */
+  /** Performs the effects of one turn of a node. */
   turn(id: MemberId): NodeEffects {
     const node = this.node(id);
     const effects = node.take();
@@ -145,7 +145,7 @@ describe("a node", () => {
     expect(perTick.sort((a, b) => a - b)).toEqual([0, 0, 0, 0, 20, 20]);
   });
 
-  it("puts groups without work to sleep; ticks then cost and say nothing", () => {
+  it("puts idle groups to sleep, so that ticks skip them and send nothing", () => {
     const nodes = new Nodes(50, { quiesceTicks: 6 });
     nodes.leadAll();
     nodes.tick(16);
@@ -198,14 +198,14 @@ describe("a node", () => {
     expect(node.tick(nodes.nowMs + TICK_MS - 1)).toBe(false);
     const other = nodes.node(MEMBERS.find((id) => !isLeader(id)) ?? A);
     const before = nodes.nowMs;
-    // Twenty seconds are one tick: no election follows, and late enough ends a lease.
+    // A stall of twenty seconds counts as one tick: it ends leases but starts no election.
     expect(other.tick(before + 20_000)).toBe(true);
     expect(other.group(group)?.status().role).toBe("follower");
     expect(node.tick(before + TICK_MS + LAG_MS_MAX + 1)).toBe(true);
     expect(lease(2)).toBeUndefined();
   });
 
-  it("forgets a group that was closed, also what is being written for it", () => {
+  it("forgets a closed group, including its writes in flight", () => {
     const nodes = new Nodes(2);
     const node = nodes.node(A);
     node.step(0 as GroupId, { kind: "campaign" });

@@ -22,20 +22,20 @@ export interface NodePersist {
   readonly then: Outbox;
 }
 
-/** What follows for one group; its `persist` and `send` are in the node's. */
+/** The effects of one group. Its `persist` and `send` are merged into those of the node. */
 export interface GroupEffects {
   readonly group: GroupId;
   readonly effects: Effects;
 }
 
-/** What follows from a turn. */
+/** The effects of one turn of a node. */
 export interface NodeEffects {
   readonly persist: NodePersist | undefined;
   readonly send: Outbox;
   readonly groups: readonly GroupEffects[];
 }
 
-/** How a member is made. */
+/** The identity and settings of a node. */
 export interface NodeStart {
   readonly self: MemberId;
   readonly settings: RaftSettings;
@@ -101,14 +101,14 @@ export class RaftNode {
     for (const member of this.down) raft.step({ kind: "peer-down", member });
   }
 
-  /** Ends a replica; nothing of it follows any more, writes under way end unnoticed. */
+  /** Closes a replica. It has no further effects, and its writes in flight are ignored. */
   close(group: GroupId): void {
     this.groups.delete(group);
     this.awake.delete(group);
     this.dirty.delete(group);
   }
 
-  /** The replica, to look at: its status, base and whether it leads. Inputs go through the node. */
+  /** Returns a replica for inspection only. Inputs must go through the node. */
   group(group: GroupId): RaftGroup | undefined {
     return this.groups.get(group);
   }
@@ -167,7 +167,7 @@ export class RaftNode {
     this.stepAll({ kind: "peer-down", member });
   }
 
-  /** The member is heard again. */
+  /** Reports that the member is reachable again. */
   peerUp(member: MemberId): void {
     if (this.down.delete(member)) this.stepAll({ kind: "peer-up", member });
   }
@@ -196,12 +196,12 @@ export class RaftNode {
     }
   }
 
-  /** True if there is something to take. */
+  /** Whether any group has effects for `take`. */
   get hasEffects(): boolean {
     return this.dirty.size > 0;
   }
 
-  /** Everything that follows from the inputs since the last call. */
+  /** Returns the effects of all inputs since the last call. */
   take(): NodeEffects {
     const records: { group: GroupId; persist: Persist }[] = [];
     const then = new Map<MemberId, GroupMessage[]>();

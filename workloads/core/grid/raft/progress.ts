@@ -1,4 +1,4 @@
-// What a leader knows about one other member's log and how much it may send.
+// The leader's view of one follower's log, and the flow control of appends to that follower.
 //
 //   probe      where the logs agree is not known: one append per heartbeat or answer
 //   replicate  they agree: appends follow each other without waiting, within the limits
@@ -7,7 +7,7 @@
 // Invariant: match < next. Source: the design of etcd-io/raft, "Progress".
 import type { LogIndex, MemberId } from "./types.ts";
 
-/** See the picture above. */
+/** The replication state of a follower; the file's header describes each one. */
 export type ProgressState = "probe" | "replicate" | "snapshot";
 
 /** Appends without an answer, oldest first; bounded in number and in bytes. */
@@ -37,7 +37,7 @@ class Inflights {
     this.bytes += bytes;
   }
 
-  /** Everything up to `index` has been answered. */
+  /** Frees the appends that the follower has acknowledged, up to `index`. */
   free(index: LogIndex): void {
     let count = 0;
     while (count < this.lasts.length && (this.lasts[count] ?? 0) <= index) {
@@ -56,34 +56,36 @@ class Inflights {
   }
 }
 
-/** Changed in place by the leader alone. */
+/** The replication progress of one follower. Only the leader mutates it. */
 export class Progress {
   readonly member: MemberId;
   isLearner: boolean;
   state: ProgressState = "probe";
-  /** Highest index known to be durable there and equal to ours. */
+  /** The highest index that is durable on the follower and matches the leader's log. */
   match: LogIndex = 0;
   /** The next entry to send. */
   next: LogIndex;
-  /** Highest commit index on its way there. */
+  /** The highest commit index that was sent to the follower. */
   sentCommit: LogIndex = 0;
   /** Index of the delivered snapshot whose acknowledgement is awaited; 0 if none. */
   pendingSnapshot: LogIndex = 0;
-  /** Something was heard of it since the last check of the quorum. */
+  /** Set by every reply of the follower, and reset by the leader's quorum check. */
   isActive = false;
-  /** Nothing may be sent before the next answer. */
+  /** While set, no append is sent. The follower's next reply resets it. */
   isPaused = false;
   /** An append must be sent even if it is empty. */
   mustSend = false;
-  /** Highest heartbeat round it answered. */
+  /** The highest heartbeat round that the follower has answered. */
   round = 0;
-  /** Standing told by its answers; 0 if nothing was heard yet. */
+  /** The follower's feature level, from its replies; 0 until the first reply. */
   supports = 0;
   logEpoch = 0;
   isSuspect = false;
   /** Our last index when we first heard of `logEpoch`. */
   refetchTarget: LogIndex = 0;
-  /** Proposals it forwarded in its current run; those below `settledBelow` are forgotten. */
+  /**
+   * Ids of the proposals that the follower forwarded in its current run, from `settledBelow` on.
+   */
   private readonly seen = new Set<number>();
   private run = 0;
   settledBelow = 0;
@@ -125,7 +127,7 @@ export class Progress {
     this.inflights.clear();
   }
 
-  /** An append with these entries (none: last = next - 1) is on its way. */
+  /** Records a sent append that ends at `last`, which is `next - 1` for an empty one. */
   sent(last: LogIndex, bytes: number): void {
     if (this.state === "probe") {
       this.isPaused = true;
@@ -138,7 +140,7 @@ export class Progress {
     this.isPaused = this.inflights.full;
   }
 
-  /** Takes an acknowledgement; false if it tells nothing new. */
+  /** Records an acknowledgement. Returns false if it does not advance `match`. */
   acknowledge(index: LogIndex): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -161,12 +163,14 @@ export class Progress {
     return true;
   }
 
-  /** True if telling this commit index could move the member's own. */
+  /** Whether sending this commit index could advance the follower's own. */
   wantsCommit(commit: LogIndex): boolean {
     return commit > this.sentCommit && this.sentCommit < this.next - 1;
   }
 
-  /** The proposals already taken of this run of the member; add to it. */
+  /**
+   * The ids of the proposals already received in this run of the follower. The caller adds to it.
+   */
   seenIn(run: number, settledBelow: number): Set<number> {
     if (run !== this.run) {
       this.run = run;
@@ -180,7 +184,7 @@ export class Progress {
     return this.seen;
   }
 
-  /** The member lost part of its log: nothing it acknowledged before counts any more. */
+  /** Discards the follower's earlier acknowledgements, because it has lost part of its log. */
   restartFrom(logEpoch: number, lastIndex: LogIndex): void {
     this.logEpoch = logEpoch;
     this.refetchTarget = lastIndex;

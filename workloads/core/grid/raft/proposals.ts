@@ -1,4 +1,4 @@
-// From a wish to an entry: what a leader refuses and why, and how a follower's proposals reach it.
+// Turns proposals into entries: the leader's checks, and forwarding from followers.
 import { changeConfiguration } from "./membership.ts";
 import type { GroupCore } from "./core.ts";
 import type { ConfigChange, RequestId } from "./effects.ts";
@@ -54,8 +54,8 @@ function append(core: GroupCore, proposal: ForwardedProposal): LogIndex | Refusa
 }
 
 /**
- * Only one change at a time, only after an entry of the own term is committed (or two leaders could
- * each complete a change that the other does not know), and only one that leads somewhere.
+ * Allows a membership change only if it is valid, no other one is pending, and an entry of this
+ * term is committed. Otherwise two leaders could each complete a change unknown to the other.
  */
 function checkChange(core: GroupCore, data: Uint8Array): RefusalReason | undefined {
   const change = decodeConfigChange(data);
@@ -65,7 +65,7 @@ function checkChange(core: GroupCore, data: Uint8Array): RefusalReason | undefin
   }
   const result = changeConfiguration(core.config, change);
   if (result.kind === "rejected") return "change-invalid";
-  // A suspect voter heals with the help of a leader, and a leader may need its vote.
+  // Avoid a deadlock: a suspect voter needs a leader to heal, and a leader may need its vote.
   const isSuspect = (member: MemberId): boolean => core.progress.get(member)?.isSuspect === true;
   return result.config.voters.some(isSuspect) ? "change-pending" : undefined;
 }
@@ -79,7 +79,7 @@ export function flushForwards(core: GroupCore): void {
   }
 }
 
-/** Leader: proposals of a follower. What was seen before is not looked at again. */
+/** On the leader, appends the proposals that a follower forwards, and skips duplicates. */
 export function handlePropose(core: GroupCore, message: MessageOf<"propose">): void {
   const progress = core.progress.get(message.from);
   if (core.role !== "leader" || progress === undefined) {
@@ -103,7 +103,7 @@ export function handlePropose(core: GroupCore, message: MessageOf<"propose">): v
   if (outcomes.length > 0) core.post(message.from, { kind: "propose-reply", outcomes });
 }
 
-/** Only what drivers propose; the rest a leader writes by itself. */
+/** Followers may forward only the kinds that drivers propose. The leader creates the others. */
 function isForwardable(kind: EntryKind): boolean {
   return kind === "command" || kind === "config";
 }
@@ -112,7 +112,7 @@ function refusedForward(id: number, refused: RefusalReason): ForwardOutcome {
   return { id, index: 0, refused };
 }
 
-/** The leader's answer: every proposal in it has its outcome. */
+/** Reports the outcome of each forwarded proposal in the leader's reply. */
 export function handleProposeReply(core: GroupCore, message: MessageOf<"propose-reply">): void {
   for (const { id, index, refused } of message.outcomes) {
     if (!core.forwards.settle(id)) continue;

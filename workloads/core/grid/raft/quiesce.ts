@@ -1,7 +1,7 @@
-// Sleeping groups. A leader that has had nothing to do for a while, and whose members hold and have
-// committed everything, tells them and stops ticking; so do they. Anything that happens to a
-// sleeping replica wakes it. That its leader has died it learns from its node, which watches peers
-// for all groups at once ("peer-down").
+// Puts idle groups to sleep. A leader that has been idle for a while, and whose members hold and
+// have committed the whole log, notifies them, and all stop ticking. Any input wakes a sleeping
+// replica. It learns of a dead leader from its node, which watches the peers for all groups at once
+// ("peer-down").
 import { commitTo } from "./commit.ts";
 import type { GroupCore } from "./core.ts";
 import { isJoint } from "./membership.ts";
@@ -31,7 +31,7 @@ function isIdle(core: GroupCore): boolean {
   return true;
 }
 
-/** The leader sleeps. A follower whose log differs wakes it by answering. */
+/** Sleeps along with the leader. A follower whose log differs replies instead, which wakes it. */
 export function handleQuiesce(core: GroupCore, message: MessageOf<"quiesce">): void {
   const { log } = core;
   const isSame =
@@ -50,7 +50,7 @@ function fallAsleep(core: GroupCore): void {
   core.trace({ kind: "quiesced" });
 }
 
-/** Ticks count again; a leader heartbeats at once and gives its members time to answer. */
+/** Wakes the replica. A leader sends heartbeats at once and gives its members time to answer. */
 export function wake(core: GroupCore): void {
   if (!core.quiesced) return;
   core.quiesced = false;
@@ -61,18 +61,18 @@ export function wake(core: GroupCore): void {
   core.trace({ kind: "woke" });
 }
 
-/** Nothing of this member reaches our node: if it leads, an election is due soon. */
+/** Notes that a member is unreachable. If it is the leader, the election is brought forward. */
 export function notePeerDown(core: GroupCore, member: MemberId): void {
   core.down.add(member);
   if (core.role !== "follower" || core.lead !== member) return;
   wake(core);
   core.lead = undefined;
   core.abortRequests();
-  // From here the random part of the timeout is all that is left, or less of it.
+  // Skip the fixed part of the election timeout, so that at most the random part remains.
   core.electionElapsed = Math.max(core.electionElapsed, core.settings.electionTicks);
 }
 
-/** The member is back; a leader looks after it. */
+/** Notes that a member is reachable again. A sleeping leader wakes to catch it up. */
 export function notePeerUp(core: GroupCore, member: MemberId): void {
   if (core.down.delete(member) && core.role === "leader" && core.progress.has(member)) wake(core);
 }

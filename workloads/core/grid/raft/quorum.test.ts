@@ -1,4 +1,4 @@
-// Majorities beside the slow, obvious way of counting them.
+// Compares the quorum functions with a slow, obvious implementation.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -21,7 +21,7 @@ function obvious(set: readonly MemberId[], reached: (member: MemberId) => number
 }
 
 describe("a majority", () => {
-  it("has reached what counting says, in both halves", () => {
+  it("reaches the value that plain counting gives, in both halves", () => {
     fc.assert(
       fc.property(voters, voters, values, (incoming, outgoing, list) => {
         const config = { ...makeConfiguration(incoming), outgoing };
@@ -32,7 +32,7 @@ describe("a majority", () => {
     );
   });
 
-  it("has voted what every way of the missing votes would give", () => {
+  it("decides a vote only if the missing votes cannot change the result", () => {
     const votes = fc.array(fc.constantFrom(true, false, undefined), {
       minLength: ALL.length,
       maxLength: ALL.length,

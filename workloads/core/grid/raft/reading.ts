@@ -35,7 +35,7 @@ export function askRead(
 export function flushReads(core: GroupCore): void {
   if (!core.reads.hasAsked) return;
   if (core.role === "leader") {
-    // Before that the commit index may be behind what an earlier leader acknowledged.
+    // Until then, the commit index may be behind the writes that an earlier leader acknowledged.
     if (!core.committedInTerm) return;
     sendHeartbeats(core);
     core.reads.startRound(core.round, core.log.committed);
@@ -57,7 +57,7 @@ export function confirmReads(core: GroupCore): void {
   }
 }
 
-/** A follower asks. Only a leader answers; otherwise the request times out. */
+/** Handles a follower's read request. Only a leader answers; otherwise the request times out. */
 export function handleRead(core: GroupCore, message: MessageOf<"read">): void {
   if (core.role !== "leader" || !core.progress.has(message.from)) return;
   core.reads.ask({ kind: "remote", member: message.from, batch: message.batch });

@@ -1,7 +1,7 @@
-// Linearizable reads on their way. At the leader: asked for, then waiting for a majority to answer
-// a heartbeat round sent afterwards, then for the applied index. At a follower: asked of the leader
-// in batches, then waiting for the applied index. One round and one message per turn, however many
-// reads. Source: Raft dissertation, section 6.4.
+// Pending linearizable reads. On the leader, a read waits for a majority to answer a later
+// heartbeat round, and then for its index to be applied. A follower asks the leader for the index
+// in batches, and then waits for it to be applied. A turn costs one round or one message for any
+// number of reads. Source: Raft dissertation, section 6.4.
 import type { ReadOutcome, RequestId } from "./effects.ts";
 import type { LogIndex, MemberId } from "./types.ts";
 
@@ -27,9 +27,9 @@ interface Batch {
   ticks: number;
 }
 
-/** Changed in place by its group alone. */
+/** The pending reads of one replica. Only its group mutates it. */
 export class ReadQueue {
-  /** Asked for since the last round or batch. */
+  /** The reads that were requested since the last round or batch. */
   private asked: Reader[] = [];
   private rounds: Round[] = [];
   private readonly batches = new Map<number, Batch>();
@@ -38,7 +38,9 @@ export class ReadQueue {
   /** Reads of this replica that have no outcome yet. */
   count = 0;
 
-  /** Batches count from `run` on, so that no answer to an earlier run of this member fits. */
+  /**
+   * Batch numbers start at `run`, so that a reply to an earlier run of this member matches none.
+   */
   constructor(run: number) {
     this.nextBatch = run;
   }
@@ -56,7 +58,7 @@ export class ReadQueue {
     this.asked.push(reader);
   }
 
-  /** Leader: what was asked for waits for `round`; the answer will be `index`. */
+  /** On the leader, makes the requested reads wait for `round`. They will read at `index`. */
   startRound(round: number, index: LogIndex): void {
     this.rounds.push({ round, index, readers: this.asked });
     this.asked = [];
@@ -82,7 +84,7 @@ export class ReadQueue {
     this.granted.push({ id, index, leaseUntilMs });
   }
 
-  /** Follower: the number of a batch of everything asked for. */
+  /** On a follower, groups the requested reads into a batch and returns its number. */
   startBatch(): number {
     const batch = this.nextBatch;
     this.nextBatch += 1;
@@ -100,7 +102,7 @@ export class ReadQueue {
     this.batches.delete(batch);
   }
 
-  /** Follower: a tick; the reads of batches without an answer for `ticksMax`. */
+  /** On a follower, counts a tick and returns the reads that have waited for `ticksMax`. */
   tick(ticksMax: number): readonly RequestId[] {
     const lost: RequestId[] = [];
     for (const [batch, waiting] of this.batches) {
@@ -123,7 +125,7 @@ export class ReadQueue {
     return ready.map((read) => ({ kind: "ready", ...read }));
   }
 
-  /** Everything not granted yet is over; the local reads among it. */
+  /** Aborts all reads that are not granted yet, and returns the ids of the local ones. */
   abort(): readonly RequestId[] {
     const readers = [...this.rounds.flatMap((round) => round.readers), ...this.asked];
     const ids = readers.flatMap((reader) => (reader.kind === "local" ? [reader.id] : []));

@@ -1,4 +1,4 @@
-// Every message of a peer enters here: first what its term means, then its handler. Source: Raft
+// The entry point for messages from peers: checks the term, then calls the handler. Source: Raft
 // paper figure 2, "Rules for Servers"; dissertation 4.2.3 and 9.6.
 import { assertNever } from "#api/base/index.ts";
 
@@ -16,7 +16,7 @@ import { handlePropose, handleProposeReply } from "./proposals.ts";
 import { handleQuiesce, wake } from "./quiesce.ts";
 import { handleRead, handleReadReply } from "./reading.ts";
 
-/** Takes one message. One that makes no sense here and now is dropped with a trace. */
+/** Handles one message. A message that does not fit the current state is dropped and traced. */
 export function receive(core: GroupCore, message: Message): void {
   if (message.to !== core.self || message.from === core.self) {
     ignore(core, message, "not addressed to this member");
@@ -38,7 +38,7 @@ export function receive(core: GroupCore, message: Message): void {
   handle(core, message);
 }
 
-/** What a sleeping replica may hear without waking: the end of what was said before it slept. */
+/** Whether a sleeping replica stays asleep: for `quiesce`, and for late replies to a leader. */
 function isHeardAsleep(core: GroupCore, message: Message): boolean {
   if (message.kind === "quiesce") return true;
   if (message.term !== core.term || core.role !== "leader") return false;
@@ -55,7 +55,9 @@ function keepsLease(core: GroupCore, message: Message): boolean {
   return !isForced && isInLease(core);
 }
 
-/** Adopts the term where the message says so; false if the message is not to be handled. */
+/**
+ * Adopts the message's newer term where required. Returns false if the message is to be dropped.
+ */
 function takeNewerTerm(core: GroupCore, message: Message): boolean {
   if (isVoteRequest(message) && keepsLease(core, message)) {
     ignore(core, message, "a leader was heard");
@@ -63,10 +65,10 @@ function takeNewerTerm(core: GroupCore, message: Message): boolean {
   }
   switch (message.kind) {
     case "pre-vote":
-      // It asks about a term that may never be.
+      // A pre-vote only asks about a future term, so do not adopt it.
       return true;
     case "pre-vote-reply":
-      // Granted, it carries the term we asked about; refused, the term of the sender.
+      // A granted reply echoes the term we asked about; a refusal carries the sender's term.
       if (!message.granted) core.becomeFollower(message.term, undefined);
       return true;
     case "append":

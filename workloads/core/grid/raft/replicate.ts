@@ -1,6 +1,5 @@
-// Sending the log: what the leader has for each member, as appends that follow each other, as
-// single probes, or as a request for a snapshot. Runs once per turn for all members, so that all
-// that was proposed in a turn goes in one message.
+// Sends the leader's log to each member: as pipelined appends, as single probes, or by requesting a
+// snapshot. It runs once per turn, so that a turn's proposals share one message.
 import type { GroupCore } from "./core.ts";
 import { encodeConfigChange } from "./entry-data.ts";
 import { isJoint, isVoter } from "./membership.ts";
@@ -11,7 +10,7 @@ import { entriesBytes } from "./types.ts";
 
 const NO_DATA = new Uint8Array(0);
 
-/** Appends an entry of the leader's own term; the caller has checked that it may. Its index. */
+/** Appends an entry of the leader's term and returns its index. The caller has done the checks. */
 export function appendOwn(core: GroupCore, kind: EntryKind, data: Uint8Array): LogIndex {
   const entry: Entry = { index: core.log.last + 1, term: core.term, kind, data };
   core.log.append([entry]);
@@ -27,8 +26,8 @@ export function appendEmpty(core: GroupCore): void {
 }
 
 /**
- * Leaves a joint configuration that is to be left automatically, once nothing else is pending.
- * Called again whenever something that was in the way may be gone.
+ * Proposes to leave a joint configuration with `autoLeave`, once no change or transfer is pending.
+ * It is called again whenever such an obstacle may have gone.
  */
 export function maybeAutoLeave(core: GroupCore): void {
   if (core.role !== "leader" || !isJoint(core.config) || !core.config.autoLeave) return;
@@ -41,7 +40,7 @@ export function maybeAutoLeave(core: GroupCore): void {
   );
 }
 
-/** Sends every member what it is due. */
+/** Sends every member its pending appends. */
 export function flushAll(core: GroupCore): void {
   for (const progress of core.progress.values()) flush(core, progress);
   core.tellsCommit = !core.settings.lazyCommit;
@@ -61,7 +60,7 @@ function sendAppend(core: GroupCore, progress: Progress): boolean {
   const isFull = progress.state === "replicate" && progress.inflights.full;
   const entries = isFull ? [] : log.entries(progress.next, settings.appendBytesMax);
   if (prevTerm === undefined || entries === undefined) {
-    // What is not gone but cannot be read is damaged.
+    // An entry that is not compacted but cannot be read means that the log is damaged.
     if (prevIndex >= log.first) core.halted = "damaged";
     else requestSnapshot(core, progress);
     return false;
@@ -82,7 +81,7 @@ function sendAppend(core: GroupCore, progress: Progress): boolean {
   return entries.length > 0;
 }
 
-/** Only for a member that answers: a snapshot is dear. */
+/** Requests a snapshot, but only for an active member, because snapshots are expensive. */
 function requestSnapshot(core: GroupCore, progress: Progress): void {
   if (!progress.isActive) return;
   progress.becomeSnapshot();

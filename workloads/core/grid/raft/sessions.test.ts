@@ -1,4 +1,5 @@
-// Exactly once: examples per rule, and a client that repeats itself at random beside a plain counter.
+// Tests exactly-once execution: an example per rule, and a randomly retrying client compared with a
+// plain counter.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -65,7 +66,7 @@ describe("a session", () => {
     ]);
   });
 
-  it("forgets what the client has the answer of, and says so", () => {
+  it("forgets results that the client has confirmed, and reports them as settled", () => {
     const { table, apply } = counted();
     table.register(0, "s");
     apply(1, request(1));
@@ -107,7 +108,7 @@ describe("a session", () => {
     expect(table.timeMs).toBe(1000);
   });
 
-  it("makes room for a new one by forgetting who was idle longest", () => {
+  it("makes room for a new one by evicting the longest idle session", () => {
     const { table, apply } = counted();
     for (const [at, session] of ["a", "b", "c"].entries()) table.register(at, session);
     apply(4, request(1, 1, "a"));
@@ -237,7 +238,7 @@ describe("a table", () => {
   });
 });
 
-/** Keeps what a journal hears as records, as a store would. */
+/** Stores the journal's changes as records, as a store would. */
 function recorder() {
   const sessions = new Map<string, SessionHeader>();
   const results = new Map<string, readonly [string, number, Uint8Array]>();
@@ -280,7 +281,7 @@ const identities = fc.oneof(
 );
 
 describe("a table that is kept as records", () => {
-  it("is after a restart what it was, and goes on alike", () => {
+  it("is restored by a restart and then behaves the same", () => {
     const steps = fc.array(
       fc.record({
         afterMs: fc.constantFrom(0, 0, 1, 400, 700),

@@ -1,8 +1,8 @@
-// Exactly once: the part of a replicated state that remembers which requests were executed and what
-// came of them. A client registers a session through the log and numbers its requests; a request
-// that comes again is answered from memory. A request with an idempotency key of its own needs no
-// session. All time is that written in entries, so that every replica forgets the same things at
-// the same entry. Source: Raft dissertation 6.3; IETF draft "Idempotency-Key".
+// Exactly-once execution: the part of a replicated state that remembers executed requests and their
+// results. A client registers a session through the log and numbers its requests, and a repeated
+// request gets the stored result. A request with its own idempotency key needs no session. Time
+// comes only from log entries, so that every replica forgets the same records at the same entry.
+// Source: Raft dissertation 6.3; IETF draft "Idempotency-Key".
 import { utf8Encode } from "#api/base/index.ts";
 
 import { ByteReader, ByteWriter } from "./bytes.ts";
@@ -13,18 +13,18 @@ import { packKey, timeOfPacked, unpackKey } from "./packed-key.ts";
 export interface SessionSettings {
   /** A session without a request for this long is forgotten. */
   readonly sessionTtlMs: number;
-  /** Registering one more forgets the session that was idle longest. */
+  /** Maximum number of sessions. Registering another evicts the one that was idle longest. */
   readonly sessionsMax: number;
   /** Requests of one session whose answers the client has not confirmed. */
   readonly windowMax: number;
   readonly keyTtlMs: number;
-  /** Beyond it requests with new keys are refused: an early end would execute something twice. */
+  /** Maximum number of keys. New keys are refused, since eviction could run a request twice. */
   readonly keysMax: number;
   /** Longest session id, key or fingerprint, in bytes of UTF-8. */
   readonly idBytesMax: number;
 }
 
-/** A day of keys, an hour of sessions. */
+/** The defaults keep keys for a day and idle sessions for an hour. */
 export const DEFAULT_SESSION_SETTINGS: SessionSettings = {
   sessionTtlMs: 3_600_000,
   sessionsMax: 10_000,
@@ -40,7 +40,7 @@ export interface SessionIdentity {
   readonly session: string;
   /** Rises by one per request of the session, from 1. */
   readonly sequence: number;
-  /** The client has the answers of all requests below. */
+  /** The client has received the answers of all requests below this sequence number. */
   readonly settledBelow: number;
 }
 
@@ -52,18 +52,18 @@ export type RequestIdentity =
       readonly key: string;
       /** Tells requests apart that wrongly share a key; "" for none. */
       readonly fingerprint: string;
-      /** The slot of what the request changes: the record moves with it. */
+      /** The slot of the object that the request changes. The record moves with that slot. */
       readonly slot: number;
     };
 
-/** What became of a request. Only `executed` ran anything. */
+/** The outcome of a request. Only `executed` means that it ran now. */
 export type RequestOutcome =
   | { readonly kind: "executed"; readonly result: Uint8Array }
-  /** It ran before; this was the result. */
+  /** The request ran earlier, with this result. */
   | { readonly kind: "repeated"; readonly result: Uint8Array }
   /** The session is not known (any more): whether the request ran cannot be told. */
   | { readonly kind: "expired" }
-  /** It ran before and the client said it has the answer. */
+  /** The request ran earlier, and the client has confirmed its answer. */
   | { readonly kind: "settled" }
   /** The key belongs to another request. */
   | { readonly kind: "mismatch" }
@@ -77,8 +77,8 @@ export interface SessionHeader {
 }
 
 /**
- * Hears of every change of a table, one by one, so that it can be kept as records of its own
- * instead of being written as a whole. Undefined is the end of what was there.
+ * Receives each change of a table, so that the table can be stored as separate records. A value of
+ * undefined deletes the record.
  */
 export interface SessionJournal {
   session(id: string, header: SessionHeader | undefined): void;
@@ -86,7 +86,7 @@ export interface SessionJournal {
   key(key: string, record: KeyRecord | undefined): void;
 }
 
-/** What such records amount to, in any order. */
+/** The stored records of a table, in any order. */
 export interface SessionRecords {
   readonly timeMs: number;
   readonly sessions: Iterable<readonly [string, SessionHeader]>;
@@ -111,7 +111,7 @@ const TABLE_VERSION = 1;
 /** Part of a state machine: changed only while entries are applied, in their order. */
 export class SessionTable {
   private readonly settings: SessionSettings;
-  /** Idle longest first. */
+  /** Ordered by last use, the longest idle session first. */
   private readonly sessions = new Map<string, Session>();
   /** Oldest first. */
   private readonly keys = new Map<string, PackedKey>();
@@ -128,7 +128,7 @@ export class SessionTable {
     this.journal = journal;
   }
 
-  /** Holds what these records say and nothing else; the journal hears nothing of it. */
+  /** Replaces the table's content by these records, without notifying the journal. */
   restore(records: SessionRecords): void {
     this.nowMs = records.timeMs;
     this.sessions.clear();
@@ -144,8 +144,8 @@ export class SessionTable {
   }
 
   /**
-   * Joins these to what it holds, as the target of a slot move does, record by record: sessions
-   * come before their answers. The journal hears of every change.
+   * Merges records into the table, as the target of a slot move does. Sessions must come before
+   * their results. The journal is notified of every change.
    */
   take(records: SessionRecords): void {
     this.nowMs = Math.max(this.nowMs, records.timeMs);
@@ -204,7 +204,7 @@ export class SessionTable {
     }
   }
 
-  /** An entry of this time is applied. What has been idle for too long is forgotten first. */
+  /** Advances the table's time to that of an entry, and forgets expired sessions and keys. */
   advance(entryMs: number): void {
     this.nowMs = Math.max(this.nowMs, entryMs);
     if (this.sortAtMs !== undefined && this.sortAtMs <= this.nowMs) this.sort();
@@ -233,7 +233,7 @@ export class SessionTable {
     this.sortAtMs = latestMs > this.nowMs ? this.nowMs + ttlMs : undefined;
   }
 
-  /** Of those that were idle longest the one with the smallest name: the same on every replica. */
+  /** Evicts the longest idle session. Ties go to the smallest name, so that all replicas agree. */
   private forgetIdlest(): void {
     let idlest: readonly [string, Session] | undefined;
     for (const each of this.sessions) {
@@ -264,7 +264,7 @@ export class SessionTable {
     this.journal.session(session, { settledBelow: 1, lastMs: this.nowMs });
   }
 
-  /** The client is still there; false if its session is not. */
+  /** Renews a session. Returns false if the session is unknown. */
   keepAlive(entryMs: number, session: string): boolean {
     this.advance(entryMs);
     const known = this.sessions.get(session);
@@ -272,7 +272,7 @@ export class SessionTable {
     return known !== undefined;
   }
 
-  /** The client is done. */
+  /** Closes a session and forgets its results. */
   close(entryMs: number, session: string): void {
     this.advance(entryMs);
     const known = this.sessions.get(session);
@@ -370,9 +370,8 @@ export class SessionTable {
   }
 
   /**
-   * Takes in an encoded table: into an empty one it restores it, into another it joins them, as the
-   * target of a slot move does. False, with nothing changed, if the bytes are not a table. Results
-   * are copied.
+   * Merges an encoded table into this one, which restores it if this one is empty. Returns false,
+   * and changes nothing, if the bytes are malformed. Results are copied.
    */
   absorb(bytes: Uint8Array): boolean {
     const other = decodeTable(bytes, this.settings);
@@ -401,8 +400,8 @@ export class SessionTable {
 }
 
 /**
- * The client has all answers below: they need not be remembered. Never goes back. Answers which
- * were forgotten.
+ * Forgets the results below `settledBelow`, which the client has confirmed, and returns their
+ * sequence numbers. `settledBelow` never decreases.
  */
 function settle(session: Session, settledBelow: number): readonly number[] {
   if (settledBelow <= session.settledBelow) return [];

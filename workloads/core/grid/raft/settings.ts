@@ -13,12 +13,12 @@ export interface RaftSettings {
   readonly electionTicks: number;
   /** Ask whether an election could be won before the term is raised. */
   readonly preVote: boolean;
-  /** A leader that hears no majority steps down; a member that hears a leader does not vote. */
+  /** Makes a leader without a majority step down, and a member that hears a leader refuse votes. */
   readonly checkQuorum: boolean;
   /**
-   * Pre-votes wait for no timeout: they are asked again with every heartbeat that is missed, of two
-   * members that ask at the same moment one yields, and a member that refuses because its own log
-   * is longer campaigns itself. False is what etcd does.
+   * Speeds up elections: pre-votes are repeated after every missed heartbeat, one of two
+   * simultaneous pre-candidates yields, and a member that refuses because its log is longer
+   * campaigns itself. etcd behaves as with false.
    */
   readonly eagerElections: boolean;
   /** Allows reads of mode `lease`. A replica then grants no vote in its first electionTicks. */
@@ -32,27 +32,27 @@ export interface RaftSettings {
   /** Feature level of this release. */
   readonly supports: number;
   /**
-   * A leader logs feature levels up to this one by itself, and higher ones when it is asked to
-   * (`raise`): until then a member can go back to a release that reads no more.
+   * A leader logs feature levels up to this one by itself, and higher ones only on request
+   * (`raise`). Until then a member can be downgraded to a release that knows only this level.
    */
   readonly levelUnasked: number;
   /** Largest data of one proposal. */
   readonly entryBytesMax: number;
   /** An append carries one entry, and more while they stay below this. */
   readonly appendBytesMax: number;
-  /** Appends to one member that are not answered yet. */
+  /** Maximum number of unacknowledged appends to one member. */
   readonly inflightMessagesMax: number;
   readonly inflightBytesMax: number;
-  /** Proposals beyond it are refused until some are committed; one always passes. */
+  /** Maximum uncommitted bytes. Further proposals are refused, but one is always allowed. */
   readonly uncommittedBytesMax: number;
-  /** Entries handed out and not applied yet; one always passes. */
+  /** Maximum bytes of entries handed out but not yet applied. One entry is always allowed. */
   readonly applyBytesMax: number;
   /**
-   * A leader tells what is committed with the next entries, on the next tick at the latest, and not
-   * in messages of its own: under load these are half of all. Changes of members are told at once.
+   * Makes a leader send the commit index with the next entries, or on the next tick, instead of in
+   * separate messages, which under load are half of all. Membership changes are announced at once.
    */
   readonly lazyCommit: boolean;
-  /** Reads that wait for anything. */
+  /** Maximum number of pending reads. */
   readonly readsMax: number;
   /** Proposals that were forwarded and have no outcome yet. */
   readonly forwardsMax: number;
@@ -83,7 +83,7 @@ export const DEFAULT_SETTINGS: RaftSettings = {
   forwardsMax: 4096,
 };
 
-/** Dies if the numbers contradict each other. */
+/** Asserts that the settings are consistent with each other. */
 export function assertSettings(settings: RaftSettings): void {
   assert(settings.heartbeatTicks >= 1, "heartbeatTicks is at least 1");
   assert(
@@ -99,8 +99,8 @@ export function assertSettings(settings: RaftSettings): void {
 }
 
 /**
- * How long after sending a heartbeat that a majority answered no other leader can exist. A member
- * that answered grants no vote for electionTicks ticks; the first of them may come at once.
+ * The length of a lease, counted from the sending of a heartbeat that a majority answered. A member
+ * that answered grants no vote for electionTicks ticks; the first may come at once.
  */
 export function leaseMs(settings: RaftSettings): number {
   return (settings.electionTicks - 1) * settings.tickMs - settings.leaseDriftMs;

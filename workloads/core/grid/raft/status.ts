@@ -1,10 +1,10 @@
-// What can be seen of a replica from outside: for conditions, metrics and tests.
+// The observable state of a replica, for conditions, metrics and tests.
 import type { GroupCore } from "./core.ts";
 import type { Role } from "./effects.ts";
 import type { ProgressState } from "./progress.ts";
 import type { Configuration, LogIndex, MemberId, Term } from "./types.ts";
 
-/** What a leader knows of a member; of itself only `match` is telling. */
+/** The leader's view of a member. In its own entry only `match` is meaningful. */
 export interface MemberStatus {
   readonly member: MemberId;
   readonly isLearner: boolean;
@@ -18,7 +18,7 @@ export interface MemberStatus {
   readonly supports: number;
 }
 
-/** One replica at one moment. */
+/** The status of a replica at one moment. */
 export interface GroupStatus {
   readonly self: MemberId;
   readonly role: Role;
@@ -43,7 +43,7 @@ export interface GroupStatus {
   readonly members: readonly MemberStatus[];
 }
 
-/** A copy of what can be seen. */
+/** Returns a copy of the replica's observable state. */
 export function statusOf(core: GroupCore): GroupStatus {
   const members = [...core.progress.values()].map((progress) => ({
     member: progress.member,

@@ -1,12 +1,13 @@
-// The nouns of the Raft core: members, groups, entries, and what a replica must never forget.
-// Terms and indexes are plain numbers below 2^53; the codec refuses anything beyond. Nothing here
-// knows bytes on disk or on the wire (codec.ts), nor how a group decides (group.ts).
+// The basic types of the Raft core: members, groups, entries and a replica's durable state. Terms
+// and indexes are plain numbers below 2^53, and the codec refuses larger ones. Encodings are in
+// codec.ts, and the protocol is in group.ts.
 import type { Brand } from "#api/base/index.ts";
 
 /**
  * One member, the same in every group it takes part in: environment, ordinal and incarnation in one
- * opaque string. A pod whose disk was replaced is another member, because what its old disk had
- * promised is gone. At most {@link MEMBER_ID_BYTES_MAX} bytes of UTF-8; order is that of strings.
+ * opaque string. A pod whose disk was replaced is another member, because the votes and entries on
+ * its old disk are gone. At most {@link MEMBER_ID_BYTES_MAX} bytes of UTF-8; order is that of
+ * strings.
  */
 export type MemberId = Brand<string, "MemberId">;
 /** Longest {@link MemberId}, in bytes of UTF-8. */
@@ -21,10 +22,10 @@ export type Term = number;
 export type LogIndex = number;
 
 /**
- * What an entry is for. `command` belongs to the application, the rest to the core: `empty` opens a
- * term, `config` changes the members, `level` raises the feature level, `digest` carries the digest
- * of the leader's applied state. All kinds are handed out for applying, because the applied index
- * counts them; the application skips what is not its own.
+ * The purpose of an entry. `command` belongs to the application, the rest to the core: `empty`
+ * opens a term, `config` changes the members, `level` raises the feature level, `digest` carries
+ * the digest of the leader's applied state. All kinds are handed out for applying, because the
+ * applied index counts them; the application skips what is not its own.
  */
 export type EntryKind = "command" | "empty" | "config" | "level" | "digest";
 
@@ -36,7 +37,7 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** What an entry costs beside its data wherever bytes are counted. */
+/** Bytes that every entry counts for in limits, in addition to its data. */
 export const ENTRY_OVERHEAD_BYTES = 16;
 
 /** The bytes an entry counts for in every limit. */
@@ -52,11 +53,10 @@ export function entriesBytes(entries: readonly Entry[]): number {
 }
 
 /**
- * What must survive a restart beside the log.
- * `commit` is a hint and may lag: it is written along with what has to be written anyway.
- * `logEpoch` counts how often this member lost part of its log; every acknowledgement carries it,
- * so that a leader never counts one that was given for entries since lost.
- * While `suspect` the member neither votes nor leads.
+ * The state that must survive a restart in addition to the log. `commit` is a hint and may lag,
+ * because it is only written along with other changes. `logEpoch` counts how often this member lost
+ * part of its log; every acknowledgement carries it, so that a leader never counts one for lost
+ * entries. While `suspect`, the member neither votes nor leads.
  */
 export interface HardState {
   readonly term: Term;
@@ -66,7 +66,7 @@ export interface HardState {
   readonly suspect: boolean;
 }
 
-/** The hard state of a member that never took part in anything. */
+/** The hard state of a new member. */
 export const EMPTY_HARD_STATE: HardState = {
   term: 0,
   vote: undefined,
@@ -100,7 +100,7 @@ export interface LogBase {
   readonly level: number;
 }
 
-/** Names a snapshot's bytes; means something to the driver alone. At most 255 bytes of UTF-8. */
+/** Identifies a snapshot's bytes. Opaque to the core, and at most 255 bytes of UTF-8. */
 export type SnapshotHandle = Brand<string, "SnapshotHandle">;
 
 /** A snapshot: its place in the log and where the driver finds the bytes. */
