@@ -7,15 +7,15 @@ import type { ScanOptions, StoreRange, StoreUsage } from "./port.ts";
 /** An open file. */
 export interface DiskFile {
   readonly size: number;
-  /** From `at` on; shorter only at the end of the file. */
+  /** Reads from offset `at`. Returns fewer bytes only at the end of the file. */
   read(at: number, length: number): Promise<Uint8Array>;
-  /** In the page cache when it resolves. `bytes` are not to be changed before. */
+  /** Resolves when the data is in the page cache. `bytes` must not change until then. */
   write(at: number, bytes: Uint8Array): Promise<void>;
   /** Everything written before is durable when it resolves. Never called again after a failure. */
   sync(): Promise<void>;
-  /** The same on the calling thread, where that is cheaper. */
+  /** Like `sync`, but blocks the calling thread, which is cheaper on a fast disk. */
   syncInline?(): void;
-  /** Cuts the file; what was there reads as zeros if it grows again. */
+  /** Truncates the file. If it grows again, the removed part reads as zeros. */
   truncate(length: number): Promise<void>;
   close(): void;
 }
@@ -23,12 +23,12 @@ export interface DiskFile {
 /** A folder. Failures for lack of room have the code FILES_NO_SPACE. */
 export interface Disk {
   names(): Promise<readonly string[]>;
-  /** Makes a file with room for so many bytes, which read as zeros; on failure there is none. */
+  /** Creates a file with `bytes` preallocated zeros. A failure leaves no file behind. */
   create(name: string, bytes: number): Promise<DiskFile>;
   open(name: string): Promise<DiskFile>;
-  /** Succeeds if there is none. */
+  /** Removes a file. Also succeeds if the file does not exist. */
   remove(name: string): Promise<void>;
-  /** The open file stays open. Nothing has the new name. */
+  /** Renames a file, which may be open. The new name must be unused. */
   rename(from: string, to: string): Promise<void>;
   /** Names made, changed and removed before are durable when it resolves. */
   syncNames(): Promise<void>;
@@ -63,7 +63,7 @@ export interface Checkpoint {
   ): readonly SealedItem[];
   /** Throws FILES_NO_SPACE if a commit of these may not find the room that it needs. */
   room(writes: readonly SealedWrite[]): Promise<void>;
-  /** All or nothing, durable when it resolves. After a failure it is over. */
+  /** Commits atomically and durably. After a failure, the checkpoint must not be used again. */
   commit(writes: readonly SealedWrite[]): Promise<void>;
   usage(): StoreUsage;
   /** How long the oldest reader has kept old pages from being used again; 0 if none does. */
@@ -78,6 +78,6 @@ export interface Timers extends Scheduler {
   readonly monotonicMs: () => number;
   /** CPU time of the thread that runs the engine. */
   readonly cpuMs: () => number;
-  /** After what is at hand in this turn of the event loop. */
+  /** Runs the function after the work that is pending in this turn of the event loop. */
   readonly soon: (run: () => void) => void;
 }

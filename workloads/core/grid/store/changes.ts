@@ -1,7 +1,7 @@
-// What is read of an object to decide about it, and what is changed then.
+// The reads that planning a write needs, and the changes that it produces.
 import type { ObjectRecord } from "./record.ts";
 
-/** What a write reads: all earlier writes of the shard, durable or not. */
+/** The state that a write reads. It includes all earlier writes of the shard, durable or not. */
 export interface ObjectReader {
   record(id: string): ObjectRecord | undefined;
   /** An entry of an object whose entries are not inline. */
@@ -24,5 +24,5 @@ export type ObjectChange =
   /** Removes all entries that have records of their own. */
   | { readonly kind: "clear"; readonly id: string }
   | { readonly kind: "event"; readonly id: string; readonly value: Uint8Array | undefined }
-  /** The record that says when to look at the object: written, or removed. */
+  /** Sets or removes the index record that schedules the object's expiry. */
   | { readonly kind: "due"; readonly id: string; readonly atMs: number; readonly isSet: boolean };

@@ -1,5 +1,5 @@
-// Cursors of listings: opaque to the caller, a position and not an item, so that they survive the
-// deletion of what they point at. A cursor is good for the listing that gave it, nothing else.
+// Cursors of listings. A cursor is opaque to the caller and valid only for the listing that issued
+// it. It holds a position rather than an item, so it survives the deletion of that item.
 //
 //   | 0x01 | kind u8: 'o', 'v' or 'r' | length of scope u8 | scope | position, UTF-8 |
 //
@@ -14,7 +14,7 @@ export type CursorScope =
   | { readonly kind: "objects" }
   | { readonly kind: "values"; readonly id: string; readonly reverse?: boolean | undefined };
 
-/** The bytes for a listing that goes on after `position`. */
+/** Encodes a cursor that continues a listing after `position`. */
 export function encodeCursor(scope: CursorScope, position: string): Uint8Array {
   const { kind, name } = parts(scope);
   const tail = utf8Encode(position);

@@ -1,4 +1,4 @@
-// Ends of objects and entries: whoever reads sees the same, whether somebody has cleared up or not.
+// Expiry of objects and entries looks the same to readers before and after the sweep.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -47,7 +47,7 @@ class Model implements ObjectReader {
     return plan.version;
   }
 
-  /** As a shard does when something is due. */
+  /** Removes the expired data, as a shard's sweep does. */
   sweep(nowMs: number): void {
     if (![...this.due].some((atMs) => atMs <= nowMs)) return;
     const ending = planEnding(this, "a", nowMs);
@@ -67,7 +67,7 @@ class Model implements ObjectReader {
     }
   }
 
-  /** What a reader sees at this time. */
+  /** The object as a reader sees it at this time. */
   read(nowMs: number) {
     const stored = this.record();
     if (stored === undefined) return undefined;
@@ -88,7 +88,7 @@ function set(keys: readonly string[], terms?: WriteTerms, value = small): Object
   return { kind: "mutate", id: "a", sets, deletes: [], create: true, ...said };
 }
 
-describe("an object with an end", () => {
+describe("an object with a time to live", () => {
   it.each([small, large])("is a tombstone from then on, and lives from its last write", (value) => {
     const model = new Model();
     model.write(set(["k"], { ttlMs: 10 }, value), 100);
@@ -113,7 +113,7 @@ describe("an object with an end", () => {
   });
 });
 
-describe("clearing up", () => {
+describe("sweeping expired data", () => {
   const keys = fc.subarray(["a", "b", "c"]);
   const ttls = fc.integer({ min: 1, max: 12 });
   const writes = fc
@@ -140,7 +140,7 @@ describe("clearing up", () => {
     maxLength: 12,
   });
 
-  it("shows to no reader and changes no outcome", () => {
+  it("is invisible to readers and changes no outcome", () => {
     fc.assert(
       fc.property(steps, (all) => {
         const tidy = new Model();
@@ -164,7 +164,7 @@ describe("clearing up", () => {
     );
   });
 
-  it("leaves an object alone of which nothing is due", () => {
+  it("leaves an object alone that has no expired data", () => {
     const model = new Model();
     model.write(set(["k"], { ttlMs: 10 }), 100);
     expect(planEnding(model, "a", 109)).toBeUndefined();

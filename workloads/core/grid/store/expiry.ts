@@ -1,11 +1,10 @@
-// Objects and entries that end by themselves. When they do stands in the object's record; a reader
-// at that time or later sees what a deletion would have left, so that nothing depends on the time
-// of the clean-up. For that there is a record of its own per object, ordered by the time
-// (`dueKey`): what has ended is found without looking at everything.
+// Expiry of objects and entries. The expiry times are stored in the object's record. From then on a
+// reader sees the same as after a deletion, so no result depends on when the sweep runs. The sweep
+// finds expired objects through one index record per object, ordered by time (`dueKey`).
 import type { ObjectChange, ObjectReader } from "./changes.ts";
 import type { Expiry, ObjectRecord } from "./record.ts";
 
-/** The first time at which something of the object ends; undefined: nothing does. */
+/** The earliest expiry time of the object or any of its entries; undefined if there is none. */
 export function firstEndMs(expiry: Expiry | undefined): number | undefined {
   if (expiry === undefined) return undefined;
   let first = expiry.objectMs;
@@ -15,15 +14,15 @@ export function firstEndMs(expiry: Expiry | undefined): number | undefined {
   return first;
 }
 
-/** Whether the entry has ended. */
+/** Whether the entry has expired. */
 export function hasEnded(expiry: Expiry | undefined, key: string, nowMs: number): boolean {
   const atMs = expiry?.entries.get(key);
   return atMs !== undefined && atMs <= nowMs;
 }
 
 /**
- * The record as a reader sees it at this time: each end counts as a deletion, also in the version.
- * Entries with records of their own stay there; see {@link hasEnded}.
+ * The record as a reader sees it at this time. Each expiry counts as a deletion and raises the
+ * version. Entries with separate records must still be filtered with {@link hasEnded}.
  */
 export function recordAsOf(record: ObjectRecord, nowMs: number): ObjectRecord {
   const { expiry } = record;
@@ -31,7 +30,7 @@ export function recordAsOf(record: ObjectRecord, nowMs: number): ObjectRecord {
   if (expiry === undefined || firstMs === undefined || firstMs > nowMs) return record;
   const { objectMs } = expiry;
   const isOver = objectMs !== undefined && objectMs <= nowMs;
-  // What would have ended after the object did not: the version is the same at any later time.
+  // Ignore entries that expire after the object, so that its version no longer changes.
   const atMs = isOver ? objectMs : nowMs;
   const left = new Map([...expiry.entries].filter(([, endMs]) => endMs > atMs));
   const ended = expiry.entries.size - left.size;
@@ -48,15 +47,15 @@ export function recordAsOf(record: ObjectRecord, nowMs: number): ObjectRecord {
 
 const TOMBSTONE = { tombstone: true, entryCount: 0, hasEvent: false, inline: [] } as const;
 
-/** What has ended of an object, as changes of the store. */
+/** The store changes that remove an object's expired data. */
 export interface Ending {
   readonly changes: readonly ObjectChange[];
   readonly objects: -1 | 0;
 }
 
 /**
- * Clears up after what has ended of the object at this time; undefined: nothing has. A caller that
- * has already read the object's record passes it.
+ * Plans the removal of the object's data that has expired by this time; undefined if there is none.
+ * A caller that has already read the object's record passes it.
  */
 export function planEnding(
   reader: ObjectReader,
@@ -82,7 +81,7 @@ function endedKeys(expiry: Expiry | undefined, nowMs: number): readonly string[]
   return [...(expiry?.entries.keys() ?? [])].filter((key) => hasEnded(expiry, key, nowMs));
 }
 
-/** What a reader reads once these changes are made. */
+/** A reader that sees the object with these changes applied. */
 export function readerAfter(
   reader: ObjectReader,
   id: string,
@@ -99,7 +98,7 @@ export function readerAfter(
   };
 }
 
-/** The change of the record that tells when to look at the object. */
+/** The changes to the object's expiry index record. */
 export function dueChanges(
   id: string,
   before: Expiry | undefined,

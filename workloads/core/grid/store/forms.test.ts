@@ -27,7 +27,7 @@ describe("cursors", () => {
     expect(decodeCursor({ kind: "objects" }, encodeCursor({ kind: "objects" }, "o"))).toBe("o");
   });
 
-  it("are never more than garbage if they are garbage", () => {
+  it("reject garbage", () => {
     fc.assert(
       fc.property(fc.uint8Array(), (garbage) => {
         const position = decodeCursor({ kind: "objects" }, garbage);
@@ -50,7 +50,7 @@ describe("cursors", () => {
 });
 
 describe("seals", () => {
-  // Any function of all bytes and the seed will do to see what is covered.
+  // Any function of all bytes and the seed is enough to test which bytes the seal covers.
   const crc = (data: Uint8Array, seed: number): number =>
     data.reduce((sum, byte) => (Math.imul(sum, 31) + byte + 1) | 0, seed) >>> 0;
   const key = new Uint8Array([1, 2]);

@@ -48,7 +48,7 @@ describe("a frame", () => {
     ]);
   });
 
-  it("is not read if any of its bits is another", () => {
+  it("is rejected if any bit is flipped", () => {
     const { bytes } = encodeFrame(identity, mark, writes);
     const padding = bytes.byteLength - (40 + 7 * 3 + 3 + 1 + 3 + 14 + 12 + 20);
     for (let at = 0; at < bytes.byteLength - padding; at += 1) {
@@ -67,7 +67,7 @@ describe("a frame", () => {
     expect(readFrame(identity, cut, place).kind).toBe("bad");
   });
 
-  it("is none where nothing was written", () => {
+  it("is absent in unwritten space", () => {
     expect(readFrame(identity, new Uint8Array(200), place).kind).toBe("none");
     expect(readFrame(identity, new Uint8Array(0), place).kind).toBe("none");
   });
@@ -82,7 +82,7 @@ describe("a frame", () => {
 });
 
 describe("a segment's header", () => {
-  it("says whose it is and which", () => {
+  it("names its store and its number", () => {
     const bytes = encodeSegmentHeader(identity, 77);
     expect(decodeSegmentHeader(testCrc32, bytes)).toEqual({
       kind: "ok",
@@ -91,7 +91,7 @@ describe("a segment's header", () => {
     });
   });
 
-  it("of a newer version is told from a damaged one", () => {
+  it("of a newer version is distinguished from a damaged one", () => {
     const bytes = encodeSegmentHeader(identity, 1);
     bytes[7] = 2;
     expect(decodeSegmentHeader(testCrc32, bytes)).toEqual({ kind: "bad" });

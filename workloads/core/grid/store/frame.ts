@@ -1,5 +1,5 @@
-// The log of a store, in bytes. A frame holds whole commits and is there whole or not at all. All
-// numbers are big-endian; segments begin with a header, frames begin at multiples of eight.
+// The log of a store, in bytes. A frame holds whole commits and is atomic. All numbers are
+// big-endian; segments begin with a header, frames begin at multiples of eight.
 //
 //   segment | "OSEG" | u32 version | store id 8 | u64 number | u32 0 | u32 crc32 of the 28 before |
 //   frame   | "OFRM" | u32 payload bytes | u64 sequence | u64 position | u64 synced |
@@ -26,7 +26,7 @@ export const LOG_VERSION = 1;
 export const SEGMENT_HEADER_BYTES = 32;
 /** Bytes of a frame's header. */
 export const FRAME_HEADER_BYTES = 40;
-/** Positions of one segment; no frame ends beyond. */
+/** The range of positions that one segment spans. No frame ends beyond it. */
 export const SEGMENT_SPAN = 2 ** 27;
 
 /** The first four bytes of a frame. */
@@ -36,7 +36,7 @@ const RECORD_HEADER_BYTES = 7;
 const REMOVED = 1;
 const HIGH = 2 ** 32;
 
-/** Whose log it is: checksums start from here. */
+/** Identifies the store that a log belongs to, and seeds the log's checksums. */
 export interface LogIdentity {
   readonly crc32: Crc32;
   readonly storeId: Uint8Array;
@@ -49,7 +49,7 @@ export interface LogRecord {
   readonly sealed: Uint8Array | undefined;
 }
 
-/** What a frame says besides its records. */
+/** The header fields of a frame. */
 export interface FrameMark {
   readonly sequence: number;
   readonly position: number;
@@ -63,7 +63,7 @@ export interface Frame extends FrameMark {
   readonly endOffset: number;
 }
 
-/** What stands at an offset of a segment. */
+/** The result of reading a frame at an offset of a segment. */
 export type FrameAt =
   { readonly kind: "frame"; readonly frame: Frame } | { readonly kind: "none" | "bad" };
 
@@ -79,7 +79,7 @@ export function encodeSegmentHeader(identity: LogIdentity, number: number): Uint
   return bytes;
 }
 
-/** What the header of a segment says. */
+/** The result of decoding a segment's header. */
 export type SegmentHeader =
   | { readonly kind: "ok"; readonly storeId: Uint8Array; readonly number: number }
   | { readonly kind: "newer"; readonly version: number }
@@ -133,8 +133,8 @@ export function frameBytes(writes: readonly StoreWrite[]): number {
 }
 
 /**
- * The frame at this offset of a segment: `none` if nothing was ever written there, `bad` if what is
- * there is no whole frame of this store at this position.
+ * Reads the frame at this offset of a segment. Returns `none` for unwritten space, and `bad` for
+ * bytes that are not an intact frame of this store at this position.
  */
 export function readFrame(
   identity: LogIdentity,
@@ -155,7 +155,7 @@ export function readFrame(
   return { kind: "frame", frame: { sequence, position, synced, records, endOffset: align(end) } };
 }
 
-/** The mark of a frame whose header is whole, whatever became of its payload. */
+/** Reads the mark from an intact frame header, even if the payload is damaged. */
 export function readMark(
   identity: LogIdentity,
   segment: Uint8Array,

@@ -3,7 +3,7 @@
 // over all earlier removals each time, in one turn of the event loop.
 import type { TextRange } from "./sorted.ts";
 
-/** Every write is compared with each gap. */
+/** The number of gaps is kept small, because every write is compared with each of them. */
 const GAPS_MAX = 8;
 
 /** No key with `start` <= key < `end` has a value. */

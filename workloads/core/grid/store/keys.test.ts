@@ -30,7 +30,7 @@ describe("keys of the store", () => {
     expect([...key]).toEqual([1, 2, 3, 4, 0x61, 0x62, 0, RECORD_KIND.entry, 0x4b]);
   });
 
-  it("give back what they were made of", () => {
+  it("parse back into their parts", () => {
     fc.assert(
       fc.property(anyId, anyKey, (id, key) => {
         const want = { id, kind: RECORD_KIND.entry, entryKey: key };

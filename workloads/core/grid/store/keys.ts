@@ -22,7 +22,7 @@ export const RECORD_KIND = {
 /** The shard number that no collection gets. */
 export const SYSTEM_SHARD = 0xffff_ffff;
 
-/** What a key names. */
+/** The parts of a store key. */
 export interface ParsedKey {
   readonly id: string;
   readonly kind: number;
@@ -44,19 +44,19 @@ export function eventKey(shard: number, id: string): Uint8Array {
   return recordKey(shard, id, RECORD_KIND.event);
 }
 
-/** Key of the record that counts a shard. */
+/** Key of the record that holds a shard's counters. */
 export function shardKey(shard: number): Uint8Array {
   return recordKey(shard, "", RECORD_KIND.object);
 }
 
-/** Key of how the request with this idempotency key (1 to 255 bytes) ended. */
+/** Key of the stored result of the request with this idempotency key (1 to 255 bytes). */
 export function rememberedKey(shard: number, key: string): Uint8Array {
   return recordKey(shard, "", RECORD_KIND.remembered, key);
 }
 
 /**
- * Key that says when something of an object ends. In the order of the time; the first one of a time
- * has the empty id.
+ * Key of an expiry index record. These keys sort by time; with the empty id it is the first key of
+ * that time.
  */
 export function dueKey(shard: number, atMs: number, id: string): Uint8Array {
   const time = Math.max(0, Math.floor(atMs)).toString(16).padStart(DUE_DIGITS, "0");
@@ -136,7 +136,7 @@ export function entryRange(
   return { start, end: compareBytes(start, end) > 0 ? start : end };
 }
 
-/** What the key names; asserts that it is one of ours. */
+/** Splits a store key into its parts. Asserts that it is well-formed. */
 export function parseKey(key: Uint8Array): ParsedKey {
   const end = key.indexOf(0, 4);
   assert(end >= 4 && end + 1 < key.byteLength, "a key of the store has an id and a kind");
@@ -163,7 +163,7 @@ export function compareText(a: string, b: string): number {
     const x = a.charCodeAt(at);
     const y = b.charCodeAt(at);
     if (x === y) continue;
-    // UTF-16 puts surrogates below U+E000, UTF-8 puts what they stand for above everything.
+    // UTF-16 sorts surrogates below U+E000, but UTF-8 sorts their characters above all others.
     const xWide = x >= 0xd800 && x <= 0xdfff;
     const yWide = y >= 0xd800 && y <= 0xdfff;
     if (xWide !== yWide) return xWide ? 1 : -1;
@@ -177,7 +177,7 @@ export function recordKey(shard: number, id: string, kind: number, entry = ""): 
   return plainKey(shard, id, kind, entry) ?? encodedKey(shard, id, kind, entry);
 }
 
-/** A key whose texts are ASCII, as nearly all are: an encoder costs microseconds. */
+/** Fast path for ASCII texts, which nearly all keys have; a text encoder costs microseconds. */
 function plainKey(shard: number, id: string, kind: number, entry: string): Uint8Array | undefined {
   const key = shortLivedBytes(6 + id.length + entry.length);
   for (let at = 0; at < id.length; at += 1) {

@@ -4,7 +4,7 @@
 /** Longest entry key, in bytes of UTF-8. */
 export const ENTRY_KEY_BYTES_MAX = 1024;
 
-/** The same in a private collection. With the longest id, it still fits into a key of the store. */
+/** The limit in a private collection. With the longest id, such a key still fits a store key. */
 export const PRIVATE_KEY_BYTES_MAX = 1280;
 
 /** A name that is fit for use, or why it is not. */

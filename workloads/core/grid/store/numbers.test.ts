@@ -28,7 +28,7 @@ const valData = (text: string) => new WireWriter().bytes(1, utf8(text)).finish()
 const LARGE = Uint8Array.of(0x81, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x01);
 const LARGE_ID = "9223372036854775809";
 
-/** Entries by number that a message says, as an older client finds them. */
+/** The entries with numeric keys in a message, as an older client finds them. */
 function numbersIn(object: Uint8Array): Record<string, string> {
   const found: Record<string, string> = {};
   const fields = new WireReader(object);
@@ -46,7 +46,7 @@ function numbersIn(object: Uint8Array): Record<string, string> {
   return found;
 }
 
-describe("requests that say numbers", () => {
+describe("requests with numeric ids and keys", () => {
   const place = () => new WireWriter().text(1, "p.C").varint(2, 3);
 
   it("name the object by its decimal text, with all digits", () => {
@@ -77,7 +77,7 @@ describe("requests that say numbers", () => {
     expect(decodeSetKeyRequest(set)).toMatchObject({ id: "42", key: "7", value: valData("x") });
   });
 
-  it("count less than the text beside them", () => {
+  it("prefer the text field if both are set", () => {
     const both = (to: WireWriter) =>
       to
         .message(4, (entry) => entry.text(1, "7").message(2, value("new")))
@@ -94,7 +94,7 @@ describe("requests that say numbers", () => {
   });
 });
 
-describe("answers for who may know numbers only", () => {
+describe("responses for clients that may know only numbers", () => {
   const object = toBinary(
     ObjDataSchema,
     create(ObjDataSchema, {
@@ -102,7 +102,7 @@ describe("answers for who may know numbers only", () => {
     }),
   );
 
-  it("say entries and id in both ways", () => {
+  it("carry entry keys and the id both as numbers and as text", () => {
     const both = withNumbers(object, "42");
     expect(numbersIn(both)).toEqual({ "7": "seven" });
     expect(Object.keys(fromBinary(ObjDataSchema, both).entries).sort()).toEqual(["07", "7", "a"]);
@@ -118,7 +118,7 @@ describe("answers for who may know numbers only", () => {
     }
   });
 
-  it("say the numbers once, however many members they pass", () => {
+  it("carry the numbers once, however many members they pass", () => {
     const entries = [{ key: "7", value: valData("seven") }];
     const about = { cls: "p.C", partition: 0, id: "42", version: 1, event: undefined };
     const once = responseWithNumbers(encodeObjectResponse({ ...about, entries }), "42");
@@ -127,7 +127,7 @@ describe("answers for who may know numbers only", () => {
 });
 
 describe("calls of functions", () => {
-  it("say the object in both ways, from either kind of caller", () => {
+  it("carry the object id in both forms, from either kind of caller", () => {
     const named = create(ObjectInvocationRequestSchema, { clsId: "p.C", objectId: LARGE_ID });
     const toOlder = new WireReader(
       invocationWithNumber(toBinary(ObjectInvocationRequestSchema, named)),

@@ -1,7 +1,7 @@
-// Ids and entry keys as numbers. Clients and functions of upstream before October 2025 know no
-// others (oprc-py 0.3.5, oaas-sdk2-py 0.3.6), and have fields of their own for them. A number is
-// stored as its decimal text. A peer that may know numbers only is told both in one message: each
-// side skips the fields that it does not know. Of a number and a text that differ the text counts.
+// Numeric object ids and entry keys. Upstream's clients and functions from before October 2025
+// (oprc-py 0.3.5, oaas-sdk2-py 0.3.6) know only these, in separate fields. A number is stored as
+// its decimal text. A peer that may know only numbers gets both forms in one message and skips the
+// fields that it does not know. If the two forms differ, the text wins.
 import { joined } from "#api/base/index.ts";
 
 import { WireReader, WireWriter } from "#workloads/core/net/protobuf/index.ts";
@@ -14,7 +14,7 @@ const [METADATA, NUMBERED_ENTRIES, EVENT, ENTRIES] = [1, 2, 3, 4];
 /** Fields of oprc.ObjectEvent. */
 const [NUMBERED_TRIGGERS, DATA_TRIGGERS] = [2, 3];
 
-/** Where a message has the id of an object, as a number and as a text. */
+/** The field numbers of a message's object id, in numeric and in text form. */
 interface IdFields {
   readonly number: number;
   readonly text: number;
@@ -38,7 +38,7 @@ function writeNumber(to: WireWriter, field: number, number: Uint8Array): void {
   to.raw(Uint8Array.of(field << 3)).raw(number);
 }
 
-/** The message with its id in both ways, as far as it is a number. */
+/** Returns the message with its id in both forms, if the id is a number. */
 function withBothIds(message: Uint8Array, at: IdFields): Uint8Array {
   let [id, number]: (string | undefined)[] = [];
   const fields = new WireReader(message);
@@ -58,33 +58,33 @@ function withBothIds(message: Uint8Array, at: IdFields): Uint8Array {
   return joined([message, more.finish()]);
 }
 
-/** An encoded oprc.ObjectInvocationRequest that says its object in both ways, if it is a number. */
+/** Adds both forms of a numeric object id to an encoded oprc.ObjectInvocationRequest. */
 export function invocationWithNumber(request: Uint8Array): Uint8Array {
   return withBothIds(request, OF_INVOCATION);
 }
 
-/** An encoded oprc.ObjData that says its numbers, too; as it is if the object's id is none. */
+/** Adds the numeric id and keys to an encoded oprc.ObjData, unless its id is not a number. */
 export function withNumbers(object: Uint8Array, id: string): Uint8Array {
   const numbers = numbersOf(object, id);
   return numbers === undefined ? object : joined([object, numbers]);
 }
 
-/** The same for the object in an encoded oprc.ObjectResponse. */
+/** Like {@link withNumbers}, for the object in an encoded oprc.ObjectResponse. */
 export function responseWithNumbers(response: Uint8Array, id: string): Uint8Array {
   let object: Uint8Array | undefined;
   const fields = new WireReader(response);
   while (fields.next()) {
     if (fields.number !== 1) continue;
-    // Another member has put them there.
+    // A second object field means that another member has already added the numbers.
     if (object !== undefined) return response;
     object = fields.bytes();
   }
   const numbers = object && numbersOf(object, id);
-  // Of a message that comes twice both parts count.
+  // Protobuf merges repeated occurrences of a message field, so appending is enough.
   return numbers ? joined([response, new WireWriter().bytes(1, numbers).finish()]) : response;
 }
 
-/** What is to be put behind an encoded oprc.ObjData. */
+/** The numeric fields to append to an encoded oprc.ObjData. */
 function numbersOf(object: Uint8Array, id: string): Uint8Array | undefined {
   const idNumber = numberOf(id, U64_MAX);
   if (idNumber === undefined) return undefined;
@@ -100,7 +100,7 @@ function numbersOf(object: Uint8Array, id: string): Uint8Array | undefined {
   return numbers.finish();
 }
 
-/** An encoded oprc.ObjectEvent whose entries and objects are said in both ways. */
+/** Gives the entry keys and object ids of an encoded oprc.ObjectEvent both forms. */
 export function eventWithNumbers(event: Uint8Array): Uint8Array {
   const to = new WireWriter(event.byteLength * 2 + 64);
   const fields = new WireReader(event);
@@ -125,7 +125,7 @@ export function eventWithNumbers(event: Uint8Array): Uint8Array {
   return fields.isWhole ? to.finish() : event;
 }
 
-/** Whether an encoded oprc.ObjectEvent has an entry or object that is said as a number. */
+/** Whether an encoded oprc.ObjectEvent has an entry key or object id in numeric form. */
 export function hasNumbers(event: Uint8Array): boolean {
   const fields = new WireReader(event);
   while (fields.next()) {
@@ -141,7 +141,7 @@ function isNumbered(target: WireReader): boolean {
   return false;
 }
 
-/** A trigger, of either kind, is lists of targets. */
+/** Gives each target of a trigger both forms of its id. A trigger holds only target lists. */
 function withTargets({ key, value }: MapEntry): MapEntry {
   const to = new WireWriter(value.byteLength + 64);
   const fields = new WireReader(value);
@@ -149,7 +149,7 @@ function withTargets({ key, value }: MapEntry): MapEntry {
   return { key, value: to.finish() };
 }
 
-/** Of a map from text to a message, which stays encoded. */
+/** An entry of a protobuf map from text to a message, which stays encoded. */
 interface MapEntry {
   readonly key: string;
   readonly value: Uint8Array;
@@ -166,7 +166,7 @@ function readMapEntry(entry: WireReader): MapEntry {
   return { key, value };
 }
 
-/** The same of a map from a number, of which 0 may be left out. */
+/** Reads an entry of a map with numeric keys. An omitted key means 0. */
 function readNumberedEntry(entry: WireReader): MapEntry {
   let [key, value]: [string, Uint8Array] = ["0", EMPTY];
   while (entry.next()) {
@@ -180,7 +180,7 @@ function writeMapEntry(to: WireWriter, field: number, { key, value }: MapEntry):
   to.message(field, (entry) => entry.text(1, key).bytes(2, value));
 }
 
-/** Nothing if the key is no number. */
+/** Writes an entry of a map with numeric keys, or skips it if its key is not a number. */
 function writeNumberedEntry(to: WireWriter, field: number, { key, value }: MapEntry): void {
   const number = numberOf(key, U32_MAX);
   if (number === undefined) return;

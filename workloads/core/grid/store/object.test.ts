@@ -1,4 +1,4 @@
-// The semantics of writes as tables: what is stored, what is asked, what is stored afterwards.
+// Table tests of writes: the stored state, the request, and the expected state afterwards.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -18,7 +18,7 @@ function val(data: string, type = 0): Uint8Array {
   return new Uint8Array([...head, ...bytes, ...(type === 0 ? [] : [0x10, type])]);
 }
 
-/** A shard of plain maps that applies what is planned. */
+/** A shard made of plain maps, which applies planned changes. */
 class Model implements ObjectReader {
   readonly records = new Map<string, ObjectRecord>();
   readonly spilled = new Map<string, Map<string, Uint8Array>>();
@@ -27,7 +27,7 @@ class Model implements ObjectReader {
 
   record(id: string): ObjectRecord | undefined {
     const record = this.records.get(id);
-    // Through the stored form, so that the codec is part of what is tested.
+    // Round-trip the record, so that the codec is tested too.
     return record === undefined ? undefined : decodeRecord(encodeRecord(record));
   }
 

@@ -1,8 +1,8 @@
-// What writes do to one object: a function of what is stored and the request, to the records that
-// change. One request is one change of the store: the version goes up by one if it sets, by one
-// more if it deletes something that existed, else not at all. A deleted object leaves a tombstone;
-// it is absent for a version check, and its next life continues the count. Once the tombstone is
-// purged, the count continues from the version floor.
+// Plans writes to one object: maps the stored state and a request to the records that change. A
+// request is one atomic change of the store. It raises the version by one if it sets entries, and
+// by one more if it deletes existing data. A deleted object leaves a tombstone, which a version
+// check treats as absent and from which a recreated object continues its versions. Once the
+// tombstone is purged, versions continue from the version floor.
 import type { ObjectChange, ObjectReader } from "./changes.ts";
 import { dueChanges, planEnding, readerAfter } from "./expiry.ts";
 import type { Entry, Expiry, ObjectRecord } from "./record.ts";
@@ -10,22 +10,22 @@ import { INLINE_BYTES_MAX, inlineBytes, mergeEntries } from "./record.ts";
 import { compareText } from "./keys.ts";
 import { scanFields } from "#workloads/core/net/protobuf/index.ts";
 
-/** A call that is made when its time has come, whatever becomes of its sender until then. */
+/** A delayed call, which is made even if its sender changes or is deleted meanwhile. */
 export interface LaterCall {
-  /** One of this name that waits is replaced. */
+  /** The call replaces a pending one with the same name. */
   readonly name: string;
   readonly afterMs: number;
-  /** Encoded oprc.ObjectInvocationRequest of the target; undefined only takes the former back. */
+  /** The encoded oprc.ObjectInvocationRequest; undefined only cancels the pending call. */
   readonly request: Uint8Array | undefined;
 }
 
-/** What goes with a write: what the class of the object says about it, and calls that it queues. */
+/** Rules of the object's class that apply to a write, and the calls that the write queues. */
 export interface WriteTerms {
-  /** An entry that the write does not bring and without which no object is created. */
+  /** A required entry that the write lacks, so that it must not create the object. */
   readonly missing?: string;
-  /** The object ends so long after this write; absent: it does not end. */
+  /** The object's time to live; if absent, the object does not expire. */
   readonly ttlMs?: number;
-  /** Entries which the write sets, and how long after it they end. */
+  /** The times to live of entries that the write sets. */
   readonly entryTtls?: readonly EntryTtl[];
   readonly later?: readonly LaterCall[];
   /** Only Raft partitions get writes with conditions; they check them before {@link planWrite}. */
@@ -49,9 +49,9 @@ export type ObjectWrite =
   | {
       readonly kind: "mutate";
       readonly id: string;
-      /** Of several with one key the last counts. */
+      /** If several sets have the same key, the last one wins. */
       readonly sets: readonly Entry[];
-      /** Applied after the sets. */
+      /** Keys of the entries to delete, applied after the sets. */
       readonly deletes: readonly string[];
       /** New trigger configuration, encoded oprc.ObjectEvent. */
       readonly event?: Uint8Array | undefined;
@@ -61,7 +61,7 @@ export type ObjectWrite =
       readonly refuseCrdtMerge?: boolean;
       /** The version that the object must have; 0 = it does not exist. */
       readonly expectedVersion?: number | undefined;
-      /** With the version, the content that it must have; only where versions can be shared. */
+      /** The digest that the object must have, for shards in which equal versions can differ. */
       readonly expectedDigest?: Uint8Array | undefined;
       readonly terms?: WriteTerms;
       /** For the events that the write fires. It is not part of a Raft command. */
@@ -75,13 +75,13 @@ export type ObjectWrite =
       readonly traceparent?: string;
     };
 
-/** What a write comes to. */
+/** The result of planning a write. */
 export type WritePlan =
   | {
       readonly kind: "planned";
       /** Empty if nothing changes. */
       readonly changes: readonly ObjectChange[];
-      /** Version afterwards; of an absent object 0. */
+      /** The object's version after the write; 0 if it is absent. */
       readonly version: number;
       /** Change of the number of objects that exist. */
       readonly objects: number;
@@ -109,7 +109,7 @@ export function planWrite(reader: ObjectReader, write: ObjectWrite, nowMs: numbe
   return { ...plan, changes: [...changes, ...plan.changes], objects: objects + plan.objects };
 }
 
-/** On an object of which nothing has ended. */
+/** Plans a write to an object that has no expired data. */
 function planPresent(
   reader: ObjectReader,
   write: ObjectWrite,
@@ -183,7 +183,7 @@ function planMutation(
   return { kind: "planned", changes, version, objects, grows: setsSomething || !alive };
 }
 
-/** The object lives from its last write on, each entry from its own. */
+/** The expiry times after a write. They count from the last write of the object or entry. */
 function expiryAfter(
   stored: Expiry | undefined,
   { sets, deletes, terms }: Mutation,
@@ -206,26 +206,26 @@ function nothing(version: number): WritePlan {
   return { kind: "planned", changes: [], version, objects: 0, grows: false };
 }
 
-/** Sorted by key; of several with one key the last. */
+/** Sorts the entries by key, and keeps the last one of each key. */
 function inOrder(sets: readonly Entry[]): readonly Entry[] {
   if (sets.length < 2) return sets;
   const last = new Map(sets.map((entry) => [entry.key, entry]));
   return [...last.values()].sort((a, b) => compareText(a.key, b.key));
 }
 
-/** What a mutation does to entries; `sets` in order, each key once. */
+/** The entry changes of a mutation. `sets` is sorted and has each key once. */
 type EntryChange = Pick<Mutation, "id" | "sets" | "deletes">;
 
 const NO_ENTRIES: readonly Entry[] = [];
 
-/** What it makes of them. */
+/** The entries of an object after a mutation. */
 interface ChangedEntries {
-  /** As in the record. */
+  /** The entries that are stored inside the object's record. */
   readonly inline: readonly Entry[] | undefined;
-  /** Of entries with records of their own. */
+  /** The changes to entries that have separate records. */
   readonly changes: readonly ObjectChange[];
   readonly count: number;
-  /** Whether one is gone that was there, or was set by the same mutation. */
+  /** Whether the mutation deleted an entry that existed or that it had just set. */
   readonly deleted: boolean;
 }
 

@@ -1,5 +1,5 @@
-// What the log holds beyond the checkpoint, in memory, and how both are read as one. The newest
-// source that knows a key decides; a removed key hides what is older.
+// The overlay holds in memory the log's changes since the checkpoint. Reads merge it with the
+// checkpoint: the newest layer that has a key wins, and a removal hides older values.
 import { shortLivedCopy } from "#api/base/index.ts";
 
 import type { LogRecord } from "./frame.ts";
@@ -7,17 +7,17 @@ import type { ScanOptions } from "./port.ts";
 import type { TextRange } from "./sorted.ts";
 import { byteText, SortedMap, textBytes } from "./sorted.ts";
 
-/** A key in one source. `sealed` undefined: it is removed here. */
+/** A key in one layer. `sealed` is undefined if this layer removes the key. */
 export interface LayerItem extends LogRecord {
   /** {@link byteText} of the key. */
   readonly text: string;
 }
 
-/** One source of a merged reading. */
+/** One layer of a merged read. */
 export interface Layer {
   /**
-   * At most `limit` items in the order asked for; fewer only if there are no more. The values of
-   * keys that are hidden are not read: any stand for them.
+   * Returns `limit` items in the requested order, or fewer if there are no more. The values of
+   * hidden keys are not read, and are arbitrary in the result.
    */
   page(
     range: TextRange,
@@ -27,8 +27,8 @@ export interface Layer {
 }
 
 /**
- * Where the sealed value of a key lies. A hundred thousand of them are held at a time: a place in
- * the frame that is in memory anyway takes a third of what views of key and value would.
+ * The location of a sealed value within a frame that is in memory anyway. A hundred thousand are
+ * held at a time, and this takes a third of the memory of views of key and value.
  */
 interface Place {
   readonly frame: ArrayBufferLike;
@@ -59,8 +59,8 @@ export class Overlay implements Layer {
   }
 
   /**
-   * What is known of the key here: `sealed` (a copy) is undefined if it is removed. Undefined:
-   * nothing is known of it.
+   * Looks up a key; undefined if the overlay has no change of it. `sealed` is a copy of the value,
+   * or undefined if the key is removed.
    */
   get(text: string): { readonly sealed: Uint8Array | undefined } | undefined {
     const place = this.#places.get(text);
@@ -136,7 +136,7 @@ export function mergedPage(
   return { items, rest };
 }
 
-/** Whether a key has been read already, and with it the value that counts. */
+/** Returns a test for keys that a newer layer has already supplied. */
 function isAmong(pages: readonly (readonly LayerItem[])[]): (text: string) => boolean {
   const texts = new Set(pages.flatMap((page) => page.map(({ text }) => text)));
   return (text) => texts.has(text);
@@ -163,7 +163,7 @@ function mergeUpTo(
   return items;
 }
 
-/** The first of the heads in reading order; of equal ones that of the newest layer. */
+/** The next item in reading order among the layers' heads. For equal keys the newest layer wins. */
 function nextItem(
   pages: readonly (readonly LayerItem[])[],
   heads: readonly number[],

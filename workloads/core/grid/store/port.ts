@@ -1,6 +1,6 @@
-// The store as its users see it: ordered keys, atomic commits, reads of durable data only. `Store`
-// is what a shard needs, `KvEngine` what an engine offers to the owner of the store. Engines live
-// in workloads/platform/kv; the suite that every engine passes is test/conformance/kv.
+// The interfaces of the store: ordered keys, atomic commits, and reads of durable data only. Shards
+// use `Store`, and the store's owner uses `KvEngine`. Engines live in workloads/platform/kv, and
+// each must pass test/conformance/kv.
 import type { Rope } from "#api/base/index.ts";
 import { PlatformError, ropeBytes } from "#api/base/index.ts";
 
@@ -12,8 +12,8 @@ export interface StoreWrite {
   /** Index of the operation in its shard, below 2^53; kept and checksummed with the value. */
   readonly index: number;
   /**
-   * From then on, by the engine's wall clock, the key reads as absent; a sweep removes it.
-   * Milliseconds since the epoch. Absent: it stays.
+   * The expiry time by the engine's wall clock, in milliseconds since the epoch. From then on the
+   * key reads as absent, and a sweep removes it. If absent, the key never expires.
    */
   readonly expiresAtMs?: number;
 }
@@ -55,19 +55,20 @@ export type ScanOrder = Pick<ScanOptions, "reverse">;
 
 /** Sizes, for the refusal of growth and for status. */
 export interface StoreUsage {
-  /** Bytes that live data takes where it rests, or will; without free pages and the log. */
+  /**
+   * Bytes that live data takes, or will take, in the checkpoint, without free pages and the log.
+   */
   readonly liveBytes: number;
-  /** Bytes of the file where data rests, free pages included; at least {@link liveBytes}. */
+  /** Size of the checkpoint's file, including free pages; at least {@link liveBytes}. */
   readonly fileBytes: number;
 }
 
 /** How a commit is made. */
 export interface CommitOptions {
   /**
-   * False: resolves, and is read, once it is in the log, and becomes durable with the next commit
-   * that is synced. For what can be made again from something durable, such as the applied state of
-   * a replicated log. After a crash such commits are there as a prefix, never in part. Default
-   * true.
+   * If false, the commit resolves and is readable once it is in the log, and becomes durable with
+   * the next synced commit. Use it for data that can be rebuilt, such as the applied state of a
+   * replicated log. A crash keeps a prefix of such commits, each of them whole. Default: true.
    */
   readonly sync?: boolean;
   /**
@@ -78,9 +79,8 @@ export interface CommitOptions {
 }
 
 /**
- * Ordered key/value store. Every read sees exactly what has been committed durably, and what was
- * committed with `sync: false`. A failed commit ends the store: every later call throws
- * STORE_SUSPECT.
+ * An ordered key/value store. Reads see exactly the durable commits and those made with `sync:
+ * false`. After a failed commit, every call throws STORE_SUSPECT.
  */
 export interface Store {
   /** Throws {@link StoreError}: STORE_DAMAGED if the checksum does not hold, STORE_SUSPECT. */
@@ -91,17 +91,17 @@ export interface Store {
    */
   scan(range: StoreRange, options?: ScanOptions): Iterable<StoreItem>;
   /**
-   * All or nothing; resolves when durable. Commits take effect in the order in which they were
-   * asked for; of several writes of one key in a commit the last one counts. The bytes may be
-   * changed again when it has resolved. Rejects with STORE_SUSPECT, and the store is over.
+   * Commits atomically, and resolves when the writes are durable. Commits take effect in call
+   * order, and the last write of a key within a commit wins. The caller may reuse the bytes once it
+   * has resolved. Rejects with STORE_SUSPECT, after which the store is unusable.
    */
   commit(writes: readonly StoreWrite[], options?: CommitOptions): Promise<void>;
   usage(): StoreUsage;
-  /** Waits for what has been committed. */
+  /** Waits for pending commits and closes the store. */
   close(): Promise<void>;
 }
 
-/** What a conditional commit expects of a key. */
+/** The state that a conditional commit requires of a key. */
 export interface StoreCondition {
   readonly key: Uint8Array;
   /** Index under which the present value was written; undefined: the key is absent. */
@@ -111,7 +111,7 @@ export interface StoreCondition {
 /** How a conditional commit ended. */
 export type CommitOutcome =
   | { readonly kind: "committed" }
-  /** Nothing was written. `condition` did not hold first; what that rests on is durable. */
+  /** Nothing was written. `condition` is the first that failed, and `actual` is durable. */
   | {
       readonly kind: "refused";
       readonly condition: StoreCondition;
@@ -120,11 +120,11 @@ export type CommitOutcome =
 
 /** A copy of a range as it was at one moment. Discard it when it has been sent. */
 export interface StoreSnapshot {
-  /** Bytes that {@link chunks} gives in all. */
+  /** The total number of bytes that {@link chunks} yields. */
   readonly bytes: number;
-  /** Items in it. */
+  /** The number of items in the snapshot. */
   readonly count: number;
-  /** From the beginning, or from this byte on: a broken transfer goes on where it was. */
+  /** Streams the snapshot. `fromByte` resumes an interrupted transfer. */
   chunks(fromByte?: number): AsyncIterable<Uint8Array>;
   /** The items, some at a time, in the order of their keys. */
   items(): AsyncIterable<readonly StoreWrite[]>;
@@ -133,7 +133,7 @@ export interface StoreSnapshot {
 
 /** Acknowledged writes are missing; see {@link KvEngine.damage}. */
 export interface StoreDamage {
-  /** What was found, where, in words. */
+  /** Describes the damage and its location. */
   readonly message: string;
 }
 
@@ -144,7 +144,7 @@ export interface KvStats {
   /** Keys kept in memory beside the checkpoint. */
   readonly overlayKeys: number;
   readonly checkpoints: number;
-  /** Most CPU time since the start that one step of a checkpoint took of the event loop. */
+  /** The longest CPU time for which one checkpoint step has blocked the event loop. */
   readonly checkpointStepMsMax: number;
   /** Time of the last sync of the log. */
   readonly lastSyncMs: number;
@@ -156,28 +156,25 @@ export interface KvStats {
   readonly waitsForSpace: boolean;
 }
 
-/** How a scrub went. */
+/** The result of a scrub. */
 export interface ScrubReport {
   readonly checked: number;
   readonly damaged: number;
 }
 
-/** What every engine offers. */
+/** The interface that every storage engine implements. */
 export interface KvEngine extends Store {
   /**
-   * Acknowledged writes that this store had and has no more; undefined: none. Everything that is
-   * left is served. It is remembered until {@link clearDamage}: until then no member may vote with
-   * this store, and a store without replicas must not be served.
+   * Set if the store has lost acknowledged writes. The surviving data is readable. The damage stays
+   * recorded until {@link clearDamage}: until then no member may vote with this store, and a store
+   * without replicas must not be served.
    */
   readonly damage: StoreDamage | undefined;
   /** Values in the order of the keys. Throws as {@link Store.get}. */
   getMany(keys: readonly Uint8Array[]): readonly (StoreValue | undefined)[];
-  /** Number of keys. Takes several turns if they are many, and is of no single moment then. */
+  /** Counts the keys. A large range takes several turns, so concurrent commits may affect it. */
   count(range: StoreRange): Promise<number>;
-  /**
-   * Commits if every condition holds of what was accepted before, durable or not; refused as a
-   * whole otherwise.
-   */
+  /** Commits only if every condition holds after all earlier accepted commits, durable or not. */
   commitIf(
     conditions: readonly StoreCondition[],
     writes: readonly StoreWrite[],
@@ -185,38 +182,38 @@ export interface KvEngine extends Store {
   ): Promise<CommitOutcome>;
   /**
    * Copies a range. One at a time, a second call waits. `atMoment` is called in the turn in which
-   * the content is fixed: what it reads is what the snapshot holds. Commits and checkpoints go on
-   * during the copy. Rejects with {@link SnapshotError} if the store is closed meanwhile.
+   * the content is fixed: it reads the same state that the snapshot holds. Commits and checkpoints
+   * go on during the copy. Rejects with {@link SnapshotError} if the store is closed meanwhile.
    */
   snapshot(range: StoreRange, atMoment?: () => void): Promise<StoreSnapshot>;
   /**
-   * Makes the range hold exactly what a snapshot of it holds, indexes and expiry included. Nothing
-   * changes unless the stream is whole; after a crash it is done or not done. The range must not be
-   * read or written until it resolves. Rejects with {@link SnapshotError}.
+   * Replaces the range by a snapshot of it, including indexes and expiry times. An incomplete
+   * stream changes nothing, and the restore is atomic across a crash. The range must not be read or
+   * written until it resolves. Rejects with {@link SnapshotError}.
    */
   restore(range: StoreRange, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  /** Moves everything durable from the log to its final place. */
+  /** Moves all committed data from the log to the checkpoint. */
   checkpoint(): Promise<void>;
-  /** Removes what has expired; answers how many keys. */
+  /** Removes the expired keys and returns their number. */
   sweep(): Promise<number>;
   /** Checks every checksum at rest, in small steps with pauses between them. */
   scrub(pauseMs?: number): Promise<ScrubReport>;
-  /** What was lost has been fetched again from others. Durable when it resolves. */
+  /** Durably clears {@link damage}, once the lost data has been fetched from other replicas. */
   clearDamage(): Promise<void>;
   stats(): KvStats;
   /** Calls back once if the store fails, also when no commit is running. */
   whenFailed(callback: (cause: StoreError) => void): void;
 }
 
-/** Length of a key. */
+/** Maximum length of a key. */
 export const STORE_KEY_BYTES_MAX = 1_536;
 
 /** Keys from here on are the engine's own. */
 export const RESERVED_KEYS_START: Uint8Array = new Uint8Array(8).fill(0xff);
 
 /**
- * STORE_DAMAGED: a value's checksum does not hold. STORE_SUSPECT: a commit or sync failed, what is
- * on disk is unknown. STORE_REFUSED: not ours to open, see the message.
+ * STORE_DAMAGED: a value's checksum is wrong. STORE_SUSPECT: a commit or sync failed, so the state
+ * on disk is unknown. STORE_REFUSED: the store must not be opened; the message says why.
  */
 export type StoreErrorCode = "STORE_DAMAGED" | "STORE_SUSPECT" | "STORE_REFUSED";
 
@@ -224,7 +221,7 @@ export type StoreErrorCode = "STORE_DAMAGED" | "STORE_SUSPECT" | "STORE_REFUSED"
 export class StoreError extends PlatformError {
   override readonly name = "StoreError";
   override readonly code: StoreErrorCode;
-  /** With STORE_DAMAGED: whose checksum does not hold, so that it can be removed. */
+  /** With STORE_DAMAGED, the key of the damaged value, so that it can be removed. */
   readonly damagedKey: Uint8Array | undefined;
 
   constructor(code: StoreErrorCode, message: string, cause?: unknown, damagedKey?: Uint8Array) {
@@ -234,12 +231,12 @@ export class StoreError extends PlatformError {
   }
 }
 
-/** True if this says that a value does not match its checksum. */
+/** Whether the error reports a value that does not match its checksum. */
 export function isDamage(cause: unknown): cause is StoreError {
   return cause instanceof StoreError && cause.code === "STORE_DAMAGED";
 }
 
-/** A stream is no whole snapshot of the range; nothing was changed. */
+/** The stream is not a complete snapshot of the range. The store is unchanged. */
 export class SnapshotError extends PlatformError {
   override readonly name = "SnapshotError";
   override readonly code = "STORE_BAD_SNAPSHOT";

@@ -16,24 +16,24 @@ export interface Entry {
   readonly value: Uint8Array;
 }
 
-/** When parts of an object end, in milliseconds since the epoch. */
+/** The expiry times of an object and its entries, in milliseconds since the epoch. */
 export interface Expiry {
-  /** The whole object; undefined: it does not. */
+  /** The expiry time of the whole object; undefined if it does not expire. */
   readonly objectMs: number | undefined;
-  /** Entries that end before it, by key. Every one of them exists. */
+  /** Expiry times of the entries that expire before the object, by key. All of them exist. */
   readonly entries: ReadonlyMap<string, number>;
 }
 
-/** What is known of an object without its (spilled) entries. */
+/** An object's own record, without the entries that have separate records. */
 export interface ObjectRecord {
-  /** Below 2^53. Of a tombstone: the version that the next life continues from. */
+  /** Below 2^53. A tombstone keeps the version from which a recreated object continues. */
   readonly version: number;
   readonly tombstone: boolean;
   readonly entryCount: number;
   readonly hasEvent: boolean;
   /** Sorted by key; undefined if the entries have records of their own. */
   readonly inline: readonly Entry[] | undefined;
-  /** When it ends by itself; see `recordAsOf`. */
+  /** The expiry times, if any; see `recordAsOf`. */
   readonly expiry?: Expiry | undefined;
 }
 
@@ -65,7 +65,7 @@ export function inlineBytes(entries: readonly Entry[]): number {
   return total;
 }
 
-/** All entries of both, which are sorted by key, in that order; of one key that of `newer`. */
+/** Merges two lists of entries that are sorted by key. For equal keys `newer` wins. */
 export function mergeEntries(older: readonly Entry[], newer: readonly Entry[]): readonly Entry[] {
   if (older.length === 0) return newer;
   let merged: Entry[] | undefined;
@@ -84,7 +84,7 @@ export function mergeEntries(older: readonly Entry[], newer: readonly Entry[]): 
   return merged;
 }
 
-/** The stored form. */
+/** Encodes a record for the store. */
 export function encodeRecord(record: ObjectRecord): Uint8Array {
   const flags =
     (record.tombstone ? FLAG_TOMBSTONE : 0) |
@@ -106,7 +106,7 @@ function writeExpiry(writer: WireWriter, { objectMs, entries }: Expiry): void {
   }
 }
 
-/** The inverse; values are views of `bytes`. Asserts that it is a record: it had a checksum. */
+/** Decodes a record; values are views of `bytes`. Asserts validity, as it was checksummed. */
 export function decodeRecord(bytes: Uint8Array): ObjectRecord {
   const fields = new WireReader(bytes);
   let [flags, version, entryCount] = [0, 0, 0];

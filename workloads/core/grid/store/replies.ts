@@ -9,7 +9,7 @@ export const EMPTY_RESPONSE = new Uint8Array(0);
 /** Room for the numbers of a response, and for the sizes in it. */
 const FIELDS_BYTES = 96;
 
-/** An object as it is answered. */
+/** An object as a response presents it. */
 export interface ObjectView {
   readonly cls: string;
   readonly partition: number;
@@ -17,7 +17,7 @@ export interface ObjectView {
   readonly version: number;
   readonly entries: readonly Entry[];
   readonly event: Uint8Array | undefined;
-  /** Where equal versions need not be equal contents. */
+  /** Set by shards in which equal versions need not mean equal content. */
   readonly digest?: Uint8Array | undefined;
 }
 

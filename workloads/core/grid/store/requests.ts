@@ -9,20 +9,20 @@ import { WireReader } from "#workloads/core/net/protobuf/index.ts";
 
 const NO_VALUE: Uint8Array = new Uint8Array(0);
 
-/** What every request of an object or collection has. */
+/** The fields that address an object or collection in every request. */
 export interface Addressed {
   readonly cls: string;
   /** Above 2^31 if it was negative. */
   readonly partition: number;
   readonly id: string | undefined;
-  /** The id came as a number: the caller may know no others. */
+  /** Set if the id was given as a number, so the caller may understand only numeric ids. */
   readonly isNumbered: true | undefined;
 }
 
 /** A request that may expect a version of its object. */
 export interface ObjectRequest extends Addressed {
   readonly expectedVersion: number | undefined;
-  /** Counts with the version only. */
+  /** Checked only together with `expectedVersion`. */
   readonly expectedDigest: Uint8Array | undefined;
 }
 
@@ -38,7 +38,7 @@ export interface EntryRequest extends Addressed {
   readonly value: Uint8Array | undefined;
 }
 
-/** What a caller sets of an object. */
+/** The data of an object that a caller sets. */
 export interface ObjectData {
   readonly entries: readonly Entry[];
   /** New trigger configuration, encoded oprc.ObjectEvent. */
@@ -245,7 +245,7 @@ export function decodeInvokeRequest(bytes: Uint8Array): InvokeRequest | undefine
   return fields.isWhole ? request : undefined;
 }
 
-/** A request while it is read: of several fields with one number the last one counts. */
+/** A request that is being decoded. If a field occurs several times, the last one wins. */
 type Draft<Request> = { -readonly [Name in keyof Request]: Request[Name] };
 
 function emptyRequest(): Draft<ObjectRequest> {
@@ -272,7 +272,7 @@ function emptyList(): Draft<ListRequest> {
   };
 }
 
-/** Takes the field if it says where the object is; so do 1 and 2 of all requests of the data. */
+/** Reads the field if it is the class (1) or the partition (2), as in all data requests. */
 function readClass(fields: WireReader, request: Draft<Addressed>): boolean {
   if (fields.number === 1) request.cls = fields.text();
   else if (fields.number === 2) request.partition = fields.varint;
@@ -291,12 +291,12 @@ function numberObject(request: Draft<Addressed>, fields: WireReader): void {
   request.isNumbered = request.id === undefined ? undefined : true;
 }
 
-/** The key in a request whose object is a number: 0 is left out. */
+/** The default entry key: "0" if the object id is numeric, since protobuf omits a zero. */
 function keyBeside({ isNumbered }: Addressed): string | undefined {
   return isNumbered === true ? "0" : undefined;
 }
 
-/** Takes the field if it says what the object must be. */
+/** Reads the field if it is the expected version or digest. */
 function readExpected(fields: WireReader, request: Draft<ObjectRequest>): boolean {
   if (fields.number === 1000) request.expectedVersion = fields.varint;
   else if (fields.number === 1001) request.expectedDigest = fields.bytes();
@@ -317,7 +317,7 @@ function readObjectData(fields: WireReader): ObjectData {
     }
   }
   if (event !== undefined && hasNumbers(event)) event = eventWithNumbers(event);
-  // Of several with one key the last counts.
+  // Numeric keys go first, so that an equal text key wins.
   if (numbered !== undefined) entries = [...numbered, ...(entries ?? [])];
   return { entries: entries ?? [], event };
 }

@@ -1,5 +1,5 @@
-// The end of every stored value, so that a page that holds an older value, or another key's, is
-// noticed: the crc32 covers key, value, expiry and index. All numbers are big-endian.
+// The seal is the trailer of every stored value. Its crc32 covers key, value, expiry and index, so
+// that it also detects a page with an older value or another key's. All numbers are big-endian.
 //
 //   value | expiry u64, if bit 63 of the index is set | index u64 | crc32 u32
 import type { Rope } from "#api/base/index.ts";
@@ -8,7 +8,7 @@ import { assert, copyTo, ropeBytes } from "#api/base/index.ts";
 /** CRC-32 (IEEE) of `data`, continuing from `seed` (0 at the start). */
 export type Crc32 = (data: Uint8Array, seed: number) => number;
 
-/** What is sealed. */
+/** A value and the fields that its seal covers. */
 export interface Sealable {
   readonly key: Uint8Array;
   readonly value: Uint8Array | Rope;
@@ -18,7 +18,7 @@ export interface Sealable {
   readonly expiresAtMs?: number;
 }
 
-/** What a seal holds. */
+/** A value with the fields decoded from its seal. */
 export interface Unsealed {
   /** A view of the sealed bytes. */
   readonly value: Uint8Array;
@@ -26,7 +26,7 @@ export interface Unsealed {
   readonly expiresAtMs: number | undefined;
 }
 
-/** Bytes that a seal adds to a value that stays. */
+/** Bytes that a seal adds to a value without an expiry time. */
 export const SEAL_BYTES = 12;
 
 const EXPIRY_BYTES = 8;
@@ -49,8 +49,8 @@ export function sealValue(crc32: Crc32, item: Sealable): Uint8Array {
 }
 
 /**
- * Writes the sealed value behind its key, which lies at `keyAt`; answers where it ends. Key and
- * value lie side by side, so that one pass makes the checksum.
+ * Writes the sealed value after its key, which is at `keyAt`, and returns the end offset. Key and
+ * value are adjacent, so that one pass computes the checksum.
  */
 export function writeSealed(
   crc32: Crc32,
@@ -87,7 +87,7 @@ export function openSealed(
   return readSealed(sealed);
 }
 
-/** The same without a look at the checksum, for bytes that never left memory. */
+/** Like {@link openSealed} without verifying the checksum, for bytes that never left memory. */
 export function readSealed(sealed: Uint8Array): Unsealed {
   const end = sealed.byteLength - SEAL_BYTES;
   const high = getUint32(sealed, end);
@@ -100,7 +100,7 @@ export function readSealed(sealed: Uint8Array): Unsealed {
   return { value: sealed.subarray(0, at), index, expiresAtMs };
 }
 
-/** As a DataView would, which costs more than all the rest of a seal. */
+/** Writes big-endian by hand; creating a DataView would cost more than the rest of a seal. */
 function setUint32(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value >>> 24;
   bytes[at + 1] = value >>> 16;

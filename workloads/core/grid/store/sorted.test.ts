@@ -1,4 +1,4 @@
-// The ordered map and the merged reading, against obvious ones.
+// Compares the ordered map and the merged read with naive implementations.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 

@@ -19,7 +19,7 @@ const BLOCK = 256;
  */
 export class SortedMap<Value extends NonNullable<unknown>> {
   readonly #values = new Map<string, Value>();
-  /** Never empty but for the only one; sorted within and among each other. */
+  /** Keys are sorted within and across blocks. A block is empty only if it is the only one. */
   readonly #blocks: string[][] = [[]];
 
   get size(): number {
@@ -34,7 +34,7 @@ export class SortedMap<Value extends NonNullable<unknown>> {
     return this.#values.has(key);
   }
 
-  /** Answers the value that it had before. */
+  /** Sets a value and returns the previous one. */
   set(key: string, value: Value): Value | undefined {
     const before = this.#values.get(key);
     if (before === undefined) this.#insert(key);
@@ -55,7 +55,7 @@ export class SortedMap<Value extends NonNullable<unknown>> {
     const keys = options.reverse
       ? this.#keysDown(range, options.limit)
       : this.#keysUp(range, options.limit);
-    // A key of a block is in the map.
+    // Every key in a block is also in the map, so the cast is safe.
     return keys.map((key) => [key, this.#values.get(key) as Value] as const);
   }
 
@@ -120,10 +120,10 @@ function lowerBound(keys: readonly string[], key: string): number {
   return low;
 }
 
-/** Bytes that one call may spread over its arguments. */
+/** Maximum number of bytes that are passed as arguments to one call. */
 const SPREAD = 4_096;
 
-/** One character per byte. */
+/** Converts bytes to a string with one character per byte. */
 export function byteText(bytes: Uint8Array): string {
   if (bytes.byteLength <= SPREAD) return spread(bytes);
   let text = "";

@@ -110,7 +110,7 @@ describe("a field of a writer", () => {
     );
   });
 
-  it("stands first again after a reset", () => {
+  it("is written at the start again after a reset", () => {
     const writer = new WireWriter().text(1, "before");
     expect(writer.reset().varint(1, 1).finish()).toEqual(Uint8Array.of(8, 1));
   });
@@ -132,7 +132,7 @@ describe("a reader", () => {
     return fields.isWhole ? text : undefined;
   };
 
-  it("goes on behind a message that it has gone through", () => {
+  it("continues after a nested message that it has read", () => {
     const message = new WireWriter()
       .message(2, (fields) => fields.text(1, "a").varint(9, 300).text(1, "b"))
       .message(2, () => undefined)
@@ -150,7 +150,7 @@ describe("a reader", () => {
     expect(read(message)).toBeUndefined();
   });
 
-  it("shows nothing beyond the bytes, whatever they are", () => {
+  it("never reads beyond its input", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const fields = new WireReader(bytes);
