@@ -1,14 +1,14 @@
-// The writes that each member has merged, and the cut below which tombstones may go. The rule: a
-// tombstone is purged only below a cut that every member of the generation has acknowledged.
+// Tracks which writes each member has merged, and derives the cut below which tombstones may be
+// purged. Every member of the generation must have acknowledged that cut.
 //
-// Member i has completed a pull from j that began when j promised "all my writes up to p are in my
-// tree": then i has every write of j up to p. If it has done so with every member of the generation
-// it has every write of any member up to the least p: that is its ack. Writers that are members no
-// more cannot add to what members hold, because messages of other generations are refused; what
-// they left with one member comes with the pull from that member. So promises count only within the
-// generation in which they were given, while an ack once reached stays true.
+// When a pull from member j begins, j promises that all its writes up to time p are in its tree. A
+// member that completes the pull therefore has every write of j up to p. Once it has pulled from
+// every member of the generation, it has all writes up to the smallest p, which is its ack. Former
+// members cannot add writes, because messages of other generations are refused, and writes that
+// they left with one member arrive with the pull from that member. So a promise counts only within
+// its generation, while an ack stays true once it is reached.
 
-/** Acks of one member about all. Times are those of `Stamp.time`. */
+/** One member's record of the promises and acks of all members, in units of `Stamp.time`. */
 export class AckTable {
   readonly #self: string;
   #others: readonly string[] = [];
@@ -16,13 +16,13 @@ export class AckTable {
   readonly #promises = new Map<string, number>();
   readonly #acks = new Map<string, number>();
 
-  /** `ack` is the durable one of an earlier life, 0 for a member that is new. */
+  /** `ack` is the durable ack from before a restart, or 0 for a new member. */
   constructor(options: { readonly self: string; readonly ack: number }) {
     this.#self = options.self;
     this.#floor = options.ack;
   }
 
-  /** A generation begins: promises must be earned anew, our durable ack stays. */
+  /** Starts a generation. All promises are discarded, and only our durable ack is kept. */
   setMembers(members: readonly string[], durableAck: number): void {
     this.#floor = durableAck;
     this.#promises.clear();
@@ -32,13 +32,13 @@ export class AckTable {
     }
   }
 
-  /** A pull from `member` is complete; `promise` is what it said when the pull began. */
+  /** Records a completed pull from `member`, with the promise it gave when the pull began. */
   pulled(member: string, promise: number): void {
     if (!this.#others.includes(member)) return;
     this.#promises.set(member, Math.max(promise, this.#promises.get(member) ?? 0));
   }
 
-  /** What `member` says of itself; 0: it learns everything anew, whatever it had. */
+  /** Records the ack that `member` reports. 0 means that it is resyncing, and resets its ack. */
   heard(member: string, ack: number): void {
     if (!this.#others.includes(member)) return;
     this.#acks.set(member, ack === 0 ? 0 : Math.max(ack, this.#acks.get(member) ?? 0));
@@ -49,7 +49,7 @@ export class AckTable {
     return time <= Math.max(this.#promises.get(member) ?? 0, this.ack());
   }
 
-  /** Everything that any replica wrote up to this time is merged here. */
+  /** Our ack: the time up to which all writes of all replicas are merged here. */
   ack(): number {
     if (this.#others.length === 0) return this.#floor;
     const promises = this.#others.map((member) => this.#promises.get(member) ?? 0);

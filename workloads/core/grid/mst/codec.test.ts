@@ -65,7 +65,7 @@ const anyMessage: fc.Arbitrary<MstMessage> = fc.oneof(
 );
 
 describe("messages as bytes", () => {
-  it("come back as they were", () => {
+  it("survive a round trip", () => {
     fc.assert(
       fc.property(anyMessage, (message) => {
         expect(decodeMstMessage(encodeMstMessage(message))).toEqual(message);
@@ -74,7 +74,7 @@ describe("messages as bytes", () => {
     );
   });
 
-  it("are rejected, never thrown at, when they are cut short or garbled", () => {
+  it("are rejected without throwing when they are truncated or garbled", () => {
     fc.assert(
       fc.property(anyMessage, fc.nat(), fc.nat(255), (message, at, byte) => {
         const bytes = encodeMstMessage(message).slice();

@@ -21,7 +21,7 @@ const KINDS = ["root", "fetch", "root-reply", "fetch-reply", "refused"] as const
 const REASONS: readonly RefusalReason[] = ["Generation", "Joining"];
 const DIGEST_BYTES = 16;
 
-/** A message is copied out of them before the next one is encoded, so all share these bytes. */
+/** One shared buffer is enough: each message is copied out before the next is encoded. */
 const SCRATCH = new WireWriter(4096);
 
 /** The bytes of a message. */
@@ -100,7 +100,7 @@ interface Draft {
   well: boolean;
 }
 
-/** The inverse; bytes of objects are views. Undefined if it is no message of ours. */
+/** Decodes a message; undefined if it is malformed. The bytes of objects are views. */
 export function decodeMstMessage(bytes: Uint8Array): MstMessage | undefined {
   const draft: Draft = {
     kind: -1,

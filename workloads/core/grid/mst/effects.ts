@@ -1,12 +1,12 @@
-// What a member of an Mst group has its driver do. See replica.ts for the order of duties.
+// The effects that an Mst replica asks its driver to perform. replica.ts gives their order.
 import type { ObjectState } from "../merge/index.ts";
 import type { MstMessage } from "./messages.ts";
 
-/** What a member must find again after a restart, beside its objects and the clock's mark. */
+/** The state that a member persists in addition to its objects and its clock's high-water mark. */
 export interface DurableMark {
   readonly ack: number;
   readonly cut: number;
-  /** Whether it has everything that the group had when it joined, so that it may serve. */
+  /** Whether the member has fetched the data that the group had when it joined, and may serve. */
   readonly joined: boolean;
 }
 
@@ -24,25 +24,25 @@ export interface MergeEffect {
   readonly objects: readonly IncomingObject[];
 }
 
-/** What the driver has to do. */
+/** An action that the driver must perform. */
 export type MstEffect =
   | { readonly kind: "send"; readonly to: string; readonly message: MstMessage }
-  /** Join these with what is stored, see the order of duties. */
+  /** Merge these objects into the stored ones; replica.ts gives the order of the steps. */
   | MergeEffect
-  /** Keep `wanted` of the replica as it is by then, then call `persisted` with it. */
+  /** Persist the replica's current `wanted` mark, then call `persisted` with it. */
   | { readonly kind: "persist" }
   | { readonly kind: "purge"; readonly cut: number }
   /** Persist the clock's high-water mark, then call `clock.reserved`. */
   | { readonly kind: "reserve"; readonly highWater: number }
   | { readonly kind: "pull-failed"; readonly from: string; readonly reason: PullFailure }
-  /** We missed tombstones that are gone: drop every object and begin as a new member. */
+  /** This member missed tombstones that are now purged: drop every object and rejoin as new. */
   | { readonly kind: "resync" };
 
 /** Why a pull ended without result. */
 export type PullFailure =
   | "Generation"
   | "Joining"
-  /** The other had not merged up to our cut: what it holds may be dead. */
+  /** The peer has not merged up to our cut, so it may hold data that was deleted. */
   | "Stale"
   | "Malformed"
   | "Timeout"

@@ -48,7 +48,7 @@ describe("a group of three", () => {
     expect(purged).toBe(45);
   });
 
-  it("agrees on what has ended by itself, and brings none of it back", () => {
+  it("agrees on expired data, and never resurrects it", () => {
     for (let seed = 1; seed <= 15; seed += 1) {
       const group = new Group(seed, { cutStepMs: 1 });
       for (const node of ["a", "b", "c"]) group.add(node, { joined: true });
@@ -66,7 +66,7 @@ describe("a group of three", () => {
     }
   });
 
-  it("keeps nothing of an object that has ended", () => {
+  it("keeps nothing of an expired object", () => {
     const group = new Group(7, { cutStepMs: 1 });
     for (const node of ["a", "b", "c"]) group.add(node, { joined: true });
     group.announce();
@@ -80,7 +80,7 @@ describe("a group of three", () => {
     }
   });
 
-  it("keeps no dead object once everybody knows that it is dead", () => {
+  it("purges a deleted object once all members know of the deletion", () => {
     const group = new Group(7, { cutStepMs: 1 });
     for (const node of ["a", "b", "c"]) group.add(node, { joined: true });
     group.announce();
@@ -105,7 +105,7 @@ describe("members that come and go", () => {
       for (let round = 0; round < 3; round += 1) {
         chaos(group, 150);
         const [oldest] = [...group.members.keys()];
-        // A planned removal: the others have what it has.
+        // A planned removal: the others first pull all data of the leaving member.
         group.settle(2);
         if (oldest !== undefined) group.members.delete(oldest);
         group.add(`new-${round}`, { joined: false });
@@ -117,7 +117,7 @@ describe("members that come and go", () => {
     }
   });
 
-  it("serve only once they have pulled from everybody", () => {
+  it("serve only after they have pulled from every member", () => {
     const group = new Group(1, { cutStepMs: 1_000 });
     for (const node of ["a", "b"]) group.add(node, { joined: true });
     group.announce();
@@ -170,7 +170,7 @@ describe("members that come and go", () => {
 });
 
 describe("a pull that a new generation has ended", () => {
-  it("says nothing about the one after it, although its objects become durable", () => {
+  it("does not advance the next pull, although its objects become durable", () => {
     const now = { wallMs: STAMP_EPOCH_MS + 1_000_000, monotonicMs: 0 };
     const objects = new Map<string, Uint8Array>();
     const member = (node: string): MstReplica =>
@@ -188,7 +188,7 @@ describe("a pull that a new generation has ended", () => {
     if (written.kind !== "written") throw new Error(written.kind);
     objects.set("o", encodeObject(written.state));
     b.applied("o", written.state);
-    /** Up to the object that a is to store. */
+    /** Runs a pull until member a is asked to store the object. */
     const pull = (generation: number): MergeEffect => {
       for (const each of [a, b]) each.setGeneration(generation, ["a", "b"]);
       let effects = a.pull("b", now);
@@ -208,7 +208,7 @@ describe("a pull that a new generation has ended", () => {
   });
 });
 
-describe("whom a member has yet to hear", () => {
+describe("the members that a replica has not heard from", () => {
   function pair(): {
     readonly group: Group;
     readonly unheard: () => readonly (readonly string[])[];
@@ -228,7 +228,7 @@ describe("whom a member has yet to hear", () => {
     while (group.flights.length > 0) group.deliver();
   }
 
-  it("is everybody at the start, until a pull is complete", () => {
+  it("are all others at the start, until a pull is complete", () => {
     const { group, unheard } = pair();
     expect(unheard()).toEqual([["b"], ["a"]]);
     pull(group, "a", "b");
@@ -237,7 +237,7 @@ describe("whom a member has yet to hear", () => {
     expect(unheard()).toEqual([[], []]);
   });
 
-  it("is one that does not answer any more", () => {
+  it("include one that no longer answers", () => {
     const { group, unheard } = pair();
     for (const [to, from] of [
       ["a", "b"],
@@ -253,7 +253,7 @@ describe("whom a member has yet to hear", () => {
     expect(unheard()).toEqual([[], []]);
   });
 
-  it("is one that has started again: the last it acknowledged may be there alone", () => {
+  it("include a restarted one, which alone may hold its last acknowledged writes", () => {
     const { group, unheard } = pair();
     group.settle(3);
     group.write("b", "o", { kind: "add", key: "k", amount: 1 });
@@ -269,7 +269,7 @@ describe("whom a member has yet to hear", () => {
     expect(group.view("a").size).toBe(1);
   });
 
-  it("is a newcomer, and nobody who has left", () => {
+  it("include a newcomer, but no member that has left", () => {
     const { group, unheard } = pair();
     group.settle(2);
     group.members.delete("b");
@@ -293,7 +293,7 @@ describe("clocks", () => {
     }
   });
 
-  it("of a new member that runs behind never write below what the others have acknowledged", () => {
+  it("of a new member that runs behind never stamp below the others' acks", () => {
     const group = new Group(3, { cutStepMs: 1 });
     for (const node of ["a", "b"]) group.add(node, { joined: true });
     group.announce();
@@ -364,7 +364,7 @@ describe("the cost of a pull", () => {
     expect(cost(group)).toEqual({ messages: 2, bytes: 120 });
   });
 
-  it("grows with what differs and hardly with what there is", () => {
+  it("grows with the difference and hardly with the size of the data", () => {
     const costs = [400, 4_000].map((count) => {
       const group = filled(count);
       for (let at = 0; at < 10; at += 1) {

@@ -1,13 +1,13 @@
 /**
- * Of which members a replica has heard everything, and how long ago.
+ * Tracks from which members a replica has completed a pull, and how long ago.
  *
  * Times are monotonic.
  */
 export class Heard {
   readonly #pulledMs = new Map<string, number>();
-  /** Members of which no pull has failed since the last one that was completed. */
+  /** Members whose most recent pull was completed and did not fail. */
   readonly #level = new Set<string>();
-  /** Number of the last pull that a member began here; a smaller one comes from its next life. */
+  /** The number of each member's last pull from us. A smaller number means that it restarted. */
   readonly #asked = new Map<string, number>();
 
   /** Forgets replicas that are no longer members. */
@@ -17,24 +17,24 @@ export class Heard {
     }
   }
 
-  /** A pull that began then is complete. */
+  /** Records a completed pull that began at `startedMs`. */
   pulled(member: string, startedMs: number): void {
     this.#pulledMs.set(member, startedMs);
     this.#level.add(member);
   }
 
-  /** A pull has failed. */
+  /** Records a failed pull from this member. */
   failed(member: string): void {
     this.#level.delete(member);
   }
 
-  /** It has begun its pull of this number here. */
+  /** Records that the member has begun a pull from us, and detects its restart. */
   asked(member: string, pull: number): void {
     if (pull < (this.#asked.get(member) ?? 0)) this.#level.delete(member);
     this.#asked.set(member, pull);
   }
 
-  /** When the last pull began that was completed; undefined: none was. */
+  /** The start time of the last completed pull from this member; undefined if there is none. */
   sinceMs(member: string): number | undefined {
     return this.#pulledMs.get(member);
   }

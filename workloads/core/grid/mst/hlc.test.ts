@@ -56,7 +56,7 @@ describe("HybridClock", () => {
     expect(clock.wantedReserve(T0 + RESERVE_AHEAD_MS)).toBe(timeOfMs(T0 + 2 * RESERVE_AHEAD_MS));
   });
 
-  it("is after what it observed, unless that lies beyond the bound", () => {
+  it("stamps after an observed stamp, unless that lies beyond the bound", () => {
     const clock = new HybridClock({ node: "a", highWater: 0 });
     clock.reserved(timeOfMs(T0 + 60_000));
     expect(clock.observe(timeOfMs(T0 + CLOCK_BOUND_MS), T0)).toBe(true);
@@ -65,7 +65,7 @@ describe("HybridClock", () => {
     expect(issue(clock, T0).time).toBeLessThan(timeOfMs(T0 + CLOCK_BOUND_MS + 1));
   });
 
-  it("promises nothing that is still on its way into the tree", () => {
+  it("keeps its promise below writes that are not yet in the tree", () => {
     const clock = new HybridClock({ node: "a", highWater: 0 });
     const first = issue(clock, T0);
     const second = issue(clock, T0);

@@ -1,6 +1,6 @@
-// A hybrid logical clock of one member (Kulkarni et al. 2014), with three duties beyond the paper:
-// its high-water mark survives restarts, it can promise "everything of mine up to here is in my
-// tree", and a member whose wall clock is far from its peers' stops writing.
+// The hybrid logical clock of one member (Kulkarni et al. 2014), with three additions: its
+// high-water mark survives restarts, it can promise that all of the member's writes up to a time
+// are in its tree, and a member whose wall clock is far from its peers' stops writing.
 import { assert } from "#api/base/index.ts";
 
 import type { Stamp, WriteTimes } from "../merge/index.ts";
@@ -9,9 +9,9 @@ import { msOfTime, STAMPS_PER_MS, timeOfMs } from "../merge/index.ts";
 /** Stamps further ahead of our wall clock than this do not move our clock. */
 export const CLOCK_BOUND_MS = 5_000;
 /**
- * How far ahead the durable mark is laid, so that it is written seldom. A member that starts again
- * stamps its writes from there on: others must be able to follow, or they could not write to the
- * same objects for a while.
+ * How far ahead the durable high-water mark is set, so that it is seldom written. A restarted
+ * member stamps its writes from that mark on. This must stay within the clock bound, or other
+ * members could not write to the same objects for a while.
  */
 export const RESERVE_AHEAD_MS = CLOCK_BOUND_MS - 1_000;
 
@@ -57,7 +57,7 @@ export class HybridClock {
     return room < timeSpan(RESERVE_AHEAD_MS) / 2 ? this.#mark(time) : undefined;
   }
 
-  /** The mark is durable. */
+  /** Records that this high-water mark is durable. */
   reserved(highWater: number): void {
     this.#reserved = Math.max(this.#reserved, highWater);
   }
@@ -68,8 +68,8 @@ export class HybridClock {
   }
 
   /**
-   * Nothing is promised, see {@link WITHHELD}, until this stamp is {@link settled}: what an earlier
-   * life has written is not in the tree yet.
+   * Holds the promise at {@link WITHHELD} until the returned stamp is {@link settled}. It is used
+   * while writes from before a restart are not yet in the tree.
    */
   withhold(): Stamp {
     const time = WITHHELD + 1;
@@ -78,8 +78,8 @@ export class HybridClock {
   }
 
   /**
-   * A stamp of another replica: later stamps of ours will be after it. Stamps beyond
-   * {@link CLOCK_BOUND_MS} are merged but do not drag our clock along; false for those.
+   * Advances the clock past another replica's stamp. Returns false, and does not advance, for a
+   * stamp beyond {@link CLOCK_BOUND_MS}; its write is still merged.
    */
   observe(time: number, nowMs: number): boolean {
     if (time > timeOfMs(nowMs + CLOCK_BOUND_MS)) return false;
@@ -88,14 +88,14 @@ export class HybridClock {
   }
 
   /**
-   * Later stamps of ours will be after `time`, however far it is ahead. Only for what a member has
-   * acknowledged: that is the least of all members' promises, so no single clock drags it along.
+   * Advances the clock past `time`, however far ahead it is. Use it only for a member's ack, which
+   * is the minimum of all promises, so that a single wrong clock cannot raise it.
    */
   advance(time: number): void {
     this.#last = Math.max(this.#last, time);
   }
 
-  /** Every stamp of ours up to this time is in the tree; later ones will be above it. */
+  /** Returns a time such that our earlier stamps are in the tree and all new ones will be later. */
   promise(nowMs: number): number {
     const at = Math.min(timeOfMs(nowMs), this.#reserved);
     this.#last = Math.max(this.#last, at);
@@ -167,7 +167,7 @@ export class ClockSkew {
     return this.#offsets.size > 0 && !this.isSkewed();
   }
 
-  /** True: no local writes (reason ClockSkew); merging goes on. */
+  /** Whether local writes are refused (reason ClockSkew). Merging continues regardless. */
   isSkewed(): boolean {
     return Math.abs(this.medianMs()) > CLOCK_BOUND_MS;
   }

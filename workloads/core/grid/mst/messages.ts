@@ -1,9 +1,9 @@
-// What members of an Mst group say to each other, as values. A pull is one member learning what
-// another has: `root`, then `fetch` as often as needed, each answered by one reply. Requests carry
-// no data, so any member of the generation may send them.
+// The messages between the members of an Mst group. In a pull, one member fetches the data of
+// another: one `root` request and then any number of `fetch` requests, each with one reply.
+// Requests carry no data, so any member of the generation may send them.
 import type { Digest, KeyRange, PageView } from "./tree.ts";
 
-/** Goes with every message. Times are those of `Stamp.time`. */
+/** The header of every message. Times are in units of `Stamp.time`. */
 export interface Header {
   /** Generation of the collection's spec that the sender serves by. */
   readonly generation: number;
@@ -15,7 +15,7 @@ export interface Header {
   readonly clockMs: number;
 }
 
-/** Compares roots. */
+/** Starts a pull by comparing the root digests. */
 export interface RootRequest {
   readonly kind: "root";
   readonly pull: number;
@@ -24,7 +24,7 @@ export interface RootRequest {
   readonly digest: Digest;
 }
 
-/** An object wanted, from this byte on. */
+/** Requests an object's bytes from this offset on. */
 export interface Want {
   readonly id: string;
   readonly offset: number;
@@ -77,9 +77,9 @@ export interface FetchReply {
 
 /** Why a request is not answered. */
 export type RefusalReason =
-  /** The two serve by different generations; the older one must learn the newer first. */
+  /** The two members are in different generations; the older must learn the newer one first. */
   | "Generation"
-  /** The member holds nothing to learn from yet. */
+  /** The member is still joining and has no data to offer yet. */
   | "Joining";
 
 /** Answers either request. */
@@ -95,9 +95,9 @@ export type MstMessage = RootRequest | FetchRequest | RootReply | FetchReply | R
 
 /** Bytes of pages and objects in one reply; a first item that is larger is sent all the same. */
 export const REPLY_BYTES_MAX = 192 * 1024;
-/** Ranges in one request. */
+/** Maximum number of ranges in one request. */
 export const RANGES_MAX = 64;
-/** Objects in one request. */
+/** Maximum number of objects in one request. */
 export const WANTS_MAX = 512;
 /** Largest object that a member takes from another. */
 export const OBJECT_BYTES_MAX = 64 * 1024 * 1024;
@@ -107,7 +107,7 @@ export function keyBytesMax(key: string): number {
   return /[\x80-\uffff]/.test(key) ? 3 * key.length : key.length;
 }
 
-/** Bytes of a page within a reply, about. */
+/** The approximate size of a page within a reply. */
 export function pageBytes(page: PageView): number {
   let size = 16;
   for (const key of page.keys) size += keyBytesMax(key) + 36;

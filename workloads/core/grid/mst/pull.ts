@@ -1,6 +1,6 @@
-// One pull, from the side that learns: a walk down the other's tree that leaves out every range
-// whose digest is our own, so that d differing objects of n cost O(d log n) bytes. One request is
-// under way at a time and the next waits until what came is merged: memory stays bounded.
+// The requesting side of a pull. It walks down the peer's tree and skips every range whose digest
+// equals ours, so d differing objects of n cost O(d log n) bytes. One request is in flight at a
+// time, and the next waits until the reply is merged, which bounds memory.
 import { assert } from "#api/base/index.ts";
 
 import type { FetchReply, ObjectPiece, Want } from "./messages.ts";
@@ -8,13 +8,13 @@ import { OBJECT_BYTES_MAX, RANGES_MAX, WANTS_MAX } from "./messages.ts";
 import type { Digest, KeyRange, MerkleSearchTree, PageView } from "./tree.ts";
 import { EMPTY_DIGEST } from "./tree.ts";
 
-/** A whole object that has come. */
+/** An object whose bytes have all been received. */
 export interface PulledObject {
   readonly id: string;
   readonly bytes: Uint8Array;
 }
 
-/** What to ask for next; undefined ends the pull. */
+/** The ranges and objects to request next. */
 export interface Ask {
   readonly ranges: readonly KeyRange[];
   readonly wants: readonly Want[];
@@ -38,7 +38,7 @@ export class PullWalk {
     this.#tree = tree;
   }
 
-  /** The other's page of a range: what differs in it is asked for next. */
+  /** Compares the peer's page of a range with ours, and queues requests for the differences. */
   compare(range: KeyRange, page: PageView | undefined): void {
     if (page === undefined) return;
     const bounds = [range.low, ...page.keys, range.high];
@@ -59,20 +59,22 @@ export class PullWalk {
       offset: at === 0 ? (this.#assembly?.filled ?? 0) : 0,
     }));
     const room = wants.length < WANTS_MAX ? RANGES_MAX : 0;
-    // The last ones: depth first keeps the list short.
+    // Take the most recently queued ranges: going depth first keeps the list short.
     const ranges = room === 0 ? [] : this.#ranges.slice(-room).reverse();
     this.#asked = { ranges, wants };
     return ranges.length + wants.length === 0 ? undefined : this.#asked;
   }
 
-  /** A reply to the last request; the whole objects in it, or what is wrong with it. */
+  /**
+   * Processes the reply to the last request. Returns its complete objects, or why it is malformed.
+   */
   take(reply: FetchReply): readonly PulledObject[] | { readonly malformed: string } {
     const { ranges, wants } = this.#asked;
     if (reply.pages.length > ranges.length || reply.objects.length > wants.length) {
       return { malformed: "more was answered than was asked for" };
     }
     if (reply.pages.length + reply.objects.length === 0) return { malformed: "an empty reply" };
-    // All answered ones first: what a page leaves to ask for is added at the same end.
+    // Remove the answered ranges first, because `compare` adds new ones at the same end.
     this.#ranges.length -= reply.pages.length;
     for (const [at, page] of reply.pages.entries()) {
       const range = ranges[at];
@@ -108,7 +110,7 @@ export class PullWalk {
     if (piece.total > 0 && piece.bytes.byteLength === 0) return "an empty piece";
     const current = this.#assembly;
     if (current === undefined || current.digest !== piece.digest || piece.offset === 0) {
-      // It changed between two pieces: from the start again.
+      // The object is new or has changed between two pieces, so assemble it from the start.
       const isStart = piece.offset === 0;
       const bytes = new Uint8Array(piece.total);
       this.#assembly = { digest: piece.digest, bytes, filled: 0 };

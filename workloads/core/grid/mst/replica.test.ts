@@ -1,4 +1,4 @@
-// One member alone, told by hand what the others say. Whole groups are in group.test.ts.
+// Tests one member against scripted messages. group.test.ts tests whole groups.
 import { describe, expect, it } from "@jest/globals";
 
 import { wordDocuments } from "../merge/testing/replicas.ts";
@@ -48,8 +48,8 @@ describe("a member that hears of a cut with the end of its pull", () => {
   });
 });
 
-describe("a member that learns everything anew", () => {
-  /** What it is told of the cut when it begins to pull, having acknowledged so much. */
+describe("a member that resyncs", () => {
+  /** The cut that the replica reports to a member that begins a pull with this ack. */
   function told(replica: MstReplica, ack: number): unknown {
     const header = { generation: 1, ack, cut: 0, clockMs: NOW.wallMs };
     const ask: RootRequest = { kind: "root", pull: 1, header, digest: "" };
@@ -64,7 +64,7 @@ describe("a member that learns everything anew", () => {
     return replica;
   }
 
-  it("is taught once a purge has ended, or it would bring back what that has removed", () => {
+  it("is served only after a running purge, or it would bring back purged data", () => {
     const replica = teacher();
     expect(replica.tick(NOW)).toContainEqual({ kind: "purge", cut: 100 });
     expect(told(replica, 0)).toBe("refused");
@@ -74,7 +74,7 @@ describe("a member that learns everything anew", () => {
     expect(told(replica, 0)).toBe(100);
   });
 
-  it("has acknowledged nothing any more: no purge begins before it has learned", () => {
+  it("has its ack reset, so that no purge begins before it has resynced", () => {
     const replica = teacher();
     expect(told(replica, 0)).toBe(0);
     expect(replica.tick(NOW).filter(({ kind }) => kind === "purge")).toEqual([]);

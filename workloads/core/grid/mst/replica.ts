@@ -53,7 +53,7 @@ interface Pull {
 }
 
 const WHOLE: KeyRange = { low: undefined, high: undefined };
-/** Promise of a member that writes no more: nothing of it can be missing. */
+/** The promise of a member that has stopped writing, so that its tree has all its writes. */
 const FOREVER = Number.MAX_SAFE_INTEGER;
 
 /** One member of the group of one partition. */
@@ -79,11 +79,11 @@ export class MstReplica {
   #isRetired = false;
 
   /**
-   * `bytesOf` reads an object's canonical bytes as they are durable. `mark` is the one persisted
-   * last; a new member of a running group begins with `{ack: 0, cut: 0, joined: false}`, the first
-   * members of a new group with `joined: true`. `self` is its name among the members if it is not
-   * the one in its stamps. Of objects for which `keeps` holds tombstones stay, whatever the cut:
-   * the driver leaves them out of purges, too.
+   * `bytesOf` reads an object's durable canonical bytes. `mark` is the last one persisted; a new
+   * member of a running group begins with `{ack: 0, cut: 0, joined: false}`, and the first members
+   * of a new group with `joined: true`. `self` is the member's name if it differs from the node in
+   * its stamps. Objects for which `keeps` is true keep their tombstones regardless of the cut, and
+   * the driver must leave them out of purges too.
    */
   constructor(options: {
     readonly clock: HybridClock;
@@ -123,7 +123,7 @@ export class MstReplica {
     return this.#mark;
   }
 
-  /** What holds by now and is to be persisted, whichever effect asked for it. */
+  /** The current mark, which the driver writes on every `persist` effect. */
   get wanted(): DurableMark {
     return this.#wanted;
   }
@@ -142,30 +142,30 @@ export class MstReplica {
     if (generation === this.#generation && isSame) return [];
     this.#generation = generation;
     this.#members = members;
-    // Only what headers tell may count on, or a new member could write below it.
+    // Keep only the durable ack, which headers announce, or a new member could write below it.
     this.#acks.setMembers(members, this.#mark.ack);
     this.skew.keep(members);
     this.#known.keep(members);
     return [...this.#pulls.keys()].map((from) => this.#fail(from, "Superseded"));
   }
 
-  /** The object's new state is durable; undefined if nothing is left of it. */
+  /** Updates the tree once an object's new state is durable. Undefined removes the object. */
   applied(id: string, state: ObjectState | undefined): void {
     this.placed(id, state && this.#digest(digestInput(state, this.#documents)));
   }
 
-  /** An object whose digest is known already; undefined if nothing is left of it. */
+  /** Like `applied`, for an object whose digest is already known. Undefined removes it. */
   placed(id: string, digest: Digest | undefined): void {
     if (digest === undefined) this.#tree.delete(id);
     else this.#tree.set(id, digest);
   }
 
-  /** Ids after this one in order, dead objects included. Not to be kept over a change. */
+  /** Iterates over the ids after `id`, including deleted objects. Invalid after any change. */
   idsAfter(id: string | undefined): Iterable<string> {
     return this.#tree.keys({ low: id, high: undefined });
   }
 
-  /** It writes no more, and all that it has written is in its tree. */
+  /** Declares that this member has stopped writing, and that all its writes are in its tree. */
   retire(): void {
     this.#isRetired = true;
   }
@@ -175,7 +175,7 @@ export class MstReplica {
     return this.#acks.missing;
   }
 
-  /** Whether all other members have retired and everything of theirs is here. */
+  /** Whether all other members have retired, and all their writes are merged here. */
   get hasAll(): boolean {
     return this.#others.every((member) => this.#acks.hasFrom(member, FOREVER));
   }
@@ -200,9 +200,9 @@ export class MstReplica {
   }
 
   /**
-   * The other members from which no pull was completed since we started, since the last one failed,
-   * or since they began to count their pulls anew, which is when they started again. Whatever such
-   * a member acknowledged alone may be nowhere else.
+   * The other members from which no pull was completed since we started, since the last pull
+   * failed, or since they restarted. Such a member may hold the only copy of writes that it has
+   * acknowledged.
    */
   get unheard(): readonly string[] {
     return this.#others.filter((member) => !this.#known.isLevel(member));
@@ -247,7 +247,7 @@ export class MstReplica {
       const isLate = now.monotonicMs - pull.lastMs > this.#times.pullTimeoutMs;
       if (isLate && !pull.isMerging) effects.push(this.#fail(from, "Timeout"));
     }
-    // Without a mark ahead there is nothing to promise, and the cut of the group stands still.
+    // Keep the high-water mark ahead, or our promise and the group's cut could not advance.
     const highWater = this.clock.wantedReserve(now.wallMs);
     if (highWater !== undefined) effects.push({ kind: "reserve", highWater });
     const acknowledged = this.#acks.cut(this.#mark.ack, this.clock.promise(now.wallMs));
@@ -272,27 +272,27 @@ export class MstReplica {
     return [...effects, ...this.#dispatch(from, message, now)];
   }
 
-  /** There will be no answer to the request of this pull. */
+  /** Fails a pull whose request was lost. */
   lost(to: string, pull: number): readonly MstEffect[] {
     return this.#failIfCurrent(to, pull, "Lost");
   }
 
-  /** What this effect brought is durable and applied. */
+  /** Continues the pull once the objects of this merge effect are durable and applied. */
   merged({ from, pull: id }: MergeEffect, now: Now): readonly MstEffect[] {
-    // A pull that was superseded says nothing about the one after it.
+    // A superseded pull must not advance the one that replaced it.
     const pull = this.#current(from, id);
     if (pull === undefined || !pull.isMerging) return [];
     pull.isMerging = false;
     return this.#advance(from, pull, now);
   }
 
-  /** This mark is durable. */
+  /** Records that this mark is durable. */
   persisted(mark: DurableMark): void {
     assert(mark.ack >= this.#mark.ack && mark.cut >= this.#mark.cut, "marks only grow");
     this.#mark = mark;
   }
 
-  /** All tombstones up to the cut are gone. */
+  /** Records that all tombstones up to the cut have been purged. */
   purged(cut: number): readonly MstEffect[] {
     if (this.#purging !== cut) return [];
     this.#purging = undefined;
@@ -319,7 +319,7 @@ export class MstReplica {
 
   #heard(from: string, header: Header): readonly MstEffect[] {
     this.#acks.heard(from, header.ack);
-    // What it acknowledged it takes for complete: nothing of ours may come below that any more.
+    // The peer assumes that it has all writes up to its ack, so we must stamp above it.
     this.clock.advance(header.ack);
     if (header.cut <= this.#mark.cut) return [];
     // All replicas acknowledge a cut before any purges. If we have not, we were not counted.
@@ -342,7 +342,7 @@ export class MstReplica {
     const isMoving = this.#purging !== undefined || this.#wanted.cut > this.#mark.cut;
     if (isMoving && header.ack === 0) return this.#refuse(from, pull, "Joining", now);
     const digest = this.#tree.root;
-    // A member that is joining has written nothing, and what it holds the others hold, too.
+    // Send no page while joining: this member has written nothing, and the others hold its data.
     const isSame = digest === message.digest || !this.#mark.joined;
     const reply: RootReply = {
       kind: "root-reply",
@@ -405,7 +405,9 @@ export class MstReplica {
     return this.#advance(from, pull, now);
   }
 
-  /** It may still hold what is purged here. A lone replica cuts without acknowledging. */
+  /**
+   * Whether the peer may still hold data that we have purged. A lone replica has a cut but no ack.
+   */
   #isStale({ ack, cut }: Header): boolean {
     return Math.max(ack, cut) < this.#mark.cut;
   }
@@ -423,7 +425,7 @@ export class MstReplica {
     return [{ kind: "merge", from, pull: pull.id, objects }];
   }
 
-  /** Without what our cut has purged; undefined if the bytes are no objects. */
+  /** Decodes pulled objects and purges them up to our cut; undefined if any is malformed. */
   #decode(pulled: readonly PulledObject[], now: Now): readonly IncomingObject[] | undefined {
     const objects: IncomingObject[] = [];
     for (const { id, bytes } of pulled) {
@@ -459,7 +461,8 @@ export class MstReplica {
     const effects: MstEffect[] = [];
     const ack = this.#acks.ack();
     const joined = this.#wanted.joined || this.unpulled.length === 0;
-    // It may write from now on, also after a restart: above all that it has heard acknowledged.
+    // The member may write from now on. Reserve a mark, so that it stamps above all acks it has
+    // seen even after a restart.
     const highWater = this.clock.wantedReserve(now.wallMs);
     if (joined && !this.#wanted.joined && highWater !== undefined) {
       effects.push({ kind: "reserve", highWater });

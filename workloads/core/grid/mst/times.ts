@@ -6,7 +6,7 @@ export interface Now {
   readonly monotonicMs: number;
 }
 
-/** Times that may be set. */
+/** The configurable timeouts and intervals of a replica. */
 export interface MstTimes {
   /** A pull without a reply for this long has failed. */
   readonly pullTimeoutMs: number;

@@ -52,13 +52,13 @@ describe.each([
             tree.set(key, digest);
             model.set(key, digest);
           }
-          // Hashes that are kept must be dropped by the next change.
+          // Compute the hashes now, so that the next change must invalidate them.
           void tree.root;
         }
         expect(tree.count).toBe(model.size);
         expect([...tree.keys()]).toEqual([...model.keys()].sort());
         for (const [key, digest] of model) expect(tree.get(key)).toBe(digest);
-        // The model has the order of insertion itself: others are what this is about.
+        // The model keeps insertion order, so also test ascending and descending order.
         const rising = [...model].sort(([a], [b]) => (a < b ? -1 : 1));
         for (const order of [rising, rising.toReversed()]) {
           expect(tree.root).toBe(treeOf(new Map(order), digester).root);
@@ -90,7 +90,7 @@ describe.each([
     );
   });
 
-  it("cuts out a range as if nothing else had ever been there, and stays as it is", () => {
+  it("gives a range the digest of a tree with only its keys, without changing", () => {
     fc.assert(
       fc.property(fc.dictionary(anyKey, anyDigest), anyRange, (entries, range) => {
         const model = new Map(Object.entries(entries));

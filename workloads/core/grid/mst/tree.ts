@@ -9,7 +9,7 @@ import { assert, utf8Encode } from "#api/base/index.ts";
 
 import { byteText } from "../store/index.ts";
 
-/** 16 bytes as a text of 16 characters U+0000 to U+00FF: compares and keeps cheaper than bytes. */
+/** A 16-byte hash as 16 characters U+0000 to U+00FF, cheaper to compare and store than bytes. */
 export type Digest = string;
 
 /** A 128-bit hash of good quality (XXH3-128). Reads `data` only during the call. */
@@ -18,10 +18,10 @@ export type Digester = (data: Uint8Array) => Digest;
 /** The digest of a range without keys. */
 export const EMPTY_DIGEST: Digest = "";
 
-/** The most changes whose pages wait for their hashes. */
+/** Maximum number of changes after which the changed pages are hashed. */
 const UNHASHED_MAX = 2_000;
 
-/** Keys strictly between; undefined is no bound. */
+/** The keys strictly between `low` and `high`. An undefined bound is open. */
 export interface KeyRange {
   readonly low: string | undefined;
   readonly high: string | undefined;
@@ -31,7 +31,7 @@ export interface KeyRange {
 export interface PageView {
   readonly keys: readonly string[];
   readonly digests: readonly Digest[];
-  /** One more than keys; {@link EMPTY_DIGEST} where there is nothing. */
+  /** One more than there are keys; {@link EMPTY_DIGEST} for an empty child. */
   readonly children: readonly Digest[];
 }
 
@@ -39,7 +39,7 @@ interface Page {
   readonly level: number;
   readonly keys: string[];
   readonly digests: Digest[];
-  /** One more than keys; pages of lower levels. */
+  /** Pages of lower levels; one more than there are keys. */
   readonly children: (Page | undefined)[];
   hash: Digest | undefined;
 }
@@ -230,7 +230,7 @@ function position(keys: readonly string[], key: string): number {
   return low;
 }
 
-/** What lies before and after `key`, which itself is dropped. Leaves `page` as it is. */
+/** Splits a tree into the parts before and after `key`, which is dropped. `page` is unchanged. */
 function split(page: Page | undefined, key: string): readonly [Page | undefined, Page | undefined] {
   if (page === undefined) return [undefined, undefined];
   const at = position(page.keys, key);
@@ -291,7 +291,7 @@ function remove(page: Page, key: string): Page | undefined {
   return page;
 }
 
-/** Two trees, all keys of `left` before all of `right`. */
+/** Joins two trees. All keys of `left` must sort before all keys of `right`. */
 function join(left: Page | undefined, right: Page | undefined): Page | undefined {
   if (left === undefined) return right;
   if (right === undefined) return left;

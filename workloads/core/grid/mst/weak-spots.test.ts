@@ -1,4 +1,5 @@
-// Weak spots of upstream's Mst shards, by area, each as the behaviour of ours. The laws behind them are in workloads/core/grid/merge and group.test.ts.
+// Checks that our Mst shards avoid the known weak spots of upstream's, by area. The underlying laws
+// are tested in workloads/core/grid/merge and group.test.ts.
 import { describe, expect, it } from "@jest/globals";
 
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
