@@ -34,7 +34,7 @@ export const automergeDocuments: Documents = {
       library().load(document);
       return true;
     } catch {
-      // The library has no other way to say that bytes are no document of its own.
+      // Throwing is the library's only way to report that the bytes are not a document.
       return false;
     }
   },

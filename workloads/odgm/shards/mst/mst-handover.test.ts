@@ -1,4 +1,4 @@
-// What is promised before a replica of an Mst partition is let go of.
+// The guarantees that must hold before a replica of an Mst partition is removed.
 import { describe, expect, it } from "@jest/globals";
 
 import type { MstReplica } from "#workloads/core/grid/mst/index.ts";
@@ -12,7 +12,7 @@ function group(generation: bigint, retiring: readonly string[]): ReplicaGroup {
   return { generation, founded: 1n, since: 0n, members, ...rest };
 }
 
-/** A shard whose disk is as slow as the test wants. */
+/** A shard whose disk writes complete only when the test says so. */
 function shardOf(node: string) {
   const disk: (() => void)[] = [];
   const state = { unpulled: ["c"], joined: true, events: 0 };
@@ -32,8 +32,8 @@ function shardOf(node: string) {
   return { handover, state, sync };
 }
 
-describe("a replica that is to go", () => {
-  it("leaves writes to another one, and has retired when its own are durable and handed out", () => {
+describe("a retiring replica", () => {
+  it("redirects writes, and has retired once its own are durable and handed out", () => {
     const { handover, state, sync } = shardOf("c");
     handover.configure(group(2n, ["c"]));
     expect(handover.lead).toEqual({ kind: "elsewhere", incarnation: "a" });
@@ -45,7 +45,7 @@ describe("a replica that is to go", () => {
     expect(handover.isRetired).toBe(true);
   });
 
-  it("that stays after all takes writes again, and begins anew when it is to go once more", () => {
+  it("that stays after all takes writes again, and starts over if it retires later", () => {
     const { handover, sync } = shardOf("c");
     handover.configure(group(2n, ["c"]));
     sync();
@@ -57,7 +57,7 @@ describe("a replica that is to go", () => {
 });
 
 describe("a replica that stays", () => {
-  it("has inherited what it has learned in this generation, once that is on the disk", () => {
+  it("has inherited the data it pulled in this generation, once that is synced", () => {
     const { handover, state, sync } = shardOf("a");
     handover.configure(group(2n, ["c"]));
     handover.look();
@@ -72,7 +72,7 @@ describe("a replica that stays", () => {
     expect(handover.inherited).toEqual([]);
   });
 
-  it("says nothing while it has everything to learn itself", () => {
+  it("reports no inheritance while it is still joining", () => {
     const { handover, state, sync } = shardOf("a");
     Object.assign(state, { unpulled: [], joined: false });
     handover.configure(group(2n, ["c"]));

@@ -3,35 +3,35 @@ import type { MstReplica } from "#workloads/core/grid/mst/index.ts";
 import type { Lead } from "../shard.ts";
 import type { ReplicaGroup } from "./replica-group.ts";
 
-/** The shard, as far as a handover needs it. */
+/** The parts of a shard that a handover needs. */
 export interface HandoverShard {
   replica(): MstReplica;
   /** Calls back once everything that was accepted so far is durable. */
   whenDurable(done: () => void): void;
-  /** Calls back once all that can be read here is on the disk, whatever the class says. */
+  /** Calls back once all readable data is synced to disk, even if the class is not persistent. */
   whenSynced(done: () => void): void;
-  /** Events of its writes wait to be handed out. */
+  /** Whether events of the shard's writes are still waiting for delivery. */
   hasEvents(): boolean;
-  /** Another progress is to be told. */
+  /** Reports that the handover's progress has changed. */
   changed(): void;
 }
 
 const HERE: Lead = { kind: "here" };
 
 /**
- * Replicas of an Mst partition that are to go. The generation names them: they serve reads, take
- * no writes, and stay in the exchange until every replica that stays has all that they wrote. No
- * replica is dropped for having been silent. Why: docs/design/merging.md
+ * Hands over the data of retiring replicas of an Mst partition. The generation names them. They
+ * serve reads, take no writes, and keep synchronizing until every remaining replica has all their
+ * writes. A replica is never dropped just for being silent. See docs/design/merging.md.
  *
- * One per shard, for both ends.
+ * Each shard has one instance, which serves both the retiring and the remaining side.
  */
 export class MstHandover {
   readonly #node: string;
   readonly #shard: HandoverShard;
   #group: ReplicaGroup;
-  /** This replica is to go; `isSettled`: its last write is durable. */
+  /** Set while this replica is retiring. `isSettled` means that its last write is durable. */
   #leaving: { readonly lead: Lead; isSettled: boolean } | undefined;
-  /** Replicas that are to go of which everything is here, and on the disk (true) or on its way. */
+  /** Retiring replicas whose writes are all merged here; true once they are synced to disk. */
   #inherited = new Map<string, boolean>();
 
   /** `node` is the incarnation of this member. */
@@ -46,22 +46,22 @@ export class MstHandover {
     return this.#leaving?.lead ?? HERE;
   }
 
-  /** Writes that were accepted before it had to go are still on their way to the disk. */
+  /** Whether writes that were accepted before the retirement began are not yet durable. */
   get isSettling(): boolean {
     return this.#leaving?.isSettled === false;
   }
 
-  /** It is to go, and nothing of what began here is left to do. */
+  /** Whether this replica is retiring, its writes are durable, and its events are delivered. */
   get isRetired(): boolean {
     return this.#leaving?.isSettled === true && !this.#shard.hasEvents();
   }
 
-  /** Replicas that are to go of which everything is on the disk here. */
+  /** The retiring replicas whose writes are all on this replica's disk. */
   get inherited(): readonly string[] {
     return [...this.#inherited].flatMap(([name, isSynced]) => (isSynced ? [name] : []));
   }
 
-  /** Goes by this generation from now on, as the replica does already. */
+  /** Switches to this generation, which the replica itself has already adopted. */
   configure(group: ReplicaGroup): void {
     // A retiring replica may have written again in a generation between the two.
     if (group.generation !== this.#group.generation) this.#inherited = new Map();
@@ -83,7 +83,7 @@ export class MstHandover {
     });
   }
 
-  /** A pull may have ended. */
+  /** Checks whether a completed pull has brought the last writes of the retiring replicas. */
   look(): void {
     const { retiring } = this.#group;
     if (retiring.length === 0 || this.#leaving !== undefined) return;

@@ -1,4 +1,4 @@
-// A replica of Mst that others have gone on without, told so by the generation that has it again.
+// An Mst replica that the others continued without, and that a later generation adds again.
 import { expect, it } from "@jest/globals";
 
 import { memoryEngine } from "#workloads/platform/kv/testing/memory-engine.ts";
@@ -19,7 +19,7 @@ const SETTINGS = {
   wantsAll: false,
 };
 
-/** Nobody else answers. */
+/** A group in which no other member answers. */
 function group(generation: bigint, since: bigint): ReplicaGroup {
   const rest = { retiring: [], retired: [], send: () => undefined };
   return { generation, founded: 1n, since, members: ["a", "b"], ...rest };

@@ -1,4 +1,4 @@
-// How a replica's messages leave: answers over the call that they answer, requests by the link.
+// Sends a replica's messages: replies on the call that they answer, and requests on the link.
 import { assert } from "#api/base/index.ts";
 import type { MstMessage } from "#workloads/core/grid/mst/index.ts";
 import { encodeMstMessage } from "#workloads/core/grid/mst/index.ts";

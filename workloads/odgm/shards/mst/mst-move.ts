@@ -16,43 +16,41 @@ import { sendMessage } from "./mst-message.ts";
 import { OutgoingEvents } from "./mst-outbox.ts";
 import type { GroupMove } from "./replica-group.ts";
 
-/** The shard, as far as its moves need it. */
+/** The parts of a shard that its slot moves need. */
 export interface MoveShard {
   readonly time: Time;
   /** Incarnation of this member. */
   readonly node: string;
   readonly events: LocalEvents;
-  /** The shard's own; undefined while it may not serve. */
+  /** The shard's own replica; undefined while it may not serve. */
   replica(): MstReplica | undefined;
   bytes(id: string): Uint8Array | undefined;
-  /** Joins this with what is there. */
+  /** Merges this state into the stored object. */
   merge(id: string, state: ObjectState): void;
-  /** Nothing is left of the object here. */
+  /** Removes the object completely, without a tombstone. */
   remove(id: string): void;
   /** Calls back once everything that was merged, removed and written so far is durable. */
   whenDurable(done: () => void): void;
   reserve(highWater: number): void;
-  /** A read that waits may find what it has to see. */
+  /** Wakes the waiting reads, because the data that they need may have arrived. */
   wake(): void;
-  /** Another progress is to be told. */
+  /** Reports that the move's progress has changed. */
   changed(): void;
 }
 
-/** Its own name in the group of a move; others have their incarnations. */
+/** This replica's name in the group of a move. The others are named by their incarnations. */
 const SELF = "self";
 /** Objects that are looked at in one turn of the event loop. */
 const LOOK_MAX = 2_000;
 /** Objects that are removed in one turn. */
 const REMOVE_MAX = 500;
-/** The target waits so long for replicas of the source that do not answer, before it serves. */
+/** How long the target waits for silent replicas of the source before it serves the slots. */
 export const HAND_OVER_MS = 2_000;
 
 /**
- * One move of slots as one replica of an Mst partition takes part in it. The replicas of both
- * partitions are a group of their own over the objects in these slots, in which those of the target
- * learn from those of the source: with the exchange by which replicas become equal anyway, so that
- * nothing depends on the order in which writes came.
- * Why: docs/design/slots.md
+ * One Mst replica's part in a move of slots. The replicas of both partitions form a separate group
+ * over the objects in these slots, in which the target's replicas pull from the source's. It uses
+ * the normal synchronization, so the order of writes does not matter. See docs/design/slots.md.
  */
 export class MstMove {
   readonly id: number;
@@ -64,9 +62,9 @@ export class MstMove {
   #generation = 0;
   #group: MstReplica | undefined;
   #isFilled = false;
-  /** Source: what was written before it gave the slots up is durable. */
+  /** On the source: set once all writes from before it gave up the slots are durable. */
   #isSettled = false;
-  /** Target: everything of every replica of the source was here once. */
+  /** On the target: set once it has merged all writes of every replica of the source. */
   #hasAll = false;
   #cutOverMs: number | undefined;
   readonly #events: OutgoingEvents;
@@ -89,15 +87,15 @@ export class MstMove {
     return this.#move.state;
   }
 
-  /** Source: the slots are given up. */
+  /** Whether this is the source and has given up the slots. */
   get hasGone(): boolean {
     return this.role === "source" && this.#move.state !== "copying";
   }
 
   /**
-   * Target: the slots are served here. After the cut-over it waits for every replica of the source
-   * to give them up and to hand over the rest, so that clients read their own writes; one that is
-   * away comes later, unless the class wants all of it (`waits`).
+   * Whether the target serves the slots. After the cut-over it waits until every source replica has
+   * given them up and handed over its last writes, so that clients read their own writes. An absent
+   * replica is waited for only briefly, unless the class requires all data (`waits`).
    */
   isOpen(waits: boolean): boolean {
     if (this.#move.state === "copying") return false;
@@ -106,12 +104,14 @@ export class MstMove {
     return !waits && this.#cutOverMs !== undefined && since >= HAND_OVER_MS;
   }
 
-  /** Target: a replica of the source may have acknowledged what is not here. */
+  /**
+   * Whether this is the target, and a source replica may have acknowledged writes that it lacks.
+   */
   get isOwed(): boolean {
     return this.role === "target" && this.#move.state === "cut-over" && !this.#hasAll;
   }
 
-  /** How far it is, as this replica knows. */
+  /** The progress of the move, as far as this replica knows it. */
   get progress(): SlotMoveProgress {
     if (this.role === "source") {
       return this.#clean === "done" ? SlotMoveProgress.CLEANED : SlotMoveProgress.UNSPECIFIED;
@@ -122,7 +122,7 @@ export class MstMove {
     return this.#group.hasAll ? SlotMoveProgress.ACTIVATED : SlotMoveProgress.CUT_OVER;
   }
 
-  /** What the generation in force says of it. */
+  /** Adopts the state of the move from the current generation. */
   configure(move: GroupMove, generation: number): void {
     this.#move = move;
     this.#generation = generation;
@@ -136,7 +136,7 @@ export class MstMove {
     this.look();
   }
 
-  /** Another replica of the shard begins from nothing. */
+  /** Starts over, because the shard's replica begins again from an empty state. */
   reset(): void {
     this.#group = undefined;
     this.#isFilled = false;
@@ -147,19 +147,19 @@ export class MstMove {
     this.#isClosed = true;
   }
 
-  /** The object's new state is durable. */
+  /** Updates the move's tree once the object's new state is durable. */
   written(id: string, slot: number): void {
     if (this.#group === undefined || !this.isIn(slot)) return;
     this.#group.placed(id, this.#shard.replica()?.digestOf(id));
   }
 
-  /** Goes on with whatever is next; to be called now and then. */
+  /** Advances the move by its next step. It must be called periodically. */
   look(): void {
     const replica = this.#shard.replica();
     if (this.#isClosed || replica === undefined) return;
     if (this.hasGone && this.#isSettled) this.#events.look(this.#move);
     if (this.#move.state === "activated") {
-      // From the target nothing leaves, and nothing goes.
+      // Only the source sends events and removes objects; the target has nothing left to do.
       if (this.#events.isDone && this.#clean === "no") this.#beginToClean();
       return;
     }
@@ -173,12 +173,12 @@ export class MstMove {
     }
     this.#run(group.tick(nowOf(this.#shard.time)));
     const { others } = this.#move;
-    // The first copy comes from one after the other: most of it is the same.
+    // For the first copy, pull from one replica at a time, since they mostly hold the same data.
     const asked = group.mark.joined ? others : group.unpulled.slice(0, 1);
     for (const other of asked) this.#run(group.pull(other, nowOf(this.#shard.time)));
   }
 
-  /** A message of a replica at the other end. Throws SHARD_NOT_READY. */
+  /** Handles a message from a replica of the other partition. Throws SHARD_NOT_READY. */
   receive(from: string, message: MstMessage, answer: (payload: Uint8Array) => void): void {
     this.look();
     if (this.#group === undefined || !this.#isFilled) {
@@ -207,7 +207,7 @@ export class MstMove {
     this.#run(group.setGeneration(this.#generation, [SELF, ...this.#move.others]));
   }
 
-  /** Objects of these slots that were here before. */
+  /** Adds the stored objects of these slots to the move's tree, one slice per turn. */
   #fill(group: MstReplica, after: string | undefined): void {
     const replica = this.#shard.replica();
     if (this.#isClosed || replica === undefined || group !== this.#group) return;
@@ -220,7 +220,7 @@ export class MstMove {
     this.#isFilled = true;
   }
 
-  /** Objects of these slots among the next ones, and after which one to go on. */
+  /** Scans the next objects for those in these slots, and returns the id to continue after. */
   #slice(
     replica: MstReplica,
     after: string | undefined,
@@ -238,7 +238,7 @@ export class MstMove {
 
   #beginToClean(): void {
     this.#clean = "running";
-    // What came by earlier merges is there by then; later ones are not taken.
+    // Wait until earlier merges are durable, so that they are cleaned too. Later ones are refused.
     this.#shard.whenDurable(() => this.#cleanAfter(undefined));
   }
 
@@ -281,7 +281,7 @@ export class MstMove {
         });
         return;
       case "persist":
-        // An ack is a promise to the whole partition; here it would say too much.
+        // Keep the ack at 0: it would speak for the whole partition, not only for these slots.
         group.persisted({ ack: 0, cut: 0, joined: group.wanted.joined });
         return;
       case "reserve":

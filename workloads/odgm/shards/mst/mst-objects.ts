@@ -1,5 +1,6 @@
-// The objects of an Mst shard in the store: what is newest, durable or not, what is durable, and
-// what each commit brings. Observers of the shard are told of each object once it is durable.
+// Stores the objects of an Mst shard. It tracks each object's newest state, which may be pending,
+// its durable state, and the changes of each commit. Observers of the shard are notified of each
+// object once it is durable.
 import type { Clock } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { EntriesBefore } from "#workloads/core/grid/events/index.ts";
@@ -46,7 +47,7 @@ import type { MstCounters } from "./mst-records.ts";
 import { BLANK_MARK, decodeCounters, encodeCounters, storedView } from "./mst-records.ts";
 import { TombstoneIndex } from "./tombstone-index.ts";
 
-/** Time, as far as objects need it. */
+/** The clock and timers that the object store needs. */
 interface MstTime {
   readonly clock: Pick<Clock, "nowMs">;
   readonly timers: Pick<Timers, "endOfTurn">;
@@ -55,15 +56,15 @@ interface MstTime {
 /** A change of an object that goes with the next commit. */
 export interface Accepted {
   readonly id: string;
-  /** Undefined: nothing is left of it. */
+  /** Undefined if the object is removed completely. */
   readonly state: ObjectState | undefined;
-  /** Of a local write. */
+  /** The stamp of the change if it is a local write. */
   readonly stamp: Stamp | undefined;
-  /** That write, if it may call something; the depth is that of the event which led to it. */
+  /** The local write, if it may fire triggers, and the depth of the event that caused it. */
   readonly cause?: { readonly write: ObjectWrite; readonly depth: number };
 }
 
-/** What is told as it becomes durable, in this order for each commit. */
+/** Notified as changes become durable. For each commit, the methods are called in this order. */
 export interface MstFollower {
   objectDurable(accepted: Accepted): void;
   countersDurable(counters: MstCounters, hasLocalWrites: boolean): void;
@@ -77,7 +78,7 @@ interface Batch {
 
 /** Cell of the triggers of an object; see mst-records.ts. */
 const TRIGGERS = cellKey("register", "");
-/** More than can have been lost of a log. */
+/** An upper bound on the number of changes that a damaged log can have lost. */
 const LOST_MAX = 2 ** 32;
 /** Objects that are read in one turn of the event loop. */
 const SLICE = 500;
@@ -86,7 +87,7 @@ const SLICE = 500;
 const ASIDE_KIND = 14;
 const asideKey = (shard: number, id: string): Uint8Array => recordKeyOf(shard, ASIDE_KIND, id);
 
-/** Whether there is anything of a shard but its counters, which stay. */
+/** Whether the store holds any record of the shard other than its counters, which always stay. */
 export function hasRemains(store: Pick<Store, "scan">, number: number): boolean {
   const range = { start: keyAfter(shardKey(number)), end: afterShard(number) };
   return [...store.scan(range, { limit: 1 })].length > 0;
@@ -107,8 +108,8 @@ export class MstObjects implements CommitMember {
   #count = 0;
   #isClosed = false;
   /**
-   * False: local writes are answered before they are on the disk. What the replica says of itself
-   * to others is synced all the same, and everything before it.
+   * If false, local writes are answered before they are on the disk. The counters that the replica
+   * reports to others are still synced, and with them all earlier writes.
    */
   isPersistent = true;
   readonly events: LocalEvents;
@@ -165,7 +166,7 @@ export class MstObjects implements CommitMember {
     return this.#count;
   }
 
-  /** What readers see of a state now. */
+  /** The state as readers see it now, with expiry applied. */
   present(state: ObjectState | undefined): ObjectState | undefined {
     return state && objectAsOf(state, this.#time.clock.nowMs());
   }
@@ -195,7 +196,7 @@ export class MstObjects implements CommitMember {
     return this.#tombstones.due(cut, of.limit, of.keeps);
   }
 
-  /** The change joins the open batch; the next {@link newest} is this state. */
+  /** Adds the change to the open batch. From now on {@link newest} returns this state. */
   accept(accepted: Accepted): void {
     const { id, state } = accepted;
     const events = this.#eventsOf(accepted);
@@ -212,7 +213,7 @@ export class MstObjects implements CommitMember {
     if (events.length > 0) this.events.notifyWhenDurable();
   }
 
-  /** What goes with a local write; the object is still as it was before. */
+  /** The events that a local write fires. Called before the object is changed. */
   #eventsOf({ id, cause }: Accepted): readonly EventWrite[] {
     if (cause === undefined) return [];
     const { write, depth } = cause;
@@ -242,7 +243,9 @@ export class MstObjects implements CommitMember {
     );
   }
 
-  /** Joins what another replica has with what is here; nothing happens if it is known. */
+  /**
+   * Merges another replica's state into the stored one. Writes nothing if it is already included.
+   */
   merge(id: string, incoming: ObjectState): void {
     const newest = this.newest(id);
     const state = newest === undefined ? incoming : this.#join(newest, incoming);
@@ -259,8 +262,8 @@ export class MstObjects implements CommitMember {
   }
 
   /**
-   * Writes were lost: all that is here is to be set aside, see mst-remains.ts. Numbers and stamps
-   * that were given out and are not on record any more are not given out again.
+   * After lost writes, marks all objects to be set aside (see mst-remains.ts). It skips ahead in
+   * indexes and stamps, so that lost ones are never issued again.
    */
   distrust(): void {
     const { index, highWater } = this.#counters;
@@ -274,10 +277,10 @@ export class MstObjects implements CommitMember {
   }
 
   /**
-   * Removes all objects, and with `everything` the shard's other records, too; `done` is called
-   * when they are gone. Until then nothing may be accepted. Cut short it is to be begun again: the
-   * counters say so. `since` is that of the replica which begins here; what one had that was left
-   * out is set aside.
+   * Removes all objects, and with `everything` the shard's other records too, and then calls
+   * `done`. No change may be accepted until then. The counters record an interrupted removal, which
+   * must be repeated. `since` is the generation of the replica that starts here; the objects of an
+   * earlier replica that was left out are set aside.
    */
   empty(
     { everything, since }: { readonly everything: boolean; readonly since: number },
@@ -311,7 +314,7 @@ export class MstObjects implements CommitMember {
       const state = this.stored(id);
       assert(state !== undefined, "it was read just now");
       const key = asideKey(this.#number, id);
-      // From another time when writes were lost.
+      // An earlier loss of writes may already have set aside a state of this object.
       const earlier = this.#store.get(key);
       const all = earlier && this.#join(decoded(earlier.value), state);
       return { key, value: encodeObject(all ?? state) };
@@ -319,7 +322,7 @@ export class MstObjects implements CommitMember {
     this.#add(writes);
   }
 
-  /** Some of what was set aside; none: nothing is left of it. */
+  /** The next slice of the objects that were set aside; empty when none is left. */
   get aside(): readonly { readonly id: string; readonly state: ObjectState }[] {
     const end = recordKeyOf(this.#number, ASIDE_KIND + 1, "");
     const range = { start: asideKey(this.#number, ""), end };
@@ -328,12 +331,12 @@ export class MstObjects implements CommitMember {
     });
   }
 
-  /** Goes with the next commit. */
+  /** Removes these set-aside objects with the next commit. */
   dropAside(ids: readonly string[]): void {
     this.#add(ids.map((id) => ({ key: asideKey(this.#number, id), value: undefined })));
   }
 
-  /** Some of them; the counters stay, or a later replica could give stamps out again. */
+  /** The next slice of the other records. The counters stay, or stamps could be issued twice. */
   #otherRecords(): readonly Uint8Array[] {
     const start = keyAfter(shardKey(this.#number));
     const range = { start, end: firstObject(this.#number, "") };
@@ -348,8 +351,8 @@ export class MstObjects implements CommitMember {
   }
 
   /**
-   * Tells the follower of everything stored, in slices. Nothing may be accepted until `done` is
-   * called, in this turn or later.
+   * Reports every stored object to the follower, in slices. No change may be accepted until `done`
+   * is called, in this turn or later.
    */
   load(done: () => void, start = firstObject(this.#number, "")): void {
     let count = 0;

@@ -1,4 +1,4 @@
-// What waits at a replica when slots leave it goes to the new partition, all of it and nothing else.
+// When slots leave a replica, exactly their pending events go to the new partition.
 import { expect, it } from "@jest/globals";
 
 import type { StoredEvent } from "#workloads/core/grid/events/index.ts";

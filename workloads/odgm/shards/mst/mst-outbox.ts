@@ -17,12 +17,12 @@ import type { LocalEvents } from "../local-events.ts";
 const MARK = 0xff;
 /** Events that are looked at in one turn of the event loop, and at most sent together. */
 const EVENTS_MAX = 500;
-/** A message that is longer ends. */
+/** A message is closed once it exceeds this size. */
 const BYTES_MAX = 128 * 1024;
 
 /** The replica that the slots leave. */
 export interface OutgoingHost {
-  /** Its incarnation: by it others tell its events from those of the other replicas. */
+  /** The replica's incarnation, which distinguishes its events from those of other replicas. */
   readonly node: string;
   readonly events: Pick<LocalEvents, "run"> & { readonly reader: OutboxReader };
   readonly timers: Pick<Timers, "endOfTurn">;
@@ -30,20 +30,20 @@ export interface OutgoingHost {
 
 /** The replicas of the partition that takes the slots. */
 export interface NewOwners {
-  /** The first one is asked first. */
+  /** The target's replicas, in the order in which they are tried. */
   readonly others: readonly string[];
   /** Calls back with the answer; with undefined if there will be none. */
   send(to: string, payload: Uint8Array, answered: (payload: Uint8Array | undefined) => void): void;
 }
 
 /**
- * Events of slots that leave a replica of an Mst partition. Each replica hands out what was written
- * to it, so what still waits there goes to one replica of the new partition, under its name, and is
- * handed out by that one.
+ * Forwards the pending events of slots that leave an Mst replica. Each replica delivers the events
+ * of its own writes, so its pending ones are sent under its name to one replica of the new
+ * partition, which delivers them.
  *
  *   | 0xff | n varint | ( id | event )* |      no message of the exchange begins with this byte
  *
- * Nothing new happens in these slots any more.
+ * The slots must no longer produce new events.
  */
 export class OutgoingEvents {
   readonly #host: OutgoingHost;
@@ -58,12 +58,12 @@ export class OutgoingEvents {
     this.#isIn = isIn;
   }
 
-  /** None is left here. */
+  /** Whether all events of the slots have been forwarded. */
   get isDone(): boolean {
     return this.#isDone;
   }
 
-  /** Goes on; to be called now and then. */
+  /** Forwards the next batch of events. It must be called periodically. */
   look(owners: NewOwners): void {
     if (this.#isDone || this.#isBusy) return;
     const page = readEvents(this.#host.events.reader, this.#after, EVENTS_MAX);
@@ -85,7 +85,7 @@ export class OutgoingEvents {
       return;
     }
     const { others } = owners;
-    // One that does not answer may have them all the same: they come twice then, under one name.
+    // A silent replica may still have received them. They are then delivered twice, with one id.
     owners.send(others[this.#turn % others.length] ?? "", message, (answer) => {
       if (answer === undefined) {
         this.#turn += 1;
@@ -102,7 +102,7 @@ export class OutgoingEvents {
     });
   }
 
-  /** Those of these slots among them, as many as go into a message. */
+  /** Packs the page's events that belong to these slots, as many as fit into one message. */
   #pack(page: readonly StoredEvent[]) {
     const items: Uint8Array[] = [];
     const sent: EventId[] = [];
@@ -123,7 +123,7 @@ export class OutgoingEvents {
   }
 }
 
-/** The events of such a message; undefined: it is another one. */
+/** Decodes a message of forwarded events; undefined for any other kind of message. */
 export function decodeMovedEvents(message: Uint8Array): readonly StoredEvent[] | undefined {
   const reader = new ByteReader(message);
   if (reader.byte() !== MARK) return undefined;

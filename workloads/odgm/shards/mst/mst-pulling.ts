@@ -2,20 +2,20 @@ import type { CancelTimer } from "#api/base/index.ts";
 
 import type { Timers } from "../../base/timers.ts";
 
-/** After a write or a hint the others are asked this soon. */
+/** The delay between a write or a hint and the pull that it causes. */
 const HINT_MS = 20;
 
-/** The shard, as far as it asks. */
+/** The parts of a shard that the pull schedule needs. */
 interface AskingShard {
-  /** Until then it pulls from no replica. */
+  /** No pull is started while this is false. */
   isReady(): boolean;
-  /** Before the others are asked at an interval. */
+  /** Called before each periodic pull. */
   tick(): void;
-  /** Asks them. */
+  /** Starts a pull from the other replicas. */
   pull(): void;
 }
 
-/** When a replica of an Mst partition asks the others: at its interval, and soon after a change. */
+/** Schedules the pulls of an Mst replica: at a fixed interval, and soon after a change. */
 export class MstPulling {
   readonly #timers: Pick<Timers, "schedule" | "every">;
   readonly #shard: AskingShard;
@@ -27,7 +27,7 @@ export class MstPulling {
     this.#shard = shard;
   }
 
-  /** At this interval from now on. */
+  /** Starts the periodic pulls, or changes their interval. */
   every(intervalMs: number): void {
     this.rest();
     this.#stopTicks = this.#timers.every(intervalMs, () => {
@@ -37,7 +37,7 @@ export class MstPulling {
     });
   }
 
-  /** Schedules one pull for all requests until then. */
+  /** Schedules a pull shortly. Further calls until then share that pull. */
   soon(): void {
     this.#stopHint ??= this.#timers.schedule(HINT_MS, () => {
       this.#stopHint = undefined;
@@ -45,7 +45,7 @@ export class MstPulling {
     });
   }
 
-  /** At no interval any more. */
+  /** Stops the periodic pulls. */
   rest(): void {
     this.#stopTicks?.();
   }

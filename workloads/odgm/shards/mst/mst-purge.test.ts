@@ -1,4 +1,4 @@
-// What a purge takes of a replica whose disk is as slow as the test wants.
+// Tests purges on a replica whose disk writes complete only when the test says so.
 import { expect, it } from "@jest/globals";
 
 import type { ObjectState } from "#workloads/core/grid/merge/index.ts";
@@ -12,7 +12,7 @@ function deletedAt(time: number): ObjectState {
   return { deletedAt: stamp, existsAt: undefined, modified: stamp, cells: new Map() };
 }
 
-it("takes what was on its way to the disk when it began, and nothing that is newer", () => {
+it("purges the tombstones that were pending when it began, and no newer ones", () => {
   const disk: (() => void)[] = [];
   const states = new Map<string, ObjectState | undefined>();
   const tombstones = new Map<string, number>();

@@ -17,7 +17,9 @@ export class MstPurge {
   readonly #purged: (cut: number) => void;
   #cut: number | undefined;
 
-  /** Objects for which `keeps` holds stay as they are. `purged` hears of each cut that is done. */
+  /**
+   * Objects for which `keeps` is true are not purged. `purged` is called with each finished cut.
+   */
   constructor(options: {
     readonly objects: PurgedObjects;
     readonly keeps: (id: string) => boolean;
@@ -32,24 +34,24 @@ export class MstPurge {
     this.#purged = options.purged;
   }
 
-  /** Up to where tombstones are being removed; undefined: none are. */
+  /** The cut of the running purge; undefined if none is running. */
   get cut(): number | undefined {
     return this.#cut;
   }
 
-  /** Goes up to this cut. */
+  /** Starts a purge up to this cut, or moves the running one to it. */
   begin(cut: number): void {
     const isRunning = this.#cut !== undefined;
     this.#cut = cut;
     if (!isRunning) this.#slice();
   }
 
-  /** Ends what is under way. */
+  /** Stops the running purge. */
   stop(): void {
     this.#cut = undefined;
   }
 
-  /** What was accepted before is due as well, and known to be once it is durable. */
+  /** Purges one slice. It first waits for pending changes, which are indexed only once durable. */
   #slice(): void {
     this.#whenDurable(() => {
       const cut = this.#cut;

@@ -1,4 +1,4 @@
-// Reads of one Mst replica: whether what a read has to see is here, and the wait for it.
+// Checks whether an Mst replica has the writes that a read must see, and waits for them if not.
 import type { MstReplica } from "#workloads/core/grid/mst/index.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -6,12 +6,12 @@ import { refuse } from "../../base/errors.ts";
 import type { Time } from "../../base/timers.ts";
 import type { ReadWish } from "../shard.ts";
 
-/** A read waits this long at most for what other replicas have. */
+/** The longest time that a read waits for writes of other replicas. */
 const WAIT_MS = 500;
 
 interface Missing {
   readonly failure: GrpcFailure;
-  /** Another pull may bring it. */
+  /** Whether another pull may bring the missing writes. */
   readonly mayCome: boolean;
 }
 
@@ -26,9 +26,9 @@ export class MstReads {
   readonly #waiting = new Set<() => void>();
 
   /**
-   * `pullSoon` asks the other replicas in a moment, however often it is called until then.
-   * `isOwed`: slots have come of which a replica elsewhere may have newer writes. `hasGone`: the
-   * replica is no member any more, and everything that it wrote is here.
+   * `pullSoon` schedules one pull for all calls until it runs. `isOwed` is true if slots have
+   * arrived for which another replica may have newer writes. `hasGone` is true if that replica is
+   * no longer a member and all its writes are here.
    */
   constructor(options: {
     readonly partition: number;
@@ -46,7 +46,7 @@ export class MstReads {
     this.#time = options.time;
   }
 
-  /** Calls back once: when all is here, or with a failure when it is not in time. */
+  /** Calls back once: when the required writes are here, or with a failure after the timeout. */
   whenReadable(wish: ReadWish, done: (failure: GrpcFailure | undefined) => void): void {
     const first = this.#missingFor(wish);
     if (first?.mayCome !== true) {
@@ -69,7 +69,7 @@ export class MstReads {
     this.#pullSoon();
   }
 
-  /** Another replica has answered: something may have come. */
+  /** Checks the waiting reads again, after a reply that may have brought their writes. */
   wake(): void {
     for (const look of [...this.#waiting]) look();
   }

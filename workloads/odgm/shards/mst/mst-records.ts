@@ -1,4 +1,4 @@
-// Forms between the wire, the merge core and the store, for Mst shards.
+// Converts between the wire format, the merge core and the store for Mst shards.
 //
 //   shard record: 1 index | 2 high-water mark of the clock | 3 ack | 4 cut | 5 joined | 6 emptying:
 //                 0 no, 1 yes, 2 what is removed is set aside (mst-remains.ts) | 7 since
@@ -24,14 +24,14 @@ import type { StoredObject, WriteOutcome } from "../shard.ts";
 import { automergeDocuments } from "./documents.ts";
 import type { ReplicaGroup } from "./replica-group.ts";
 
-/** What a shard keeps beside its objects. */
+/** The state that a shard stores in addition to its objects. */
 export interface MstCounters {
   readonly index: number;
   readonly highWater: number;
   readonly mark: DurableMark;
-  /** What is there does not count any more and is being removed, or set aside. */
+  /** Whether the stored objects are obsolete and are being removed or set aside. */
   readonly emptying: Emptying;
-  /** Generation that gave this member the replica that the rest is of; see `ReplicaGroup.since`. */
+  /** The generation in which the stored replica was assigned; see `ReplicaGroup.since`. */
   readonly since: number;
 }
 
@@ -39,7 +39,7 @@ export interface MstCounters {
 export type Emptying = (typeof EMPTYING)[number];
 const EMPTYING = ["no", "removing", "setting-aside"] as const;
 
-/** Of a replica that has everything to learn. */
+/** The mark of a replica that has not pulled any data yet. */
 export const BLANK_MARK: DurableMark = { ack: 0, cut: 0, joined: false };
 
 /** A founder of the partition has nothing to catch up on; a replica that joins later has. */
@@ -52,14 +52,14 @@ export function firstCounters(group: ReplicaGroup): MstCounters {
 }
 
 /**
- * What is stored does not count any more: it is being removed, or is of a replica that the others
- * have gone on without.
+ * Whether the stored data is obsolete: it is being removed, or belongs to a replica that the others
+ * have continued without.
  */
 export function isLeftover({ emptying, since }: MstCounters, group: ReplicaGroup): boolean {
   return emptying !== "no" || since < Number(group.since);
 }
 
-/** The shard record. */
+/** Encodes the counters as the shard record. */
 export function encodeCounters(counters: MstCounters): Uint8Array {
   return new WireWriter()
     .varint(1, counters.index)
@@ -72,7 +72,7 @@ export function encodeCounters(counters: MstCounters): Uint8Array {
     .finish();
 }
 
-/** The inverse. */
+/** Decodes the shard record. */
 export function decodeCounters(bytes: Uint8Array): MstCounters {
   const values = [0, 0, 0, 0, 0, 0, 0];
   const whole = scanFields(bytes, (number, varint) => {
@@ -87,7 +87,7 @@ export function decodeCounters(bytes: Uint8Array): MstCounters {
 const CRDT_MAP = 1;
 const EVENT = "";
 
-/** A request of the wire as one of the merge core. */
+/** Converts a write request to the form of the merge core. */
 export function mergeWriteOf(write: ObjectWrite, kinds: ReadonlyMap<string, CellKind>): MergeWrite {
   if (write.kind === "delete") return { kind: "delete" };
   const { ttlMs, entryTtls = [] } = write.terms ?? {};
@@ -130,7 +130,7 @@ function valDataOf(kind: CellKind, data: Uint8Array): Uint8Array {
   return writer.finish();
 }
 
-/** What speaks against a write on the object as it is stored and seen; undefined: nothing. */
+/** Checks a write against the stored and the visible object. Undefined if it may proceed. */
 export function unmetBy(
   stored: ObjectState | undefined,
   present: ObjectState | undefined,
@@ -148,7 +148,7 @@ export function unmetBy(
   return mayGrow || !asksForRoom(write) ? undefined : { kind: "growth-refused" };
 }
 
-/** Whether this is the content that a reader was given the digest of. */
+/** Whether the object's content has this digest, which a reader was given earlier. */
 function isContent(state: ObjectState | undefined, digest: Uint8Array): boolean {
   if (state === undefined) return false;
   const actual = xxh128Text(digestInput(state, automergeDocuments));

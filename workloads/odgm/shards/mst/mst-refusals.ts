@@ -7,19 +7,19 @@ import { refuse } from "../../base/errors.ts";
 import type { Shard, WriteOptions } from "../shard.ts";
 import type { MstSlots } from "./mst-slots.ts";
 
-/** The shard, as far as it decides. */
+/** The parts of a shard that decide whether it takes a write. */
 interface WrittenShard extends Pick<Shard, "partition" | "standing" | "lead"> {
   readonly places: Pick<MstSlots, "refusalOf">;
 }
 
-/** What counts for a write beside the state of the shard. */
+/** The inputs of the decision other than the shard's state. */
 export interface WriteTerms extends Pick<WriteOptions, "identity"> {
   readonly skew: MstReplica["skew"];
-  /** A version check counts here: no other replica writes, or the collection wants it so. */
+  /** Whether version checks are allowed: no other replica writes, or the collection opts in. */
   readonly checksVersions: boolean;
 }
 
-/** undefined: it may be tried. */
+/** The reason to refuse the write; undefined if it may be attempted. */
 export function refusalOfWrite(
   shard: WrittenShard,
   write: ObjectWrite,

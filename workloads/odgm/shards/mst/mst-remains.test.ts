@@ -1,4 +1,4 @@
-// What comes back of a replica whose store has lost writes, and what it says until then.
+// Tests which data a replica recovers after its store has lost writes, and its promises meanwhile.
 import { beforeEach, expect, it } from "@jest/globals";
 
 import type { ObjectState } from "#workloads/core/grid/merge/index.ts";
@@ -55,7 +55,7 @@ beforeEach(() => {
   });
 });
 
-it("what is newer than the cut comes back, once the rest is learned", () => {
+it("data newer than the cut is restored once the resync is complete", () => {
   remains.begin(clock);
   remains.whenBack(() => merged.push("told"));
   expect([remains.isOwed, merged]).toEqual([true, []]);
@@ -64,14 +64,14 @@ it("what is newer than the cut comes back, once the rest is learned", () => {
   expect([remains.isOwed, aside]).toEqual([false, []]);
 });
 
-it("nothing is promised to the others until then", () => {
+it("the replica withholds its promise until its data is restored", () => {
   remains.begin(clock);
   expect(clock.promise(NOW_MS)).toBe(1);
   remains.joined();
   expect(clock.promise(NOW_MS)).toBeGreaterThan(CUT);
 });
 
-it("what is aside waits for the next replica if this one begins anew", () => {
+it("set-aside data is kept for the next replica if this one starts over", () => {
   remains.begin(clock);
   remains.stop();
   remains.joined();

@@ -4,15 +4,15 @@ import type { HybridClock } from "#workloads/core/grid/mst/index.ts";
 
 import type { MstObjects } from "./mst-objects.ts";
 
-/** The shard, as far as its remains need it. */
+/** The parts of a shard that restoring set-aside data needs. */
 export interface RemainsShard {
   objects(): Pick<MstObjects, "aside" | "counters" | "dropAside" | "merge">;
-  /** Every replica has acknowledged all up to here; more may have been purged nowhere. */
+  /** The time that every replica has acknowledged. No replica can have purged beyond it. */
   cut(): number;
-  /** The object belongs here. */
+  /** Whether the object belongs to this partition. */
   takes(id: string): boolean;
   whenDurable(done: () => void): void;
-  /** All that is to come back has. */
+  /** Called when all set-aside data has been restored. */
   back(): void;
 }
 
@@ -22,17 +22,17 @@ interface Owed {
 }
 
 /**
- * What an Mst shard had when it was found that writes are missing in its store, or that the others
- * had gone on without it. It cannot go on with that: a deletion may be missing that the others
- * have purged since. So all of it is set aside and the shard is learned anew. Then what is newer
- * than the cut comes back, for no other replica may have it; what is older every replica has,
- * unless it was deleted. Until then this replica answers no reads, and promises nothing to the
- * others: the cut stays below what it has yet to find.
+ * Recovers the data of an Mst shard whose store has lost writes, or which the other replicas have
+ * continued without. That data is unsafe, because it may lack a deletion that the others have since
+ * purged. So it is set aside and the shard resyncs. Then the part that is newer than the cut is
+ * merged back, since no other replica may have it; every replica has the older data, unless it was
+ * deleted. Until then this replica answers no reads and withholds its promise, so that the cut
+ * stays below the set-aside writes.
  */
 export class MstRemains {
   readonly #shard: RemainsShard;
   readonly #waiting: (() => void)[] = [];
-  /** While something is aside: what holds the promises of this clock back. */
+  /** While data is set aside: the clock and the stamp that withholds its promise. */
   #owed: Owed | undefined;
   #isComing = false;
 
@@ -40,12 +40,12 @@ export class MstRemains {
     this.#shard = shard;
   }
 
-  /** Something that was written here is not to be seen yet. */
+  /** Whether writes of this replica are set aside and not yet visible again. */
   get isOwed(): boolean {
     return this.#owed !== undefined || this.#shard.objects().counters.emptying === "setting-aside";
   }
 
-  /** The replica begins to learn, or goes on after a restart, with this clock. */
+  /** Called when the replica starts or resumes its resync with this clock. */
   begin(clock: HybridClock): void {
     const isAside = this.#shard.objects().aside.length > 0;
     this.#owed = isAside ? { clock, stamp: clock.withhold() } : undefined;
@@ -53,20 +53,20 @@ export class MstRemains {
     if (!this.isOwed) this.#tell();
   }
 
-  /** Calls back when nothing is owed; at once if nothing is. */
+  /** Calls back once no data is set aside, at once if there is none. */
   whenBack(done: () => void): void {
     if (this.isOwed) this.#waiting.push(done);
     else done();
   }
 
-  /** The replica has learned everything that the others have. */
+  /** Starts to restore the set-aside data, once the replica has pulled from all others. */
   joined(): void {
     if (this.#owed === undefined || this.#isComing) return;
     this.#isComing = true;
     this.#slice(this.#owed);
   }
 
-  /** Ends what is under way; what is aside stays. */
+  /** Stops restoring. The remaining data stays set aside. */
   stop(): void {
     this.#owed = undefined;
   }

@@ -180,7 +180,7 @@ export class MstShard implements Shard {
     return this.#objects.durableIndex;
   }
 
-  /** Of writes that came to this replica; merges call nothing. */
+  /** The events of writes made on this replica. Merges fire no triggers. */
   get events(): ShardEvents {
     return this.#objects.events;
   }
@@ -201,12 +201,12 @@ export class MstShard implements Shard {
     return this.#replica.ageMs(this.#time.clock.monotonicMs(), this.#startedMs, members);
   }
 
-  /** There is no order of writes in which slots could be given up; see {@link places}. */
+  /** An Mst shard has no log in which to order a transfer of slots; see {@link places}. */
   readonly slots = undefined;
-  /** What has ended goes with the tombstones. */
+  /** No sweep is needed: expired data is purged together with the tombstones. */
   readonly sweep = (): boolean => false;
 
-  /** Every replica takes writes but those that are to go. */
+  /** Every replica takes writes, unless it is retiring. */
   get lead(): Lead {
     return this.handover.lead;
   }
@@ -215,7 +215,7 @@ export class MstShard implements Shard {
     return { incarnation: this.#node, index: this.#writtenTime };
   }
 
-  /** Serves by this class and among these replicas from now on. */
+  /** Switches to these class settings and this group of replicas. */
   configure(settings: MstSettings, group: ReplicaGroup): void {
     this.#onGone = undefined;
     this.#settings = settings;
@@ -309,13 +309,13 @@ export class MstShard implements Shard {
       throw refuse("SHARD_NOT_READY", "the last writes are on their way");
     const isDifferent = message.kind === "root" && message.digest !== this.#replica.root;
     this.#run(this.#replica.receive(from, message, nowOf(this.#time)), answer);
-    // It asks because it has changed or is new; what it has we want, too.
+    // The peer has changed or is new, so pull from it as well.
     if (isDifferent || this.#replica.unheard.includes(from)) this.#pullSoon();
   }
 
   /**
-   * The partition is not this member's any more, and others have all of it: calls back when nothing
-   * of it is left, unless the shard is configured again before.
+   * Deletes the shard's data, after the partition has moved to members that have all of it. Calls
+   * back when the data is gone, unless the shard is configured again first.
    */
   leave(done: () => void): void {
     this.#pulling.rest();
@@ -392,7 +392,7 @@ export class MstShard implements Shard {
     return Math.max(this.#replica.mark.cut, this.#purge.cut ?? 0);
   }
 
-  /** The tree has the digest of what is durable. */
+  /** The digest of the object's durable state, taken from the tree. */
   #digestOf(id: string): Uint8Array | undefined {
     const digest = this.#replica.digestOf(id);
     return digest === undefined ? undefined : Buffer.from(digest, "latin1");
@@ -428,7 +428,7 @@ export class MstShard implements Shard {
           if (this.places.takes(id)) this.#objects.merge(id, state);
         }
         this.#committer.whenDurable(() => {
-          // What is being emptied has learned nothing.
+          // The shard is being emptied, so this merge must not count as progress of the pull.
           if (!this.#isLoaded) return;
           this.#learned(this.#replica.merged(effect, nowOf(this.#time)));
         });
@@ -469,7 +469,7 @@ export class MstShard implements Shard {
     });
   }
 
-  /** Another replica has answered: something may have come. */
+  /** Runs the effects of another replica's reply, and wakes the work that waits for its data. */
   #learned(effects: readonly MstEffect[]): void {
     this.#run(effects);
     this.handover.look();
@@ -477,8 +477,8 @@ export class MstShard implements Shard {
   }
 
   /**
-   * Everything goes: the others hold what is alive of it. Until it has, no request is answered;
-   * then it is fetched again, unless the partition has left this member.
+   * Deletes all data, since the other replicas hold the live objects. No request is answered
+   * meanwhile. Afterwards the shard resyncs, unless the partition has left this member.
    */
   #beginAnew(why?: string): void {
     if (why !== undefined) this.#log.warn(`this replica ${why}: starting a full resync`);

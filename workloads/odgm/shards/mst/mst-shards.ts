@@ -2,19 +2,16 @@ import { hasRemains } from "./mst-objects.ts";
 import type { MstShardOptions } from "./mst-settings.ts";
 import { MstShard } from "./mst-shard.ts";
 
-/** What all of them share. */
+/** The options that all Mst shards of a member share. */
 export type MstShardHost = Pick<
   MstShardOptions,
   "store" | "committer" | "log" | "node" | "isDamaged" | "awaitsClock" | "onChange" | "time"
 >;
 
-/** One of them, as a generation has it. */
+/** The options of one shard, which the current generation determines. */
 export type MstShardPart = Omit<MstShardOptions, keyof MstShardHost>;
 
-/**
- * The Mst shards of one member: those that it serves, and those that others have now, until nothing
- * of them is left here.
- */
+/** This member's Mst shards, including reassigned ones that still hold data. */
 export class MstShards {
   readonly #host: MstShardHost;
   readonly #here = new Map<number, MstShard>();
@@ -24,7 +21,7 @@ export class MstShards {
     this.#host = host;
   }
 
-  /** The shard, made when first needed; one that is there goes by this from now on. */
+  /** Returns the shard, creating it if needed. An existing shard adopts the new options. */
   serve(part: MstShardPart): MstShard {
     const { partition, settings, group } = part;
     const known = this.#here.get(partition) ?? this.#leaving.get(partition);
@@ -35,7 +32,7 @@ export class MstShards {
     return shard;
   }
 
-  /** Others have the partition: what is here of it goes. `part` is asked for if there is any. */
+  /** Deletes the data of a reassigned partition. `part` is called only if there is such data. */
   leave(
     { partition, number }: Pick<MstShardPart, "partition" | "number">,
     part: () => MstShardPart,
@@ -52,7 +49,7 @@ export class MstShards {
     });
   }
 
-  /** Ends what is being removed; it goes on after the next start. */
+  /** Stops the running deletions. They resume after the next start. */
   close(): void {
     for (const shard of this.#leaving.values()) shard.close();
   }

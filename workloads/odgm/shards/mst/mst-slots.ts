@@ -15,15 +15,15 @@ import { MstMove } from "./mst-move.ts";
 import { decodeMovedEvents } from "./mst-outbox.ts";
 import type { GroupSlots } from "./replica-group.ts";
 
-/** Between two looks at moves that are on their way. */
+/** The interval at which running moves are advanced. */
 const LOOK_MS = 100;
 const OWNED: SlotMark = { kind: "owned" };
 const INCOMING: SlotMark = { kind: "incoming" };
 
 /**
- * The slots of one replica of an Mst partition. Its generation alone says which ones it serves: two
- * partitions that take writes to one slot for a while are no more than replicas that have not heard
- * of each other yet. What moves is handed over by mst-move.ts.
+ * The slots of one replica of an Mst partition. Its generation alone decides which ones it serves.
+ * Two partitions may take writes to one slot for a while, which is no worse than replicas that have
+ * not synchronized yet. mst-move.ts transfers the data.
  */
 export class MstSlots implements SlotPlaces {
   readonly ledger: SlotPlaces["ledger"];
@@ -52,8 +52,8 @@ export class MstSlots implements SlotPlaces {
   }
 
   /**
-   * Serves by these from now on. `waits`: slots that come are not served before every replica of
-   * their old partition has handed over what it has.
+   * Switches to these slots. With `waits`, incoming slots are not served until every replica of
+   * their old partition has handed over its data.
    */
   configure(
     slots: GroupSlots | undefined,
@@ -95,7 +95,7 @@ export class MstSlots implements SlotPlaces {
     return refusalOfMark(this.markOf(id), this.#partition);
   }
 
-  /** A move has the object: the partition that takes it hands out what happened here. */
+  /** Whether the object's slot has been given up, so that the target delivers its events. */
   isLeaving(id: string): boolean {
     if (this.#moves.length === 0) return false;
     const slot = slotOf(xxh3, id);
@@ -103,8 +103,8 @@ export class MstSlots implements SlotPlaces {
   }
 
   /**
-   * Tombstones of the object are not purged: the other end of a move may hold what they have ended,
-   * and has no part in the cut.
+   * Whether the object's tombstones must be kept. The other side of a move may still hold the
+   * deleted values, and it takes no part in the cut.
    */
   keeps(id: string): boolean {
     if (this.#moves.length === 0) return false;
@@ -112,7 +112,7 @@ export class MstSlots implements SlotPlaces {
     return this.#moves.some((move) => move.state !== "activated" && move.isIn(slot));
   }
 
-  /** What other replicas of the partition have of the object belongs here. */
+  /** Whether to accept this object from the other replicas of the partition. */
   takes(id: string): boolean {
     if (this.ledger.isPlain) return true;
     const slot = slotOf(xxh3, id);
@@ -121,24 +121,24 @@ export class MstSlots implements SlotPlaces {
     return isLeaving || this.#markOf(slot).kind !== "gone";
   }
 
-  /** A read may miss what was acknowledged at the partition from which slots have come. */
+  /** Whether a read may miss writes that the source of incoming slots has acknowledged. */
   get isOwed(): boolean {
     return this.#moves.some((move) => move.isOwed);
   }
 
-  /** How far moves are, as this replica knows. */
+  /** The progress of each move, as far as this replica knows it. */
   get progress(): readonly { readonly id: number; readonly progress: SlotMoveProgress }[] {
     return this.#moves.map(({ id, progress }) => ({ id, progress }));
   }
 
-  /** The object's new state is durable. */
+  /** Updates the moves' trees once the object's new state is durable. */
   written(id: string): void {
     if (this.#moves.length === 0) return;
     const slot = slotOf(xxh3, id);
     for (const move of this.#moves) move.written(id, slot);
   }
 
-  /** A message of a replica at the other end of a move. Throws the refusal. */
+  /** Handles a message from a replica on the other side of a move. Throws if it is refused. */
   receive(from: string, payload: Uint8Array, answer: (payload: Uint8Array) => void): void {
     const [id, bytes] = splitMoveMessage(payload);
     const move = this.#moves.find((one) => one.id === id);
@@ -154,7 +154,7 @@ export class MstSlots implements SlotPlaces {
     move.receive(from, message, answer);
   }
 
-  /** The replica of the shard begins from nothing. */
+  /** Restarts the moves, because the shard's replica begins again from an empty state. */
   reset(): void {
     for (const move of this.#moves) move.reset();
   }
@@ -165,7 +165,7 @@ export class MstSlots implements SlotPlaces {
   }
 }
 
-/** The bytes of a message with the move that it is about. */
+/** Prefixes a message with the id of its move. */
 export function joinMoveMessage(id: number, payload: Uint8Array): Uint8Array {
   const writer = new ByteWriter();
   writer.varint(id);

@@ -1,4 +1,4 @@
-// The replicas of an Mst partition as one of them knows them, and the slots that come and go.
+// One replica's view of its Mst partition: the members, and the slots that are moving.
 import type { SlotSpan } from "#workloads/core/grid/moves/index.ts";
 import type { SlotTable } from "#workloads/core/grid/slots/index.ts";
 
@@ -9,13 +9,13 @@ export interface ReplicaGroup {
   readonly founded: bigint;
   /** Generation that gave this member its replica; 0: the one that made the partition. */
   readonly since: bigint;
-  /** Incarnations, this member's included, those that are to go last. */
+  /** The incarnations of all replicas, including this one. Retiring ones come last. */
   readonly members: readonly string[];
   /** The members that are leaving: they take no writes and hand over their data. */
   readonly retiring: readonly string[];
   /** The members that have left this way: every serving replica has all their writes. */
   readonly retired: readonly string[];
-  /** Undefined where callers choose partitions. */
+  /** Undefined if the collection has no slots, because callers choose the partition. */
   readonly slots?: GroupSlots | undefined;
   /**
    * Sends to another replica and calls back with its answer, or with undefined if there will be
@@ -24,12 +24,12 @@ export interface ReplicaGroup {
   send(to: string, payload: Uint8Array, answered: (payload: Uint8Array | undefined) => void): void;
 }
 
-/** Slots as a generation has them, for one partition. */
+/** The slots of one partition in one generation. */
 export interface GroupSlots {
   readonly table: SlotTable;
-  /** Slots have moved before, or do so now. */
+  /** Whether slots have ever moved or are moving now. */
   readonly haveMoved: boolean;
-  /** Moves from here and to here. */
+  /** The moves from and to this partition. */
   readonly moves: readonly GroupMove[];
 }
 
