@@ -1,5 +1,5 @@
-// Which TLS client may call which method. The answer can change while a connection is open, when a
-// site joins or leaves, so it is asked for each call, and again for calls that may still run.
+// Decides which TLS client may call which method. The decision can change on an open connection
+// when a site joins or leaves, so it is made for each call and reviewed for running calls.
 import type { TLSSocket } from "node:tls";
 
 import type { FieldList } from "#workloads/core/net/http2/index.ts";
@@ -25,7 +25,7 @@ export class Admissions {
     this.#calls = calls;
   }
 
-  /** Takes a verified connection; the result gives the options for each request on it. */
+  /** Registers a verified connection, and returns a function that gives each request's options. */
   add(socket: TLSSocket): (fields: FieldList) => CallOptions {
     const { subjectaltname } = socket.getPeerCertificate();
     const names = uriNames(subjectaltname);

@@ -7,8 +7,8 @@ import type { status } from "./status.ts";
 export interface CallEnd {
   readonly code: status;
   readonly message: string;
-  /** What the server has said with its status; undefined = this side found it out itself. */
+  /** The trailers that the server sent; undefined if the client itself determined the status. */
   readonly trailers: FieldList | undefined;
-  /** False = the server has surely not begun to serve the call. */
+  /** False if the server has certainly not begun to serve the call. */
   readonly maybeSent: boolean;
 }

@@ -10,18 +10,18 @@ import { frameMessage, MessageReader } from "./message-reader.ts";
 import { encodeGrpcMessage, parseGrpcTimeout } from "./wire.ts";
 import { status } from "./status.ts";
 
-/** Hears what the caller of one call says. Must not throw. */
+/** Receives the request messages and events of one call. Its methods must not throw. */
 export interface CallListener {
-  /** Memory that it holds until more of the request comes; undefined if it can wait for ever. */
+  /** Bytes that the listener holds while it awaits more input; undefined if it awaits none. */
   readonly heldBytes?: number | undefined;
   message(bytes: Buffer): void;
-  /** The caller has said everything. */
+  /** Called when the caller has sent its last message. */
   end(): void;
-  /** The client is gone: cancelled, too late, or the connection closed. Not after our end. */
+  /** Called on cancellation, timeout or a closed connection, unless the call has already ended. */
   gone?(): void;
-  /** The caller has taken everything that had to wait. */
+  /** Called when all buffered output has been sent to the caller. */
   drained?(): void;
-  /** The connection is closing; a call that would go on for long should end. */
+  /** Called when the connection is closing. A long-running call should end. */
   closing?(): void;
 }
 
@@ -32,34 +32,34 @@ export type GrpcMethod = (call: ServerCall) => CallListener;
 export class GrpcServices {
   readonly #methods = new Map<string, GrpcMethod>();
 
-  /** Adds a method, or takes the place of one. */
+  /** Adds a method, or replaces the one with the same path. */
   add(path: string, method: GrpcMethod): void {
     this.#methods.set(path, method);
   }
 
-  /** undefined = there is none. */
+  /** Returns the method with this path; undefined if there is none. */
   find(path: string): GrpcMethod | undefined {
     return this.#methods.get(path);
   }
 }
 
-/** Told of the end of every call. */
+/** Called at the end of every call. */
 export type OnCallEnd = (seen: {
   readonly path: string;
   readonly code: number;
   readonly seconds: number;
 }) => void;
 
-/** What calls are served with. */
+/** The services and limits with which calls are served. */
 export interface CallOptions {
   readonly services: GrpcServices;
   readonly maxMessageBytes: number;
-  /** Why the call is not served; undefined = it is. */
+  /** If set, the call is refused with this failure. */
   readonly refusal?: GrpcFailure | undefined;
   readonly onEnd?: OnCallEnd | undefined;
 }
 
-/** Sent with each message that opens an answer, and with the end of one that went well. */
+/** The header fields that start every response. */
 const HEAD_FIELDS = [
   ...[":status", "200", "content-type", "application/grpc"],
   ...["grpc-accept-encoding", ACCEPTED_ENCODINGS],
@@ -90,18 +90,18 @@ export function isGrpc(fields: FieldList): boolean {
 }
 
 /**
- * gRPC calls as a server has them, each on one HTTP/2 stream (gRPC over HTTP2), and the
- * methods that serve them. Messages are bytes; those that were compressed are inflated here.
+ * The server side of one gRPC call, on one HTTP/2 stream (gRPC over HTTP2). Messages are passed as
+ * bytes, and compressed ones are inflated here.
  *
- * Of several ends the first counts; what is said after it is dropped.
+ * Only the first end of a call counts; later writes are dropped.
  */
 export class ServerCall extends Timed implements StreamListener {
   readonly path: string;
   /** The IP address of the connection's other end; empty if it is unknown. */
   readonly peerAddress: string;
-  /** Milliseconds that the caller waits from now on; undefined = it did not say. */
+  /** The caller's timeout in milliseconds; undefined if it sent none. */
   readonly timeoutMs: number | undefined;
-  /** When the caller gives up, milliseconds since the epoch; Infinity = never. */
+  /** The caller's deadline in milliseconds since the epoch; Infinity if it has none. */
   readonly deadlineAtMs: number;
   readonly endsAtMs: number;
   readonly #stream: Stream;
@@ -114,12 +114,12 @@ export class ServerCall extends Timed implements StreamListener {
   #listener: CallListener | undefined;
   #hasHead = false;
   #hasEnded = false;
-  /** The caller has said everything. */
+  /** Set when the caller has sent the whole request. */
   #hasAll = false;
   #isHeld = false;
-  /** What has come since a compressed message that is being inflated; undefined = there is none. */
+  /** Input buffered while a compressed message is inflated; undefined at other times. */
   #later: Gathering | undefined;
-  /** That compressed message, until it is inflated or the call ends. */
+  /** The compressed message, kept until it is inflated or the call ends. */
   #compressed: Buffer | undefined;
 
   /**
@@ -162,7 +162,7 @@ export class ServerCall extends Timed implements StreamListener {
     return this.#stream.unsentBytes;
   }
 
-  /** A header of the call, the values of one that came more than once joined; in lower case. */
+  /** Returns a header by its lower-case name. Repeated values are joined. */
   header(name: string): string | undefined {
     return joinedFieldOf(this.#fields, name);
   }
@@ -175,7 +175,7 @@ export class ServerCall extends Timed implements StreamListener {
     this.#stream.send(frameMessage(message));
   }
 
-  /** Ends well, with these trailers. */
+  /** Ends the call with status OK and these trailers. */
   finish(trailers?: FieldList): void {
     if (this.#hasEnded) return;
     if (!this.#hasHead) this.#stream.sendFields(HEAD, false);
@@ -187,7 +187,7 @@ export class ServerCall extends Timed implements StreamListener {
     this.#stream.sendFields(block, true);
   }
 
-  /** Ends with what was thrown; anything but a {@link GrpcFailure} is INTERNAL. */
+  /** Ends the call with an error. Any cause but a {@link GrpcFailure} becomes INTERNAL. */
   fail(cause: unknown): void {
     if (this.#hasEnded) return;
     const { code, message, trailers } = sentFor(cause);
@@ -200,7 +200,7 @@ export class ServerCall extends Timed implements StreamListener {
     this.#stream.sendFields(encodeFields(fields), true);
   }
 
-  /** Ends as UNIMPLEMENTED: the caller and we do not mean the same method. */
+  /** Ends the call as UNIMPLEMENTED, for a request that does not fit this method. */
   refuse(message: string): void {
     this.fail(new GrpcFailure(status.UNIMPLEMENTED, "UNIMPLEMENTED", message));
   }
@@ -210,20 +210,20 @@ export class ServerCall extends Timed implements StreamListener {
     this.#stream.setServed(isServed);
   }
 
-  /** Lets the caller send no more than about a megabyte from now on. */
+  /** Applies backpressure: the caller can send only about one more megabyte. */
   hold(): void {
     this.#isHeld = true;
     this.#stream.hold();
   }
 
-  /** Takes {@link ServerCall.hold} back. */
+  /** Ends the backpressure of {@link ServerCall.hold}. */
   release(): void {
     this.#isHeld = false;
     if (this.#later === undefined) this.#stream.release();
     this.#account(0);
   }
 
-  /** For the stream. */
+  /** Called by the stream with each piece of the request body. */
   data(bytes: Uint8Array): void {
     if (this.#hasEnded) return;
     const isWhole = this.#stream.remoteEnded;
@@ -233,7 +233,7 @@ export class ServerCall extends Timed implements StreamListener {
     if (!isWhole || this.#later !== undefined) this.#account(bytes.length);
   }
 
-  /** For the stream. */
+  /** Called by the stream when the request is complete. */
   end(): void {
     this.#hasAll = true;
     if (this.#hasEnded || this.#later !== undefined) return;
@@ -242,24 +242,24 @@ export class ServerCall extends Timed implements StreamListener {
     else this.fail(new GrpcFailure(status.INTERNAL, "INTERNAL", "the stream ended in a message"));
   }
 
-  /** For the stream. */
+  /** Called by the stream when it is reset or its connection is lost. */
   gone(): void {
     if (this.#hasEnded) return;
     this.#note(status.CANCELLED);
     this.#listener?.gone?.();
   }
 
-  /** For the stream. */
+  /** Called by the stream when its connection begins to close. */
   closing(): void {
     if (!this.#hasEnded) this.#listener?.closing?.();
   }
 
-  /** For the stream. */
+  /** Called by the stream when its buffered output has been sent. */
   drained(): void {
     if (!this.#hasEnded) this.#listener?.drained?.();
   }
 
-  /** For the deadlines. */
+  /** Called by the deadline timer when the call's time is up. */
   expire(): void {
     const text = "no answer in time";
     this.#abort(new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text));
@@ -298,7 +298,7 @@ export class ServerCall extends Timed implements StreamListener {
     if (result.kind === "compressed" && !this.#hasEnded) this.#inflate(result.compressed);
   }
 
-  /** Tells the message when it is inflated, and then what has come after it. */
+  /** Inflates the message and delivers it, followed by the input that arrived meanwhile. */
   #inflate(bytes: Buffer): void {
     const later = new Gathering();
     this.#later = later;

@@ -1,13 +1,13 @@
-// What callers make of an answer: one message, or an iterable of many.
+// Adapts a call's response for callers: as a single message, or as an async iterable.
 import type { CallEnd } from "./call-end.ts";
 import type { AnswerListener, ClientCall } from "./client-call.ts";
 import { failureOf } from "./failure.ts";
 import { status } from "./status.ts";
 
-/** Told the end of a call with the last message of its answer; undefined = there was none. */
+/** Called at the end of a unary call with its last message; undefined if there was none. */
 export type UnaryDone = (end: CallEnd, message: Buffer | undefined) => void;
 
-/** Hears an answer of one message. */
+/** Collects the response of a unary call. */
 export class UnaryAnswer implements AnswerListener {
   readonly #done: UnaryDone;
   #message: Buffer | undefined;
@@ -42,8 +42,8 @@ export class StreamAnswer implements AnswerListener {
   }
 
   /**
-   * Every message in order; after the last one throws a {@link GrpcFailure} if the call did not end
-   * well. The server is about a megabyte ahead at most. Leaving the loop early cancels the call.
+   * Yields every message in order, then throws a {@link GrpcFailure} if the status is not OK. The
+   * server is at most about a megabyte ahead. Leaving the loop early cancels the call.
    */
   async *take(call: ClientCall): AsyncGenerator<Buffer, void, undefined> {
     try {

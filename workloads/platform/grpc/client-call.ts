@@ -10,36 +10,36 @@ import { MessageReader } from "./message-reader.ts";
 import { decodeGrpcMessage } from "./wire.ts";
 import { parseStatus, status } from "./status.ts";
 
-/** Hears the answer to one call. Must not throw. */
+/** Receives the response to one call. Its methods must not throw. */
 export interface AnswerListener {
   message(bytes: Buffer): void;
-  /** Once, and nothing after it. */
+  /** Called exactly once, as the last event of the call. */
   ended(end: CallEnd): void;
-  /** The server has taken everything that had to wait. */
+  /** Called when all buffered output has been sent to the server. */
   drained?(): void;
-  /** The connection is closing; a call that would go on for long should end. */
+  /** Called when the connection is closing. A long-running call should end. */
   closing?(): void;
 }
 
 /** The connection of a call. */
 export interface CallHost {
-  /** Whether anything can have reached the other side. */
+  /** Whether the connection was established, so that data may have reached the server. */
   readonly isConnected: boolean;
   /** Why there is no answer, if the connection is gone. */
   readonly problem: string;
-  /** One of its calls has ended; before the call's listener hears of it. */
+  /** Called when one of the connection's calls ends, before the call's listener is. */
   ended?(): void;
 }
 
-/** A few bytes can become as many. */
+/** Maximum size of an inflated message, since a few compressed bytes can expand enormously. */
 const INFLATED_BYTES_MAX = 64 * 1024 * 1024;
 
 /**
- * gRPC calls as a client has them, each on one HTTP/2 stream (gRPC over HTTP2): the
- * messages that come back, and how it ended. Those that were compressed are inflated here.
+ * The client side of one gRPC call, on one HTTP/2 stream (gRPC over HTTP2). It reports the response
+ * messages and the final status, and inflates compressed messages.
  */
 export class ClientCall extends Timed implements StreamListener {
-  /** undefined until the call has left. */
+  /** The call's stream; undefined until the request is sent. */
   stream: Stream | undefined;
   readonly endsAtMs: number;
   readonly #host: CallHost;
@@ -47,15 +47,15 @@ export class ClientCall extends Timed implements StreamListener {
   readonly #reader = new MessageReader(Number.POSITIVE_INFINITY);
   #httpStatus: number | undefined;
   #encoding: string | undefined;
-  /** What has come since a compressed message that is being inflated; undefined = there is none. */
+  /** Input buffered while a compressed message is inflated; undefined at other times. */
   #later: Gathering | undefined;
-  /** The server has said everything. */
+  /** Set when the server has sent the whole response. */
   #hasAll = false;
   #trailers: FieldList | undefined;
   #hasEnded = false;
   #forgetSignal: (() => void) | undefined;
 
-  /** `timeoutMs`: until DEADLINE_EXCEEDED; undefined = never. */
+  /** After `timeoutMs` the call fails with DEADLINE_EXCEEDED. Undefined means no timeout. */
   constructor(host: CallHost, listener: AnswerListener, timeoutMs?: number) {
     super();
     this.#host = host;
@@ -73,7 +73,7 @@ export class ClientCall extends Timed implements StreamListener {
     this.#giveUp(status.CANCELLED, "the call was cancelled");
   }
 
-  /** Cancels the call when that is aborted, or has been. */
+  /** Cancels the call when the signal is aborted, or at once if it already is. */
   cancelBy(signal: AbortSignal): void {
     if (signal.aborted) this.cancel();
     if (this.#hasEnded) return;
@@ -82,12 +82,12 @@ export class ClientCall extends Timed implements StreamListener {
     this.#forgetSignal = () => signal.removeEventListener("abort", cancel);
   }
 
-  /** For the deadlines. */
+  /** Called by the deadline timer when the call's time is up. */
   expire(): void {
     this.#giveUp(status.DEADLINE_EXCEEDED, "there was no answer in time");
   }
 
-  /** For the stream. */
+  /** Called by the stream with the response headers or the trailers. */
   fields(fields: FieldList): void {
     if (this.#httpStatus === undefined) {
       this.#httpStatus = Number(fieldOf(fields, ":status"));
@@ -96,7 +96,7 @@ export class ClientCall extends Timed implements StreamListener {
     if (fieldOf(fields, "grpc-status") !== undefined) this.#trailers = fields;
   }
 
-  /** For the stream. */
+  /** Called by the stream with each piece of the response body. */
   data(bytes: Uint8Array): void {
     if (this.#later !== undefined) {
       this.#later.add(bytes, Number.POSITIVE_INFINITY);
@@ -113,7 +113,7 @@ export class ClientCall extends Timed implements StreamListener {
     if (result.kind === "compressed" && !this.#hasEnded) this.#inflate(result.compressed);
   }
 
-  /** For the stream. */
+  /** Called by the stream when the response is complete. */
   end(): void {
     this.#hasAll = true;
     if (this.#later !== undefined) return;
@@ -126,7 +126,7 @@ export class ClientCall extends Timed implements StreamListener {
     }
   }
 
-  /** For the stream: it was reset, or is gone with its connection. */
+  /** Called by the stream when it is reset or its connection is lost. */
   gone(code: number | undefined): void {
     if (code !== undefined) {
       this.#endWithoutStatus(code);
@@ -137,17 +137,17 @@ export class ClientCall extends Timed implements StreamListener {
     this.#end({ code: status.UNAVAILABLE, message, trailers: undefined, maybeSent });
   }
 
-  /** For the stream. */
+  /** Called by the stream when its buffered output has been sent. */
   drained(): void {
     this.#listener.drained?.();
   }
 
-  /** For the stream. */
+  /** Called by the stream when its connection begins to close. */
   closing(): void {
     this.#listener.closing?.();
   }
 
-  /** Tells the message when it is inflated, and then what has come after it. */
+  /** Inflates the message and delivers it, followed by the input that arrived meanwhile. */
   #inflate(bytes: Buffer): void {
     const later = new Gathering();
     this.#later = later;
@@ -189,7 +189,7 @@ export class ClientCall extends Timed implements StreamListener {
     }
   }
 
-  /** The first end counts. */
+  /** Ends the call. Only the first end is reported. */
   #end(end: CallEnd): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
@@ -212,7 +212,7 @@ const CODE_OF_HTTP: ReadonlyMap<number, status> = new Map([
   [504, status.UNAVAILABLE],
 ]);
 
-/** gRPC over HTTP2, "Errors"; any other is INTERNAL. */
+/** Maps HTTP/2 reset codes as in gRPC over HTTP2, "Errors". Any other becomes INTERNAL. */
 const CODE_OF_RESET: ReadonlyMap<number, status> = new Map<number, status>([
   [Http2Code.refusedStream, status.UNAVAILABLE],
   [Http2Code.cancel, status.CANCELLED],

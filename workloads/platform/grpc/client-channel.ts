@@ -4,15 +4,15 @@ import { ClientCall } from "./client-call.ts";
 import type { ClientRequest } from "./client-connection.ts";
 import { ClientConnection } from "./client-connection.ts";
 
-/** From one attempt to the next, twice as long each time. */
+/** The first delay between connection attempts. It doubles after each failure. */
 const RETRY_MS = 100;
 const RETRY_MS_MAX = 1_000;
 
 const CLOSED = { isConnected: false, problem: "the client is closed" };
 
 /**
- * Calls of one server over one connection, which is made with the first call and again after a
- * loss, to where the name points by then. While the server cannot be reached, calls fail at once.
+ * Calls one server over one connection. The first call opens it, and after a loss it is reopened
+ * with a fresh lookup of the name. While the server cannot be reached, calls fail at once.
  */
 export class ClientChannel {
   readonly #target: DialTarget;
@@ -39,7 +39,7 @@ export class ClientChannel {
     this.#connection?.destroy();
   }
 
-  /** While it is too early for another attempt, that is the last one: it says why it has failed. */
+  /** The connection to use. During the backoff it is the failed one, so calls get its error. */
   #usable(): ClientConnection {
     const last = this.#connection;
     if (last?.isOpen === true) return last;

@@ -16,10 +16,10 @@ import { status, statusName } from "./status.ts";
 
 const GRPC = [":status", "200", "content-type", "application/grpc"];
 
-/** What the server does when it is called; it may listen to the rest. */
+/** The server's handler of a call. It may return a listener for the rest of the request. */
 type Serve = (stream: Stream, fields: FieldList) => Partial<StreamListener> | void;
 
-// Servers that are not ours are called in test/conformance.
+// Foreign servers are tested in test/conformance.
 let server: Http2Transport;
 let serve: Serve;
 let connection: ClientConnection;
@@ -196,7 +196,7 @@ describe("ClientConnection", () => {
     expect(connection.isOpen).toBe(false);
   });
 
-  it("hands back what waits when the server has said that it ends", async () => {
+  it("fails queued calls as unsent when the server announces its shutdown", async () => {
     serve = () => server.connection.close();
     const calls = Array.from({ length: 101 }, () => call());
     while (connection.isOpen) await new Promise((resolve) => setImmediate(resolve));

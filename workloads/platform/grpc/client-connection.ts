@@ -27,7 +27,7 @@ export interface ClientRequest {
 const CONNECT_MS = 20_000;
 /** A `grpc-timeout` has at most eight digits. */
 const TIMEOUT_MS_MAX = 99_999_999;
-/** Fields whose values do not come again. */
+/** Headers whose values rarely repeat, and so are not worth indexing. */
 const VOLATILE: ReadonlySet<string> = new Set([
   "grpc-timeout",
   "traceparent",
@@ -45,16 +45,16 @@ interface Waiting {
 }
 
 /**
- * One HTTP/2 connection for gRPC calls of one message, which is encoded already, on our own HTTP/2:
- * grpc-js takes several times the time and the memory for the same call
- * (`docs/design/protocols.md`). It never connects again: its user opens another one.
+ * One HTTP/2 connection for gRPC calls with a single, already encoded request message. It uses our
+ * own HTTP/2, because grpc-js takes several times the time and memory for the same call
+ * (`docs/design/protocols.md`). It never reconnects: its user opens another one.
  */
 export class ClientConnection implements CallHost {
   readonly #transport: Http2Transport;
   readonly #authority: string;
   readonly #scheme: "http" | "https";
   readonly #encoder = new HpackEncoder({ volatile: VOLATILE });
-  /** Calls for which the server has no room. */
+  /** Calls that wait because the server's limit of concurrent streams is reached. */
   readonly #waiting: Waiting[] = [];
   #inflight = 0;
   #isStarting = false;
@@ -63,10 +63,7 @@ export class ClientConnection implements CallHost {
   #isClosed = false;
   #isLate = false;
 
-  /**
-   * `socket`: in place of a connection to the target, which is given up when it takes longer than
-   * `connectMs`.
-   */
+  /** Connects to the target, giving up after `connectMs`, or uses `socket` if that is given. */
   constructor(target: DialTarget, socket?: Duplex, connectMs = CONNECT_MS) {
     this.#authority = target.address;
     this.#scheme = target.tls === undefined ? "http" : "https";
@@ -87,7 +84,7 @@ export class ClientConnection implements CallHost {
     return this.#inflight;
   }
 
-  /** False once it was closed from either side, and while the server owes a sign of life. */
+  /** False once either side has closed the connection, and while a liveness check is overdue. */
   get isOpen(): boolean {
     return !this.#isClosed && this.#transport.connection.isOpen && !this.#transport.isDoubtful;
   }
@@ -102,12 +99,12 @@ export class ClientConnection implements CallHost {
     return this.#transport.problem ?? "the connection was closed";
   }
 
-  /** Whether anything can have reached the other side. */
+  /** Whether the connection was established, so that data may have reached the server. */
   get isConnected(): boolean {
     return this.#isConnected;
   }
 
-  /** Whether it was given up because it could not be made in time: another one may be. */
+  /** Whether connecting timed out, in which case another attempt may succeed. */
   get isLate(): boolean {
     return this.#isLate;
   }
@@ -123,19 +120,19 @@ export class ClientConnection implements CallHost {
     return call;
   }
 
-  /** For its calls. */
+  /** Called by each of the connection's calls when it ends. */
   ended(): void {
     this.#inflight -= 1;
     this.#next();
   }
 
-  /** Takes no more calls, and goes when those in flight have ended. */
+  /** Accepts no more calls, and closes when those in flight have ended. */
   close(): void {
     this.#isClosed = true;
     this.#next();
   }
 
-  /** Calls in flight fail. */
+  /** Closes the connection at once. Calls in flight fail. */
   destroy(): void {
     this.#isClosed = true;
     this.#transport.destroy();
@@ -153,9 +150,9 @@ export class ClientConnection implements CallHost {
     return socket.unref();
   }
 
-  /** Starts what waits, as far as the server has room. */
+  /** Starts waiting calls, up to the server's limit of concurrent streams. */
   #next(): void {
-    // Each call that ends here comes by here again: thousands inside each other are too many.
+    // A call that ends here re-enters this method. Thousands of them would overflow the stack.
     if (this.#isStarting) return;
     this.#isStarting = true;
     const { connection } = this.#transport;

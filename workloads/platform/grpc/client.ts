@@ -13,7 +13,7 @@ import { methodPath } from "./definition.ts";
 import { failureOf, GrpcFailure } from "./failure.ts";
 import { status } from "./status.ts";
 
-/** One call. */
+/** The options of one call. */
 export interface ClientCallOptions {
   /** Milliseconds until DEADLINE_EXCEEDED. */
   readonly timeoutMs: number;
@@ -34,8 +34,8 @@ type Streaming<M extends DescMethod> = (
 ) => AsyncIterable<MessageShape<M["output"]>>;
 
 /**
- * One function per unary or server-streaming rpc; they take a message or its fields and throw
- * {@link GrpcFailure} only. Nothing is sent twice.
+ * One function per unary or server-streaming rpc. Each takes a message or its fields, throws only
+ * {@link GrpcFailure}, and never retries.
  */
 export type GrpcClient<S extends DescService> = {
   readonly [K in keyof S["method"]]: S["method"][K] extends { readonly methodKind: "unary" }
@@ -48,7 +48,7 @@ export type GrpcClient<S extends DescService> = {
   close(): void;
 };
 
-/** A client of the server there; see {@link ClientChannel} for its connection. */
+/** Creates a client for the server at `target`; see {@link ClientChannel} for its connection. */
 export function createGrpcClient<S extends DescService>(
   service: S,
   target: DialTarget,

@@ -14,7 +14,7 @@ export function methodPath(method: DescMethod): string {
   return `/${method.parent.typeName}/${method.name}`;
 }
 
-/** For serializers of bytes that pass through. */
+/** The identity function, used as the serializer of messages that are already bytes. */
 export function same(bytes: Buffer): Buffer {
   return bytes;
 }

@@ -13,11 +13,11 @@ export const RIGHT_PARTITION_TRAILER = "oaas-right-partition";
 /** Trailer with the generation that a failure speaks of. */
 export const GENERATION_TRAILER = "oaas-generation";
 
-/** What goes with a failed call besides code and text. */
+/** The details of a failed call in addition to its code and message. */
 export interface FailureFields {
   readonly rightPartition?: number;
   readonly generation?: bigint;
-  /** With NOT_LEADER. Goes over links only: other callers are handed on. */
+  /** The leader, with NOT_LEADER. Sent only over links; calls of other clients are forwarded. */
   readonly leader?: { readonly member: bigint; readonly address: string } | undefined;
   readonly cause?: unknown;
 }
@@ -46,11 +46,11 @@ export class GrpcFailure extends PlatformError {
   }
 }
 
-/** What a server sends for anything that was thrown; not a {@link GrpcFailure} = INTERNAL. */
+/** The status that a server sends for a thrown value: INTERNAL unless it is a GrpcFailure. */
 export function sentFor(cause: unknown): {
   readonly code: status;
   readonly message: string;
-  /** Names and values in turn. */
+  /** Alternating names and values. */
   readonly trailers: readonly string[];
 } {
   if (!(cause instanceof GrpcFailure)) {
@@ -66,7 +66,7 @@ export function sentFor(cause: unknown): {
   return { code: cause.status, message: cause.message, trailers };
 }
 
-/** What a client throws for a call that did not end well. */
+/** The error that a client throws for a call whose status is not OK. */
 export function failureOf({ code, message, trailers = [] }: CallEnd): GrpcFailure {
   const right = fieldOf(trailers, RIGHT_PARTITION_TRAILER);
   const generation = fieldOf(trailers, GENERATION_TRAILER);

@@ -14,7 +14,7 @@ import { status } from "./status.ts";
 
 const WATCH_MS = 1000;
 
-/** What is served, and whether it is ready; asked at every check. */
+/** The served services, and a readiness test that is called at every check. */
 export interface HealthServiceOptions {
   /** Full names of services; the empty name (the whole server) is always known. */
   readonly services: readonly string[];

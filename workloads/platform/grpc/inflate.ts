@@ -5,7 +5,7 @@ import { gunzip, inflate } from "node:zlib";
 import { GrpcFailure } from "./failure.ts";
 import { status } from "./status.ts";
 
-/** What a server takes, for `grpc-accept-encoding`. */
+/** The encodings that a server accepts, for `grpc-accept-encoding`. */
 export const ACCEPTED_ENCODINGS = "identity,deflate,gzip";
 
 const INFLATERS: ReadonlyMap<string, typeof gunzip> = new Map([
@@ -13,26 +13,26 @@ const INFLATERS: ReadonlyMap<string, typeof gunzip> = new Map([
   ["gzip", gunzip],
 ]);
 
-/** Each is a turn of the event loop: with zlib's own 16 KiB large messages take longer. */
+/** Each piece costs a turn of the event loop, so zlib's default of 16 KiB slows large messages. */
 const PIECE_BYTES = 256 * 1024;
 
-/** Ends when all that was asked for is done. */
+/** Resolves when all queued inflations are done. */
 let last: Promise<void> = Promise.resolve();
 
 /** A compressed message. */
 export interface CompressedMessage {
   readonly bytes: Buffer;
-  /** Of `grpc-encoding`; undefined = the call has none. */
+  /** The value of `grpc-encoding`; undefined if the call has none. */
   readonly encoding: string | undefined;
-  /** Of what it becomes. */
+  /** The maximum size of the inflated message. */
   readonly bytesMax: number;
-  /** Asked when its turn has come. */
+  /** Checked when the message's turn comes. If it returns false, the message is skipped. */
   readonly isWanted: () => boolean;
 }
 
 /**
- * Tells `done` what the message was, or why that cannot be said, unless it is not wanted any more.
- * One at a time in this process: a few bytes can become as many as a message may have.
+ * Inflates a message and passes the result or the failure to `done`, unless it is no longer wanted.
+ * The process inflates one at a time, because a few bytes can expand to the size limit.
  */
 export function inflateInTurn(
   message: CompressedMessage,
@@ -59,7 +59,7 @@ function start(
   if (inflater !== undefined) {
     inflater(bytes, { maxOutputLength: bytesMax, chunkSize: PIECE_BYTES }, (error, inflated) => {
       if (error !== null) done(failureOf(error));
-      // A small one would keep the memory of a whole piece.
+      // Copy a small result, which would otherwise keep a whole piece of memory alive.
       else done(inflated.length < PIECE_BYTES ? Buffer.from(inflated) : inflated);
     });
   } else if (encoding === "identity") {

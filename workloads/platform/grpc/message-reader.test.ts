@@ -28,7 +28,7 @@ describe("MessageReader", () => {
     );
   });
 
-  it("rejects a message over the limit before its bytes arrive, and a flag that means nothing", () => {
+  it("rejects a message over the limit before its bytes arrive, and an unknown flag", () => {
     const reject = (...bytes: number[]) => new MessageReader(10).push(Buffer.from(bytes));
     expect(reject(0, 0, 0, 0, 11)).toEqual({ kind: "reject", reason: "too-large" });
     expect(reject(1, 0, 0, 0, 11)).toEqual({ kind: "reject", reason: "too-large" });

@@ -5,10 +5,10 @@ import { Gathering } from "../bytes/index.ts";
 /** Bytes in front of each message. */
 export const MESSAGE_PREFIX_BYTES = 5;
 
-/** What a {@link MessageReader} answers; after a reject it must not be used again. */
+/** The result of a {@link MessageReader}. After a reject, the reader must not be used again. */
 export type MessageResult =
   | { readonly kind: "messages"; readonly messages: readonly Buffer[] }
-  /** One more is compressed. What has come after it is answered by the next push. */
+  /** A compressed message follows `messages`. The next push returns the input after it. */
   | {
       readonly kind: "compressed";
       readonly messages: readonly Buffer[];
@@ -24,29 +24,29 @@ const COMPRESSED = 1;
  */
 export class MessageReader {
   readonly #messageBytesMax: number;
-  /** Of the prefix of the message that has begun. */
+  /** How many bytes of the current message's prefix have been read. */
   #prefixBytes = 0;
   #flag = 0;
   #length = 0;
   readonly #message = new Gathering();
-  /** What has come behind a compressed message. */
+  /** The input that arrived after a compressed message. */
   #rest: Buffer | undefined;
 
   constructor(messageBytesMax: number) {
     this.#messageBytesMax = messageBytesMax;
   }
 
-  /** Bytes that are no whole message yet. */
+  /** The number of buffered bytes that do not form a whole message yet. */
   get pendingBytes(): number {
     return this.#prefixBytes + this.#message.size + (this.#rest?.length ?? 0);
   }
 
-  /** The memory that is kept alive for them. */
+  /** The memory that the buffered bytes keep alive. */
   get heldBytes(): number {
     return this.#message.heldBytes + (this.#rest?.buffer.byteLength ?? 0);
   }
 
-  /** Frees that memory. The reader must not be used again. */
+  /** Frees the buffered bytes. The reader must not be used again. */
   drop(): void {
     if (this.#message.size > 0) this.#message.take();
     this.#rest = undefined;
@@ -76,7 +76,7 @@ export class MessageReader {
     return { kind: "messages", messages };
   }
 
-  /** Reads what the prefix lacks; answers where it stopped. */
+  /** Reads the missing bytes of the prefix, and returns the offset after them. */
   #readPrefix(bytes: Buffer, start: number): number {
     let at = start;
     while (this.#prefixBytes < MESSAGE_PREFIX_BYTES && at < bytes.length) {

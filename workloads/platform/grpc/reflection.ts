@@ -20,7 +20,7 @@ type Answer = NonNullable<
   MessageInitShape<typeof ServerReflectionResponseSchema>["messageResponse"]
 >;
 
-/** Adds both versions of the service, telling of these files. */
+/** Adds both versions of the reflection service, which describe these files. */
 export function addReflection(services: GrpcServices, files: readonly DescFile[]): void {
   const catalog = new Catalog(files);
   const path = methodPath(ServerReflection.method.serverReflectionInfo);

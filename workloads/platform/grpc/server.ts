@@ -54,7 +54,7 @@ export interface GrpcServer {
 /** Default of {@link GrpcServerOptions.maxMessageBytes}. */
 export const GRPC_MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** As many as our own callers have in flight to one address. */
+/** Matches the number of calls that our own clients have in flight to one address. */
 const CALLS_PER_CONNECTION_MAX = 4096;
 /** A client that has not completed the handshake by then is disconnected. */
 const HANDSHAKE_MS = 10_000;
@@ -121,7 +121,7 @@ function socketsOf(server: Server): ReadonlySet<Socket> {
   return sockets;
 }
 
-/** Serves a stream whose request may be something else than gRPC. */
+/** Serves a stream, and refuses it if its request is not gRPC. */
 function serveCall(
   stream: Stream,
   fields: FieldList,
@@ -151,7 +151,7 @@ function listener({ tls }: GrpcServerOptions, serve: OnSocket): Server {
     },
   );
   const forget = folder.onRenewed(() => server.setSecureContext(contextOf(folder)));
-  // A client that is not let in is the client's trouble; its side says why.
+  // A failed handshake is not logged here, because the client reports the reason.
   server.on("tlsClientError", (_error, socket) => socket.destroy());
   const outer = tls.allowsPlaintext === true ? eitherServer(server, serve) : server;
   outer.on("close", forget);
@@ -189,7 +189,7 @@ function contextOf(folder: TlsFolder) {
 
 function bind(server: Server, listen: GrpcServerOptions["listen"]): Promise<number> {
   return new Promise((resolve, reject) => {
-    // It stays: one connection that cannot be accepted is no reason to end.
+    // The listener stays installed, so that a failed accept does not end the process.
     server.on("error", reject);
     server.listen(
       "path" in listen ? listen : { port: listen.port, host: hostToBind(listen.host) },

@@ -1,5 +1,5 @@
-// Codes of gRPC by the names that callers see. grpc-js has the same, but
-// no workload needs the rest of it.
+// The gRPC status codes by name. grpc-js has the same table, but no workload needs the rest of that
+// library.
 import { GrpcCode } from "#api/workload/reasons.ts";
 
 /** A code by its name. */
@@ -23,19 +23,19 @@ export const status = {
   UNAUTHENTICATED: GrpcCode.unauthenticated,
 } as const;
 
-/** One of the codes. */
+/** A gRPC status code. */
 export type status = (typeof status)[keyof typeof status];
 
 const NAMES: ReadonlyMap<number, string> = new Map(
   Object.entries(status).map(([name, code]) => [code, name]),
 );
 
-/** The code that a peer has said; what is none is UNKNOWN. */
+/** Validates a code that a peer has sent. An undefined code becomes UNKNOWN. */
 export function parseStatus(code: number): status {
   return NAMES.has(code) ? (code as status) : status.UNKNOWN;
 }
 
-/** Its name; UNKNOWN for what is no code. */
+/** The name of a status code; UNKNOWN for an undefined code. */
 export function statusName(code: number): string {
   return NAMES.get(code) ?? "UNKNOWN";
 }

@@ -10,9 +10,9 @@ import { GrpcFailure } from "./failure.ts";
 import { unaryMethod } from "./unary.ts";
 import { status } from "./status.ts";
 
-/** What a handler knows about its call besides the request. */
+/** The metadata of a call that its handler receives with the request. */
 export interface ServerContext {
-  /** When the caller gives up, milliseconds since the epoch; Infinity = never. */
+  /** The caller's deadline in milliseconds since the epoch; Infinity if it has none. */
   readonly deadlineAtMs: number;
   /** Aborted when the caller cancels or its deadline passes. */
   readonly signal: AbortSignal;
@@ -52,7 +52,7 @@ export function addService<S extends DescService>(
   trailers?: readonly string[],
 ): void {
   for (const method of service.methods) {
-    // The mapped type says what each one is; the loop over descriptors cannot.
+    // The mapped type gives each handler's type, but a loop over descriptors loses it.
     const handler = handlers[method.localName as keyof ServiceHandlers<S>] as unknown;
     switch (method.methodKind) {
       case "unary":
@@ -74,7 +74,7 @@ export function addService<S extends DescService>(
   }
 }
 
-/** What ends calls that a closing server does not finish. */
+/** The failure for calls that a closing server does not finish. */
 export function shuttingDown(): GrpcFailure {
   return new GrpcFailure(status.UNAVAILABLE, "SHUTTING_DOWN", "the server is shutting down");
 }
@@ -141,7 +141,7 @@ function unary(
 
 type Message = MessageShape<DescMethod["input"]>;
 
-/** What a handler throws before it returns a promise ends its call, too, and not the process. */
+/** Runs a handler, so that even a synchronous throw ends only its call and not the process. */
 function answerOf(
   handler: UnaryHandler<DescMethod>,
   request: Message,
@@ -164,7 +164,7 @@ function requestOf(method: DescMethod, bytes: Buffer, call: ServerCall): Message
   }
 }
 
-/** More than that waits for the caller before the handler goes on. */
+/** A streaming handler is paused while more than this many bytes are unsent. */
 const UNSENT_BYTES_MAX = 256 * 1024;
 
 function streaming(method: DescMethod, handler: ServerStreamHandler<DescMethod>): GrpcMethod {
