@@ -1,12 +1,12 @@
-// What a peer may make us do for nothing. Each of these costs it a few bytes and us much more.
+// Limits on frames that cost a peer a few bytes to send and cost us much more to process.
 
-/** Answers to PING, SETTINGS and the like behind a peer that does not read. */
+/** Maximum queued replies to PING, SETTINGS and the like for a peer that does not read. */
 const UNREAD_ANSWERS_MAX = 10_000;
-/** Streams that a client may open and waste at once, and how many more a second. */
+/** The burst of streams that a client may open and abort, and the sustained rate per second. */
 const WASTED_STREAMS_MAX = 1000;
 const WASTED_STREAMS_PER_SECOND = 100;
 
-/** Counts for one connection. */
+/** The abuse counters of one connection. */
 export class AbuseLimits {
   readonly #nowMs: () => number;
   #unreadAnswers = 0;
@@ -18,7 +18,7 @@ export class AbuseLimits {
     this.#countedAtMs = nowMs();
   }
 
-  /** The peer reads, or has just stopped to. */
+  /** Resets the count of unread replies, when congestion begins or ends. */
   startAnew(): void {
     this.#unreadAnswers = 0;
   }

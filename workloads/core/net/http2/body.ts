@@ -1,5 +1,5 @@
-// What a HEADERS or DATA frame carries beside its padding, and whether a message is as long as it
-// says (RFC 9113, 6.1, 6.2, 8.1.1).
+// Extracts the content of HEADERS and DATA frames, and checks a message's `content-length` (RFC
+// 9113, 6.1, 6.2, 8.1.1).
 import { uint32 } from "./frame-reader.ts";
 import type { FieldList } from "./hpack/index.ts";
 import { Flag, INT31_MAX } from "./protocol.ts";
@@ -25,7 +25,7 @@ export function blockOf(flags: number, id: number, payload: Uint8Array): Uint8Ar
     : bytes.subarray(PRIORITY_BYTES);
 }
 
-/** Notes what `content-length` promises; false = that is no number, or two of them. */
+/** Records the `content-length`. Returns false if it is not a number or has two values. */
 export function expectLength(stream: Stream, fields: FieldList): boolean {
   for (let at = 0; at < fields.length; at += 2) {
     if (fields[at] !== "content-length") continue;
@@ -37,7 +37,7 @@ export function expectLength(stream: Stream, fields: FieldList): boolean {
   return true;
 }
 
-/** Whether more came than was promised, or less by the end. */
+/** Whether the body exceeds its `content-length`, or has ended short of it. */
 export function isLengthWrong({ missingBytes }: Stream, isEnd: boolean): boolean {
   if (missingBytes === undefined) return false;
   return missingBytes < 0 || (isEnd && missingBytes > 0);

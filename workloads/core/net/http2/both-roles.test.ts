@@ -1,5 +1,5 @@
-// A client and a server of ours, with the bytes between them cut anywhere and late: every request is
-// echoed as it was, in any mix of sizes, holds and congestion.
+// Connects our client and our server through a wire that splits and delays bytes at random. Every
+// request must be echoed unchanged, in any mix of sizes, holds and congestion.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -21,7 +21,7 @@ interface Request {
 
 interface World {
   readonly requests: readonly Request[];
-  /** Bytes that go over at once, and which side may, again and again. */
+  /** A repeating pattern of how many bytes are delivered at once, and in which direction. */
   readonly cuts: readonly number[];
   /** When a side is congested, or the server holds a stream: every so many steps. */
   readonly trouble: number;
@@ -47,7 +47,7 @@ const worlds: fc.Arbitrary<World> = fc.record({
 class Wire {
   #bytes: Uint8Array = new Uint8Array(0);
 
-  /** Takes what `from` says, and hands `to` the next `count` bytes; false = there are none. */
+  /** Collects the output of `from` and delivers `count` bytes to `to`. False if there are none. */
   step(from: Connection, to: Connection, count: number): boolean {
     const more = from.take();
     if (more.length > 0) this.#bytes = concat([this.#bytes, ...more]);
@@ -83,7 +83,7 @@ class Echo implements StreamListener {
   }
 }
 
-/** What a client has heard of a call. */
+/** Records the response that a client has received. */
 class Heard implements StreamListener {
   bytes = 0;
   sum = 0;

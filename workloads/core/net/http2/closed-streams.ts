@@ -1,10 +1,10 @@
-/** Kept longer, since only streams that were cut short are here. */
+/** Reset streams are remembered longer than those that ended normally. */
 const RESET_KEPT = 256;
 const ENDED_KEPT = 64;
 
 /**
- * The streams that closed last. Frames may still be on their way to those that we reset, and are
- * ignored; any others are a mistake of the peer (RFC 9113, 5.1).
+ * Remembers recently closed streams. Frames for a stream that we reset may still be in flight and
+ * are ignored; frames for other closed streams are an error of the peer (RFC 9113, 5.1).
  */
 export class ClosedStreams {
   readonly #reset = new Int32Array(RESET_KEPT);
@@ -12,7 +12,7 @@ export class ClosedStreams {
   #nextReset = 0;
   #nextEnded = 0;
 
-  /** `isCut`: we reset it, and the peer had not said everything. */
+  /** Records a closed stream. `isCut` means that we reset it before the peer had finished. */
   add(id: number, isCut: boolean): void {
     if (isCut) {
       this.#reset[this.#nextReset] = id;
@@ -23,7 +23,7 @@ export class ClosedStreams {
     }
   }
 
-  /** How a stream closed; undefined = it never opened, or long ago. */
+  /** How a stream closed; undefined if it was never opened or is no longer remembered. */
   howEnded(id: number): "reset" | "ended" | undefined {
     if (this.#reset.includes(id)) return "reset";
     return this.#ended.includes(id) ? "ended" : undefined;

@@ -24,7 +24,7 @@ const ping = frame(FrameType.ping, Flag.none, 0, [0, 0, 0, 0, 0, 0, 0, 7]);
 const heardClosing = frame(FrameType.ping, Flag.ack, 0, [0, 0, 0, 0, 0, 0, 0, 1]);
 
 describe("the opening (3.4)", () => {
-  it("of a server says what it takes at once", () => {
+  it("of a server announces its settings at once", () => {
     const server = new Subject("server", { windowBytes: 100_000 });
     expect(server.said()).toEqual(["SETTINGS", "WINDOW_UPDATE 0 34465"]);
     expect(server.receive(preface, settings())).toEqual(["SETTINGS ack"]);
@@ -53,8 +53,8 @@ describe("the opening (3.4)", () => {
   });
 });
 
-describe("the end", () => {
-  it("of a server that closes comes after what was on its way", () => {
+describe("closing a connection", () => {
+  it("as a server still serves the requests in flight", () => {
     const server = Subject.greeted("server");
     server.receive(request(1, "end"));
     server.connection.close();
@@ -70,7 +70,7 @@ describe("the end", () => {
     expect(server.heard).not.toContain("5 opened /");
   });
 
-  it("of a server that nobody uses comes when the client has heard of it", () => {
+  it("as an idle server ends it once the client has acknowledged", () => {
     const server = Subject.greeted("server");
     server.connection.close();
     expect(server.heard).toEqual([]);
@@ -78,7 +78,7 @@ describe("the end", () => {
     expect(server.heard).toEqual(["ended: well"]);
   });
 
-  it("of a client that closes comes after its last answer", () => {
+  it("as a client ends it after the last answer", () => {
     const client = Subject.greeted("client");
     client.open(GET).send(new Uint8Array(0), true);
     client.connection.close();
@@ -88,7 +88,7 @@ describe("the end", () => {
     expect(client.heard).toEqual(["1 closing", ...answer]);
   });
 
-  it("leaves a client what the server has looked at, and refuses the rest", () => {
+  it("keeps the client's streams that the server has processed, and refuses the rest", () => {
     const client = Subject.greeted("client");
     for (let count = 0; count < 3; count += 1) client.open(GET).send(new Uint8Array(0), true);
     client.receive(goaway(INT31_MAX));
@@ -100,7 +100,7 @@ describe("the end", () => {
     expect(client.heard.slice(5)).toEqual(["1 fields :status 200", "1 end", "ended: well"]);
   });
 
-  it("shows before anybody is refused, who might try again", () => {
+  it("is visible before any stream is refused, so that retries avoid it", () => {
     const client = Subject.greeted("client");
     const wasOpen: boolean[] = [];
     client.connection.open(GET, {
@@ -112,7 +112,7 @@ describe("the end", () => {
     expect(wasOpen).toEqual([false]);
   });
 
-  it("by loss is told to every stream that waits", () => {
+  it("by losing the transport is reported to every waiting stream", () => {
     const client = Subject.greeted("client");
     client.open(GET).send(new Uint8Array(0), true);
     client.open(GET);

@@ -25,17 +25,17 @@ import type { Stream, StreamListener } from "./stream.ts";
 import type { StreamLoad } from "./stream-load.ts";
 import { Streams } from "./streams.ts";
 
-/** The largest payload that we take. */
+/** The largest frame payload that we accept. */
 const FRAME_BYTES = 64 * 1024;
 /** RFC 9113, 6.5.2: the recommended minimum. */
 const STREAMS_AT_FIRST = 100;
-/** The PING whose answer shows that a client has heard of the end. */
+/** Marks the PING whose reply shows that a client has received the first GOAWAY. */
 const CLOSING_MARK = 1;
 
 /**
- * One HTTP/2 connection without I/O (RFC 9113), as server or client: bytes in, calls of listeners
- * and bytes out. What is said on streams is in streams.ts; this is what both sides say about the
- * connection itself, and how it ends.
+ * One HTTP/2 connection without I/O (RFC 9113), as server or client. It takes bytes, calls
+ * listeners and produces bytes. This file handles connection-level frames and shutdown; streams.ts
+ * handles the streams.
  */
 export class Connection {
   readonly #options: ConnectionOptions;
@@ -45,11 +45,11 @@ export class Connection {
   readonly #abuse: AbuseLimits;
   readonly #streams: Streams;
   readonly #blocks: FieldBlocks;
-  /** Bytes of the client's first words that have not come. */
+  /** Bytes of the client's connection preface that are still missing. */
   #prefaceLeft: number;
   #hasSettings = false;
   #framesOfStreams = 0;
-  /** "leaving" takes what is on its way, "last" only ends what is open. */
+  /** "leaving" still accepts streams that are in flight; "last" only finishes the open ones. */
   #state: "open" | "leaving" | "last" | "ended" = "open";
   #isCongested = false;
 
@@ -76,7 +76,7 @@ export class Connection {
     return this.#framesOfStreams;
   }
 
-  /** Data that waits for the peer, and what it has taken so far, in bytes. */
+  /** The bytes of data that wait for the peer, and the bytes sent so far. */
   get outgoing(): { readonly unsentBytes: number; readonly sentBytes: number } {
     return this.#streams.outgoing;
   }
@@ -86,7 +86,7 @@ export class Connection {
     return this.#streams.count;
   }
 
-  /** What the streams of a server's client hold. */
+  /** On a server, the count of served streams and the memory of the others. */
   get streamLoad(): Readonly<Pick<StreamLoad, "servedCount" | "unservedBytes">> {
     return this.#streams.load;
   }
@@ -102,17 +102,17 @@ export class Connection {
     return this.#state === "open" && this.#streams.hasIds;
   }
 
-  /** Streams that the peer takes at once; until it has said how many, what any peer should take. */
+  /** The peer's limit of concurrent streams, or the recommended minimum until its SETTINGS. */
   get streamsMax(): number {
     return this.#hasSettings ? this.#streams.peer.streamsMax : STREAMS_AT_FIRST;
   }
 
-  /** What the peer allows for the table of an encoder of fields. */
+  /** The size of the HPACK table that the peer allows our encoder. */
   get peerTableBytes(): number {
     return this.#streams.peer.headerTableBytes;
   }
 
-  /** Bytes from the peer. */
+  /** Processes bytes received from the peer. */
   receive(bytes: Uint8Array): void {
     if (this.#state === "ended") return;
     const rest = this.#prefaceLeft > 0 ? this.#readPreface(bytes) : bytes;
@@ -120,12 +120,12 @@ export class Connection {
     if (result === "too-large") this.#fail(Http2Code.frameSizeError, "a frame is too large");
   }
 
-  /** What is to be sent, in order. */
+  /** Returns the pending output, in order. */
   take(): readonly Uint8Array[] {
     return this.#writer.take();
   }
 
-  /** Whether the transport has more than it can send now; data waits here then. */
+  /** Reports whether the transport is congested. While it is, data is queued here. */
   setCongested(isCongested: boolean): void {
     if (isCongested === this.#isCongested) return;
     this.#isCongested = isCongested;
@@ -141,7 +141,7 @@ export class Connection {
     return this.#streams.open(block, listener);
   }
 
-  /** Asks for a sign of life: whatever comes next is one. */
+  /** Sends a PING as a liveness check. Any input from the peer counts as a reply. */
   ping(): void {
     if (this.#state !== "ended") writePing(this.#writer, 0);
   }
@@ -150,7 +150,7 @@ export class Connection {
   close(): void {
     if (this.#state !== "open") return;
     if (this.#isServer) {
-      // What is on its way is still served: the last word follows when the peer has heard this one.
+      // Requests in flight are still served. The final GOAWAY follows the reply to the PING.
       this.#state = "leaving";
       writeGoaway(this.#writer, { lastId: INT31_MAX, code: Http2Code.noError, problem: "" });
       writePing(this.#writer, CLOSING_MARK);
@@ -171,7 +171,7 @@ export class Connection {
     this.#streams.resetUnserved();
   }
 
-  /** The transport is gone. */
+  /** Reports that the transport has closed, which ends all streams. */
   lost(): void {
     if (this.#state === "ended") return;
     this.#state = "ended";
@@ -301,7 +301,7 @@ export class Connection {
     this.#streams.refusedAfter(uint32(payload, 0) & INT31_MAX);
   }
 
-  /** Whether the peer may make us say something: it must not ask for ever without reading. */
+  /** Whether to reply to a control frame. A peer that never reads must not fill our buffers. */
   #mayAnswer(): boolean {
     if (this.#state === "ended") return false;
     if (!this.#isCongested || this.#abuse.mayAsk()) return true;
@@ -315,7 +315,7 @@ export class Connection {
     this.#options.listener.ended(undefined);
   }
 
-  /** An error of the connection (5.4.1). */
+  /** Ends the connection with a connection error (5.4.1). */
   #fail(code: number, problem: string): void {
     if (this.#state === "ended") return;
     this.#writeGoaway(code, problem);

@@ -30,7 +30,7 @@ export function writePong(writer: FrameWriter, payload: Uint8Array): void {
   writer.payload(payload);
 }
 
-/** The last stream that was looked at, why it ends, and debug data. */
+/** Writes a GOAWAY with the last processed stream, an error code and debug data. */
 export function writeGoaway(
   writer: FrameWriter,
   about: { readonly lastId: number; readonly code: number; readonly problem: string },
@@ -42,7 +42,7 @@ export function writeGoaway(
   writer.payload(text);
 }
 
-/** Lets the peer send so many bytes more; id 0 = on the connection. */
+/** Writes a WINDOW_UPDATE for a stream, or for the connection if `id` is 0. */
 export function writeWindowUpdate(writer: FrameWriter, id: number, bytes: number): void {
   writer.head(FrameType.windowUpdate, Flag.none, id, 4);
   writer.uint32(bytes);

@@ -7,9 +7,9 @@ import { Flag, Http2Code } from "./protocol.ts";
 
 /** Receives the decoded header lists. */
 export interface FieldBlocksHost {
-  /** A whole list; undefined = it is longer than {@link LIST_BYTES}. */
+  /** Receives a complete list; undefined if it is longer than {@link LIST_BYTES}. */
   fields(id: number, isEnd: boolean, fields: FieldList | undefined): void;
-  /** An error of the connection. */
+  /** Reports a connection error. */
   fail(code: number, problem: string): void;
 }
 
@@ -17,17 +17,17 @@ export interface FieldBlocksHost {
 export const LIST_BYTES = 64 * 1024;
 const BLOCK_BYTES = 64 * 1024;
 const TABLE_BYTES = 4096;
-/** What a part costs beside its bytes, so that empty ones count, too (CVE-2024-27316). */
+/** Overhead counted for each fragment, so that empty ones count too (CVE-2024-27316). */
 const PART_BYTES = 16;
 
 /**
- * Puts lists of fields together: HEADERS and the CONTINUATIONs behind it are one block, which is
- * unpacked also if its stream is gone, for the next one builds on it (RFC 9113, 4.3).
+ * Assembles and decodes header blocks: a HEADERS frame and its CONTINUATIONs. A block is decoded
+ * even if its stream is gone, because later blocks depend on the HPACK state (RFC 9113, 4.3).
  */
 export class FieldBlocks {
   readonly #host: FieldBlocksHost;
   readonly #decoder = new HpackDecoder({ tableBytesMax: TABLE_BYTES, listBytesMax: LIST_BYTES });
-  /** The stream whose block is not whole; 0 = none. */
+  /** The id of the stream whose block is incomplete; 0 if there is none. */
   #id = 0;
   #isEnd = false;
   #parts: Uint8Array[] = [];

@@ -1,11 +1,11 @@
-// What the fields of a message may be (RFC 9113, 8.2 and 8.3). A message that breaks these rules
-// may smuggle a request past a proxy, so it is malformed and goes no further.
+// Validates the header fields of a message (RFC 9113, 8.2 and 8.3). A message that breaks these
+// rules may smuggle a request past a proxy, so it is malformed and goes no further.
 import type { FieldList } from "./hpack/index.ts";
 
-/** What a list of fields opens or ends. */
+/** The role of a field list in its message. */
 export type FieldsOf = "request" | "response" | "trailers";
 
-/** Fields that belong to a connection and mean nothing here (8.2.2). */
+/** Connection-specific fields, which HTTP/2 forbids (8.2.2). */
 const OF_CONNECTIONS: ReadonlySet<string> = new Set([
   "connection",
   "keep-alive",
@@ -18,7 +18,7 @@ const OF_CONNECTIONS: ReadonlySet<string> = new Set([
 const wellFormed = new Set<string>();
 const WELL_FORMED_MAX = 1000;
 
-/** Why the list is malformed; undefined = it is not. */
+/** Returns why the field list is malformed; undefined if it is valid. */
 export function fieldsProblem(fields: FieldList, of: FieldsOf): string | undefined {
   let seen = 0;
   let regular = false;
@@ -51,18 +51,18 @@ export function fieldOf(fields: FieldList, name: string): string | undefined {
   return undefined;
 }
 
-/** Values that are no lists: the first one counts. */
+/** Fields whose values are not lists, so that only the first one counts. */
 const SINGLE: ReadonlySet<string> = new Set(["authorization", "content-type", "user-agent"]);
 
-/** The value of a field that came with one value and then with another (RFC 9110, 5.3). */
+/** Combines two values of a repeated field (RFC 9110, 5.3). */
 export function joinedValues(name: string, known: string, more: string): string {
   if (SINGLE.has(name)) return known;
   return `${known}${name === "cookie" ? "; " : ", "}${more}`;
 }
 
 /**
- * The value of this name, which is lower-case; of one that comes more than once all of them, as
- * HTTP/1.1 would have them in one line (RFC 9110, 5.3).
+ * Returns the value of a field by its lower-case name. Repeated values are joined, as HTTP/1.1
+ * would have them in one line (RFC 9110, 5.3).
  */
 export function joinedFieldOf(fields: FieldList, name: string): string | undefined {
   let joined: string | undefined;
@@ -83,7 +83,7 @@ export function trimmedFields(fields: FieldList): FieldList {
     const value = fields[at] ?? "";
     const isTrimmed = !isSpace(value.charCodeAt(0)) && !isSpace(value.charCodeAt(value.length - 1));
     if (isTrimmed) continue;
-    // What says where a request goes is not guessed at.
+    // Pseudo-headers route the request, so they are never trimmed.
     const isPlain = (index: number): boolean =>
       index % 2 === 0 || fields[index - 1]?.startsWith(":") === true;
     return fields.map((text, index) => (isPlain(index) ? text : trimmed(text)));
@@ -91,7 +91,7 @@ export function trimmedFields(fields: FieldList): FieldList {
   return fields;
 }
 
-/** `trim` would take more than spaces and tabs. */
+/** Removes spaces and tabs only; `trim` would remove other whitespace too. */
 function trimmed(text: string): string {
   let [start, end] = [0, text.length];
   while (start < end && isSpace(text.charCodeAt(start))) start += 1;
@@ -121,7 +121,7 @@ function missing(fields: FieldList, of: "request" | "response", seen: number): s
   return fieldOf(fields, ":path") === "" ? ":path is empty" : undefined;
 }
 
-/** Lower-case, and nothing that HTTP/1.1 could not carry. */
+/** Whether a field name is lower-case and valid in HTTP/1.1. */
 function isWellFormed(name: string): boolean {
   if (wellFormed.has(name)) return true;
   if (!/^[!#$%&'*+\-.^_`|~0-9a-z]+$/.test(name)) return false;
@@ -129,7 +129,7 @@ function isWellFormed(name: string): boolean {
   return true;
 }
 
-/** No line ends, no NUL (8.2.1). */
+/** Whether a field value is free of line ends and NUL (8.2.1). */
 function isValue(value: string): boolean {
   const { length } = value;
   for (let at = 0; at < length; at += 1) {

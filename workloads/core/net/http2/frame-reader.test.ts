@@ -5,7 +5,7 @@ import { FrameReader } from "./frame-reader.ts";
 import { Flag, FrameType } from "./protocol.ts";
 import { concat, frame } from "./testing/frames.ts";
 
-/** What was handed over; data of a stream as one, with how often its end was heard. */
+/** The frames that the reader delivers, with each stream's data joined and its ends counted. */
 function heard(chunks: readonly Uint8Array[]): readonly string[] {
   const reader = new FrameReader(1000);
   const seen: string[] = [];

@@ -1,8 +1,8 @@
-// Cuts a byte stream into frames (RFC 9113, 4.1), wherever it was split. Data is not put together
-// for that: what has come of a DATA frame is handed over as a frame of its own.
+// Splits a byte stream into frames (RFC 9113, 4.1), wherever its chunks end. DATA frames are not
+// reassembled: each part that arrives is delivered as a frame of its own.
 import { FRAME_HEAD_BYTES, Flag, FrameType } from "./protocol.ts";
 
-/** Takes one frame. `payload` is a view of what was received. */
+/** Receives one frame. `payload` is a view of the received bytes. */
 export type OnFrame = (type: number, flags: number, id: number, payload: Uint8Array) => void;
 
 /** A DATA frame of which more is to come. */
@@ -38,8 +38,8 @@ export class FrameReader {
   }
 
   /**
-   * Hands over every frame that is whole now, as long as `goesOn`. Answers "too-large" at the head
-   * of a frame over the limit; the reader is of no use after that.
+   * Delivers every complete frame while `goesOn` returns true. Returns "too-large" at the header of
+   * a frame over the limit, after which the reader is unusable.
    */
   push(chunk: Uint8Array, onFrame: OnFrame, goesOn: () => boolean): "ok" | "too-large" {
     let bytes = chunk;
@@ -77,7 +77,7 @@ export class FrameReader {
     return "ok";
   }
 
-  /** Hands over what there is of a DATA frame; answers how many bytes that were. */
+  /** Delivers the available part of a DATA frame, and returns its length. */
   #data({ flags, id, missingBytes }: Begun, bytes: Uint8Array, onFrame: OnFrame): number {
     const isWhole = bytes.length >= missingBytes;
     const part = isWhole ? bytes.subarray(0, missingBytes) : bytes;
@@ -86,7 +86,7 @@ export class FrameReader {
     return part.length;
   }
 
-  /** Bytes of the frame that began, as far as its head is there. */
+  /** The size of the unfinished frame, or of a frame header if that is still incomplete. */
   #needed(): number {
     const [first] = this.#chunks;
     if (first === undefined || first.length < FRAME_HEAD_BYTES) return FRAME_HEAD_BYTES;

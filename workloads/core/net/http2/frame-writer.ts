@@ -1,6 +1,5 @@
-// Frames on their way out (RFC 9113, 4.1). Small ones are written one behind the other into common
-// blocks of memory, so that a thousand answers are one write to the socket; large payloads are
-// handed on as they are.
+// Buffers outgoing frames (RFC 9113, 4.1). Small ones are packed into shared blocks of memory, so
+// that a thousand answers are one write to the socket. Large payloads are passed on without a copy.
 import { FRAME_HEAD_BYTES } from "./protocol.ts";
 
 const BLOCK_BYTES = 32 * 1024;
@@ -11,13 +10,13 @@ const REFERENCE_BYTES = 4 * 1024;
 export class FrameWriter {
   readonly #onFirst: () => void;
   #block = new Uint8Array(BLOCK_BYTES);
-  /** Where what was not taken yet begins and ends in the block. */
+  /** The range of the block that has not been taken yet. */
   #start = 0;
   #end = 0;
   #pieces: Uint8Array[] = [];
   #isEmpty = true;
 
-  /** `onFirst` is called when there is something to take, after there was nothing. */
+  /** `onFirst` is called whenever the writer changes from empty to non-empty. */
   constructor(onFirst: () => void) {
     this.#onFirst = onFirst;
   }
@@ -37,7 +36,7 @@ export class FrameWriter {
     block[at + 8] = id;
   }
 
-  /** Payload. It must not change any more. */
+  /** Appends payload bytes, which must not change afterwards. */
   payload(bytes: Uint8Array): void {
     if (bytes.length >= REFERENCE_BYTES) {
       this.#seal();
@@ -64,7 +63,7 @@ export class FrameWriter {
     this.#block[at + 1] = value;
   }
 
-  /** Everything since the last time, in order. The memory is the caller's. */
+  /** Returns the output since the last call, in order. The caller owns the memory. */
   take(): readonly Uint8Array[] {
     this.#seal();
     const pieces = this.#pieces;
@@ -73,7 +72,7 @@ export class FrameWriter {
     return pieces;
   }
 
-  /** Where the next `length` bytes go. */
+  /** Reserves `length` bytes and returns their offset in the block. */
   #room(length: number): number {
     if (this.#end + length > BLOCK_BYTES) {
       this.#seal();

@@ -4,27 +4,27 @@ import type { Stream, StreamListener } from "./stream.ts";
 
 /** Events that a connection reports to its driver. Must not throw. */
 export interface ConnectionListener {
-  /** The peer opened a stream. Only servers hear of that. */
+  /** Called on a server when the peer opens a stream. */
   opened(stream: Stream, fields: FieldList): StreamListener;
-  /** The peer has said what it takes; clients may have waited for that. */
+  /** Called when the peer's SETTINGS have arrived, which a client may be waiting for. */
   settled(): void;
-  /** There is something to `take`, after there was nothing. To be done later. */
+  /** Called when output becomes available. The driver should `take` it later, not at once. */
   output(): void;
-  /** It is over: send what there is to take, then close. `problem`: whose fault, in words. */
+  /** The connection has ended: send the remaining output and close. `problem` gives any error. */
   ended(problem: string | undefined): void;
 }
 
-/** How to behave. */
+/** The role, limits and listener of a connection. */
 export interface ConnectionOptions {
   readonly role: "server" | "client";
   readonly listener: ConnectionListener;
-  /** Milliseconds of a clock that only goes forward. */
+  /** A monotonic clock in milliseconds. */
   readonly nowMs: () => number;
   /** Streams that the peer may have open at once. */
   readonly streamsMax: number;
   /**
-   * What the peer may send on one stream, and on all, before it was read. At least 65,535 each: it
-   * may send as much before it has heard of less.
+   * The receive windows of one stream and of the connection. Each must be at least 65,535, which
+   * the peer may send before it gets our settings.
    */
   readonly streamWindowBytes: number;
   readonly windowBytes: number;

@@ -1,6 +1,6 @@
 // Numbers of HTTP/2 (RFC 9113): frames, flags, errors, settings.
 
-/** What a client sends first (3.4). */
+/** The connection preface that a client sends first (3.4). */
 export const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 /** Bytes in front of each frame's payload (4.1). */
@@ -62,7 +62,7 @@ export const Setting = {
 export const DEFAULT_WINDOW_BYTES = 65_535;
 /** The smallest limit of a frame's payload that a peer may set, and the default (4.2). */
 export const DEFAULT_FRAME_BYTES = 16_384;
-/** The largest one. */
+/** The largest limit of a frame's payload that a peer may set. */
 export const FRAME_BYTES_MAX = 16_777_215;
 /** The largest window, and the last stream id (5.1.1, 6.9.1). */
 export const INT31_MAX = 0x7fff_ffff;

@@ -6,8 +6,8 @@ import type { Stream } from "./stream.ts";
 import type { Unsent } from "./unsent.ts";
 
 /**
- * The sending half of a connection: windows of the peer (RFC 9113, 5.2), and turns between streams
- * that wait for them, a frame each.
+ * The sending half of a connection. It observes the peer's flow control windows (RFC 9113, 5.2),
+ * and serves waiting streams round-robin, one frame each.
  */
 export class Sender {
   readonly #writer: FrameWriter;
@@ -37,9 +37,9 @@ export class Sender {
     return bytes;
   }
 
-  /** Writes it now if the peer takes it, or in its turn. */
+  /** Writes the item at once if the windows allow, and otherwise queues it. */
   send(stream: Stream, item: Unsent): void {
-    // Fields never wait but for data of their stream: a table of fields must be sent in order.
+    // Fields wait only behind their own stream's data, because HPACK blocks must stay in order.
     const isFree = stream.unsent.isEmpty && (item.kind === "fields" || !this.#isHeld);
     if (isFree && this.#fits(stream, item)) {
       this.#write(stream, item);
@@ -50,7 +50,7 @@ export class Sender {
     if (isFree) this.#pump();
   }
 
-  /** Forgets what a closed stream had to say. */
+  /** Discards the queued output of a closed stream. */
   drop(stream: Stream): void {
     stream.unsent.clear();
     this.#waiting.delete(stream);
@@ -62,7 +62,7 @@ export class Sender {
     this.#pump();
   }
 
-  /** The peer takes more on the connection; false = more than a window can be. */
+  /** Enlarges the connection's send window. Returns false if it overflows. */
   widen(bytes: number): boolean {
     this.#window += bytes;
     if (this.#window > INT31_MAX) return false;
@@ -70,7 +70,7 @@ export class Sender {
     return true;
   }
 
-  /** The peer takes more on this stream; false as for {@link Sender.widen}. */
+  /** Enlarges a stream's send window. Returns false if it overflows. */
   widenStream(stream: Stream, bytes: number): boolean {
     stream.sendWindow += bytes;
     if (stream.sendWindow > INT31_MAX) return false;
@@ -87,7 +87,7 @@ export class Sender {
     );
   }
 
-  /** A frame of each stream in turn, as long as any may go on. */
+  /** Sends one frame of each waiting stream in turn, until none can continue. */
   #pump(): void {
     if (this.#isPumping) return;
     this.#isPumping = true;

@@ -1,4 +1,4 @@
-// SETTINGS (RFC 9113, 6.5): what the peer allows, read and checked.
+// Parses and validates the peer's SETTINGS (RFC 9113, 6.5).
 import { uint32 } from "./frame-reader.ts";
 import {
   DEFAULT_FRAME_BYTES,
@@ -9,7 +9,7 @@ import {
   Setting,
 } from "./protocol.ts";
 
-/** What the other side takes. */
+/** The limits that the peer has announced. */
 export interface PeerSettings {
   readonly headerTableBytes: number;
   readonly streamsMax: number;
@@ -17,7 +17,7 @@ export interface PeerSettings {
   readonly frameBytesMax: number;
 }
 
-/** Until the peer says otherwise. */
+/** The settings that apply until the peer's SETTINGS arrive. */
 export const INITIAL_SETTINGS: PeerSettings = {
   headerTableBytes: 4096,
   streamsMax: Number.POSITIVE_INFINITY,
@@ -27,7 +27,7 @@ export const INITIAL_SETTINGS: PeerSettings = {
 
 const PAIR_BYTES = 6;
 
-/** `before` with what the payload of a SETTINGS frame changes, or the error of the connection. */
+/** Applies the payload of a SETTINGS frame to `before`, or returns a connection error. */
 export function readSettings(
   payload: Uint8Array,
   before: PeerSettings,

@@ -3,22 +3,22 @@ import type { Unsent } from "./unsent.ts";
 import { UnsentQueue } from "./unsent.ts";
 
 /**
- * Hears what comes on a stream. Must not throw.
+ * Receives the events of a stream. Its methods must not throw.
  *
- * A client hears `end` or `gone`, once. A server hears `end` when it has the whole request, and
- * `gone` if the client no longer waits for the answer, before or after that. Nothing is heard after
- * `gone`, after {@link Stream.reset}, or by a server whose answer is whole and has left.
+ * A client gets either `end` or `gone`, once. A server gets `end` when it has the whole request,
+ * and `gone`, before or after that, if the client no longer waits for the answer. No event follows
+ * `gone`, {@link Stream.reset}, or the sending of a server's complete answer.
  */
 export interface StreamListener {
   /** Fields after those that opened the stream: a response, or trailers. */
   fields?(fields: FieldList): void;
   /** A view of the receive buffer: copy it to keep a small part for long. */
   data(bytes: Uint8Array): void;
-  /** The peer has said everything. */
+  /** Called when the peer has sent its whole message. */
   end(): void;
-  /** Ended too early, by this error code; undefined = the connection is gone. */
+  /** Called when the stream is reset with this code; undefined if the connection is gone. */
   gone(code: number | undefined): void;
-  /** Everything that had to wait for the peer's window is on its way. */
+  /** Called when all output that waited for the peer's window has been sent. */
   drained?(): void;
   /**
    * The connection ends with its last stream, and both sides know: long-running streams should end,
@@ -27,7 +27,7 @@ export interface StreamListener {
   closing?(): void;
 }
 
-/** What a stream asks its connection for. */
+/** The operations that a stream needs from its connection. */
 export interface StreamHost {
   send(stream: Stream, item: Unsent): void;
   reset(stream: Stream, code: number): void;
@@ -36,9 +36,9 @@ export interface StreamHost {
 }
 
 /**
- * One stream of a connection (RFC 9113, 5): what its user may do, and what the connection knows.
+ * One stream of a connection (RFC 9113, 5): its user's operations and the connection's state.
  *
- * Whatever is sent after the end or to a closed stream is dropped.
+ * Output is dropped once the stream has ended or is closed.
  */
 export class Stream {
   readonly id: number;
@@ -46,24 +46,24 @@ export class Stream {
   /** The client's IP address, or empty. A server's driver sets it before it hands the stream on. */
   peerAddress = "";
 
-  // The rest is for the connection.
+  // This field and the following ones are managed by the connection.
   listener: StreamListener | undefined;
   /** The peer's END_STREAM has come. */
   remoteEnded = false;
   /** Our END_STREAM has left. */
   localEnded = false;
   closed = false;
-  /** How much the peer takes now; below zero after it has made its windows smaller. */
+  /** The bytes that we may send now. Negative if the peer has shrunk its initial window. */
   sendWindow: number;
   readonly unsent = new UnsentQueue();
-  /** How much we take now. */
+  /** The bytes that the peer may send now. */
   receiveWindow: number;
-  /** Received and used, but not told to the peer. */
+  /** Bytes that were consumed but not yet returned to the peer in a WINDOW_UPDATE. */
   usedBytes = 0;
   isHeld = false;
-  /** What `content-length` promises, less what has come. */
+  /** The declared `content-length` minus the bytes received. */
   missingBytes: number | undefined;
-  /** The fields have come that every message begins with. */
+  /** Whether the message's initial header fields have arrived. */
   hasHead: boolean;
   /** Both are kept by stream-load.ts. */
   isServed = false;
@@ -86,7 +86,7 @@ export class Stream {
     this.hasHead = parts.hasHead;
   }
 
-  /** False once our side has said everything, or the stream is closed. */
+  /** False once our side has ended its message, or the stream is closed. */
   get isWritable(): boolean {
     return !this.#ending && !this.closed;
   }
@@ -110,7 +110,7 @@ export class Stream {
     this.#host.send(this, { kind: "data", bytes, isEnd });
   }
 
-  /** Ends both sides at once; the listener hears nothing more. */
+  /** Aborts the stream in both directions. The listener gets no further events. */
   reset(code: number): void {
     if (!this.closed) this.#host.reset(this, code);
   }
@@ -125,7 +125,7 @@ export class Stream {
     this.isHeld = true;
   }
 
-  /** Takes {@link Stream.hold} back. */
+  /** Ends the backpressure of {@link Stream.hold}. */
   release(): void {
     if (!this.isHeld) return;
     this.isHeld = false;

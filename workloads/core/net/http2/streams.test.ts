@@ -98,7 +98,7 @@ describe("a request", () => {
   });
 });
 
-describe("what is malformed", () => {
+describe("a malformed message", () => {
   const length = (value: string): readonly string[] => ["content-length", value];
   const cases: readonly { name: string; given: readonly Uint8Array[] }[] = [
     { name: "an upper-case name", given: [request(1, undefined, ["X-A", "1"])] },
@@ -168,7 +168,7 @@ describe("an answer", () => {
     expect(stream.isWritable).toBe(false);
   });
 
-  it("that comes long after its call was given up disturbs nobody", () => {
+  it("that arrives long after its call was cancelled affects no other stream", () => {
     const client = Subject.greeted("client");
     for (let count = 0; count < 1000; count += 1) client.open(GET).reset(Http2Code.cancel);
     client.said();
@@ -182,7 +182,7 @@ describe("an answer", () => {
   });
 });
 
-describe("what we send", () => {
+describe("outgoing data", () => {
   it("waits for both windows", () => {
     const server = Subject.greeted("server");
     server.receive(settings(Setting.initialWindowSize, 10), request(1, "end"), request(3, "end"));
@@ -240,7 +240,7 @@ describe("what we send", () => {
   });
 });
 
-describe("what we take", () => {
+describe("the receive window", () => {
   it("is renewed when half of it was used", () => {
     const server = Subject.greeted("server");
     expect(server.receive(request(1), data(1, 30_000))).toEqual([]);

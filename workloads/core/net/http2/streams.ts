@@ -15,20 +15,20 @@ import { Stream } from "./stream.ts";
 import { StreamLoad } from "./stream-load.ts";
 import type { Unsent } from "./unsent.ts";
 
-/** What the streams need of their connection. */
+/** The operations that the streams need from their connection. */
 export interface StreamsHost {
   /** An error of the connection (5.4.1); every stream is gone when this returns. */
   fail(code: number, problem: string): void;
-  /** Whether we may write what the peer has caused; false = the connection has ended. */
+  /** Whether a reply to the peer's frame may be written. False if the connection has ended. */
   mayAnswer(): boolean;
-  /** No stream is open any more. */
+  /** Called when the last open stream has closed. */
   emptied(): void;
 }
 
-/** A peer that leaves more than that unread may open no more streams. */
+/** A peer that leaves more than this many bytes unread may open no more streams. */
 const UNSENT_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Streams that go on after their answer. Some clients never end them, and have 250 in all. */
+/** Maximum streams kept open after their answer. Some clients never end them, and have only 250. */
 const UNWANTED_MAX = 16;
 
 const TOO_MANY_FIELDS = encodeFields([":status", "431"]);
@@ -47,7 +47,7 @@ export class Streams implements StreamHost {
   readonly #sender: Sender;
   readonly #open = new Map<number, Stream>();
   readonly #closed = new ClosedStreams();
-  /** Those whose answer is whole, while the client still sends. The oldest is first. */
+  /** Streams whose answer is complete while the client is still sending, oldest first. */
   readonly #unwanted = new Set<Stream>();
   #receiveWindow: number;
   #usedBytes = 0;
@@ -83,22 +83,22 @@ export class Streams implements StreamHost {
     return this.#nextOwnId < INT31_MAX;
   }
 
-  /** The last stream of the peer that was looked at. */
+  /** The id of the peer's last stream that was processed. */
   get lastTakenId(): number {
     return this.#lastTakenId;
   }
 
-  /** Data that waits for the peer, and what it has taken so far, in bytes. */
+  /** The bytes of data that wait for the peer, and the bytes sent so far. */
   get outgoing(): { readonly unsentBytes: number; readonly sentBytes: number } {
     return this.#sender;
   }
 
-  /** What the peer takes. */
+  /** The peer's current settings. */
   get peer(): PeerSettings {
     return this.#sender.peer;
   }
 
-  /** Opens one of our own. */
+  /** Opens a stream from our side with this header block. */
   open(block: Uint8Array, listener: StreamListener): Stream {
     const stream = this.#newStream(this.#nextOwnId, listener);
     this.#nextOwnId += 2;
@@ -111,7 +111,7 @@ export class Streams implements StreamHost {
     this.#sender.hold(isHeld);
   }
 
-  /** The peer has changed what it takes; false = a window is larger than any can be (6.9.2). */
+  /** Applies the peer's new settings. Returns false if a window overflows (6.9.2). */
   setPeer(settings: PeerSettings): boolean {
     const change = settings.windowBytes - this.#sender.peer.windowBytes;
     this.#sender.peer = settings;
@@ -119,7 +119,7 @@ export class Streams implements StreamHost {
     return [...this.#open.values()].every((stream) => this.#sender.widenStream(stream, change));
   }
 
-  /** Refuses what the peer opens from now on. */
+  /** Refuses all streams that the peer opens from now on. */
   takeNoMore(): void {
     this.#takesMore = false;
     for (const stream of this.#unwanted) this.#cut(stream, Http2Code.noError);
@@ -128,7 +128,7 @@ export class Streams implements StreamHost {
     }
   }
 
-  /** The peer has not looked at our streams after this one, and will not (6.8). */
+  /** Fails our streams after `lastId`, which the peer has not processed and never will (6.8). */
   refusedAfter(lastId: number): void {
     for (const stream of [...this.#open.values()]) {
       if (stream.id <= lastId || stream.closed) continue;
@@ -148,7 +148,7 @@ export class Streams implements StreamHost {
     this.#noticeEnd();
   }
 
-  /** The connection has ended. */
+  /** Ends all streams, because the connection has ended. */
   dropAll(): void {
     const open = [...this.#open.values()];
     this.#open.clear();
@@ -161,13 +161,13 @@ export class Streams implements StreamHost {
     for (const stream of open) this.#tellGone(stream, undefined);
   }
 
-  /** For {@link Stream}. */
+  /** Queues output on behalf of a {@link Stream}. */
   send(stream: Stream, item: Unsent): void {
     if (item.isEnd) this.load.setServed(stream, false);
     this.#sender.send(stream, item);
   }
 
-  /** For {@link Stream.reset}. */
+  /** Implements {@link Stream.reset}. */
   reset(stream: Stream, code: number): void {
     this.#cut(stream, code);
     this.#noticeEnd();
@@ -265,7 +265,7 @@ export class Streams implements StreamHost {
     return true;
   }
 
-  /** Counts data on its stream; answers what is wrong with it. */
+  /** Accounts for data on its stream, and returns the error code if the data is invalid. */
   #receiveData(stream: Stream, isEnd: boolean, frameBytes: number, bytes: number): number {
     if (stream.remoteEnded) return Http2Code.streamClosed;
     if (!stream.hasHead) return Http2Code.protocolError;
@@ -297,13 +297,13 @@ export class Streams implements StreamHost {
     return id % 2 === 0 || (this.#isServer ? id > this.#lastPeerId : id >= this.#nextOwnId);
   }
 
-  /** A client has opened every stream that is not idle, and may have given it up long ago. */
+  /** On a client, a forgotten stream counts as reset: it may have been cancelled long ago. */
   #howEnded(id: number): "reset" | "ended" | undefined {
     const how = this.#closed.howEnded(id);
     return how === undefined && !this.#isServer && !this.#isIdle(id) ? "reset" : how;
   }
 
-  /** A client's new stream. */
+  /** Accepts or refuses a stream that a client has opened. */
   #accept(id: number, isEnd: boolean, fields: FieldList | undefined): void {
     this.#lastPeerId = id;
     if (this.#isFull()) {
@@ -337,7 +337,7 @@ export class Streams implements StreamHost {
     return this.#sender.isHeld && this.#sender.unsentBytes > UNSENT_BYTES_MAX;
   }
 
-  /** The head of a response, or trailers. */
+  /** Handles the headers of a response, or trailers. */
   #moreFields(stream: Stream, isEnd: boolean, fields: FieldList | undefined): void {
     if (stream.remoteEnded) {
       this.#abort(stream, Http2Code.streamClosed);
@@ -393,8 +393,8 @@ export class Streams implements StreamHost {
   }
 
   /**
-   * The answer is whole, and the rest of the request not wanted (8.1). A reset behind the answer
-   * would make clients lose it that read both at once (curl 7.88), so that they may go on a little.
+   * Lets a client finish a request whose answer is already complete (8.1). An immediate reset would
+   * make some clients that read both at once lose the answer (curl 7.88).
    */
   #leaveRest(stream: Stream): void {
     if (!this.#takesMore) {
@@ -420,7 +420,7 @@ export class Streams implements StreamHost {
     this.#noticeEnd();
   }
 
-  /** The peer broke a rule on this stream. */
+  /** Resets a stream on which the peer has violated the protocol. */
   #abort(stream: Stream, code: number): void {
     if (!this.#mayWaste()) return;
     this.#cut(stream, code);
@@ -428,7 +428,7 @@ export class Streams implements StreamHost {
     this.#noticeEnd();
   }
 
-  /** A client that has the whole answer does not care how its request ends. */
+  /** Notifies the listener, except on a client that already has the whole answer. */
   #tellGone(stream: Stream, code: number | undefined): void {
     if (this.#isServer || !stream.remoteEnded) stream.listener?.gone(code);
   }

@@ -3,7 +3,7 @@ import fc from "fast-check";
 
 import { UnsentQueue } from "./unsent.ts";
 
-it("gives back what was added, in order, however it is taken", () => {
+it("returns its items in order, in pieces of any size", () => {
   const steps = fc.array(fc.oneof(fc.record({ add: fc.nat(9) }), fc.record({ take: fc.nat(9) })), {
     maxLength: 600,
     size: "max",
