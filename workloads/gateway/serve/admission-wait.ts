@@ -33,7 +33,7 @@ export class AdmissionWait {
     if (this.#proceed !== undefined) this.#claim.hold(body.length, 0);
   }
 
-  /** The caller has gone. */
+  /** Ends the wait, because the caller has gone. */
   cancel(): void {
     this.#proceed = undefined;
     this.#claim.release();

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { base64 } from "./base64.ts";
 
 describe("base64", () => {
-  it("takes what is standard base64 with padding, and nothing else", () => {
+  it("accepts only standard base64 with padding", () => {
     const character = fc.constantFrom(..."AQgw19+/=-_ \n.é\0");
     fc.assert(
       fc.property(fc.string({ unit: character, maxLength: 12 }), (text) => {
@@ -15,7 +15,7 @@ describe("base64", () => {
     );
   });
 
-  it("gives back what it was given", () => {
+  it("decodes its own output to the original bytes", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         expect(base64.decode(base64.encode(bytes))).toEqual(Buffer.from(bytes));

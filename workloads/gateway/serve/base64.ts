@@ -1,4 +1,4 @@
-// Base64 of Node, strict on the way in.
+// Node's base64 codec, with strict decoding.
 import type { Base64 } from "#workloads/core/net/rest/index.ts";
 import { bufferOf } from "#workloads/platform/bytes/index.ts";
 
@@ -9,7 +9,7 @@ export const base64: Base64 = {
     if (text.length % 4 !== 0) return undefined;
     const bytes = Buffer.from(text, "base64");
     const padding = text.endsWith("==") ? 2 : text.endsWith("=") ? 1 : 0;
-    // Node skips what is not base64, and takes the alphabet of URLs as well.
+    // Node skips invalid characters and accepts the URL alphabet, so check for both.
     const isWhole = bytes.length === (text.length / 4) * 3 - padding;
     return isWhole && !text.includes("-") && !text.includes("_") ? bytes : undefined;
   },

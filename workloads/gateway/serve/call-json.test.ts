@@ -7,7 +7,7 @@ import { encoded } from "./rest.ts";
 
 const CALL = { id: "a", kind: "queued", state: "waiting" };
 
-it("leaves out what a call lacks", () => {
+it("omits the fields that a call lacks", () => {
   const page = encoded(ListCallsResponseSchema, { calls: [{ ...CALL, fnId: "pay" }] });
   expect(decodeCallPage(page)).toStrictEqual({
     calls: [{ ...CALL, function: "pay", partition: 0, attempts: 0 }],

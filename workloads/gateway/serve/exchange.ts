@@ -10,14 +10,14 @@ import type { BodyResult } from "#workloads/platform/bytes/index.ts";
 export interface Exchange {
   readonly method: string;
   readonly path: string;
-  /** Without "?". */
+  /** The query string, without the leading "?". */
   readonly query: string;
   readonly headers: HeaderSource;
   /** The IP address of the connection's other end; empty if it is unknown. */
   readonly peerAddress: string;
   /** Reads the whole body unless it is larger than `bytesMax`. */
   readBody(bytesMax: number, done: (result: BodyResult) => void): void;
-  /** A text goes out as UTF-8, and with the headers in one piece. */
+  /** Sends the response. A text body is encoded as UTF-8 and written together with the headers. */
   respond(
     status: number,
     headers: Readonly<Record<string, string>>,
@@ -37,13 +37,13 @@ export interface Exchange {
 
 /** The body of a streamed response. */
 export interface ResponseStream {
-  /** Some of what was written still waits in this process. */
+  /** Whether written bytes are still buffered in this process. */
   readonly isBusy: boolean;
   /** The bytes must not change afterwards. */
   write(bytes: Uint8Array): void;
   /** Ends the response after these last bytes. */
   end(bytes?: Uint8Array): void;
-  /** Ends the response at once, and drops what has not left. */
+  /** Ends the response at once, and drops the buffered bytes. */
   abort(): void;
 }
 

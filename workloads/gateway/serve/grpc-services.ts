@@ -23,11 +23,11 @@ import type { EdgeCall } from "./grpc.ts";
 import { edgeMethod } from "./grpc.ts";
 import { invocationSink } from "./grpc-invocations.ts";
 
-/** What the services work with. */
+/** The dependencies of the gateway's gRPC services. */
 export interface GrpcServicesOptions {
   readonly dispatcher: Dispatcher;
   readonly requestTimeoutMs: number;
-  /** undefined = ready, else why not. */
+  /** Returns why the gateway is not ready; undefined if it is ready. */
   readonly ready: () => string | undefined;
 }
 
@@ -205,7 +205,7 @@ function byCollection(a: ShardStats, b: ShardStats): number {
   return a.partitionId - b.partitionId;
 }
 
-/** What the data service itself says: the first member that answers. */
+/** Answers Capabilities with the reply of the first member that responds. */
 function capabilitiesOf(options: GrpcServicesOptions): Serve {
   return (_request, call) => {
     const about = {

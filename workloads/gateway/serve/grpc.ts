@@ -1,5 +1,5 @@
-// The gateway's side of a gRPC call: what the caller says beside the request, and answers in the
-// terms of the gateway's other edge.
+// The gateway's side of a gRPC call. It parses the caller's metadata, and answers through the same
+// sink interface as the REST edge.
 import type { CallHeadersResult } from "#workloads/core/grid/call-metadata/index.ts";
 import { readCallHeaders, SESSION_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
@@ -9,11 +9,11 @@ import { GrpcFailure, unaryMethod } from "#workloads/platform/grpc/index.ts";
 
 import type { CallSink, ReplyAbout } from "../calls/call.ts";
 
-/** One call as a method sees it: answer through the sink, at most once to its end. */
+/** One gRPC call as a method sees it. The method answers through the sink and ends it once. */
 export class EdgeCall implements CallSink {
-  /** Milliseconds that the caller waits; undefined = it did not say. */
+  /** The caller's timeout in milliseconds; undefined if it sent none. */
   readonly timeoutMs: number | undefined;
-  /** What the caller says beside the request, in its metadata. */
+  /** The call headers parsed from the request's metadata. */
   readonly said: CallHeadersResult;
   readonly peerAddress: string;
   readonly #call: ServerCall;
@@ -50,7 +50,7 @@ export class EdgeCall implements CallSink {
   }
 }
 
-/** A method with one request; `serve` may answer what to run when the caller goes away. */
+/** Wraps a method with one request. `serve` may return a function to run on cancellation. */
 export function edgeMethod(
   serve: (request: Buffer, call: EdgeCall) => (() => void) | undefined,
 ): GrpcMethod {

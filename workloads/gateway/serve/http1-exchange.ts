@@ -9,21 +9,21 @@ import type { Exchange, ResponseStream } from "./exchange.ts";
 import { splitTarget } from "./exchange.ts";
 import type { Http1Message } from "./http1-message.ts";
 
-/** A client that takes nothing of its answer for so long is disconnected. */
+/** A client that reads none of its answer for this long is disconnected. */
 const UNREAD_MS_MAX = 300_000;
 /**
- * How long the rest of a body is read that the answer did not need. A connection that is closed
- * while its client still sends is reset, and the reset overtakes the answer.
+ * How long an unneeded request body is still read. Closing a connection while its client is sending
+ * would reset it, and the client could lose the answer.
  */
 const LINGER_MS = 5_000;
 
-/** The connection's part. */
+/** The state and callbacks that an exchange needs from its connection. */
 export interface ExchangeHost {
-  /** The connection ends with the answer. */
+  /** Whether the connection closes after this answer. */
   readonly isClosing: boolean;
   /** How long the connection is kept without a request. */
   readonly idleMsMax: number;
-  /** Told of what the handler did wrong; the client was answered 500. */
+  /** Called with an exception of the handler, after the client was answered with 500. */
   onFault(cause: unknown): void;
 }
 
@@ -39,7 +39,7 @@ export class Http1Exchange implements Exchange {
   readonly #host: ExchangeHost;
   readonly #hasBody: boolean;
   readonly #body: RequestBody;
-  /** The client sends its body when it was asked for it. */
+  /** Whether the client waits for "100 Continue" before it sends its body. */
   #expectsContinue: boolean;
   #onGone: (() => void) | undefined;
   #isAnswered = false;
@@ -100,7 +100,7 @@ export class Http1Exchange implements Exchange {
     const request = this.#request;
     const response = this.#response;
     const hasBody = status !== 204 && status !== 304;
-    // Names and values in turn, as Node writes them: an object would be taken apart again.
+    // Node takes a flat list of names and values as it is; an object would be converted again.
     const fields: string[] = [];
     for (const name in headers) fields.push(name, headers[name] ?? "");
     if (hasBody) fields.push("content-length", String(sizeOf(body)));
@@ -122,7 +122,7 @@ export class Http1Exchange implements Exchange {
     if (isUnread) endAfterRequest(request, response, bytes);
     else response.end(bytes);
     const { socket } = request;
-    // For a socket that is written to this is the time in which nothing of it leaves.
+    // While a socket has pending output, its timeout counts the time without progress.
     if (socket.writableLength > 0) socket.setTimeout(UNREAD_MS_MAX);
   }
 
@@ -172,7 +172,7 @@ export class Http1Exchange implements Exchange {
           };
   }
 
-  /** For the connection: it is no more. */
+  /** Called by the server when the connection has closed. */
   gone(): void {
     if (this.#isAnswered && !this.#isStreaming) return;
     this.#isAnswered = true;
@@ -181,7 +181,7 @@ export class Http1Exchange implements Exchange {
     this.run(() => this.#onGone?.());
   }
 
-  /** Runs what belongs to the handler: its faults end neither the process nor the connection. */
+  /** Runs handler code, so that an exception ends neither the process nor the connection. */
   run(work: () => void): void {
     try {
       work();

@@ -13,7 +13,7 @@ export interface BodyReader {
 export class Http1Message extends IncomingMessage {
   #reader: BodyReader | undefined;
 
-  /** Gives all that has not come yet to `reader`; what was buffered before as well. */
+  /** Passes the body to `reader`, including the part that is already buffered. */
   readInto(reader: BodyReader): void {
     if (this.readableLength === 0 && !this.complete) {
       this.#reader = reader;
@@ -23,7 +23,7 @@ export class Http1Message extends IncomingMessage {
     this.on("end", () => reader.end());
   }
 
-  /** Called by Node with what comes. */
+  /** Called by Node with each piece of the body, and with null at its end. */
   override push(piece: Buffer | null, encoding?: BufferEncoding): boolean {
     const reader = this.#reader;
     if (reader === undefined) return super.push(piece, encoding);

@@ -15,21 +15,21 @@ import { Http1Exchange } from "./http1-exchange.ts";
 import { Http1Message } from "./http1-message.ts";
 
 const HEAD_MS_MAX = 60_000;
-/** Head and body. */
+/** The time limit for receiving a whole request, including its body. */
 const REQUEST_MS_MAX = 300_000;
 /** The largest token, and 8 KiB for the request line and all other headers. */
 const HEAD_BYTES_MAX = TOKEN_BYTES_MAX + 8 * 1024;
-/** How often connections are looked at for what takes too long. */
+/** The interval at which connections are checked for timeouts. */
 const SWEEP_MS = 1_000;
-/** How long idle connections outlive the end: a request may be on its way. */
+/** How long idle connections stay open at shutdown, since a request may be in flight. */
 const LAST_REQUEST_MS = 500;
-/** A client that was refused may go on sending for so long; see http1-exchange.ts. */
+/** How long a refused client may keep sending; see http1-exchange.ts. */
 const LINGER_MS = 5_000;
 
-/** What a server does with its requests. */
+/** The request handlers of a server. */
 export interface Http1Options {
   readonly handle: (exchange: Exchange) => void;
-  /** Told of what `handle` or one of its listeners threw; the client was answered 500. */
+  /** Called with an exception of `handle` or its listeners. The client was answered with 500. */
   readonly onFault: (cause: unknown) => void;
 }
 
@@ -38,7 +38,7 @@ type Accept = (this: Server, socket: Socket) => void;
 /** The requests of one connection that have no answer yet, in the order of their arrival. */
 interface Line {
   readonly exchanges: Http1Exchange[];
-  /** Sweeps since there was one. */
+  /** The number of sweeps since the connection last had a request. */
   idleSweeps: number;
   readonly next: () => void;
   /** Headers that are removed from every request. */
@@ -48,14 +48,13 @@ interface Line {
 }
 
 /**
- * HTTP/1.1 by node:http, and what it leaves to its users: pipelined requests are carried out one
- * after the other, clients whose request cannot be read are told so in JSON, and an end lets every
- * answer out.
+ * An HTTP/1.1 server on node:http, with three additions: pipelined requests run one after the
+ * other, unreadable requests get a JSON error, and a shutdown lets every answer finish.
  *
- * It listens itself; `serve` is told which sockets speak HTTP/1.1.
+ * The server listens itself, and `serve` is called for the sockets that speak HTTP/1.1.
  */
 export class Http1Server extends Server<typeof Http1Message> {
-  /** A connection without a request is kept for so long. */
+  /** How long a connection without a request is kept open. */
   idleMsMax = GATEWAY_IDLE_TIMEOUT_MS;
   readonly #options: Http1Options;
   readonly #host: ExchangeHost;
@@ -66,7 +65,7 @@ export class Http1Server extends Server<typeof Http1Message> {
   constructor(options: Http1Options) {
     super({
       IncomingMessage: Http1Message,
-      // Also if Node was started with --insecure-http-parser.
+      // Stay strict even if Node was started with --insecure-http-parser.
       insecureHTTPParser: false,
       optimizeEmptyRequests: true,
       noDelay: true,
@@ -77,7 +76,7 @@ export class Http1Server extends Server<typeof Http1Message> {
       connectionsCheckingInterval: SWEEP_MS,
       maxHeaderSize: HEAD_BYTES_MAX,
     });
-    // As many as fit into a head: Node drops those beyond the limit without a word.
+    // No limit but the size of the head: Node silently drops headers beyond this count.
     this.maxHeadersCount = 0;
     this.#options = options;
     const isClosing = (): boolean => this.#isClosing;
@@ -113,7 +112,7 @@ export class Http1Server extends Server<typeof Http1Message> {
   serve(socket: Socket, ignored: readonly string[] = [], inbound?: Inbound): void {
     const { exchanges } = this.#open(socket, ignored, inbound);
     for (const accept of this.#accept) accept.call(this, socket);
-    // Node resumes it for every body and every end of a request.
+    // Node resumes the socket after every request, so pause it again while requests are queued.
     socket.on("resume", () => {
       if (exchanges.length > 1) socket.pause();
     });
@@ -149,7 +148,7 @@ export class Http1Server extends Server<typeof Http1Message> {
       if (socket.timeout !== undefined && socket.timeout > 0) socket.setTimeout(0);
       const [first] = exchanges;
       if (first === undefined) {
-        // It was answered before the server began to close.
+        // The last request was answered before the shutdown began, so close the connection now.
         if (this.#isClosing) socket.destroySoon();
         return;
       }
@@ -201,7 +200,7 @@ const STATUS_BY_CODE: Readonly<Partial<Record<string, readonly [number, string, 
 
 /** Tells a client that its request cannot be read, and reads no more of what it sends. */
 function refuse(error: NodeJS.ErrnoException, socket: Socket): void {
-  // Called again for everything that still comes.
+  // Node reports the error again for all further input.
   if (!socket.writable) return;
   const known = STATUS_BY_CODE[error.code ?? ""];
   const [status, code, text] = known ?? [400, "MALFORMED_REQUEST", "this is not an HTTP request"];

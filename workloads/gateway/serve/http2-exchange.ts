@@ -8,7 +8,7 @@ import type { Inbound } from "#workloads/platform/incoming/index.ts";
 import type { Exchange, ResponseStream } from "./exchange.ts";
 import { splitTarget } from "./exchange.ts";
 
-/** For a client that sends its body when it was asked for it (RFC 9110, 10.1.1). */
+/** The "100 Continue" for a client that waits before sending its body (RFC 9110, 10.1.1). */
 const CONTINUE = encodeFields([":status", "100"]);
 
 /**
@@ -96,23 +96,23 @@ export class Http2Exchange implements Exchange, StreamListener {
     this.#onGone = listener;
   }
 
-  /** For the stream. */
+  /** Called by the stream with each piece of the request body. */
   data(bytes: Uint8Array): void {
     this.#body.take(bytes);
   }
 
-  /** For the stream. */
+  /** Called by the stream when the request is complete. */
   end(): void {
     this.#stream.setServed(true);
     this.#body.end();
   }
 
-  /** For the stream. */
+  /** Called by the stream when its buffered output has been sent. */
   drained(): void {
     this.#onDrained?.();
   }
 
-  /** For the stream. */
+  /** Called by the stream when it is reset or its connection is lost. */
   gone(): void {
     if (this.#isAnswered && this.#onDrained === undefined) return;
     this.#isAnswered = true;

@@ -48,7 +48,7 @@ function ownerOf({ scope, object }: Listing | OneCall) {
   return { clsId: scope.cls, partitionId: scope.partition ?? 0, objectId: object };
 }
 
-/** Answers with the JSON of what `read` returns, or 204 if that is undefined. */
+/** Answers with the result of `read` as JSON, or with 204 if that is undefined. */
 function ask(call: RestCall, what: RestWhat<object | undefined>): void {
   // Members do not remember these requests, so a key must not make the gateway repeat one.
   const headers = { ...(call.headers ?? NO_CALL_HEADERS), idempotencyKey: undefined };

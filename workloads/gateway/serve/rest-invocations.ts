@@ -1,5 +1,5 @@
-// Calls of functions over REST: the function's answer as it is, or, for an asynchronous call, where
-// the answer will be found.
+// Function calls over REST. The response is the function's answer, or for an asynchronous call the
+// location of its result.
 import { randomUUID } from "node:crypto";
 
 import type { MessageShape } from "@bufbuild/protobuf";
@@ -94,7 +94,7 @@ export function serveInvoke(call: RestCall, route: Invoke): void {
   });
 }
 
-/** Answers as the function has, if it has ended; else 202 with how far it has got. */
+/** Returns the function's answer if the call has ended, and otherwise 202 with its state. */
 export function serveResult(call: RestCall, route: Result): void {
   const { scope, object, fn, id } = route;
   const request = {

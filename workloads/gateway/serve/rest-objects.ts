@@ -68,7 +68,7 @@ type ObjectRoute<Kind extends ApiRoute["kind"]> = Extract<ApiRoute, { readonly k
 const PROTOBUF = { "content-type": "application/x-protobuf" };
 const JSON_TYPE = { "content-type": "application/json" };
 
-/** Of writes nothing is answered but that they were done. */
+/** The response of a write has no content to decode. */
 const readNothing = (): undefined => undefined;
 
 /** Serves every route of a class and its objects. */
@@ -132,7 +132,7 @@ function scopeOf(route: ApiRoute): { readonly clsId: string; readonly partitionI
   return { clsId: route.scope.cls, partitionId: route.scope.partition ?? 0 };
 }
 
-/** The object, and what a write expects of it. */
+/** The object's address, with the entity tag that a conditional write expects. */
 function placeOf(route: ObjectRoute<"object">, tag: EntityTag | undefined): ObjectPlace {
   const { scope, object } = route;
   return { cls: scope.cls, partition: scope.partition ?? 0, object, tag };
@@ -142,12 +142,12 @@ function acceptsJson(call: RestCall): boolean {
   return (headerOf(call.exchange, "accept") ?? "").includes("application/json");
 }
 
-/** What a write expects of the object; undefined = nothing. */
+/** The precondition of a write. `tag` is undefined if there is none. */
 interface Expected {
   readonly tag: EntityTag | undefined;
 }
 
-/** What a write expects; answers the call itself if the condition is malformed. */
+/** Parses a write's precondition. Answers the call itself if the condition is malformed. */
 function expectedContent(call: RestCall): Expected | undefined {
   const parsed = parsePrecondition({
     ifMatch: headerOf(call.exchange, "if-match"),
@@ -169,7 +169,7 @@ function expectedContent(call: RestCall): Expected | undefined {
   }
 }
 
-/** With a condition ABORTED means that it does not hold: 412. */
+/** Maps ABORTED to 412 for a conditional write, where it means that the condition failed. */
 function conditionFailed(call: RestCall, conditional: boolean): (fault: CallFault) => boolean {
   return (fault) => {
     if (!conditional || fault.code !== GrpcCode.aborted) return false;
@@ -205,7 +205,7 @@ interface ObjectAnswer {
   readonly body?: string | Uint8Array;
 }
 
-/** Throws if the object is none. */
+/** Builds the response for an object. Throws if the object's bytes are malformed. */
 function answerOf(call: RestCall, place: ObjectPlace, { object, tag }: FoundObject): ObjectAnswer {
   const headers = tag === undefined ? VARY : { ...VARY, etag: formatEtag(tag) };
   if (tag !== undefined && isUnchanged(headerOf(call.exchange, "if-none-match"), tag)) {
@@ -216,7 +216,7 @@ function answerOf(call: RestCall, place: ObjectPlace, { object, tag }: FoundObje
   return { status: 200, headers: { ...(isJson ? JSON_TYPE : PROTOBUF), ...headers }, body };
 }
 
-/** The content that was read; undefined if the data service names no version. */
+/** The entity tag of the content that was read; undefined if the response has no version. */
 function tagOf(
   response:
     | {

@@ -10,14 +10,14 @@ import { serveRest } from "./rest.ts";
 const BODY = Buffer.from("body");
 const FAULT = new Error("a fault of ours");
 
-/** Serves one request, whose calls are answered by `answer`; what came of it. */
+/** Serves one request, whose calls `answer` answers, and returns the responses and faults. */
 function serve(
   serveApi: (call: RestCall, route: ApiRoute) => void,
   answer: (sink: CallSink) => void,
 ): { readonly statuses: readonly number[]; readonly faults: readonly unknown[] } {
   const statuses: number[] = [];
   const faults: unknown[] = [];
-  /** What comes when the handler has returned. */
+  /** Callbacks that run after the handler has returned. */
   const later: (() => void)[] = [];
   const exchange: Exchange = {
     method: "PUT",
@@ -62,12 +62,12 @@ describe("serveRest", () => {
     ["at once", fail],
     ["with the body", (call) => call.withBody(fail)],
     ["with the answer of a call", (call, route) => call.call({ ...READ, route }, fail)],
-  ])("answers 500 to who meets a fault of the edge %s, and goes on", (_when, serveApi) => {
+  ])("answers 500 when the edge itself throws %s, and keeps serving", (_when, serveApi) => {
     const reply = (sink: CallSink): void => sink.reply(BODY, false);
     expect(serve(serveApi, reply)).toEqual({ statuses: [500], faults: [FAULT] });
   });
 
-  it("does so, too, where a failed call is looked at", () => {
+  it("also answers 500 when the handler of a failed call throws", () => {
     const serveApi = (call: RestCall, route: ApiRoute): void =>
       call.call({ ...READ, route, failed: fail }, () => undefined);
     const refuse = (sink: CallSink): void => sink.fail({ code: 14, reason: "", message: "" });

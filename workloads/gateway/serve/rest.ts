@@ -39,13 +39,13 @@ import type { WatchHub } from "../watch/hub.ts";
 import { AdmissionWait, SHED } from "./admission-wait.ts";
 import type { Exchange, ResponseStream } from "./exchange.ts";
 
-/** What the REST edge works with. */
+/** The dependencies and settings of the REST edge. */
 export interface RestOptions {
   readonly caller: Caller;
   readonly watches: Pick<WatchHub, "open">;
   readonly serveDocument: (call: RestCall, route: DocumentRoute) => void;
   readonly maxPayloadBytes: number;
-  /** undefined = ready, else why not. */
+  /** Returns why the gateway is not ready; undefined if it is ready. */
   readonly ready: () => string | undefined;
   /** Web pages of other origins that may call. */
   readonly cors: CorsPolicy;
@@ -55,9 +55,9 @@ export interface RestOptions {
   readonly isSandboxed?: boolean;
   /** Why a request with this Host header is refused; undefined if it is served. */
   readonly hostProblem?: ((host: string) => string | undefined) | undefined;
-  /** Told of what the edge itself did wrong; the caller was answered 500. */
+  /** Called with an exception of the edge itself, after the caller was answered with 500. */
   readonly onFault: (cause: unknown) => void;
-  /** Told of every response. */
+  /** Called for every response. */
   readonly onResponse?: (seen: {
     readonly method: string;
     readonly template: string;
@@ -114,11 +114,11 @@ export interface RestWhat<Out> {
   readonly method: Method;
   readonly route: ApiRoute;
   readonly fn?: string;
-  /** Encoded. */
+  /** The encoded request message. */
   readonly request: Uint8Array;
-  /** Reads a response. Throws if it is none. */
+  /** Decodes a response. Throws if it is malformed. */
   readonly read: (response: Uint8Array) => Out;
-  /** Instead of what the caller says. */
+  /** Replaces the call headers that the caller sent. */
   readonly headers?: CallHeaders;
   readonly failed?: (fault: CallFault) => boolean;
 }
@@ -142,14 +142,14 @@ function contentCoding(header: string | undefined): "gzip" | "deflate" | "unknow
   }
 }
 
-/** One request on its way; knows how to end it. */
+/** One REST request in progress, with the methods that answer it. */
 export class RestCall {
   readonly exchange: Exchange;
   readonly options: RestOptions;
-  /** undefined = the caller said nothing. */
+  /** The caller's timeout; undefined if it sent none. */
   readonly timeoutMs: number | undefined;
   readonly template: string;
-  /** What the caller says beside the request. */
+  /** The call headers parsed from the request. */
   readonly headers: CallHeaders | undefined;
   readonly #startedMs = performance.now();
   readonly #bodyBytesMax: number;
@@ -220,7 +220,7 @@ export class RestCall {
     });
   }
 
-  /** Does a part of the work: a fault of ours ends this request, and nothing else. */
+  /** Runs part of the request's work, so that an exception ends only this request. */
   run(work: () => void): void {
     try {
       work();
@@ -281,7 +281,7 @@ export class RestCall {
       wait.cancel();
       this.#earlyBody = undefined;
     });
-    // HTTP/2 drops what arrives before it is asked for, and the token's check takes longer.
+    // Start reading now: HTTP/2 would drop the body that arrives while the token is checked.
     if (route.verb !== "put" && route.verb !== "post") return;
     this.#earlyBody = new Promise((resolve) => {
       this.exchange.readBody(this.#bodyBytesMax, (result) => {
@@ -347,8 +347,8 @@ export class RestCall {
   }
 
   /**
-   * One call of the data service. `done` gets all responses, as `read` makes them; a failure is
-   * answered as the tables say, unless `failed` answers itself (true).
+   * Makes one call of the data service. `done` gets all responses, decoded by `read`. A failure
+   * gets the standard error response, unless `failed` answers it and returns true.
    */
   call<Out>(what: RestWhat<Out>, done: (responses: readonly Out[]) => void): void {
     const { method, route, failed } = what;

@@ -20,7 +20,7 @@ import { IDENTITY_HEADERS, withoutHeaders } from "./identity-headers.ts";
 import type { TlsPortOptions } from "./tls-port.ts";
 import { createTlsPort } from "./tls-port.ts";
 
-/** What the port does with each kind of request. */
+/** The handlers of the two protocols. */
 export interface FrontHandlers {
   http1(exchange: Exchange): void;
   http2(stream: Stream, fields: FieldList, inbound: Inbound): StreamListener;
@@ -35,7 +35,7 @@ export interface FrontOptions {
   readonly unreadBytesMax: number;
   /** By default the limits of the process. */
   readonly incoming?: IncomingLimits;
-  /** A connection was closed for one of these three limits. */
+  /** Called when a connection is closed for exceeding one of these three limits. */
   readonly onCut: (reason: "too-many" | "unread" | "memory") => void;
   /** How long an HTTP/1.1 connection without a request is kept; 75 seconds by default. */
   readonly idleTimeoutMs?: number;
@@ -65,7 +65,7 @@ const STREAMS_PER_CONNECTION_MAX = 250;
 /** The socket options of node:http, so that both plain ports behave alike. */
 const AS_HTTP = { allowHalfOpen: true, noDelay: true };
 
-/** What a connection speaks, as far as these bytes tell; undefined = more are needed. */
+/** Detects a connection's protocol from its first bytes; undefined if more are needed. */
 export function protocolOf(bytes: Buffer): "http1" | "http2" | undefined {
   const length = Math.min(bytes.length, H2_PREFACE.length);
   if (!bytes.subarray(0, length).equals(H2_PREFACE.subarray(0, length))) return "http1";
@@ -97,10 +97,10 @@ function peek(socket: Socket, decide: (protocol: "http1" | "http2") => void): vo
   socket.on("end", giveUp);
 }
 
-/** Listens; answers the port. */
+/** Starts listening, and resolves with the port. */
 function bind(server: Server, listen: HostPort): Promise<number> {
   return new Promise((resolve, reject) => {
-    // It stays: one connection that cannot be accepted is no reason to end.
+    // The listener stays installed, so that a failed accept does not end the process.
     server.on("error", reject);
     server.listen(listen.port, hostToBind(listen.host), () => {
       resolve((server.address() as AddressInfo).port);
@@ -118,7 +118,7 @@ class Servers {
   readonly http1: Http1Server;
   readonly http2 = new Http2Connections(STREAMS_PER_CONNECTION_MAX);
   readonly connections: ConnectionLimit;
-  /** Connections that have not said anything yet. */
+  /** Connections whose protocol is not known yet. */
   readonly silent = new Set<Socket>();
   readonly #handlers: FrontHandlers;
   readonly #incoming: IncomingLimits;
