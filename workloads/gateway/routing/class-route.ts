@@ -24,7 +24,7 @@ export interface FunctionTarget {
   /** "Http", or empty for gRPC. */
   readonly protocol: string;
   readonly stateless: boolean;
-  /** It is not a workload of the class, and receives no credential. */
+  /** Set if the function is not a workload of the class, so that it receives no credential. */
   readonly external: boolean;
   /** Where the gateway may connect to call it; undefined: anywhere. */
   readonly confinement?: Confinement | undefined;
@@ -32,11 +32,11 @@ export interface FunctionTarget {
   readonly disabled: boolean;
   /** Longest time of a call; 0 = the gateway's own default. */
   readonly timeoutMs: number;
-  /** Changes nothing, so that a call may be tried again. */
+  /** Set if the function changes no state, so that a call may be retried. */
   readonly immutable: boolean;
   /** The data pods store and retry its calls. */
   readonly durable: boolean;
-  /** Calls at the same time from here; 0 = no limit. */
+  /** Maximum concurrent calls from this gateway; 0 for no limit. */
   readonly maxConcurrency: number;
   /** Time beyond `timeoutMs` for waiting for a first pod; 0 = calls do not wait. */
   readonly wakeTimeoutMs: number;
@@ -46,9 +46,9 @@ export interface FunctionTarget {
   readonly defaultArgs: Uint8Array;
   /** Arguments without which a call is refused. */
   readonly requiredVariables: readonly string[];
-  /** What must be true of a call; undefined: nothing. */
+  /** The condition that a call must satisfy; undefined if there is none. */
   readonly condition: Condition | undefined;
-  /** Changes with what can give the same object and request another result, such as the code. */
+  /** Changes whenever the same object and request could give another result, as with new code. */
   readonly revision: string;
 }
 
@@ -61,9 +61,9 @@ export interface ReplicaLink {
 
 /** One class as it is served. */
 export interface ClassRoute extends ClassPolicy {
-  /** As the table names it: with its namespace before it unless it has the short address. */
+  /** The name in the table, prefixed by the namespace unless the class has the short address. */
   readonly name: string;
-  /** Functions there mean their own class of this name, whether it is there now or not. */
+  /** Namespaces in which this name means their own class, whether or not that is served now. */
   readonly otherNamespaces: ReadonlySet<string>;
   readonly generation: bigint;
   readonly partitionCount: number;
@@ -89,7 +89,7 @@ export interface ClassRoute extends ClassPolicy {
   readonly codeRevision: string;
   /** Origins of web pages that may call the class, in addition to those of the gateway. */
   readonly origins: readonly string[];
-  /** What the gateway reports to the operator; undefined for an open class. */
+  /** The digest of the access rules, reported to the operator; undefined for an open class. */
   readonly rulesDigest?: string | undefined;
   /** Share of the calls that begin a sampled trace; undefined: the gateway's own. */
   readonly samplingRatio?: number | undefined;

@@ -15,7 +15,7 @@ import type { RouteTable } from "./table.ts";
 
 const POLL_MS = 2000;
 
-/** The classes of a routes.json (proto3-JSON of oprc.ClsRoutingTable). Throws if it is none. */
+/** Parses a routes.json (proto3-JSON of oprc.ClsRoutingTable). Throws if it is malformed. */
 export function parseRoutes(text: string): readonly ClsRouting[] {
   return parseTable(text, (_, cause) => {
     throw cause;
@@ -29,7 +29,7 @@ function parseTable(
   text: string,
   onMalformed: (name: string, cause: unknown) => void,
 ): { readonly entries: readonly ClsRouting[]; readonly issuers: readonly IssuerRoute[] } {
-  // JSON.parse answers exactly the JSON values.
+  // JSON.parse returns only JSON values, so the cast is safe.
   const json = JSON.parse(text) as JsonValue;
   if (!isObject(json)) throw new TypeError("the routes are not a JSON object");
   const { clss: listed, ...rest } = json;
@@ -66,19 +66,19 @@ export class FileSource {
     this.#log = log;
   }
 
-  /** Reads the file once, then goes on looking at it. */
+  /** Reads the file once, and then polls it. */
   async start(): Promise<void> {
     await this.read();
     this.#timer = setInterval(() => void this.read(), POLL_MS);
     this.#timer.unref();
   }
 
-  /** Ends the looking. */
+  /** Stops polling. */
   stop(): void {
     clearInterval(this.#timer);
   }
 
-  /** Reads the file now. Trouble is logged when it is new, never thrown. */
+  /** Reads the file now. An error is logged when it first occurs, and never thrown. */
   async read(): Promise<void> {
     try {
       const text = await readFile(this.#path, "utf8");

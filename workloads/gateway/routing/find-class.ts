@@ -10,9 +10,9 @@ import type { Routes } from "./table.ts";
 /** The class of a function that calls. */
 export interface Caller {
   readonly cls: string;
-  /** Empty: not known. */
+  /** Empty if the caller's namespace is unknown. */
   readonly namespace: string;
-  /** Its class is vouched for, so that Internal and Private are open to it as they should be. */
+  /** Whether the class is vouched for, which Internal and Private functions require. */
   readonly isTrusted: boolean;
   /** A gateway signed the credential without a namespace; `namespace` is that of the table. */
   readonly isUnscoped?: true;
@@ -29,20 +29,21 @@ export interface ClassSubject {
   readonly caller?: Caller | undefined;
 }
 
-/** Namespaces that an error names. */
+/** Maximum number of namespaces that an error message lists. */
 const ADDRESSES_MAX = 16;
 
 /**
- * The class that is meant; undefined if it is not there. Without a namespace functions mean the
- * class of their own one, and that of another one only if theirs never had it and it is not of
- * their own package. All others mean the owner of the short address.
+ * Finds the class that a call means; undefined if there is none. Without a namespace, a function
+ * means the class in its own namespace. It gets that of another namespace only if its own never had
+ * the class and the class is of another package. All other callers mean the class that has the
+ * short address.
  */
 export function findClass(routes: Routes, subject: ClassSubject): ClassRoute | undefined {
   const { cls, namespace, caller } = subject;
   if (namespace !== undefined) return routes.find(cls, namespace);
   const short = routes.find(cls);
   const from = caller?.namespace ?? "";
-  // It may mean another namespace's: the refusal has the addresses.
+  // A caller of unknown namespace may mean another class, so refuse and list the addresses.
   const isUnsure = caller !== undefined && from === "";
   if (isUnsure && (short?.otherNamespaces.size ?? 0) > 0) return undefined;
   // Tables of older operators and those written by hand name no namespaces.

@@ -25,17 +25,17 @@ export interface OperatorSourceOptions {
     | undefined;
   readonly table: RouteTable;
   readonly log: Logger;
-  /** Told when a snapshot is complete (true) and when the watch breaks (false). */
+  /** Called with true when a snapshot is complete, and with false when the watch breaks. */
   readonly onPresence?: (present: boolean) => void;
 }
 
 const BACKOFF = { baseMs: 200, maxMs: 5000 };
 /**
- * The first word of a watch comes at once, also where there are no classes. While an operator's pod
- * is not up yet, a connection to its Service may neither be made nor refused for two minutes.
+ * Timeout for the first message of a watch, which is sent at once even without classes. While no
+ * operator pod is up, a connection to its Service can hang for two minutes.
  */
 const FIRST_WORD_MS = 3_000;
-/** A watch is begun anew after so long, so that it spreads over the operator's replicas. */
+/** A watch is restarted after this long, so that gateways spread over the operator's replicas. */
 const WATCH_MS = 3_600_000;
 
 /** The identity in a file, without white space around it. */
@@ -48,8 +48,8 @@ export function identityFromFile(path: string): () => Promise<string> {
 }
 
 /**
- * The operator's oprc.RoutingService, watched for as long as the gateway runs. When it is away the
- * table keeps what it said; the watch is begun again with backoff, at any of its replicas.
+ * Watches the operator's oprc.RoutingService for as long as the gateway runs. While the operator is
+ * away, the table keeps its routes, and the watch is retried with backoff at any of its replicas.
  */
 export class OperatorSource {
   readonly #options: OperatorSourceOptions;
@@ -89,7 +89,7 @@ export class OperatorSource {
     }
   }
 
-  /** One watch from its beginning to its end; answers why it ended. */
+  /** Runs one watch, and returns the reason why it ended. */
   async #watch(): Promise<string> {
     const { address, tls, table, log, onPresence } = this.#options;
     let close: () => void = () => undefined;

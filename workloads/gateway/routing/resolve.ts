@@ -21,7 +21,7 @@ import type { Routes } from "./table.ts";
 /** A call before it is routed. */
 export interface CallSubject extends ClassSubject {
   readonly method: Method;
-  /** undefined = the caller named none. */
+  /** Undefined if the caller named no partition. */
   readonly partition: number | undefined;
   /** gRPC has no absent partition: there 0 means "not given" for a Hashed class. */
   readonly zeroIsNone: boolean;
@@ -30,7 +30,7 @@ export interface CallSubject extends ClassSubject {
   /** Empty for methods without an object. */
   readonly object: string;
   readonly fn: string;
-  /** Under which the partition remembers it, or is asked for it; its place if it has no object. */
+  /** The invocation id. It identifies the stored result, and places a call without an object. */
   readonly invocation?: string | undefined;
   /** A class seals the key `invocation`, so no function will run. */
   readonly isSeal?: boolean;
@@ -43,9 +43,9 @@ export interface CallSubject extends ClassSubject {
 /** A call that goes to the owner of a partition. */
 export interface MemberDestination {
   readonly kind: "member";
-  /** The class as the table names it, which tells those of several namespaces apart. */
+  /** The class's name in the table, which is unique across namespaces. */
   readonly name: string;
-  /** Empty: not known. */
+  /** Empty if the namespace is unknown. */
   readonly namespace: string;
   readonly partition: number;
   readonly address: string;
@@ -58,11 +58,11 @@ export interface MemberDestination {
   readonly anyAddress: string;
   /** Every member that holds the partition, as far as the table says; the nearest first. */
   readonly replicas: readonly ReplicaLink[];
-  /** One of them leads and takes the writes. */
+  /** Whether one of the replicas is a leader that takes the writes. */
   readonly hasLeader: boolean;
   /** The table says that the class has Exact ids. */
   readonly exactIds: boolean;
-  /** Where to turn if the slot has moved; undefined = the caller chose the partition. */
+  /** The address to ask if the slot has moved; undefined if the caller chose the partition. */
   readonly reroute: string | undefined;
   /** The function that will run, for its limits. */
   readonly fn: FunctionTarget | undefined;
@@ -73,7 +73,7 @@ export type Destination =
   | MemberDestination
   | {
       readonly kind: "function";
-      /** Of the class; empty: not known. */
+      /** The namespace of the class; empty if it is unknown. */
       readonly namespace: string;
       readonly partition: number;
       readonly fn: FunctionTarget;
@@ -156,7 +156,7 @@ export function resolveCall(routes: Routes, subject: CallSubject, hash: Hasher):
   }
   if (refusal !== undefined || fn === undefined) return refusal ?? noFunction(route, subject.fn);
   if (subject.invocation === undefined) return resolveOwner(route, subject, hash, fn);
-  // A partition remembers it, so its owner calls the function.
+  // The invocation's result is stored in a partition, so that partition's owner makes the call.
   if (hasMembers(route)) return resolveOwner(route, subject, hash, { ...fn, stateless: false });
   if (fn.immutable) return resolveOwner(route, { ...subject, invocation: undefined }, hash, fn);
   return notRecorded(route);
@@ -204,7 +204,7 @@ function refuseFunction(
   return undefined;
 }
 
-/** The class that calls as those of a namespace know it: to others' functions it is a stranger. */
+/** The trusted calling class as this namespace sees it; undefined for one of another namespace. */
 export function callerWithin(caller: Caller | undefined, namespace: string): string | undefined {
   if (caller?.isTrusted !== true || isFromElsewhere(caller, namespace)) return undefined;
   return caller.cls;
@@ -274,7 +274,7 @@ function resolveInspection(route: ClassRoute, subject: CallSubject, hash: Hasher
 /** Calls that may be of the class instead of an object. */
 const CLASS_CALLS: ReadonlySet<number> = new Set([Method.INVOKE_FN, Method.GET_INVOCATION]);
 
-/** Where the partition is that has this object, or remembers an invocation without one. */
+/** Resolves the partition that holds the object, or that stores an invocation without one. */
 function resolvePlace(
   route: ClassRoute,
   subject: CallSubject,

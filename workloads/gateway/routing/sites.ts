@@ -40,7 +40,7 @@ export function ownSiteOf(entry: ClsRouting, environment: string | undefined): O
   return { functions, linkAddress, linkIdentity, members: new Map(members) };
 }
 
-/** Only the way to the function changes. Who may call it is the same at every site. */
+/** Takes the endpoint and limits of a function from our site. Its access rules do not change. */
 function runBy(own: FunctionRoute, fn: FunctionRoute): FunctionRoute {
   const { url, protocol, stateless, timeoutMs, wakeTimeoutMs, maxConcurrency } = own;
   const way = { url, protocol, stateless, timeoutMs, wakeTimeoutMs, maxConcurrency };

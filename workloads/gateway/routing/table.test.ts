@@ -66,7 +66,7 @@ describe("RouteTable", () => {
     expect([seen, table.issuers]).toEqual([["file", "told", ""], []]);
   });
 
-  it("keeps what the operator said while it is away, and takes a newer file then", () => {
+  it("keeps the operator's routes while it is away, and takes a newer file then", () => {
     table.loadFile([entry("a", 1)]);
     table.watchStarted();
     table.watchEvent(entry("a", 2));
@@ -78,7 +78,7 @@ describe("RouteTable", () => {
     expect(names()).toEqual(["a", "b"]);
   });
 
-  it("drops what a complete snapshot does not name, and not before it is complete", () => {
+  it("drops classes missing from a snapshot only once the snapshot is complete", () => {
     table.watchStarted();
     table.watchEvent(entry("a", 1));
     table.watchEvent(entry("b", 1));
@@ -100,7 +100,7 @@ describe("RouteTable", () => {
     expect(names()).toEqual([]);
   });
 
-  it("takes the operator's word for a lower generation: the class was made anew", () => {
+  it("accepts a lower generation from the operator, as the class was recreated", () => {
     table.watchStarted();
     table.watchEvent(entry("a", 5));
     table.watchEvent(entry("a", 1));

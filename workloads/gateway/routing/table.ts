@@ -8,25 +8,24 @@ import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ClassRoute } from "./class-route.ts";
 import { indexClass, rulesDigestOf } from "./class-route.ts";
 
-/** What callers need of a table. */
+/** The read-only view of a routing table. */
 export interface Routes {
   /**
-   * The class of this namespace, or without one that which has the short address; undefined if
-   * it is not served.
+   * Finds the class in this namespace, or without one the class that has the short address.
+   * Undefined if it is not served.
    */
   find(cls: string, namespace?: string): ClassRoute | undefined;
   /** All classes, in no order. */
   all(): Iterable<ClassRoute>;
-  /** False until a table was loaded, from wherever. */
+  /** False until routes were loaded from the file or the operator. */
   readonly loaded: boolean;
 }
 
 /**
- * The routing table of a gateway: what the operator says, and what the file at start says. The
- * newer generation of a class wins, but the file never opens a class that the operator has
- * protected. What the operator said is kept while it is away; a class that
- * its complete snapshot does not name is gone, unless it is away and the file is all that is left
- * to ask.
+ * The routing table of a gateway, merged from the operator's routes and the routes file. The newer
+ * generation of a class wins, but the file never opens a class that the operator has protected. The
+ * operator's routes are kept while it is away. A class missing from its complete snapshot is gone,
+ * unless the operator is away and the file has the class.
  */
 export class RouteTable implements Routes {
   readonly #log: Logger;
@@ -38,7 +37,7 @@ export class RouteTable implements Routes {
   #snapshotComplete = false;
   #operatorPresent = false;
   #loaded = false;
-  /** Of the classes of each package; computed when it is asked for. */
+  /** The namespaces of each package's classes, computed on demand. */
   #namespaces: ReadonlyMap<string, ReadonlySet<string>> | undefined;
   #issuers: readonly IssuerRoute[] = [];
   readonly #issuerListeners: ((issuers: readonly IssuerRoute[]) => void)[] = [];
@@ -72,7 +71,7 @@ export class RouteTable implements Routes {
 
   find(cls: string, namespace?: string): ClassRoute | undefined {
     const short = this.#named(cls);
-    // A name with a namespace before it is ours, and no class of a caller's.
+    // Names with a namespace prefix are internal keys, which a caller must not use as a class.
     if (short !== undefined && short.cls !== cls) return undefined;
     if (namespace === undefined) return short;
     return short?.namespace === namespace ? short : this.#named(`${namespace}/${cls}`);
@@ -89,7 +88,7 @@ export class RouteTable implements Routes {
     const written = this.#file.get(name);
     if (told === undefined) return this.#fileCounts() ? written : undefined;
     if (written === undefined || !this.#fileCounts()) return told;
-    // Generations of two namespaces say nothing about each other.
+    // Generations of different namespaces are not comparable.
     if (written.namespace !== told.namespace) return told;
     if ((told.rules === undefined) === (written.rules === undefined)) {
       return written.generation > told.generation ? written : told;
@@ -105,7 +104,7 @@ export class RouteTable implements Routes {
     }
   }
 
-  /** Replaces what the file says. */
+  /** Replaces the routes and issuers from the file. */
   loadFile(entries: readonly ClsRouting[], issuers: readonly IssuerRoute[] = []): void {
     const next = new Map<string, ClassRoute>();
     for (const entry of entries) {
@@ -123,7 +122,7 @@ export class RouteTable implements Routes {
     this.#naming = new Set();
   }
 
-  /** One message of the watch, in order. */
+  /** Applies one message of the watch. Messages must be passed in order. */
   watchEvent(entry: ClsRouting): void {
     this.#namespaces = undefined;
     if (entry.snapshotEnd) {
@@ -145,7 +144,7 @@ export class RouteTable implements Routes {
     else this.#operator.set(entry.name, route);
   }
 
-  /** The watch broke; what it said is kept. */
+  /** Notes that the watch has broken. The operator's routes are kept. */
   watchEnded(): void {
     this.#naming = undefined;
     this.#operatorPresent = false;
@@ -161,7 +160,7 @@ export class RouteTable implements Routes {
     for (const listener of this.#issuerListeners) listener(issuers);
   }
 
-  /** Beside a present operator with a complete snapshot the file has nothing to add. */
+  /** The file is ignored while the operator is present and its snapshot is complete. */
   #fileCounts(): boolean {
     return !(this.#snapshotComplete && this.#operatorPresent);
   }
