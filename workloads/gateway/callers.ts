@@ -1,7 +1,7 @@
-// Callers from inside. A class is vouched for by its own members, or by a gateway that called its
-// function; without certificates no caller is believed. Credentials of gateways name the namespace,
-// "NAMESPACE/package.Class", where the class is protected or its package is in several namespaces:
-// members that know no namespaces read the others.
+// Identifies callers inside the cluster. A class is vouched for by its own members, or by a gateway
+// that called its function; without certificates no caller is trusted. A gateway's credential
+// includes the namespace, as "NAMESPACE/package.Class", only if the class is protected or its
+// package is in several namespaces, so that members that know no namespaces can read all others.
 import { namespaceOfMember } from "#api/workload/oaas/classes/class-address.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 import { packageOf } from "#workloads/core/grid/call-metadata/index.ts";
@@ -13,7 +13,7 @@ import type { ClassRoute } from "./routing/class-route.ts";
 import type { Caller } from "./routing/find-class.ts";
 import type { RouteTable } from "./routing/table.ts";
 
-/** What the dispatcher needs to tell callers apart. */
+/** The dispatcher options that check and issue the credentials of callers. */
 export function callersOf(
   folder: TlsFolder | undefined,
   table: RouteTable | undefined,
@@ -44,7 +44,7 @@ export function callersOf(
   };
 }
 
-/** The class of the function that calls, by its credential and the signers of that. */
+/** The calling class, determined from its credential and the credential's signers. */
 export function callerIn(
   said: SaidCaller,
   table: Pick<RouteTable, "find">,

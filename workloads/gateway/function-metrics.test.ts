@@ -107,7 +107,7 @@ describe("a call", () => {
     expect(await callsOf("add")).toEqual(want);
   });
 
-  it("of data is ok whatever its bytes say, and has no function", async () => {
+  it("of the data service counts as ok regardless of its bytes, and has no function", async () => {
     begin("", Method.GET)?.answered(undefined, Uint8Array.of(16, 3), 0.05);
     expect(await callsOf("")).toEqual([1, 0, 0]);
   });

@@ -12,11 +12,11 @@ import type { CallSubject } from "./routing/resolve.ts";
 
 const OUTCOMES: readonly Outcome[] = ["ok", "function_error", "system_error"];
 
-/** One function of one class. */
+/** The metric series of one function of one class. */
 class FunctionSeries {
   readonly counts: Record<Outcome, number> = { ok: 0, function_error: 0, system_error: 0 };
   readonly seconds: Timing;
-  /** 0 = no goal. */
+  /** The latency goal; 0 if there is none. */
   goalMs = 0;
   overGoal = 0;
   inFlight = 0;
@@ -38,13 +38,13 @@ export class RunningCall {
     series.inFlight += 1;
   }
 
-  /** It was answered: by a fault, or by a last response. */
+  /** Records the call's answer: a fault, or its last response. */
   answered(fault: CallFault | undefined, response: Uint8Array, seconds: number): void {
     if (fault !== undefined) this.#end(outcomeOfFault(fault), seconds);
     else this.#end(this.#isInvocation ? outcomeOfResponse(response) : "ok", seconds);
   }
 
-  /** Its caller has gone. That is no outcome, unless the call was over its goal already. */
+  /** Records a cancellation. It counts as an error only if the call had exceeded its goal. */
   left(seconds: number): void {
     if (this.#isOver(seconds)) this.#end("system_error", seconds);
     else this.#series.inFlight -= 1;
@@ -65,9 +65,10 @@ export class RunningCall {
 }
 
 /**
- * What goals of functions are judged by: for each function of each class in the routing table how
- * its calls have ended, how long the good ones took, how many took longer than the goal, and how
- * many run. Series begin at 0 with their class and go with it. Calls of data have no function.
+ * The metrics by which the goals of functions are judged. For each function in the routing table:
+ * the outcomes of its calls, the duration of successful ones, how many exceeded the goal, and how
+ * many are running. Series start at 0 with their class and are removed with it. Calls of the data
+ * service have an empty function name.
  */
 export class FunctionMetrics {
   readonly #buckets: readonly number[];
@@ -106,12 +107,12 @@ export class FunctionMetrics {
     ]);
   }
 
-  /** Where the classes are that shall have series. */
+  /** Sets the source of the classes that get series. */
   watch(routes: () => Iterable<ClassRoute>): void {
     this.#routes = routes;
   }
 
-  /** A call of this class begins; undefined: the class has no such function. */
+  /** Starts to measure a call. Returns undefined if the class has no such function. */
   begin(route: ClassRoute, { method, fn }: CallSubject): RunningCall | undefined {
     const isInvocation = method === Method.INVOKE_FN || method === Method.INVOKE_OBJ;
     const name = isInvocation ? fn : "";
@@ -135,7 +136,7 @@ export class FunctionMetrics {
     return series;
   }
 
-  /** The series of the table as it is now; what is no longer there is forgotten. */
+  /** The series of the current routing table. Those of removed functions are dropped. */
   #all(): readonly FunctionSeries[] {
     const kept = new Map<string, Map<string, FunctionSeries>>();
     for (const route of this.#routes()) {

@@ -21,8 +21,8 @@ import { startGateway } from "./program.ts";
 import { startRelay } from "./relay/program.ts";
 
 /**
- * Calls that are under way at SIGTERM may take so long; less than the pod's grace period
- * (config/gateway/deployment.yaml). The end comes with the last of them.
+ * How long running calls may take after SIGTERM; less than the pod's grace period
+ * (config/gateway/deployment.yaml). The process exits as soon as the last one ends.
  */
 const GRACE_MS = 300_000;
 const SHUTDOWN_MS = 305_000;

@@ -28,13 +28,13 @@ export interface GaugeSources {
 }
 
 /**
- * What the gateway exports. Labels are bounded: paths by template, classes and functions only as
- * far as they were found in the table.
+ * The gateway's metrics. Labels are bounded: paths are given by template, and classes and functions
+ * only if they are in the routing table.
  */
 export class GatewayMetrics {
   readonly registry = new Registry();
   readonly retries: Counter;
-  /** By the limit that a client has met; see `FrontOptions`. */
+  /** Closed connections, by the limit that the client exceeded; see `FrontOptions`. */
   readonly cuts: Counter;
   readonly operatorPresent: Gauge;
   /** Calls that the guard refused, by class of the routing table and reason. */
@@ -112,7 +112,7 @@ export class GatewayMetrics {
     this.#partitions.watch(sources.routes);
   }
 
-  /** One REST response. */
+  /** Records one REST response. */
   rest(seen: {
     readonly method: string;
     readonly template: string;
@@ -131,7 +131,7 @@ export class GatewayMetrics {
     this.#grpc.get(path).add(seen.code, seen.seconds);
   }
 
-  /** One call begins, of this class if the table has it. */
+  /** Starts to measure a call. `route` is its class, if the routing table has it. */
   begin(call: CallSubject, route: ClassRoute | undefined): CallWatch {
     if (route !== undefined) this.#partitions.count(route, call);
     const running = route && this.#functions.begin(route, call);

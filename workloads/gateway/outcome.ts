@@ -1,5 +1,5 @@
-// Whose failure a call is: the function's own answer, or trouble on the way. Goals count only the
-// latter, and the time of neither.
+// Attributes a failed call to the function itself or to the system. Goals count only system errors,
+// and the duration of neither kind.
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import {
   GrpcCode,
@@ -8,10 +8,10 @@ import {
   restFromResponseStatus,
 } from "#workloads/core/net/rest/index.ts";
 
-/** How a call has ended, as the label `outcome` says it. */
+/** The values of the metric label `outcome`. */
 export type Outcome = "ok" | "function_error" | "system_error";
 
-/** Codes with which a function refuses a call. The others tell that it has broken down. */
+/** Codes with which a function refuses a call. All others mean that it has failed. */
 const REFUSALS: ReadonlySet<number> = new Set([
   GrpcCode.invalidArgument,
   GrpcCode.notFound,
@@ -23,7 +23,7 @@ const REFUSALS: ReadonlySet<number> = new Set([
   GrpcCode.unauthenticated,
 ]);
 
-/** Of a call that was answered by a fault. */
+/** The outcome of a call that was answered by a fault. */
 export function outcomeOfFault(fault: CallFault): Outcome {
   if (fault.reason === "FUNCTION_STATUS") {
     return REFUSALS.has(fault.code) ? "function_error" : "system_error";
@@ -31,7 +31,7 @@ export function outcomeOfFault(fault: CallFault): Outcome {
   return outcomeOfHttp(restFromCall(fault).status);
 }
 
-/** Of an invocation that was answered by this oprc.InvocationResponse. */
+/** The outcome of an invocation that was answered by this oprc.InvocationResponse. */
 export function outcomeOfResponse(response: Uint8Array): Outcome {
   const status = responseStatus(response);
   if (status === 0) return "ok";
@@ -40,7 +40,7 @@ export function outcomeOfResponse(response: Uint8Array): Outcome {
     : outcomeOfHttp(restFromResponseStatus(status).status);
 }
 
-/** 429 says that we are overloaded. */
+/** Classifies an HTTP error status. 429 is a system error, since it means overload. */
 function outcomeOfHttp(status: number): Outcome {
   return status >= 500 || status === 429 ? "system_error" : "function_error";
 }

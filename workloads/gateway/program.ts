@@ -53,13 +53,13 @@ export interface Gateway {
   readonly tlsPort: number | undefined;
   /** undefined without a health server. */
   readonly healthPort: number | undefined;
-  /** Not ready from now on; lets requests end for `graceMs`, then closes everything. */
+  /** Becomes unready, lets requests finish for `graceMs`, and then closes everything. */
   close(graceMs: number): Promise<void>;
 }
 
-/** What a program that runs a routed gateway in its own process supplies, as `oaas dev` does. */
+/** The parts supplied by a program that embeds a routed gateway, as `oaas dev` does. */
 export interface Embedding {
-  /** That program fills it. */
+  /** The routing table, which the embedding program fills. */
   readonly table: RouteTable;
   /** These replace the certificates and the issuers. */
   readonly callers: Required<Pick<DispatcherOptions, "authenticate" | "callerOf" | "credentialOf">>;
@@ -141,10 +141,10 @@ function openSources(
 
 /** A quarter of the memory that `config/gateway` allows. */
 const UNREAD_BYTES_MAX = 128 * 1024 * 1024;
-/** Calls that wait for a member that is not there now. */
+/** The memory budget for calls that wait for an unavailable member. */
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 
-/** What the port does with each kind of request. */
+/** Builds the port's handlers for REST and gRPC requests. */
 function edges(
   config: GatewayConfig,
   parts: {
