@@ -57,7 +57,7 @@ export type Owner =
       readonly partition: number;
     };
 
-/** What a collection runs on. */
+/** The dependencies of a served collection. */
 export interface CollectionHost {
   readonly store: Store;
   readonly committer: Committer;
@@ -70,20 +70,20 @@ export interface CollectionHost {
   readonly log: Logger;
   /** The Raft groups of this member. */
   readonly groups: GroupHost;
-  /** What the program says about events of classes that say nothing. */
+  /** The program's event settings, for classes that set none. */
   readonly events: EventDefaults;
   /** See {@link DataDir.allowExtendedFormat}. */
   readonly allowExtendedFormat: () => Promise<void>;
   /** See {@link DataDir.allowCallFormat}. */
   readonly allowCallFormat?: () => Promise<void>;
-  /** A shard has another leader or standing. */
+  /** Called when a shard's leader or standing changes. */
   readonly onChange: () => void;
 }
 
-/** How long the request of a restore for another rule of ids is passed on. */
+/** How long a restore's request for another object id rule is reported. */
 const WANTED_IDS_MS = 60_000;
 
-/** One collection. Generations only go forward. */
+/** One collection as this member serves it. Its generation only increases. */
 export class ServedCollection {
   readonly #host: CollectionHost;
   /** Position among the collections of the store; part of shard numbers. */
@@ -96,7 +96,7 @@ export class ServedCollection {
   #digest: string;
   #owners: readonly Owner[] = [];
   #slots: SlotTable | undefined;
-  /** Slots on their way: where they come to, by slot. */
+  /** The target partition of each slot that is moving. */
   #moving: ReadonlyMap<number, number> = new Map();
   #unslotted: ReadonlySet<number> = new Set();
   #functions = new SiteFunctions({ sites: [], functions: [] }, 0);
@@ -127,7 +127,7 @@ export class ServedCollection {
     return this.#spec.collection;
   }
 
-  /** Its position in its grid; 0 outside a grid. See {@link historyAt}. */
+  /** The collection's position in its grid; 0 outside a grid. See {@link historyAt}. */
   get gridPosition(): number {
     return this.#host.ordinal === undefined ? 0 : this.#position;
   }
@@ -157,7 +157,7 @@ export class ServedCollection {
     return [...this.#shards.values()].sort((a, b) => a.partition - b.partition);
   }
 
-  /** What an object takes of the store, about: a member keeps one collection. */
+  /** The approximate store bytes per object, assuming that the member keeps one collection. */
   get bytesPerObject(): number {
     let objects = 0;
     for (const shard of this.#shards.values()) objects += shard.objects;
@@ -184,7 +184,7 @@ export class ServedCollection {
     );
   }
 
-  /** Ends what runs by itself. */
+  /** Stops the collection's background work. */
   close(): void {
     this.#mstShards.close();
     this.#conversions.close();
@@ -209,7 +209,7 @@ export class ServedCollection {
       owners[partition] = this.#ownerFor(partition);
     }
     this.#owners = owners;
-    // Before the first write of the generation: what it does is judged by these rules.
+    // Set the trigger rules before the generation's first write, which they must apply to.
     const { rules } = classEvents(spec, this.#host.events);
     for (const shard of this.#shards.values()) shard.events?.setRules(rules);
   }
@@ -219,7 +219,7 @@ export class ServedCollection {
     return this.#functions;
   }
 
-  /** The binding of that name; without one the default. Throws NO_FUNCTION. */
+  /** The function with this name, or the default one for an empty name. Throws NO_FUNCTION. */
   functionOf(name: string): CollectionFunction {
     const found = this.#functions.find(name);
     if (found !== undefined) return found;
@@ -235,7 +235,7 @@ export class ServedCollection {
     throw refuse("NO_PARTITION", `not found shard: ${this.name} has partitions 0 to ${last}`);
   }
 
-  /** Whether this is the member that serves here. */
+  /** Whether this entry describes the local member. */
   isSelf({ ordinal }: CollectionMember): boolean {
     return this.#host.ordinal === undefined || this.#host.ordinal === ordinal;
   }
@@ -272,10 +272,7 @@ export class ServedCollection {
     throw this.wrongPartition(`object "${id}" is in partition ${right}, not ${given}`, right);
   }
 
-  /**
-   * Whether slots are on their way, as far as this generation knows, and a replica that is behind
-   * in its history may not know which.
-   */
+  /** Whether this generation has moving slots, which a lagging replica may not know about yet. */
   get isRebalancing(): boolean {
     return this.#moving.size > 0 && this.#spec.shardType !== "Mst";
   }
@@ -316,14 +313,14 @@ export class ServedCollection {
   }
 
   /**
-   * Whether a slot came to a store of this partition that is gone: its one replica knows of no move
-   * that brought it, and by the generation it is here. It is served from nothing.
+   * Whether this Basic partition owns the slot by the generation but has no record of the move that
+   * brought it, because its store was lost. The slot is then served from an empty state.
    */
   #beganAnew(partition: number, slot: number): boolean {
     return this.#spec.shardType === "Basic" && this.#slots?.[slot] === partition;
   }
 
-  /** Which objects of a shard are in these slots; undefined: all that it lists. */
+  /** A filter for the shard's objects in these slots; undefined if no filtering is needed. */
   filterOf(shard: Shard, spans: readonly SlotSpan[]): ((id: string) => boolean) | undefined {
     const isAll = this.#spec.moves.length === 0 && placesOf(shard)?.ledger.isPlain !== false;
     if (isAll) return undefined;
@@ -393,8 +390,8 @@ export class ServedCollection {
   }
 
   /**
-   * A replica that is here although the generation names others stays until its group has let go of
-   * it: it may be the one that leads them there.
+   * A local replica that the generation no longer names stays until its group has removed it,
+   * because it may be the leader that performs the membership change.
    */
   #raftShardFor(partition: number, isHere: boolean): RaftShard | undefined {
     const { groups, incarnation, hasher, ordinal } = this.#host;
@@ -428,10 +425,10 @@ export class ServedCollection {
   #raftChanged(partition: number): void {
     const owner = this.#owners[partition];
     const shard = this.#raftShards.get(partition);
-    // The group of a partition that is not this member's any more has let go of it.
+    // The partition was reassigned, and its group has now removed this member.
     const isOver = owner?.kind === "local" && shard?.takesPart === false;
     if (isOver) {
-      // Not while the group is telling of it.
+      // Defer the change, because this runs inside the group's own notification.
       setImmediate(() => {
         this.#owners = this.#owners.with(partition, this.#ownerFor(partition));
         this.#host.onChange();
@@ -440,7 +437,7 @@ export class ServedCollection {
     this.#host.onChange();
   }
 
-  /** What a replica here says to that of another partition here, while slots move between them. */
+  /** Delivers a message of a slot move between two partitions on this same member. */
   readonly #toOwnShard: ToOwnShard = (partition, payload, answered) => {
     setImmediate(() => {
       try {
@@ -448,14 +445,16 @@ export class ServedCollection {
         if (!(shard instanceof MstShard)) answered(undefined);
         else shard.places.receive(this.#host.incarnation, payload, answered);
       } catch (cause: unknown) {
-        // It is not ready to answer, as a replica elsewhere may be.
+        // The local replica refused the message; treat that like a remote one that does not answer.
         if (!(cause instanceof GrpcFailure)) throw cause;
         answered(undefined);
       }
     });
   };
 
-  /** A shard, made when first needed; one that is there learns of the generation. */
+  /**
+   * Returns the partition's shard, creating it if needed. An existing one adopts the generation.
+   */
   #shardFor(partition: number): Shard {
     if (this.#spec.shardType === "Mst") {
       const replica = this.#mstShards.serve(this.#mstPart(partition));
@@ -496,7 +495,7 @@ function placesOf({ slots, places }: Shard): SlotPlaces | undefined {
   return slots ?? places;
 }
 
-/** A slot that callers still look for at its old place. */
+/** Maps each slot that callers still look for at its old partition to its target. */
 function movingSlots({ moves }: CollectionSpec): ReadonlyMap<number, number> {
   const slots = new Map<number, number>();
   for (const { to, slots: spans, state } of moves) {

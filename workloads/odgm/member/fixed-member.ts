@@ -40,9 +40,9 @@ const REFUSALS = {
 /** The configuration of a fixed member. */
 export interface FixedMemberOptions {
   readonly nodes: readonly FixedNode[];
-  /** Of this member among `nodes`. */
+  /** The position of this member in `nodes`. */
   readonly position: number;
-  /** The text of ODGM_COLLECTION, and what it says. */
+  /** The text of ODGM_COLLECTION. `collections` is its parsed form. */
   readonly text: string;
   readonly collections: readonly PlacedCollection[];
   /** The incarnation that an empty store may replace. */
@@ -50,7 +50,7 @@ export interface FixedMemberOptions {
   readonly log: Logger;
 }
 
-/** What the store keeps once its member has joined. */
+/** The record that the store holds once its member has joined. */
 export function fixedRecordOf(store: Pick<Store, "get">): FixedMemberRecord | undefined {
   const stored = store.get(RECORD_KEY);
   return stored && fromBinary(FixedMemberRecordSchema, stored.value);
@@ -186,7 +186,7 @@ export class FixedMember {
 
   /**
    * Drops the late answer of a store whose successor has greeted this member since. The successor
-   * may act on what it was told, so nothing more may be learned from its predecessor.
+   * may already act on our reply, so its predecessor's answer must no longer count.
    */
   #unlessSuperseded(answer: Answer): Answer {
     if (answer.kind === "none") return answer;

@@ -76,7 +76,7 @@ export function toLeader(member: Member, wanted: CallForLeader, respond: Respond
     return undefined;
   }
   const owner = { kind: "remote" as const, member: leader, others: [], partition };
-  // Of replicas that merge any other one takes it as well.
+  // For Mst, any other replica can take the call as well.
   const replicas =
     collection.spec.shardType === "Mst" ? replicasOf(collection.spec, partition) : [];
   const others = replicas.filter(({ id }) => id !== leader.id);
@@ -94,7 +94,7 @@ function leadersOf(collection: ServedCollection): Map<number, bigint> {
   return made;
 }
 
-/** Hints that one call follows. */
+/** Maximum number of leader hints that one call follows. */
 const HINTS_MAX = 2;
 
 const READS: ReadonlySet<Method> = new Set([
@@ -128,7 +128,7 @@ class ForwardedCall {
     return () => this.#cancel?.();
   }
 
-  /** The first replica that can be reached; a write that may have arrived goes to no other. */
+  /** Sends to the first reachable replica. A write that may have arrived is not sent to another. */
   #send(candidates: readonly CollectionMember[]): void {
     const { call, collection, owner } = this.#forwarding;
     const [first, ...rest] = candidates;

@@ -1,5 +1,5 @@
-// What hosts of Raft groups say to each other, over the links of members. Members are found by
-// their incarnation among all generations that this process has seen: a group may still need one
+// Carries the messages between Raft group hosts over the members' links. Members are found by their
+// incarnation among all generations that this process has seen, because a group may still need one
 // that the newest generation does not name.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";

@@ -15,7 +15,7 @@ it.each([
     to: "é",
     payload: [new Uint8Array(70_000), new Uint8Array(3).fill(7)],
   },
-])("is read by everybody else", (message) => {
+])("is decoded by the protobuf library", (message) => {
   const bytes = joined(encodeGroupMessage(message));
   const payload = joined(message.payload);
   expect(fromBinary(GroupMessageSchema, bytes)).toMatchObject({ ...message, payload });

@@ -13,7 +13,7 @@ export interface GroupMessageFields {
   readonly payload: Rope;
 }
 
-/** Tags, lengths and numbers of all fields take less. */
+/** An upper bound on the bytes of all tags, lengths and numbers. */
 const OVERHEAD_BYTES = 64;
 
 /** The encoded message. */

@@ -1,4 +1,4 @@
-// What the program gives a member, and what the member counts for it.
+// The options that the program passes to a member, including its metrics observer.
 import type { Registry } from "prom-client";
 
 import type { Logger } from "#api/base/index.ts";
@@ -17,15 +17,15 @@ export interface InvocationResult {
   readonly milliseconds: number;
 }
 
-/** Counts what a member does, for metrics. */
+/** Receives a member's events for the metrics. */
 export interface MemberObserver extends CommitObserver, GroupObserver {
-  /** Takes the gauges of the store. */
+  /** The registry to which the store's gauges are added. */
   readonly registry: Registry;
-  /** A function has answered. */
+  /** Called when a function has answered. */
   invoked(fn: string, result: InvocationResult): void;
 }
 
-/** What a member is made of. */
+/** The dependencies and identity of a member. */
 export interface MemberOptions {
   readonly dataDir: DataDir;
   readonly owner: Owner;
@@ -39,6 +39,6 @@ export interface MemberOptions {
   readonly storageLimit: number;
   readonly storageCapacityBytes: number | undefined;
   readonly events: EventDefaults;
-  /** The store failed: nothing may be served any more. */
+  /** Called when the store has failed. The member must stop serving. */
   readonly onStoreFailure: (cause: unknown) => void;
 }

@@ -41,7 +41,7 @@ import type { InvocationResult, MemberOptions } from "./member-options.ts";
 import type { Peers } from "./peers.ts";
 import { recordOfNames, standaloneNames } from "./standalone-names.ts";
 
-/** The store as it is open. */
+/** The open store and the components that run on it. */
 interface OpenStore {
   readonly format: FormatRecord;
   readonly host: CollectionHost;
@@ -51,7 +51,7 @@ interface OpenStore {
   readonly meta: MetaGroup | undefined;
 }
 
-/** What is told about the store. */
+/** The state of the store as the admin service reports it. */
 export type StoreView =
   | { readonly kind: "empty" | "foreign" | "refused"; readonly message: string }
   | { readonly kind: "ready"; readonly format: FormatRecord };
@@ -59,15 +59,15 @@ export type StoreView =
 /** Name of the owner of a store that may keep several collections. */
 export const STANDALONE_OWNER: Owner = { collection: "*", ordinal: 0 };
 
-/** A member that shuts down accepts no more leadership ... */
+/** How long a member that shuts down refuses leadership. */
 const RESIGN_MS = 60_000;
-/** ... and waits so long for others to take what it has, looking so often. */
+/** How long it waits for other members to take over its leadership, polling every `LOOK_MS`. */
 const HAND_OVER_MS = 1_500;
 const LOOK_MS = 20;
 
 /**
- * This process as a member: what its store is, which collections it serves, and what the operator
- * may ask of it. An empty store serves nothing but the admin service until it is formatted.
+ * This process as a member: its store, the collections that it serves, and the operations that the
+ * operator may request. An empty store serves only the admin service until it is formatted.
  */
 export class Member {
   readonly owner: Owner;
@@ -99,7 +99,7 @@ export class Member {
     return member;
   }
 
-  /** Empty, ready, foreign or unusable. */
+  /** The state of the store: empty, ready, foreign or refused. */
   get storeView(): StoreView {
     const state = this.#state;
     switch (state.kind) {
@@ -143,7 +143,7 @@ export class Member {
     return this.#open?.meta?.committed;
   }
 
-  /** Its replica of the meta group; undefined = it has none. */
+  /** The status of this member's replica of the meta group; undefined if it has none. */
   get metaStatus(): RaftStatus | undefined {
     return this.#open?.meta?.status;
   }
@@ -164,7 +164,9 @@ export class Member {
     return this.#open.engine.snapshot(range, atMoment);
   }
 
-  /** The collection, ready to serve. Throws the refusal that says what is missing. */
+  /**
+   * Returns the collection if it is ready to serve, and otherwise throws a refusal with the reason.
+   */
   collection(name: string): ServedCollection {
     if (this.#closing) throw refuse("SHUTTING_DOWN", "this member is shutting down");
     const view = this.storeView;
@@ -187,7 +189,7 @@ export class Member {
     return found?.spec.resting === true ? found : this.collection(name);
   }
 
-  /** Throws OVERLOADED while too much waits for the disk. */
+  /** Throws OVERLOADED while too many writes wait for the disk. */
   requireRoom(): void {
     if (this.#open?.host.committer.isOverloaded !== true) return;
     throw refuse("OVERLOADED", "too many writes wait for the disk");
@@ -221,7 +223,7 @@ export class Member {
     this.#options.metrics.invoked(fn, result);
   }
 
-  /** Formats an empty store; on one formatted for the same owner answers its incarnation. */
+  /** Formats an empty store and returns its incarnation. Idempotent for the same owner. */
   format(owner: Owner, identity: string): Promise<string> {
     return this.#changes.run(async () => {
       const state = this.#state;
@@ -256,14 +258,14 @@ export class Member {
     return await meta.adopt(spec);
   }
 
-  /** Takes no leadership of a Raft group for so long, and gives away what it has; 0 ends that. */
+  /** Gives up the leadership of all Raft groups and refuses it for `forMs`. 0 ends the refusal. */
   resign(forMs: number): void {
     this.#resignedUntilMs = performance.now() + forMs;
     this.#open?.host.groups.resign(forMs);
     this.#changed();
   }
 
-  /** Gives away the leadership of Raft groups before the end, as far as others take it soon. */
+  /** Hands over the leadership of Raft groups before shutdown, waiting only briefly. */
   async handOver(): Promise<void> {
     const groups = this.#open?.host.groups;
     if (groups === undefined || groups.stats().holding === 0) return;
@@ -279,7 +281,7 @@ export class Member {
     return performance.now() < this.#resignedUntilMs;
   }
 
-  /** Serves this generation from now on, and after a restart; answers the one in force. */
+  /** Serves this generation from now on and after a restart. Returns the generation in force. */
   apply(spec: CollectionSpec): Promise<bigint> {
     return this.#changes.run(async () => {
       const { host, format, meta } = this.#requireStore();
@@ -375,7 +377,7 @@ export class Member {
     return this.#requireStore().host.store;
   }
 
-  /** A message of another member for the Raft groups here. Throws the refusal. */
+  /** Delivers another member's message to the local Raft groups. Throws if it is refused. */
   receiveForGroups(from: string, payload: Uint8Array, answer: (bytes: Uint8Array) => void): void {
     if (this.#closing) throw refuse("SHUTTING_DOWN", "this member is shutting down");
     // The link admits members of the collection only.
@@ -387,23 +389,23 @@ export class Member {
     return this.#open?.host.groups.clockProbes;
   }
 
-  /** Numbers of the Raft groups here; undefined before the store is open. */
+  /** Statistics of the local Raft groups; undefined before the store is open. */
   get groupStats(): HostStats | undefined {
     return this.#open?.host.groups.stats();
   }
 
-  /** Calls back whenever generation or store state have changed; returns what ends that. */
+  /** Calls back when the generation or store state changes. Returns a function to unsubscribe. */
   watch(callback: () => void): () => void {
     this.#watchers.add(callback);
     return () => this.#watchers.delete(callback);
   }
 
-  /** Something that watchers show has changed. */
+  /** Notifies the watchers that the member's status has changed. */
   noteChange(): void {
     this.#changed();
   }
 
-  /** Takes no new calls, waits for what is on its way to the disk, closes. */
+  /** Refuses new calls, waits for pending writes, and closes the store. */
   async close(): Promise<void> {
     this.#closing = true;
     await this.#changes.drained();
@@ -435,7 +437,7 @@ export class Member {
     this.#changed();
   }
 
-  /** What is left of a damaged store is opened if all its partitions can be learned anew. */
+  /** Opens a damaged store if all its partitions can be refetched from other replicas. */
   async #openDamaged(state: DataDirState): Promise<DataDirState> {
     if (state.kind !== "refused" || state.damaged === undefined) return state;
     const { get, open } = state.damaged;
@@ -507,7 +509,7 @@ export class Member {
     const hasOperator = !standalone && fixedOrdinal === undefined;
     const meta = hasOperator ? await this.#openMeta(host, format.identity) : undefined;
     if (groups.damage !== undefined) {
-      // Every group has durably forgotten what it had: nothing relies on what was lost.
+      // Every group has durably discarded its old state, so none relies on the lost writes.
       await committer.drain();
       await raw.clearDamage();
       groups.damage = undefined;
@@ -604,7 +606,7 @@ export class Member {
   }
 }
 
-/** Loads what shards of this generation need. */
+/** Loads the libraries that the shards of this generation need. */
 async function prepare(spec: CollectionSpec): Promise<void> {
   const specs = spec.grid?.classes.map((one) => one.spec) ?? [spec];
   if (specs.some((one) => one?.shardType === "Mst")) await loadDocuments();

@@ -34,7 +34,7 @@ export function refusalOfLink(
   return refuse("STORE_FOREIGN", `a member runs without its store ${expected}`);
 }
 
-/** How members know each other. */
+/** How members authenticate each other. */
 export interface PeerOptions {
   /** undefined = plaintext. */
   readonly tls: { readonly folder: TlsFolder; readonly identity: string } | undefined;
@@ -61,7 +61,7 @@ export class Peers {
     this.#options = options;
   }
 
-  /** The members of a generation; those of earlier ones are not forgotten. */
+  /** Adds the members of a generation. Those of earlier generations are kept. */
   learn(spec: Pick<CollectionSpec, "members" | "sites" | "founder">): void {
     this.#founder = spec.founder;
     for (const member of spec.members) {
@@ -134,7 +134,7 @@ export class Peers {
   }
 }
 
-/** A member that is away is tried several times a second; a line now and then says enough. */
+/** An absent member is retried several times a second, so its log lines are rate-limited. */
 const CALM_MS = 10_000;
 
 function calm(log: Logger): Logger {

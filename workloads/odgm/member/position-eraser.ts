@@ -14,7 +14,7 @@ import type { Committer } from "../storage/committer.ts";
 /** Records that one commit deletes under each prefix. */
 const SLICE = 500;
 
-/** What a {@link PositionEraser} works on. */
+/** The dependencies of a {@link PositionEraser}. */
 export interface EraserHost {
   readonly store: Pick<Store, "scan" | "commit">;
   readonly committer: Pick<Committer, "drain">;
@@ -24,7 +24,7 @@ export interface EraserHost {
 /**
  * Erases the records of the deleted classes of a grid in the background, a slice per commit. It
  * stores no progress: each generation and each start check all unused positions again, which also
- * finds what a call wrote while its class was being deleted.
+ * finds records that a call wrote while its class was being deleted.
  */
 export class PositionEraser {
   readonly #host: EraserHost;

@@ -10,7 +10,7 @@ import type { GroupMove, GroupSlots, ReplicaGroup } from "../shards/mst/replica-
 import { encodeGroupMessage } from "./group-message.ts";
 import type { Peers } from "./peers.ts";
 
-/** A message that is not answered in this time will not be. */
+/** The timeout of a message to another replica. */
 const ANSWER_MS = 8_000;
 
 /** The group of a partition, as the member with this incarnation sees it. */
@@ -76,7 +76,7 @@ const MOVE_STATES: ReadonlyMap<SlotMoveState, GroupMove["state"]> = new Map([
   [SlotMoveState.ACTIVATED, "activated"],
 ]);
 
-/** Takes what is sent to the replica of that partition at this same member. */
+/** Delivers a message to the replica of another partition on this same member. */
 export type ToOwnShard = (
   partition: number,
   payload: Uint8Array,

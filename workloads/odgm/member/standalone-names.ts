@@ -12,7 +12,7 @@ export function standaloneNames(store: Store): readonly string[] {
   return JSON.parse(Buffer.from(stored.value).toString("utf8")) as string[];
 }
 
-/** What keeps these names, to be committed. */
+/** The store write that records these names. */
 export function recordOfNames(names: readonly string[]) {
   return { key: systemKey(KEY), value: Buffer.from(JSON.stringify(names)), index: 0 };
 }
