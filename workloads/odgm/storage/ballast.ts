@@ -1,5 +1,5 @@
-// A file that takes up room for nothing, to be given away when the disk is full: the log can then
-// go on, so that what makes room (deletes, truncation, votes, membership) still gets through.
+// A file that only reserves space and is deleted when the disk is full. The log can then continue,
+// so that operations that free space (deletes, truncation, votes, membership) still succeed.
 import { closeSync, existsSync, rmSync, statSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
@@ -26,12 +26,12 @@ export class Ballast {
     this.#log = log;
   }
 
-  /** Bytes that it takes; 0 after it was given away. */
+  /** The size of the file; 0 after it was dropped. */
   get bytes(): number {
     return statSync(this.#path, { throwIfNoEntry: false })?.size ?? 0;
   }
 
-  /** Makes the file if it is not there and fits twice. Trouble is logged: a store works without. */
+  /** Creates the file if it is absent and fits twice. Errors are only logged, as it is optional. */
   async load(): Promise<void> {
     if (existsSync(this.#path)) return;
     try {
@@ -44,7 +44,7 @@ export class Ballast {
     }
   }
 
-  /** Gives the room back; false if there was none. */
+  /** Deletes the file to free its space. Returns false if there was none. */
   drop(): boolean {
     const { bytes } = this;
     if (bytes === 0) return false;

@@ -203,7 +203,7 @@ describe("group commit", () => {
     expect([shard.get("a")?.version, shard.objects, shard.appliedIndex]).toEqual([2, 2, 3]);
   });
 
-  it("gathers what comes while a commit is on its way", async () => {
+  it("batches the writes that arrive during a commit", async () => {
     const { store, done, set } = make();
     set("a");
     await turn();

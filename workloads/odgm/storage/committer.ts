@@ -1,13 +1,13 @@
-// Group commit: everything that is written in one turn of the event loop, and everything that comes
-// while a commit is on its way, goes to the store as one transaction. No result is reported before
-// its transaction is durable. A batch may wait briefly for an announced write; see `expectWrite`.
+// Group commit: all writes of one event loop turn, or all that arrive during a running commit, go
+// to the store as one transaction. No result is reported before its transaction is durable. A batch
+// may wait briefly for an announced write; see `expectWrite`.
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 import type { CommitOptions, Store, StoreWrite, Timers } from "#workloads/core/grid/store/index.ts";
 import { byteText, writeBytes } from "#workloads/core/grid/store/index.ts";
 import { systemClock } from "#workloads/platform/clock/index.ts";
 
-/** What takes part in a commit. */
+/** A participant in group commits, such as a shard. */
 export interface CommitMember {
   /** True if it has nothing to do during a sync, unlike a replica, which exchanges messages. */
   readonly isIdleDuringSync?: boolean;
@@ -32,7 +32,7 @@ interface Batch {
   expectsWrite: boolean;
   /** Set by a waiter that is not patient, or after {@link DELAY_MS_MAX}; never reset. */
   isUrgent: boolean;
-  /** Cancels that timer. Set when the batch is first delayed. */
+  /** Cancels the timer that sets `isUrgent`. Set when the batch is first delayed. */
   cancelDelay: (() => void) | undefined;
 }
 
@@ -60,7 +60,7 @@ const LONE_BYTES_MAX = 16 * 1024;
 /** Write bytes not yet durable beyond which {@link Committer.isOverloaded}. */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
 
-/** One per store. */
+/** Batches the commits of one store. */
 export class Committer {
   readonly #store: Store;
   readonly #observer: CommitObserver;
@@ -79,7 +79,7 @@ export class Committer {
     options: {
       readonly observer: CommitObserver;
       readonly log: Logger;
-      /** Those of the process if not given. */
+      /** Defaults to the real timers of the process. */
       readonly timers?: CommitTimers;
     },
   ) {
@@ -94,7 +94,7 @@ export class Committer {
     return this.#open.number;
   }
 
-  /** Whether too much waits for the disk to take on more. */
+  /** Whether so many bytes wait for the disk that new writes should be refused. */
   get isOverloaded(): boolean {
     return this.#open.bytes + (this.#inflight?.bytes ?? 0) > PENDING_BYTES_MAX;
   }
@@ -158,7 +158,7 @@ export class Committer {
     this.#scheduled = true;
     this.#timers.soon(() => {
       this.#scheduled = false;
-      // The end of the commit before may have begun the next one already.
+      // The end of the previous commit may already have started the next one.
       if (this.#inflight === undefined) this.#flushOrDelay();
     });
   }

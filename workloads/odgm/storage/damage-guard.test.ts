@@ -7,12 +7,12 @@ import { VirtualTime } from "../raft/testing/grid.ts";
 import { sweepExpired } from "../shards/expiry-sweeper.ts";
 import { DamageGuard } from "./damage-guard.ts";
 
-describe("work that nobody waits for", () => {
+describe("background work", () => {
   const rotten = (): never => {
     throw new StoreError("STORE_DAMAGED", "checksum of key 01 does not hold");
   };
 
-  it("is left undone where it meets damage, which is told once", () => {
+  it("is skipped when it meets damage, which is logged once", () => {
     const told: string[] = [];
     const guard = new DamageGuard({ ...silentLogger, error: (text) => told.push(text) });
     expect([guard.run(rotten), guard.run(rotten), guard.run(() => 1)]).toEqual([
@@ -23,7 +23,7 @@ describe("work that nobody waits for", () => {
     expect(told).toHaveLength(1);
   });
 
-  it("fails with everything else", () => {
+  it("fails on any other error", () => {
     const guard = new DamageGuard(silentLogger);
     const suspect = (): never => {
       throw new StoreError("STORE_SUSPECT", "commit failed");
@@ -31,7 +31,7 @@ describe("work that nobody waits for", () => {
     expect(() => guard.run(suspect)).toThrow("commit failed");
   });
 
-  it("goes on with the next shard, and at the next look", async () => {
+  it("continues with the next shard, and in the next round", async () => {
     const time = new VirtualTime();
     let swept = 0;
     const sound = { sweep: () => (swept += 1) < 0 };

@@ -3,11 +3,10 @@ import { errorMessage } from "#api/base/index.ts";
 import { isDamage } from "#workloads/core/grid/store/index.ts";
 
 /**
- * Background work looks into the store by itself: clearing up, events, timers, queued invocations.
- * A value that has rotted at rest must not end it, nor the program, which serves other partitions
- * too: the work is left for the next look. A Raft group has been told of the damage by then, and
- * learns its state anew (shards/raft/damage-reports.ts). Where no other replica has the value, work
- * that can do without it takes it out of the way.
+ * Keeps a damaged value from ending background work (expiry, events, timers, queued invocations) or
+ * the program, which serves other partitions too. The work is left for its next run. By then a Raft
+ * group has been told of the damage and refetches its state (shards/raft/damage-reports.ts). If no
+ * other replica has the value, work that can do without it discards it.
  */
 export class DamageGuard {
   readonly #log: Logger;
@@ -19,8 +18,8 @@ export class DamageGuard {
   }
 
   /**
-   * Does it; undefined if it has met damage. Throws whatever else it throws. `discard` is asked to
-   * remove the damaged value of this key, and answers whether it will.
+   * Runs `work`, and returns undefined if it meets damage. Other errors are rethrown. `discard` is
+   * asked to remove the damaged value of this key, and returns whether it will.
    */
   run<T>(work: () => T, discard?: (key: Uint8Array) => boolean): T | undefined {
     try {

@@ -1,11 +1,11 @@
-// The folder of one store, and whose it is. `format.json` says format version, collection, ordinal,
-// identity and incarnation; the same record lies in the store, so that the two cannot be mixed up.
+// The folder of one store, and its owner. `format.json` holds the format version, collection,
+// ordinal, identity and incarnation. The store holds the same record, so that a mix-up is detected.
 //
 //   lock          held exclusively while a program uses the folder
-//   store.mdb     values at rest (LMDB); everything there was in format version 1
-//   log           what is not at rest yet, and what made it durable
+//   store.mdb     the checkpoint (LMDB); format version 1 kept all data in it
+//   log           commits that are not yet in the checkpoint
 //   format.json   written last by Format: without it the folder is empty or half-formatted
-//   ballast       room to be given away when the disk is full
+//   ballast       reserved space, which is freed when the disk is full
 //   SUSPECT       a commit or sync failed here; nothing is served until a person has looked
 import { randomUUID } from "node:crypto";
 import { closeSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
@@ -52,7 +52,7 @@ const FORMAT_VERSION_CALLS = 6;
 /** The layout without a log; such a store is upgraded to version 2 when it is opened. */
 const FORMAT_VERSION_LMDB = 1;
 
-/** Whose store it is. `collection` is "*" for a standalone program, which may keep several. */
+/** Identifies a store. `collection` is "*" for a standalone program, which may keep several. */
 export interface FormatRecord {
   readonly formatVersion: number;
   readonly collection: string;
@@ -61,7 +61,7 @@ export interface FormatRecord {
   readonly incarnation: string;
 }
 
-/** What the folder holds. */
+/** The result of opening the folder. */
 export type DataDirState =
   | { readonly kind: "empty" }
   | { readonly kind: "ready"; readonly format: FormatRecord; readonly store: KvEngine }
@@ -74,7 +74,7 @@ export type DataDirState =
  * has said so (`KvEngine.clearDamage`).
  */
 export interface DamagedStore {
-  /** A record as far as it is left, to find out whose store it is. */
+  /** Reads a surviving record, so that the store's owner can be determined. */
   readonly get: (key: Uint8Array) => StoreValue | undefined;
   readonly open: () => Promise<Extract<DataDirState, { kind: "ready" }>>;
 }
@@ -132,7 +132,7 @@ export class DataDir {
     return new DataDir(path, fd, log, networkTypeOf(path));
   }
 
-  /** Whose store it is. Undefined if it has no readable format record; `open` then says why. */
+  /** The store's owner. Undefined if it has no readable format record; `open` then says why. */
   async storedOwner(): Promise<Owner | undefined> {
     try {
       const format = JSON.parse(await readFile(this.#file(FORMAT_FILE), "utf8")) as FormatRecord;
@@ -143,7 +143,7 @@ export class DataDir {
     }
   }
 
-  /** Looks at the folder and opens its store if it is ours. Trouble with it is `refused`. */
+  /** Opens the folder's store if it has this owner. Errors are returned as `refused`. */
   async open(owner: Owner): Promise<DataDirState> {
     try {
       const state = await this.#open(owner);
@@ -203,10 +203,10 @@ export class DataDir {
     return this.#raiseTo(FORMAT_VERSION_CALLS);
   }
 
-  /** Why the folder cannot be worked on while no member runs; undefined: it can. */
+  /** Why offline tools cannot work on the folder; undefined if they can. */
   async problem(): Promise<string | undefined> {
     if (!existsSync(this.#file(FORMAT_FILE))) return "the store has never been formatted";
-    // Whose it is does not matter here.
+    // Any owner is acceptable here, so open it with its own format record.
     const text = await readFile(this.#file(FORMAT_FILE), "utf8");
     const state = await this.open(JSON.parse(text) as FormatRecord);
     await this.#store?.close();
@@ -214,7 +214,7 @@ export class DataDir {
     return state.kind === "foreign" || state.kind === "refused" ? state.message : undefined;
   }
 
-  /** Leaves a mark that no later start gets past; used when a commit or sync has failed. */
+  /** Writes a marker that blocks all later starts. Used when a commit or sync has failed. */
   markSuspect(why: string): void {
     try {
       writeFileSync(this.#file(SUSPECT_FILE), `${why}\n`, { flush: true });
@@ -223,7 +223,7 @@ export class DataDir {
     }
   }
 
-  /** Closes the store and gives the folder back. */
+  /** Closes the store and releases the folder's lock. */
   async close(): Promise<void> {
     await this.#store?.close();
     closeSync(this.#lockFd);
@@ -253,7 +253,7 @@ export class DataDir {
     return this.#openFormatted(format);
   }
 
-  /** No store is made there; one that is there holds data, and is not kept from its owner. */
+  /** Refuses to create a store on a network file system. An existing one is still opened. */
   #onNetwork(type: string, state: DataDirState): DataDirState {
     const why = `${this.path} is on a network file system (${type}), which can damage the store`;
     if (state.kind === "empty") return refused(`${why}: use a StorageClass of disks`);
@@ -333,7 +333,7 @@ export class DataDir {
     const get = (key: Uint8Array): StoreValue | undefined => engine.get(key);
     const { damage } = engine;
     if (damage === undefined) return { kind: "ready", store: engine, get };
-    // Found at an earlier start, and not all fetched again.
+    // The damage was found at an earlier start, and the data is not yet fully refetched.
     return { kind: "damaged", message: damage.message, get, accept: () => Promise.resolve(engine) };
   }
 

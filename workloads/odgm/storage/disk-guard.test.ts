@@ -9,7 +9,7 @@ it.each([
   { used: 850, before: "room", want: "full" },
   { used: 949, before: "full", want: "full" },
   { used: 951, before: "room", want: "overfull" },
-  // One write more or less does not change it back.
+  // Hysteresis: a small change in usage does not switch the state back.
   { used: 940, before: "overfull", want: "overfull" },
   { used: 900, before: "overfull", want: "full" },
   { used: 834, before: "full", want: "full" },

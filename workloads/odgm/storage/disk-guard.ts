@@ -1,5 +1,5 @@
-// What stands between the shards and the store: a failed commit ends the program, and a store that
-// fills its disk refuses to grow.
+// Guards between the shards and the store: a failed commit ends the program, and a store that fills
+// its disk refuses to grow.
 import { statfs } from "node:fs/promises";
 
 import type { Logger } from "#api/base/index.ts";
@@ -11,8 +11,8 @@ import { Ballast } from "./ballast.ts";
 import { Housekeeping } from "./housekeeping.ts";
 
 /**
- * The same store; `onFailure` is told once if it fails, before any caller is, and `onCommitted` of
- * the bytes of every commit.
+ * Wraps a store. `onFailure` is called once if it fails, before any caller learns of it, and
+ * `onCommitted` is called with the size of every commit.
  */
 export function guardStore(
   store: KvEngine,
@@ -39,8 +39,8 @@ function bytesOf(writes: readonly StoreWrite[]): number {
 }
 
 /**
- * What a disk can take. A `full` member should not lead: data may grow without its vote. `overfull`
- * is so near to the end that whatever makes the data larger may cost the store.
+ * How full a disk is. A `full` member should not lead, and the data may grow without its vote. On
+ * an `overfull` disk, any further growth may make the store fail.
  */
 export type DiskRoom = "room" | "full" | "overfull";
 
@@ -50,12 +50,12 @@ export interface StorageLevel {
   readonly usedBytes: number;
 }
 
-/** Looked at this often, because others may fill the disk too ... */
+/** The interval of disk samples, needed because other programs may fill the disk too. */
 const SAMPLE_MS = 500;
-/** ... and whenever this share of the capacity has been written since. */
+/** The disk is also sampled whenever this share of its capacity has been written. */
 const SAMPLE_SHARE = 0.005;
 
-/** What was full has room again below this part of the limit: not over and over with one write. */
+/** A full disk has room again below this share of the limit, so that the state does not flap. */
 const ROOM_SHARE = 0.98;
 /** A disk is overfull once this share of the space above the limit is used. */
 const LEFT_SHARE = 2 / 3;
@@ -80,10 +80,10 @@ export class StorageGuard {
     readonly store: KvEngine;
     /** Share of the capacity from which growth is refused. */
     readonly limit: number;
-    /** Of the store alone; absent = the file system counts. */
+    /** The capacity of the store alone. If undefined, that of the file system is used. */
     readonly capacityBytes: number | undefined;
     readonly log: Logger;
-    /** Told whenever what the disk can take has changed. */
+    /** Called whenever the disk's state changes. */
     readonly onChange: (disk: DiskRoom) => void;
   }) {
     this.#folder = options.folder;
@@ -98,23 +98,23 @@ export class StorageGuard {
     this.#timer.unref();
   }
 
-  /** As of the last sample. */
+  /** The disk usage at the last sample. */
   get level(): StorageLevel {
     return this.#level;
   }
 
-  /** As of the last sample. */
+  /** Whether the disk was full or overfull at the last sample. */
   get isFull(): boolean {
     return this.#disk !== "room";
   }
 
-  /** So many bytes went to the disk. */
+  /** Counts written bytes, and samples the disk again after enough of them. */
   wrote(bytes: number): void {
     this.#writtenBytes += bytes;
     if (this.#writtenBytes > this.#level.capacityBytes * SAMPLE_SHARE) void this.sample();
   }
 
-  /** Looks again. Trouble is logged and leaves the last level. */
+  /** Samples the disk usage. An error is logged and keeps the last level. */
   async sample(): Promise<void> {
     this.#writtenBytes = 0;
     try {
@@ -142,7 +142,7 @@ export class StorageGuard {
     this.#housekeeping.close();
   }
 
-  /** Deletes make room only once they have left the log. */
+  /** Starts a checkpoint, because deletes free space only once they have left the log. */
   #settle(): void {
     this.#store.checkpoint().catch((cause: unknown) => {
       this.#log.warn("no checkpoint", { error: errorReasons(cause) });
@@ -155,8 +155,8 @@ export class StorageGuard {
       return { capacityBytes: this.#capacityBytes, usedBytes: liveBytes };
     }
     const disk = await statfs(this.#folder);
-    // What only root may use is not capacity. The file never shrinks; its free pages are room, and
-    // so is the ballast.
+    // Blocks reserved for root are not capacity. The store's file never shrinks, so its free pages
+    // count as free space, and so does the ballast.
     const takenBytes = (disk.blocks - disk.bfree) * disk.bsize - this.#ballast.bytes;
     return {
       capacityBytes: takenBytes + this.#ballast.bytes + disk.bavail * disk.bsize,
@@ -166,8 +166,8 @@ export class StorageGuard {
 }
 
 /**
- * What a disk at this level can take. `limit` is the share of the capacity from which it is full; a
- * disk that was anything but `room` stays so until it is clearly below.
+ * Classifies a disk's level. `limit` is the share of the capacity from which it is full. A disk
+ * that was full or overfull stays so until its usage is clearly lower.
  */
 export function diskRoom(level: StorageLevel, limit: number, before: DiskRoom): DiskRoom {
   const { capacityBytes, usedBytes } = level;

@@ -1,5 +1,5 @@
-// What a store needs from time to time: expired values are swept away, and every checksum at rest
-// is looked at once a day, slowly, so that rot is known before its value is needed.
+// Periodic maintenance of a store: sweeps expired values, and slowly verifies every stored checksum
+// once a day, so that corruption is found before the value is needed.
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 import type { KvEngine } from "#workloads/core/grid/store/index.ts";
@@ -9,7 +9,7 @@ const SCRUB_MS = 24 * 60 * 60 * 1000;
 /** Between two steps of a scrub, each of 256 values: a million take seven minutes. */
 const SCRUB_PAUSE_MS = 100;
 
-/** Runs until it is closed. */
+/** Runs the maintenance timers until it is closed. */
 export class Housekeeping {
   readonly #store: KvEngine;
   readonly #log: Logger;
@@ -39,7 +39,7 @@ export class Housekeeping {
     else this.#log.info("every checksum holds", { checked });
   }
 
-  /** A store that has failed says so by itself. */
+  /** Runs a task and only logs its errors: a failed store reports that by itself. */
   #run(what: string, work: () => Promise<void>): void {
     work().catch((cause: unknown) => {
       this.#log.warn(`${what} failed`, { error: errorReasons(cause) });

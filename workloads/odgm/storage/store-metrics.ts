@@ -1,4 +1,4 @@
-// What the store's engine says of itself, asked at each scrape.
+// Gauges of the store's engine, read at each scrape.
 import type { Registry } from "prom-client";
 import { Gauge } from "prom-client";
 
