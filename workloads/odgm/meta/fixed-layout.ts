@@ -13,7 +13,7 @@ import { contentDigest } from "./spec.ts";
 /** One entry of ODGM_MEMBERS. Lists of them are sorted by id; the index is its *position*. */
 export interface FixedNode {
   readonly id: string;
-  /** host:port of its link. */
+  /** The host:port of the node's link. */
   readonly address: string;
 }
 

@@ -79,7 +79,7 @@ class Village {
     return group;
   }
 
-  /** Lets time pass until this has ended. */
+  /** Advances the virtual clock until the promise has settled. */
   async ends<T>(promise: Promise<T>): Promise<T> {
     let end: { readonly value: T } | { readonly cause: unknown } | undefined;
     promise.then(
@@ -101,7 +101,7 @@ class Village {
     return undefined;
   }
 
-  /** Waits until somebody leads and says that this generation's voters are reached. */
+  /** Waits until a leader reports that the group has this generation's voters. */
   async reached(generation: bigint): Promise<MemberId> {
     const isThere = (): boolean =>
       [...this.groups.values()].some(({ status }) => status?.reachedGeneration === generation);
@@ -136,7 +136,7 @@ async function three(): Promise<Village> {
 }
 
 describe("a group of one voter", () => {
-  it("is founded by ordinal 0 with its first generation, and by nobody else", async () => {
+  it("is founded only by ordinal 0, with its first generation", async () => {
     const village = new Village();
     await village.start(A, 0);
     await village.start(B, 1);
@@ -170,7 +170,7 @@ describe("a group of one voter", () => {
     await village.bring(A, 1n, spec([A], [A], "second"));
   });
 
-  it("goes on from what members serve, once, after its store was lost", async () => {
+  it("adopts the generation that members serve, once, after its store was lost", async () => {
     const village = new Village();
     await village.start(A, 0);
     const served = { ...spec([A, B], [A]), generation: 7n };
@@ -203,7 +203,7 @@ describe("a group of three voters", () => {
     expect(village.of(A).status).toMatchObject({ voters: [A, B, C], learners: [] });
   });
 
-  it("tells who leads when another voter is asked", async () => {
+  it("names the leader when another voter is asked", async () => {
     const village = await three();
     const outcome = await village.propose(B, 2n, spec([A, B, C], [A, B, C], "x"));
     expect(outcome).toEqual({ kind: "not-leader", leader: A });
@@ -234,7 +234,7 @@ describe("a group of three voters", () => {
     expect([...(status?.voters ?? [])].sort()).toEqual([B, C, D]);
   });
 
-  it("lets voters go who are not named any more, and serves on without them", async () => {
+  it("removes voters that are no longer named, and serves on without them", async () => {
     const village = await three();
     await village.bring(A, 2n, spec([A, B, C], [A]));
     await village.reached(3n);

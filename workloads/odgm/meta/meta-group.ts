@@ -23,7 +23,7 @@ import { MetaMachine } from "./meta-machine.ts";
 import { wantedGroupOf } from "./replicas.ts";
 import { contentDigest, decodeSpec, encodeSpec, withGeneration } from "./spec.ts";
 
-/** What a meta group runs on. */
+/** The dependencies of a meta group. */
 export interface MetaGroupOptions {
   readonly host: GroupHost;
   readonly store: Pick<Store, "get" | "commit">;
@@ -31,7 +31,7 @@ export interface MetaGroupOptions {
   readonly ordinal: number;
   /** The identity that the store was formatted with. */
   readonly identity: string;
-  /** Generation, leader or members changed. */
+  /** Called when the generation, the leader or the members change. */
   readonly onChange: () => void;
 }
 
@@ -43,8 +43,8 @@ const LEADING_MS = 5_000;
 /**
  * The meta group of a collection on one member: a Raft group of 1, 3 or 5 voters. The member of
  * ordinal 0 founds it alone, with the first generation; a member that a generation names as voter
- * joins when it is told of that generation, and leaves when the group has removed it. What the
- * first releases kept as a record of ordinal 0 is taken over when the group is founded.
+ * joins when it is told of that generation, and leaves when the group has removed it. The record
+ * that the first releases kept on ordinal 0 is taken over when the group is founded.
  *
  * With sites, ordinal 0 may be gone for good, so the member that the proposer asks is the founder.
  */
@@ -85,7 +85,7 @@ export class MetaGroup implements MetaLog {
     return group === undefined || this.#isOut ? undefined : raftStatusOf(group.view());
   }
 
-  /** This member serves `spec` from now on: it joins the group if that says so. */
+  /** Notes that this member now serves `spec`, and joins the group if that names it as a voter. */
   serve(spec: CollectionSpec): Promise<void> {
     return this.#moves.run(async () => {
       // The group that names this member again may be a new one, which `adopt` has founded.
@@ -160,7 +160,7 @@ export class MetaGroup implements MetaLog {
     return systemKey(`meta/${this.#options.collection}`);
   }
 
-  /** Durable before the replica begins: a restart in between opens it as what it is. */
+  /** Records durably whether this replica is a founder, so that a restart reopens it correctly. */
   async #mark(isFounder: boolean): Promise<void> {
     const value = new Uint8Array(isFounder ? 1 : 0);
     await this.#options.store.commit([{ key: this.#markKey, value, index: 0 }]);
@@ -207,7 +207,7 @@ export class MetaGroup implements MetaLog {
   #changed(): void {
     const newest = this.#newest();
     const members = newest === undefined ? [] : votersOf(newest);
-    // Before it knows any better, the group is the one that it is.
+    // Until a generation names voters, the group keeps its current members.
     if (newest !== undefined && members.length > 0) {
       this.#group?.setWanted(wantedGroupOf(newest, members));
     }
@@ -222,7 +222,7 @@ export class MetaGroup implements MetaLog {
     return served.generation > committed.generation ? served : committed;
   }
 
-  /** The group has let go of this member, or never had it: what is known here may be old. */
+  /** Whether the group has removed this member or never had it, so its state may be stale. */
   get #isOut(): boolean {
     const { self } = this.#options.host;
     const newest = this.#newest();
@@ -232,7 +232,7 @@ export class MetaGroup implements MetaLog {
     return ![...config.voters, ...config.outgoing, ...config.learners].includes(self);
   }
 
-  /** Deletes a replica whose group has let go of it, so that its log never meets another group. */
+  /** Deletes a replica that its group has removed, so that its log never meets another group. */
   async #leaveIfOut(): Promise<void> {
     const { host, store } = this.#options;
     const group = this.#group;
@@ -244,7 +244,7 @@ export class MetaGroup implements MetaLog {
     this.#options.onChange();
   }
 
-  /** The group once it leads; undefined if another member leads, or none for too long. */
+  /** Resolves with the group once this replica leads; undefined if another leads or on timeout. */
   #leading(): Promise<Group | undefined> {
     const group = this.#group;
     assert(group !== undefined, "a replica is open");
@@ -289,7 +289,7 @@ export class MetaGroup implements MetaLog {
   }
 }
 
-/** Incarnations of the voters, the first one the one that shall lead. */
+/** The incarnations of the voters, with the preferred leader first. */
 function votersOf(spec: CollectionSpec): readonly MemberId[] {
   const incarnations = new Map(spec.members.map(({ id, incarnation }) => [id, incarnation]));
   return spec.metaVoters.flatMap((id) => (incarnations.get(id) ?? []) as MemberId);

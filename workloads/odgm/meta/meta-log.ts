@@ -7,7 +7,7 @@ export type ProposeOutcome =
   | { readonly kind: "committed"; readonly generation: bigint }
   | { readonly kind: "conflict"; readonly current: bigint }
   | { readonly kind: "refused"; readonly problem: SpecProblem }
-  /** Nothing is known to be done: another voter leads, or none for now. */
+  /** The proposal is not known to be committed: another voter leads, or none does yet. */
   | { readonly kind: "not-leader"; readonly leader: string };
 
 /** The log of generations of one collection. */
@@ -22,8 +22,8 @@ export interface MetaLog {
    */
   propose(expected: bigint, wanted: CollectionSpec): Promise<ProposeOutcome>;
   /**
-   * Takes `spec`, generation and all, as the newest one, if there is none or it is the same: the
-   * stores of all voters were lost, and this is what the members serve.
+   * Adopts `spec` with its generation number as the newest one, if the log is empty or already has
+   * it. It is used when all voters' stores were lost, with the generation that the members serve.
    */
   adopt(spec: CollectionSpec): Promise<ProposeOutcome>;
 }

@@ -48,7 +48,7 @@ export class MetaMachine implements GroupMachine {
 
   apply(command: GroupCommand, writer: GroupWriter): Uint8Array {
     const asked = decodeCommand(command.data);
-    // Of a later release, which proposes it only once every member knows it.
+    // An unknown command cannot occur: a later release proposes one only once all members know it.
     assert(asked !== undefined, "the meta group's commands are of a release that is known");
     const { state, outcome } = applyMeta(this.#state, asked);
     if (state !== this.#state) {

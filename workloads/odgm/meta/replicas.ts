@@ -12,7 +12,7 @@ import type { WantedGroup } from "../raft/group.ts";
 /** Links between sites flap, and every change of leader pauses writes. */
 const SITE_PROBATION_MS = 30_000;
 
-/** What a generation wants of a Raft group with these voters, the preferred leader first. */
+/** The desired configuration of a Raft group with these voters, the preferred leader first. */
 export function wantedGroupOf(
   { generation, sites }: { readonly generation: bigint; readonly sites: ArrayLike<unknown> },
   members: readonly MemberId[],
@@ -21,7 +21,7 @@ export function wantedGroupOf(
   return sites.length > 1 ? { ...wanted, probationMs: SITE_PROBATION_MS } : wanted;
 }
 
-/** The members that hold a partition and shall, the primary first. */
+/** The members that are assigned to a partition, the primary first. */
 export function replicasOf(spec: CollectionSpec, partition: number): readonly CollectionMember[] {
   return membersOf(spec, assignmentOf(spec, partition)?.members ?? []);
 }
@@ -53,13 +53,13 @@ function functionCount(spec: CollectionSpec, { ordinal }: CollectionMember): num
   return siteFunctionsOf(spec, ordinal).filter(({ disabled }) => !disabled).length;
 }
 
-/** Those that are to go and hand over what they have. */
+/** The retiring members of a partition, which are handing over their data. */
 export function retiringOf(spec: CollectionSpec, partition: number): readonly CollectionMember[] {
   return membersOf(spec, assignmentOf(spec, partition)?.retiring ?? []);
 }
 
 /**
- * Whether this member can learn anew what its store has lost: each of its partitions has other
+ * Whether this member can refetch data that its store has lost: each of its partitions has other
  * replicas, and it is not the only one that keeps the generations.
  */
 export function canLearnAnew(spec: CollectionSpec, ordinal: number): boolean {
@@ -77,7 +77,7 @@ export function canLearnAnew(spec: CollectionSpec, ordinal: number): boolean {
   });
 }
 
-/** Where the partition is, and where it was. */
+/** The partition's assignment to members in this generation. */
 export function assignmentOf(
   spec: CollectionSpec,
   partition: number,

@@ -11,17 +11,17 @@
 /** For each position the incarnations of that member's stores, the current one last. */
 export type Roster = readonly (readonly string[])[];
 
-/** What a member says about itself; see the message `Greeting`. */
+/** The state that a member reports about itself; see the message `Greeting`. */
 export interface MemberView {
   readonly node: string;
   readonly incarnation: string;
   readonly layout: readonly string[];
   readonly settingsDigest: string;
-  /** Empty until it has joined. */
+  /** Empty until the member has joined. */
   readonly roster: Roster;
 }
 
-/** The member that decides. */
+/** The view of the local member, which makes the decision. */
 export interface OwnView extends MemberView {
   readonly position: number;
   readonly isConfirmed: boolean;
@@ -30,23 +30,23 @@ export interface OwnView extends MemberView {
   readonly replaces: string | undefined;
 }
 
-/** What came back from the address of one member. */
+/** The result of greeting one member's address. */
 export type Answer =
   | { readonly kind: "view"; readonly view: MemberView }
   | { readonly kind: "none"; readonly node: string; readonly why: string };
 
-/** What a member does after one round of greetings. */
+/** The action of a member after one round of greetings. */
 export type RosterStep =
-  /** It records the roster, and serves if it is confirmed. */
+  /** The member records the roster, and serves if it is confirmed. */
   | {
       readonly kind: "member";
       readonly roster: Roster;
       readonly isConfirmed: boolean;
       readonly warnings: readonly string[];
     }
-  /** It serves nothing yet, and needs no help. */
+  /** The member does not serve yet, and needs no intervention. */
   | { readonly kind: "waiting"; readonly message: string }
-  /** It serves nothing until an administrator has corrected a configuration or a store. */
+  /** The member does not serve until an administrator has corrected a configuration or a store. */
   | { readonly kind: "differs" | "lost" | "foreign"; readonly message: string };
 
 /** `answers` has one entry per position, including the member's own. */
@@ -143,7 +143,7 @@ function planReplacement(
   return { kind: "member", roster, isConfirmed: false, warnings: [] };
 }
 
-/** Its own address counts, too: of two processes with one id, only one is found there. */
+/** The member's own address counts too: of two processes with one id, only one answers there. */
 function missingAnswers(own: OwnView, answers: readonly Answer[]): string | undefined {
   const missing = answers.flatMap((answer, position) => {
     if (answer.kind === "none") return [`node ${answer.node}: ${answer.why}`];

@@ -1,5 +1,4 @@
-// The content of a generation as it is stored and compared; what may be in it is in
-// workloads/core/grid/meta.
+// Encodes and compares the content of generations. workloads/core/grid/meta validates it.
 import { createHash } from "node:crypto";
 
 import { clone, create, fromBinary, toBinary, toJson } from "@bufbuild/protobuf";
@@ -7,7 +6,7 @@ import { clone, create, fromBinary, toBinary, toJson } from "@bufbuild/protobuf"
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 
-/** SHA-256 (hex) of the content without its generation number; the order of maps is no content. */
+/** SHA-256 (hex) of the content, ignoring the generation number and the order of maps. */
 export function contentDigest(spec: CollectionSpec): string {
   const content = clone(CollectionSpecSchema, spec);
   content.generation = 0n;

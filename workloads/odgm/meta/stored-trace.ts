@@ -1,4 +1,4 @@
-// How the trace of a call reaches what the call causes later: queued calls, sends and triggers.
+// Carries a call's trace to the work that it causes later: queued calls, sends and triggers.
 //
 // A queued request ends with its traceparent as a protobuf field that no request defines, so every
 // release and every function skips it. Nothing is stored while tracing is off.
