@@ -1,18 +1,17 @@
-// Clears up after objects and entries that have ended by themselves. Readers do not see them any
-// more by then: what this decides is only when their room is free again. The same timer drives
-// the purges of purge.ts.
+// Removes expired objects and entries. Readers already cannot see them, so this only decides when
+// their space is freed. The same timer drives the purges of purge.ts.
 import type { CancelTimer, Logger } from "#api/base/index.ts";
 
 import type { Time } from "../base/timers.ts";
 import { DamageGuard } from "../storage/damage-guard.ts";
 import type { Shard } from "./shard.ts";
 
-/** How often shards are asked ... */
+/** The interval between sweeps of the shards. */
 const LOOK_MS = 1_000;
-/** ... and how soon again while one of them has more to do. */
+/** The shorter interval while a shard has more to remove. */
 const AGAIN_MS = 50;
 
-/** Runs until the answer is called. */
+/** Starts sweeping, and returns a function that stops it. */
 export function sweepExpired(
   member: {
     readonly clockCheck?: { readonly isDoubted: boolean } | undefined;

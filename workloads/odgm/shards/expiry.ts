@@ -1,4 +1,4 @@
-// Objects of a shard of which something may have ended; see workloads/core/grid/store/expiry.ts.
+// Finds the objects of a shard that may have expired data; see workloads/core/grid/store/expiry.ts.
 import type { StoreItem, StoreRange } from "#workloads/core/grid/store/index.ts";
 import { dueIdOf, dueKey } from "#workloads/core/grid/store/index.ts";
 
@@ -6,18 +6,18 @@ import type { GroupReader } from "../raft/group.ts";
 import type { ObjectSource } from "./objects.ts";
 import { objectReader } from "./objects.ts";
 
-/** Objects that are cleared up after at once: a few milliseconds of the event loop. */
+/** Maximum objects in one batch of a sweep, which takes a few milliseconds of the event loop. */
 const EXPIRED_MAX = 200;
-/** A batch of them also ends with the object that brings it to this many entries. */
+/** A batch also ends with the object that brings it to this many entries. */
 const EXPIRED_ENTRIES_MAX = 10_000;
 
-/** A record that says to look at an object now. */
+/** An expiry index record that is due. */
 export interface Due {
   readonly key: Uint8Array;
   readonly id: string;
 }
 
-/** The first ones that are due at this time. */
+/** The first expiry index records that are due at this time. */
 export function dueObjects(
   source: { readonly number: number; scan(range: StoreRange): Iterable<StoreItem> },
   nowMs: number,
@@ -33,7 +33,7 @@ export function dueObjects(
   return due;
 }
 
-/** The due objects that one step clears up after. `isFull`: more may be due. */
+/** The due objects that one sweep step removes. `isFull` means that more may be due. */
 export function dueBatch(
   source: ObjectSource,
   nowMs: number,

@@ -1,4 +1,4 @@
-// What a shard that remembers invocations offers to the code that calls functions for it.
+// The interface between a shard that stores invocations and the code that runs their functions.
 import { CALL_FORMAT } from "#api/workload/oaas/calls/call-format.ts";
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { OutboxCommand } from "#workloads/core/grid/events/index.ts";
@@ -13,27 +13,27 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 
 import { refuse } from "../base/errors.ts";
 
-/** What a call has written, carried out with its end: all of it or nothing. */
+/** The writes of a call, which are applied atomically with its end. */
 export interface CallEffects {
-  /** Only the first has a condition. */
+  /** The object writes. Only the first has a condition. */
   readonly writes: readonly ObjectWrite[];
-  /** Of the exclusive call. */
+  /** The token of the exclusive call. */
   readonly token: ExclusiveToken;
-  /** Of the event on whose behalf it ran; 0: a client called. */
+  /** The depth of the event that caused the call; 0 if a client called. */
   readonly depth: number;
 }
 
-/** What is asked about an invocation. */
+/** A proposed change to the state of an invocation. */
 export interface InvocationProposal {
   readonly command: InvocationCommand;
-  /** The object, or the id of an invocation without one: it has to be served here. */
+  /** The object id, or the id of an invocation without one. This shard must serve its slot. */
   readonly place: string;
   readonly effects?: CallEffects | undefined;
   /** Applied atomically with the command, such as the triggers on the end of a durable call. */
   readonly outbox?: readonly OutboxCommand[] | undefined;
 }
 
-/** Hears that a condition holds, or why it never will. Called once, possibly synchronously. */
+/** Called once, possibly synchronously, when a condition holds or with why it never will. */
 export type WhenCertain = (failure?: GrpcFailure) => void;
 
 /**
@@ -62,7 +62,7 @@ export interface ObjectLease {
 
 /** The invocations of one shard. */
 export interface ShardInvocations {
-  /** What can be read now. */
+  /** Reads the shard's currently visible records. */
   readonly reader: RecordReader;
   /** Whether every replica can store durable calls. Asking raises a group's feature level. */
   mayStoreDurable(): boolean;
@@ -75,7 +75,7 @@ export interface ShardInvocations {
    * called synchronously unless the leader is new, or cannot predict the state after a predecessor.
    */
   lease(object: string, done: (lease: ObjectLease | GrpcFailure) => void): void;
-  /** Hears the key of each new entry of a waiting index. It must not read or run anything. */
+  /** Called with the key of each new entry of a waiting index. It must not read or run commands. */
   onQueued?: ((key: Uint8Array) => void) | undefined;
   /**
    * Runs the command where writes are decided; `done` is called once, when it is durable. Refused

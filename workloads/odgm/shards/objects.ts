@@ -1,5 +1,5 @@
-// Reading the objects of a shard out of records, whatever holds these: records, entries and
-// triggers under the keys of workloads/core/grid/store.
+// Reads the objects of a shard from any source of records: their records, entries and triggers,
+// under the keys of workloads/core/grid/store.
 import { assert, assertNever, utf8Decode } from "#api/base/index.ts";
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { WHOLE_READ_BYTES_MAX, WHOLE_READ_ROWS_MAX } from "#api/workload/oaas/classes/tables.ts";
@@ -46,16 +46,16 @@ import { refuse } from "../base/errors.ts";
 import type { ObjectView, StoredObject, ValuesPage } from "./shard.ts";
 import { PAGE_BYTES_MAX } from "./shard.ts";
 
-/** What holds the records; `number` is the shard in their keys. */
+/** A source of stored records. `number` is the shard number in their keys. */
 export interface ObjectSource {
   readonly number: number;
   get(key: Uint8Array): StoreValue | undefined;
   scan(range: StoreRange, order?: ScanOrder): Iterable<StoreItem>;
-  /** What ended up to now is not there for readers. Never goes back. */
+  /** The time of the read; data that has expired by then is hidden. It never decreases. */
   readonly nowMs: number;
 }
 
-/** What {@link planWrite} reads: also what has ended and is still stored. */
+/** The reader for {@link planWrite}, which also sees expired data that is still stored. */
 export function objectReader(source: Records): ObjectReader {
   return {
     record: (id) => storedRecord(source, id),
@@ -231,7 +231,7 @@ function storedRecord(source: Records, id: string): ObjectRecord | undefined {
   return stored === undefined ? undefined : decodeRecord(stored.value);
 }
 
-/** The record as of now, and which entries are; undefined: all that are stored. */
+/** The record with expiry applied, and a filter for its live entries; undefined if all are live. */
 function presentRecord(
   source: ObjectSource,
   id: string,
@@ -259,7 +259,7 @@ function* entriesOf(source: Records, id: string, page: Wanted): Iterable<Entry> 
   }
 }
 
-/** Makes a planned change of an object. */
+/** Applies a planned change of an object to the writer. */
 export function keepChange(change: ObjectChange, writer: RecordWriter): void {
   const { number } = writer;
   switch (change.kind) {
@@ -285,7 +285,7 @@ export function keepChange(change: ObjectChange, writer: RecordWriter): void {
   }
 }
 
-/** Whether a write may make the store larger, as far as it says itself; deletes never do. */
+/** Whether a write may make the store larger, judged by the request alone. Deletes never do. */
 export function mayGrow(write: ObjectWrite): boolean {
   if (write.kind === "delete") return false;
   return write.sets.length > 0 || write.event !== undefined || write.create;

@@ -1,4 +1,4 @@
-// Which writes wait for the disk.
+// Tests which writes wait for the disk.
 import { describe, expect, it } from "@jest/globals";
 
 import type { Store } from "#workloads/core/grid/store/index.ts";
@@ -9,7 +9,7 @@ import { BasicShard } from "./basic/basic-shard.ts";
 import { MstShard } from "./mst/mst-shard.ts";
 import type { Shard } from "./shard.ts";
 
-/** A store that tells which commits were to be synced, and keeps nothing. */
+/** A store that records which commits asked for a sync, and keeps no data. */
 function recording() {
   const syncs: (boolean | undefined)[] = [];
   const store: Store = {
@@ -45,7 +45,7 @@ describe.each([true, false])("persistent: %s", (isPersistent) => {
     expect(syncs).toEqual([isPersistent]);
   });
 
-  it("decides the same of an Mst shard, but not of what it says of itself", async () => {
+  it("decides the same for an Mst shard's writes, but not for its counters", async () => {
     const { syncs, store, committer } = recording();
     const settings = {
       kinds: new Map(),
@@ -68,7 +68,7 @@ describe.each([true, false])("persistent: %s", (isPersistent) => {
     const shard = new MstShard({ partition: 0, number: 0, node: "i", ...parts });
     await write(shard);
     expect(syncs.at(-1)).toBe(isPersistent);
-    // The mark that its clock never goes back behind.
+    // The clock's high-water mark is always synced.
     expect(syncs.slice(0, -1)).not.toContain(false);
     shard.close();
   });

@@ -10,10 +10,10 @@ export const PURGE_PAUSE_MS = 3_600_000;
 /** The most records that one step reads, and so the most that one batch removes. */
 export const PURGE_STEP_RECORDS = 500;
 
-/** What one commit removes. Each record is checked again when the batch is applied. */
+/** The records that one commit removes. Each is checked again when the batch is applied. */
 export interface PurgeBatch {
   readonly tombstones: readonly string[];
-  /** The objects whose token records go. */
+  /** The objects whose token records are removed. */
   readonly tokens: readonly string[];
   /** Expired idempotency keys of a Raft partition. */
   readonly keys: readonly string[];
@@ -24,7 +24,7 @@ export interface PurgeBatch {
 /** A batch that changes nothing. */
 export const EMPTY_BATCH: PurgeBatch = { tombstones: [], tokens: [], keys: [], tokenFloor: 0 };
 
-/** The shard, as far as its purge needs it. */
+/** The parts of a shard that its purge needs. */
 export interface PurgeHost {
   /** Whether this replica decides the partition's writes, and may use the format of floors. */
   isAllowed(): boolean;

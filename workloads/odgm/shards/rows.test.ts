@@ -1,4 +1,4 @@
-// Objects with tables: what reads return, and that no cost depends on the number of rows.
+// Tests reads of objects with tables, and that no cost depends on the number of rows.
 import { create, fromBinary } from "@bufbuild/protobuf";
 import { beforeAll, describe, expect, it } from "@jest/globals";
 import fc from "fast-check";

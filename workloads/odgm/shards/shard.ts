@@ -1,4 +1,4 @@
-// What every kind of shard offers to the calls: one partition as this member keeps it.
+// The interface that every kind of shard implements: one partition as this member keeps it.
 import type {
   ExclusiveToken,
   ReadDemand,
@@ -24,9 +24,9 @@ export interface StoredObject {
   readonly version: number;
   readonly entries: readonly Entry[];
   readonly event: Uint8Array | undefined;
-  /** Names the content together with the version, where replicas may differ in it. */
+  /** Identifies the content together with the version, where equal versions may differ. */
   readonly digest?: Uint8Array | undefined;
-  /** Its rows exceed the limits of a whole read, so `entries` holds none of them. */
+  /** Set if the object's rows exceed the limits of a whole read; `entries` then has no rows. */
   readonly hasTooManyRows?: true | undefined;
 }
 
@@ -43,35 +43,34 @@ export type WriteOutcome =
       readonly version: number;
       /** The object afterwards, if it was asked for. */
       readonly object: StoredObject | undefined;
-      /** It ran before under the same identity; this is how it ended then. */
+      /** Set if this is the stored result of an earlier write with the same identity. */
       readonly repeated?: boolean;
     };
 
-/** What goes with a write. */
+/** The options of a write. */
 export interface WriteOptions {
   /** False: writes that could make the store larger are refused. */
   readonly mayGrow: boolean;
-  /** The outcome holds the object afterwards. */
+  /** If true, the outcome includes the object as it is after the write. */
   readonly view: boolean;
-  /** Recognises a repetition: it is answered as it was then, and nothing is done. */
+  /** Identifies retries, which get the stored result and are not executed again. */
   readonly identity?: RequestIdentity | undefined;
-  /** Of the exclusive call that writes: older than the object's newest is TOKEN_STALE. */
+  /** The token of the exclusive call that writes. An outdated one fails with TOKEN_STALE. */
   readonly token?: ExclusiveToken | undefined;
-  /** Of the event on whose behalf it is written; none: a client writes. */
+  /** The depth of the event that caused the write; absent if a client writes. */
   readonly depth?: number;
   /** Mst only: a restore writes, which fires no triggers. */
   readonly isRestore?: boolean;
 }
 
-/** What a read has to see, and how long it may wait for it. */
+/** The consistency that a read demands, and how long it may wait for it. */
 export interface ReadWish extends ReadDemand {
   readonly waitMs: number;
 }
 
 /**
- * Hears once whether a shard may be read. If `holds` is given, ask it after the state was read:
- * false means that what was read may be old after all, and that `whenReadable` is to be asked
- * again.
+ * Called once when a shard may be read. If `holds` is given, call it after reading: false means
+ * that the data may be stale after all, and that `whenReadable` must be called again.
  */
 export type WhenReadable = (failure: GrpcFailure | undefined, holds?: () => boolean) => void;
 
@@ -111,21 +110,21 @@ export type ValuesPage = Omit<PageOf, "has"> & Pick<EntryBounds, "start" | "end"
 /** One partition on one member. */
 export interface Shard {
   readonly partition: number;
-  /** Number in the store's keys. */
+  /** The shard's number in the store's keys. */
   readonly number: number;
   /** Objects that exist (durably). */
   readonly objects: number;
   /** Index of the last operation that is durable here. */
   readonly appliedIndex: number;
   readonly standing: Standing;
-  /** How old what is known of the other replicas is; 0 without others. */
+  /** The age of this replica's knowledge of the others; 0 if there are none. */
   readonly lagMs: number;
 
-  /** Its slots, where they move by commands in the order of writes. */
+  /** The shard's slots, if they move by commands that are ordered with the writes. */
   readonly slots: ShardSlots | undefined;
-  /** Which slots it serves, where {@link slots} does not say so. */
+  /** The slots that the shard serves, for shards without {@link slots}. */
   readonly places?: SlotPlaces;
-  /** What its writes call, where that is served. */
+  /** The events that the shard's writes fire, if it supports triggers. */
   readonly events?: ShardEvents;
   /** Its recorded invocations; absent with several writers, which cannot detect duplicates. */
   readonly invocations?: ShardInvocations;
@@ -142,11 +141,11 @@ export interface Shard {
   readonly mark: SessionMark;
 
   /**
-   * Calls back once, in this turn or later, when a read may look at the shard: all that it has to
-   * see is there. With a failure if that cannot be said, or not in time.
+   * Calls back once, in this turn or later, when the shard has all writes that the read must see.
+   * Reports a failure if that cannot be ensured in time.
    */
   whenReadable(wish: ReadWish, done: WhenReadable): void;
-  /** Runs a write; `done` is called once, when the outcome and all that it rests on are durable. */
+  /** Runs a write. `done` is called once, when the outcome and all earlier writes are durable. */
   write(write: ObjectWrite, options: WriteOptions, done: (outcome: WriteOutcome) => void): void;
   /** Opens a client session or keeps it open; see {@link RequestIdentity}. */
   openSession(session: string, done: (failure: GrpcFailure | undefined) => void): void;
@@ -184,16 +183,16 @@ export interface Shard {
   listObjects(page: PageOf): ObjectPage;
   /** Sets the one listener for changes. Absent with several writers. */
   listen?(listener: ChangeListener | undefined): void;
-  /** A message of another replica. Answers at most once. */
+  /** Handles a message from another replica. Calls `answer` at most once. */
   receive(from: string, payload: Uint8Array, answer: (payload: Uint8Array) => void): void;
   /**
-   * Clears up after some of what has ended by itself; true: there is more. To be called from time
-   * to time, with the wall clock's.
+   * Removes a batch of expired data, and returns true if more is left. It must be called
+   * periodically with the wall-clock time.
    */
   sweep(nowMs: number): boolean;
   /** Removes tombstones and tokens. Absent on Mst shards, whose replicas agree on a cut instead. */
   readonly purge?: { step(monotonicMs: number): boolean };
-  /** Ends timers; what is on its way to the disk still gets there. */
+  /** Stops the shard's timers. Pending writes still reach the disk. */
   close(): void;
 }
 

@@ -1,5 +1,5 @@
-// What a shard whose slots can move offers to the moves: the state's own knowledge of where slots
-// are, commands that change it, and the records to copy.
+// The interface between a shard and its slot moves: the shard's record of where slots are, the
+// commands that change it, and the records to copy.
 import { assertNever } from "#api/base/index.ts";
 import { callRanges, slotOfCall } from "#workloads/core/grid/backup/index.ts";
 import { EVENT_RECORD } from "#workloads/core/grid/events/index.ts";
@@ -35,7 +35,7 @@ export const MIRRORED_CALLS: MirroredRecords = {
   slotOf: (key, value) => slotOfCall(xxh3, key, value),
 };
 
-/** Hears of every change as it is decided, before it can be read. */
+/** Notified of every change as it is decided, before it can be read. */
 export interface SlotWatcher {
   objectWritten(id: string, changes: readonly ObjectChange[]): void;
   /**
@@ -49,7 +49,7 @@ export interface SlotWatcher {
   ): void;
 }
 
-/** Hears of changes of objects. They can be read once {@link ShardSlots.whenSettled} says so. */
+/** Notified of changed objects. They can be read once {@link ShardSlots.whenSettled} calls back. */
 export interface ChangeListener {
   objectWritten(id: string): void;
   /** A move or a restore may have replaced objects, or taken them away. */
@@ -73,7 +73,7 @@ export function withListener(
 
 /** Which slots a shard serves. */
 export interface SlotPlaces {
-  /** Slot by slot, as of what is known here; `incoming` are moves that bring some. */
+  /** The local state of each slot. `incoming` lists the moves that bring slots here. */
   readonly ledger: Pick<SlotLedger, "isPlain" | "markOf"> & {
     readonly incoming: readonly unknown[];
   };
@@ -83,13 +83,13 @@ export interface SlotPlaces {
 
 /** The slots of a shard whose moves are commands in its order of writes. */
 export interface ShardSlots extends SlotPlaces {
-  /** Commands may be run: every replica is known to be of a release that can read them. */
+  /** Whether move commands may run, because every replica's release can read them. */
   readonly mayMove: boolean;
-  /** As of what is applied here. */
+  /** The state of the slots as of the commands applied here. */
   readonly ledger: SlotLedger;
-  /** What can be read now. */
+  /** Reads the shard's currently visible records. */
   readonly reader: RecordReader;
-  /** With which slot records of the shard itself go. */
+  /** Maps each of the shard's own records to the slot that it moves with. */
   readonly slotOfRecord: RecordSlots;
   /** The kinds of the shard's own records that grow with its size and are copied early. */
   readonly earlyKinds: readonly number[];
@@ -115,7 +115,7 @@ export interface ShardSlots extends SlotPlaces {
   refusalOfCallFormat(): GrpcFailure | undefined;
   /** Sets the listener for changes. */
   watch(watcher: SlotWatcher | undefined): void;
-  /** Calls back once everything that watchers have heard of can be read. */
+  /** Calls back once all changes that were reported to watchers can be read. */
   whenSettled(done: () => void): void;
 }
 
@@ -146,7 +146,7 @@ export function refusalOfMark(mark: SlotMark, partition: number): GrpcFailure | 
   }
 }
 
-/** The slot comes, and is served here in a moment. */
+/** The refusal for an object whose slot is still arriving and will be served shortly. */
 export function stillMoving(partition: number): GrpcFailure {
   return refuse("SLOT_MOVING", `the object is still on its way to partition ${partition}`);
 }
