@@ -1,13 +1,9 @@
 // The published port of etcd's Raft core. It brings over 200 packages, so it is installed into the
 // caches folder on first use. The types describe the parts that the comparison uses.
-import { createHash } from "node:crypto";
-import { cp, readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 
-import { hostRunner } from "#hack/cluster/run-host.ts";
-import { check } from "#hack/cluster/run.ts";
-import { ensureCachedFolder } from "#test/support/cached-folder.ts";
+import { ensureLockedPackages } from "#test/support/locked-packages.ts";
 
 /** The members of a group. */
 export interface TheirConfiguration {
@@ -97,27 +93,12 @@ interface Modules {
 }
 
 const PEER = join(import.meta.dirname, "peer");
-const INSTALL_MS = 240_000;
 
 /** Installs the port if necessary, and returns a function that loads its modules. */
 export async function installPort(): Promise<
   <Name extends keyof Modules>(name: Name) => Modules[Name]
 > {
-  const lock = await readFile(join(PEER, "package-lock.json"));
-  const digest = createHash("sha256").update(lock).digest("hex").slice(0, 12);
-  const folder = await ensureCachedFolder(`raft-peer-${digest}`, async (scratch) => {
-    await cp(PEER, scratch, { recursive: true });
-    const install = [
-      "npm",
-      "ci",
-      "--prefix",
-      scratch,
-      "--ignore-scripts",
-      "--no-audit",
-      "--no-fund",
-    ];
-    await check(hostRunner, install, { cwd: scratch, timeoutMs: INSTALL_MS });
-  });
+  const folder = await ensureLockedPackages("raft-peer", PEER);
   const require = createRequire(join(folder, "package.json"));
   return (name) => require(`@coaty/consensus.raft/ported/${name}`) as Modules[typeof name];
 }
