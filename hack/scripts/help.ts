@@ -13,6 +13,7 @@ export const COMMANDS: Readonly<Record<string, string>> = {
   images: "build container images of every folder with a Dockerfile",
   crd: "CRDs from your own types; lint; breaking changes (docs/guides/crd-compiler.md)",
   gen: "write generated files (CRDs, RBAC, protos); --check: fail if one differs",
+  docs: "the documentation as a site with search, on loopback; --check: fail on a dead link",
   golden: "rewrite golden files of unit tests; look at the difference before you commit it",
   unit: "tests beside the sources; npm run unit -- PATH",
   integration: "tests under test/ that need sockets, disks or an API server",

@@ -95,6 +95,18 @@ describe("a change of one file", () => {
       selects: ["guides/examples/projects"],
       spares: ["e2e/applications"],
     },
+    {
+      what: "a page of the manual",
+      file: "docs/glossary.md",
+      selects: ["docs"],
+      spares: ["e2e/grid", "sim-odgm"],
+    },
+    {
+      what: "the lock file of the site's tool",
+      file: "hack/docs-site/vitepress/package-lock.json",
+      selects: ["docs"],
+      spares: ["e2e/grid"],
+    },
   ])("in $what selects $selects", ({ file, selects, spares }) => {
     expect(tree.files).toContain(file);
     const concerned = concernedBy(file);

@@ -13,7 +13,7 @@ export const PHASES: readonly (readonly (readonly string[])[])[] = [
   [["simulation"]],
   [
     ["data-plane", "mutation"],
-    ["conformance", "integration"],
+    ["conformance", "integration", "docs"],
   ],
   [
     ["e2e"],

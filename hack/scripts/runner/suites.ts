@@ -61,6 +61,7 @@ export function listSuites(files: readonly string[], firstNewSeed: number): read
     ...simulationSuites(firstNewSeed),
     always("simulation", 60, { kind: "jest", project: "simulation" }),
     ...tests.flatMap(testFile),
+    docsSite(files),
     ...MUTANT_LISTS.map(mutants),
     ...[...E2E_SUITES, ...undeclared].map(e2e),
     SITES_SUITE,
@@ -88,6 +89,20 @@ function testFile(file: string): readonly Suite[] {
   const command: Command = { kind: "jest", project, file };
   const guardsData = GUARDS_DATA.test(file);
   return [{ name: nameOf(file), step, command, seconds, tier, about: [file], guardsData }];
+}
+
+/** The graph leaves Markdown out of folders, so each page is named. */
+function docsSite(files: readonly string[]): Suite {
+  const program = "hack/docs-site/main.ts";
+  const pages = files.filter((file) => file.startsWith("docs/") || file.endsWith(".md"));
+  return {
+    name: "docs",
+    step: "docs",
+    command: node(program, "--check"),
+    seconds: 60,
+    tier: "regular",
+    about: [program, ...pages],
+  };
 }
 
 /** The lists name the mutated files and the killing tests by path, so the graph finds both. */

@@ -15,14 +15,14 @@ export interface Tree {
 }
 
 /** Lists the files now; their content is read on demand. */
-export function readTree(): Tree {
-  return { files: filesBelow("").sort(), read };
+export function readTree(root = ROOT): Tree {
+  return { files: filesBelow(root, "").sort(), read: (path) => read(join(root, path)) };
 }
 
 /** A file that was deleted after the listing is empty, so that an edit cannot crash a run. */
 function read(path: string): Buffer {
   try {
-    return readFileSync(join(ROOT, path));
+    return readFileSync(path);
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === "ENOENT") return Buffer.alloc(0);
     throw cause;
@@ -34,10 +34,10 @@ export function isWithin(path: string, places: readonly string[]): boolean {
   return places.some((place) => path === place || path.startsWith(`${place}/`));
 }
 
-function filesBelow(prefix: string): string[] {
-  return readdirSync(join(ROOT, prefix), { withFileTypes: true }).flatMap((entry) => {
+function filesBelow(root: string, prefix: string): string[] {
+  return readdirSync(join(root, prefix), { withFileTypes: true }).flatMap((entry) => {
     if (IGNORED.test(entry.name)) return [];
-    if (entry.isDirectory()) return filesBelow(`${prefix}${entry.name}/`);
+    if (entry.isDirectory()) return filesBelow(root, `${prefix}${entry.name}/`);
     return entry.isFile() ? [prefix + entry.name] : [];
   });
 }
