@@ -1,6 +1,6 @@
-// Fills clones from their snapshots (docs/design/snapshots.md). mds opens the clone under a background
-// lease, so only one instance writes at a time, and records its progress in the clone's map, so any
-// instance can continue. Clients cannot open the clone until its map has lost `source`.
+// Fills clones from their snapshots (docs/design/snapshots.md). mds opens the clone under a
+// background lease, so only one instance writes at a time, and records its progress in the clone's
+// map, so any instance can continue. Clients cannot open the clone until its map has lost `source`.
 import type { Logger } from "#api/base/index.ts";
 import { PlatformError } from "#api/base/index.ts";
 import type { MapSource, RawstorMap, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
