@@ -31,7 +31,7 @@ export interface ApplierOptions {
   readonly logger: Logger;
 }
 
-/** How it went. `failed` is worth another attempt, `refused` only after an edit. */
+/** The result of an apply. `failed` can be retried; `refused` needs an edit of the parent first. */
 export type ApplyResult =
   | { readonly kind: "done"; readonly changeSet: ChangeSet }
   | { readonly kind: "refused"; readonly refusal: Refusal; readonly changeSet: ChangeSet }
@@ -40,22 +40,24 @@ export type ApplyResult =
       readonly reason: string;
       readonly message: string;
       readonly changeSet: ChangeSet;
-      /** Absent if an event will wake the parent and no error happened. */
+      /** The error. Absent if no error occurred and a watch event will requeue the parent. */
       readonly cause?: unknown;
     };
 
 const PATHS_MAX = 16;
 
-/** A child with a cluster to write it to. */
+/** A planned child whose target cluster is known. */
 type Writable = Planned & { readonly target: Target };
 
-/** What has been done so far in one run. */
+/** The changes made so far in one apply or prune. */
 interface Progress {
   readonly changes: Change[];
   changed: boolean;
 }
 
-/** What is pruned: whatever is doomed and not planned. */
+/**
+ * Selects the children to prune: those for which `doomed` is true and that are not in `planned`.
+ */
 interface PruneSet {
   readonly parent: Parent;
   readonly planned: readonly Planned[];
@@ -64,13 +66,14 @@ interface PruneSet {
 }
 
 /**
- * Makes the API server hold exactly the rendered children of one parent: match, dry-run, apply,
- * prune, in this order, and nothing is written that would change nothing.
+ * Makes the API server hold exactly the rendered children of one parent. The steps are match,
+ * dry-run, apply and prune, in this order. A write that would change nothing is skipped.
  *
- * Safety, each a test: an object of the same name that is not ours is never touched, also when it
- * is in no cache of ours; a child that was deleted and made anew by another client is not
- * overwritten (uid precondition); nothing is pruned unless every child is in place; only objects
- * that we have applied ourselves (owner annotation) are pruned, with their uid as precondition.
+ * Each of these safety rules has a test:
+ * - An object of the same name with another owner is never touched, even if no cache shows it.
+ * - A child that another client deleted and recreated is not overwritten (uid precondition).
+ * - Nothing is pruned unless every child is in place.
+ * - Only objects with the parent's owner annotation are pruned, with their uid as precondition.
  */
 export class Applier {
   readonly #options: ApplierOptions;
@@ -124,7 +127,9 @@ export class Applier {
     return result;
   }
 
-  /** Children that were kept, given away or taken by others are no longer of interest. */
+  /**
+   * Drops the remembered state of children that were kept, handed over or taken by another owner.
+   */
   #retain(parent: Parent, planned: readonly Planned[]): void {
     for (const { name, memory } of this.#options.targets.all()) {
       const here = planned.filter(({ child }) => child.cluster === name);
@@ -135,7 +140,9 @@ export class Applier {
     }
   }
 
-  /** Deletes what may be deleted, out of reach of the garbage collector or all. */
+  /**
+   * Deletes the prunable children: all of them, or only those the garbage collector cannot reach.
+   */
   async prune(
     parent: Parent,
     which: "out-of-reach" | "all",
@@ -147,19 +154,22 @@ export class Applier {
     return this.#prune({ parent, planned: [], names, doomed }, progress, signal);
   }
 
-  /** Objects of ours that are still there: label and owner annotation. */
+  /** The existing children of `parent`, identified by owner label and owner annotation. */
   inventory(parent: Parent): readonly Held[] {
     return inventoryOf(this.#context, parent, stampNames(parent.kind.group));
   }
 
-  /** Children that are there, go with the parent, and that no garbage collector would take. */
+  /**
+   * Existing children that must be deleted with the parent but that the garbage collector cannot
+   * reach.
+   */
   outOfReach(parent: Parent): readonly Live[] {
     return this.inventory(parent)
       .filter((one) => isDoomed(one, parent))
       .map((one) => one.live);
   }
 
-  /** Why it is not known which children are there; undefined if it is. */
+  /** The reason why the inventory may be incomplete, or undefined if every cluster can be read. */
   get problem(): string | undefined {
     for (const { name, problem } of this.#options.targets.all()) {
       const text = problem();
@@ -168,12 +178,12 @@ export class Applier {
     return undefined;
   }
 
-  /** A child of ours that is there although no cache shows it yet; see {@link Unanswered}. */
+  /** Describes a child that exists but is not in any cache yet; see {@link Unanswered}. */
   unseen(parent: Parent, signal: AbortSignal): Promise<string | undefined> {
     return this.#unanswered.unseen(parent.object.metadata.uid, signal);
   }
 
-  /** The parent is gone: what was remembered about its children is of no use. */
+  /** Drops all remembered state about the children of a deleted parent. */
   forget(parentUid: string): void {
     this.#unanswered.forget(parentUid);
     for (const { memory } of this.#options.targets.all()) memory.forget(parentUid);
@@ -193,7 +203,7 @@ export class Applier {
           dryRun: true,
         });
       } catch (cause) {
-        // A create that meets an existing object is sorted out by the real apply.
+        // If a create conflicts with an existing object, the real apply resolves the conflict.
         if (cause instanceof ApiError && cause.status === 409) continue;
         // Another cluster that does not answer must not hold up the children in this one.
         if (one.target.name !== "" && cause instanceof TransportError && !cause.aborted) continue;
@@ -227,7 +237,7 @@ export class Applier {
     return first;
   }
 
-  /** Undefined if the child is in place. */
+  /** Writes one child. Returns the failure, or undefined if the child is in place. */
   async #writeOne(
     parent: Parent,
     one: Writable,
@@ -254,8 +264,9 @@ export class Applier {
       const exists = isConflict && one.step.kind === "create";
       if (!exists) return this.#failure(one, object, cause, progress, signal);
     }
-    // It exists although no cache of ours shows it: either not ours, or ours with a lost label or a
-    // late watch. Only metadata is read, as it may be another owner's Secret.
+    // The object exists although no cache shows it. Either it has another owner, or it is our child
+    // and its label was removed or the watch is late. Read only its metadata, because it may be
+    // another owner's Secret.
     try {
       const live = await client.get(one.declared.kind, one.key, { signal, metadataOnly: true });
       if (live === undefined) {
@@ -296,7 +307,10 @@ export class Applier {
     }
   }
 
-  /** A child that is there, and of which the cache has heard that it is gone, is from a backup. */
+  /**
+   * Marks the cache as suspect if a child exists on the server but not in the cache. After a
+   * restore from a backup, the cache may still consider the child deleted.
+   */
   #insist(parent: Parent, { target, declared, key }: Writable, answer: Live): void {
     if (lookup(target, declared, key) !== undefined) return;
     target.caches.doubt(declared.kind, key.namespace);
@@ -383,7 +397,7 @@ export class Applier {
     };
   }
 
-  /** Sorts a failed write into "edit something" and "try again". */
+  /** Classifies a failed write as `refused` (needs an edit) or `failed` (can be retried). */
   #failure(
     at: { readonly target: Target },
     object: KubeObject,
@@ -411,7 +425,7 @@ export class Applier {
   }
 }
 
-/** The cache was behind: an event will tell what has changed. */
+/** The result for a child that changed after it was read. Its watch event requeues the parent. */
 function outdated(object: KubeObject, progress: Progress): ApplyResult {
   const message = `${describeObject(object)} ${CHANGED}`;
   const changeSet = finish(progress, false);
@@ -422,19 +436,19 @@ function isWritable(one: Planned): one is Writable {
   return one.target !== undefined && (one.step.kind === "create" || one.step.kind === "update");
 }
 
-/** The child must go with its parent, and the garbage collector cannot delete it. */
+/** True if the child must be deleted with its parent and the garbage collector cannot do so. */
 function isDoomed({ target, live }: Held, parent: Parent): boolean {
   const prune = live.metadata.annotations?.[stampNames(parent.kind.group).prune];
   const { namespace = "" } = live.metadata;
   return prune === undefined && !isWithinReach(parent, { cluster: target.name, namespace });
 }
 
-/** 403 and 422 that go away by themselves. */
+/** True for the 403 and 422 errors that are transient. */
 function isPassing(error: ApiError): boolean {
   return error.causes.some(
     (cause) =>
       cause.reason === "NamespaceTerminating" ||
-      // Deleted and made anew since we looked: the next look sees the new one.
+      // The object was recreated after it was read. The next reconcile sees the new uid.
       cause.field === "metadata.uid",
   );
 }

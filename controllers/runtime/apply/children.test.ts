@@ -1,5 +1,5 @@
-// Children that the garbage collector cannot reach, that live in another cluster, or that change
-// hands; and who is asked to let go.
+// Tests children that the garbage collector cannot reach, that live in another cluster or that
+// change owner, and the finalizer that keeps their parent until they are deleted.
 
 import { afterEach, describe, expect, it } from "@jest/globals";
 
@@ -59,7 +59,7 @@ const CHILDREN = [{ kind: KINDS.ConfigMap }, { kind: KINDS.PersistentVolume }];
 describe("children that the garbage collector cannot reach", () => {
   const far = (): Rendered => [map("shop", "near"), map("depot", "far"), volume("w-disk")];
 
-  it("are marked by a finalizer before they are made, and go before their parent", async () => {
+  it("are created after the finalizer is set, and deleted before their parent", async () => {
     const world = widgetWorld();
     running = world.start({}, { children: CHILDREN, render: far });
     await world.clock.advance(1_000);
@@ -77,7 +77,7 @@ describe("children that the garbage collector cannot reach", () => {
     expect(world.server.readAll(KINDS.PersistentVolume)).toEqual([]);
   });
 
-  it("hold their parent while they are going", async () => {
+  it("block the deletion of their parent while they terminate", async () => {
     const world = widgetWorld();
     world.server.userApply(WIDGET, widget("w", { text: "a" }));
     running = world.start({}, { children: CHILDREN, render: far });
@@ -92,7 +92,7 @@ describe("children that the garbage collector cannot reach", () => {
     expect(world.server.readAll(WIDGET)).toEqual([]);
   });
 
-  it("hold their parent although nobody has heard that they were made", async () => {
+  it("block the deletion of their parent even if their create was never answered", async () => {
     const world = widgetWorld();
     running = world.start({}, { children: CHILDREN, render: far });
     await world.clock.advance(1_000);
@@ -112,7 +112,7 @@ describe("children that the garbage collector cannot reach", () => {
     expect(world.server.readAll(WIDGET)).toEqual([]);
   });
 
-  it("go with their parent although a restored server has them back unseen", async () => {
+  it("are deleted with their parent even if a restore brought them back unnoticed", async () => {
     const world = widgetWorld();
     world.server.userApply(WIDGET, widget("w", { text: "a" }));
     running = world.start({}, { children: CHILDREN, render: far });
@@ -123,7 +123,7 @@ describe("children that the garbage collector cannot reach", () => {
     world.server.userDelete(KINDS.PersistentVolume, { namespace: "", name: "w-disk" });
     await world.clock.advance(1_000);
     world.server.restore(backup, { rewinds: true });
-    // The versions that were seen are reached again before any watch is back.
+    // Let the server reach the resource versions seen earlier before any watch reconnects.
     for (let index = 0; index < 10; index += 1) {
       world.server.userApply(KINDS.ConfigMap, map("depot", `more-${index}`));
     }
@@ -135,7 +135,7 @@ describe("children that the garbage collector cannot reach", () => {
     expect(world.server.readAll(WIDGET)).toEqual([]);
   });
 
-  it("are pruned when no longer rendered, and with the last one goes the finalizer", async () => {
+  it("are pruned when no longer rendered; the last prune removes the finalizer", async () => {
     const world = widgetWorld();
     const isFar = (): boolean => world.server.read(WIDGET, inShop("w"))?.spec.text === "far";
     world.server.userApply(WIDGET, widget("w", { text: "far" }));
@@ -152,7 +152,7 @@ describe("children that the garbage collector cannot reach", () => {
     expect(finalizers(world)).toEqual([]);
   });
 
-  it("stay where that is asked for: kept, labelled only, or orphaned", async () => {
+  it("survive if they are kept, only labelled, or orphaned", async () => {
     const world = widgetWorld();
     const children: readonly Child[] = [
       { object: map("depot", "kept"), prune: "Keep" },
@@ -172,7 +172,7 @@ describe("children that the garbage collector cannot reach", () => {
     expect(maps(world.server)).toEqual(["depot/kept", "depot/labelled", "depot/orphan"]);
   });
 
-  it("are deleted, as far as they can be, before an escape annotation lets go", async () => {
+  it("are deleted where possible before an escape annotation releases the parent", async () => {
     const world = widgetWorld();
     const finalizer = {
       name: "example.io/widget",
@@ -243,7 +243,7 @@ describe("children in another cluster", () => {
     expect(world.server.readAll(WIDGET)).toEqual([]);
   });
 
-  it("that does not answer are a condition, prune nothing, and hold up nobody else", async () => {
+  it("set a condition if it is unreachable, prune nothing and block no other parent", async () => {
     const { world, edge } = open();
     world.server.userApply(WIDGET, widget("w", { text: "a" }));
     running = world.start({ clusters: { edge } }, overrides);
@@ -266,7 +266,7 @@ describe("children in another cluster", () => {
       (one) => one.method !== "GET" && !one.path.includes("events"),
     );
     expect(writes).toEqual([]);
-    // The end waits for the cluster; it does not take what it cannot see for gone.
+    // Deletion waits for the cluster: children that cannot be seen are not assumed to be gone.
     world.server.userDelete(WIDGET, inShop("w"));
     await world.clock.advance(60_000);
     expect(conditions(world)).toEqual(["Ready=False Deleting", "Reconciling=True Unreachable"]);
@@ -282,7 +282,7 @@ describe("children in another cluster", () => {
     ]);
   });
 
-  it("that nobody has added is a condition until it is there", async () => {
+  it("set a condition until that cluster is added", async () => {
     const { world, edge } = open();
     world.server.userApply(WIDGET, widget("w", { text: "a" }));
     running = world.start({}, overrides);
@@ -295,7 +295,7 @@ describe("children in another cluster", () => {
   });
 });
 
-it("a changed child is reverted although a restored server gave its version out before", async () => {
+it("a changed child is reverted even if a restored server reuses its version", async () => {
   const world = widgetWorld();
   const { server, clock } = world;
   const key = inShop("near");
@@ -320,8 +320,8 @@ it("a changed child is reverted although a restored server gave its version out 
   expect(text()).toBe("a");
 });
 
-describe("a child that changes hands", () => {
-  it("moves from one parent to another without being made anew", async () => {
+describe("a child that changes owner", () => {
+  it("moves from one parent to another without being recreated", async () => {
     const world = widgetWorld();
     let owner = "a";
     const render = ({ widget: { metadata } }: { readonly widget: KubeObject }): Rendered => {
@@ -345,7 +345,7 @@ describe("a child that changes hands", () => {
     expect(after?.labels).toEqual({ "example.io/owner-uid": uid });
     expect(conditions(world, "a").join()).not.toContain("NameConflict");
     expect(conditions(world, "b").join()).not.toContain("NameConflict");
-    // The old owner goes, and has no more to do with it.
+    // Deleting the former owner does not affect the child.
     world.server.userDelete(WIDGET, inShop("a"));
     await world.clock.advance(20_000);
     expect(world.server.read(KINDS.ConfigMap, key)?.metadata.uid).toBe(before?.uid);

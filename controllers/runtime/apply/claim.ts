@@ -1,17 +1,17 @@
-// Whose is an object that bears the name of a child? Judged by metadata only. No I/O, no state.
+// Decides from its metadata who owns an object that has the name of a child. No I/O, no state.
 
 import type { Live } from "../kinds/kind.ts";
 import type { Parent, StampNames } from "./stamp.ts";
 import { ownerText } from "./stamp.ts";
 
-/** The verdict. */
+/** The ownership of a live object, from the parent's point of view. */
 export type Claim =
   | { readonly kind: "ours" }
-  /** Made for a deleted parent of the same name; the garbage collector will take it. */
+  /** Created for a deleted parent of the same name; the garbage collector will delete it. */
   | { readonly kind: "predecessor" }
   | { readonly kind: "foreign"; readonly owner: string };
 
-/** Whose object is it? `adopt`: what has no owner that we know is taken. */
+/** Determines who owns `live`. With `adopt`, an object without a known owner counts as ours. */
 export function claimOf(live: Live, parent: Parent, names: StampNames, adopt: boolean): Claim {
   const { uid } = parent.object.metadata;
   const controller = live.metadata.ownerReferences?.find((one) => one.controller === true);
@@ -26,7 +26,8 @@ export function claimOf(live: Live, parent: Parent, names: StampNames, adopt: bo
   }
   if (controller?.uid === uid) return { kind: "ours" };
   const owner = live.metadata.annotations?.[names.owner];
-  // The same text under another uid: kept, orphaned or handed over, now found again.
+  // The annotation names this parent, perhaps with another uid: the child was kept, orphaned or
+  // handed over.
   if (owner === ownerText(parent)) return { kind: "ours" };
   if (owner !== undefined) return { kind: "foreign", owner };
   const label = live.metadata.labels?.[names.ownerUid];

@@ -1,6 +1,6 @@
-// What is to be done with each rendered child, judged by the caches: created, changed at these
-// paths, left alone, waited for, or not ours. Writes nothing; the applier does what is decided
-// here, and the dry-run of a whole controller prints it.
+// Decides from the caches whether each rendered child must be created, updated, left unchanged or
+// waited for, or belongs to another owner. This module writes nothing: the applier carries out the
+// decisions, and a controller's dry-run prints them.
 
 import type { OwnerReference } from "kubernetes-types/meta/v1.js";
 
@@ -17,7 +17,7 @@ import type { Parent, StampedChild, StampNames } from "./stamp.ts";
 import { contentHash, ownerText, stampChild } from "./stamp.ts";
 import type { Target, Targets } from "./target.ts";
 
-/** What a decision rests on besides the objects; one per controller. */
+/** The controller's settings that a decision needs besides the objects. */
 export interface DecideContext {
   readonly fieldManager: string;
   readonly formerManagers: readonly string[];
@@ -25,42 +25,45 @@ export interface DecideContext {
   readonly targets: Targets;
 }
 
-/** What is to be done with one child. */
+/** The action decided for one child. */
 export type Step =
   | { readonly kind: "create" }
   | {
       readonly kind: "update";
       readonly live: Live;
       readonly paths: readonly string[];
-      /** Fields of managers that we have replaced are taken over first. */
+      /** True if the fields of former field managers must be taken over before the apply. */
       readonly migrate: boolean;
     }
   | { readonly kind: "unchanged" }
-  /** Gone soon, or changed since it was looked at: an event tells, and makes another pass. */
+  /** The child is terminating, or changed after it was read. Its next event requeues the parent. */
   | { readonly kind: "wait"; readonly why: string }
-  /** Its cluster cannot be asked. */
+  /** The child's cluster is unknown, unreachable or not yet cached. */
   | { readonly kind: "unreachable"; readonly why: string }
   | { readonly kind: "conflict"; readonly owner: string };
 
-/** A rendered child and what is to be done with it. */
+/** A rendered child and the action decided for it. */
 export interface Planned {
   readonly child: StampedChild;
   readonly declared: ChildKind;
   readonly key: ObjectKey;
-  /** Unknown if the cluster is not known; then the step is `unreachable`. */
+  /** Undefined if the cluster is unknown, in which case the step is `unreachable`. */
   readonly target: Target | undefined;
   readonly content: string;
   readonly step: Step;
 }
 
-/** A child that is there. */
+/** An existing child, with its declared kind and its cluster. */
 export interface Held {
   readonly declared: ChildKind;
   readonly target: Target;
   readonly live: Live;
 }
 
-/** Decides about every rendered child. A kind that is not declared, or a name twice, is a bug. */
+/**
+ * Decides the action for every rendered child. Asserts that each child's kind is declared and that
+ * no child is rendered twice.
+ */
 export function decideChildren(
   context: DecideContext,
   parent: Parent,
@@ -91,12 +94,12 @@ export function decideChildren(
   });
 }
 
-/** Where a child stands: cluster, kind, namespace and name. */
+/** The unique key of a child: its cluster, kind, namespace and name. */
 export function placeOf(cluster: string, declared: ChildKind, key: ObjectKey): string {
   return `${cluster} ${kindId(declared.kind)} ${keyText(key)}`;
 }
 
-/** Objects of ours that are there: label and owner annotation, in all clusters that answer. */
+/** The cached objects, in all clusters, that carry the owner label and annotation of `parent`. */
 export function inventoryOf(
   context: DecideContext,
   parent: Parent,
@@ -114,7 +117,7 @@ export function inventoryOf(
       for (const { store } of informers) {
         for (const live of store.lookup(index, uid)) {
           if (live.metadata.annotations?.[names.owner] !== owner) continue;
-          // Controllers such as Knative's copy both stamps from a child of ours to their own.
+          // Controllers such as Knative's copy our owner label and annotation to their children.
           if (live.metadata.ownerReferences?.some(isOtherController) === true) continue;
           found.set(keyText(keyOf(live)), live);
         }
@@ -137,7 +140,7 @@ function decide(
   if (problem !== undefined) return { kind: "unreachable", why: `${where}${problem}` };
   const live = lookup(target, declared, one.key);
   if (child.handOver !== undefined) {
-    // Given away already, or never ours: nothing more to do with it.
+    // A child that no longer exists or was already handed over needs no write.
     if (live === undefined) return { kind: "unchanged" };
     if (live.metadata.annotations?.[names.owner] === child.handOver) return { kind: "unchanged" };
   }
@@ -166,7 +169,7 @@ function decide(
 /** Why a child with {@link PolicyChild.basedOn} waits. */
 export const CHANGED = "changed during the reconcile";
 
-/** Paths at which the live object is not as desired; empty if it is. */
+/** The paths at which the live object differs from the desired one; empty if they match. */
 function mismatch(
   context: DecideContext,
   parent: Parent,

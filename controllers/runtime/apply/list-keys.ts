@@ -1,11 +1,11 @@
-// Which lists of Kubernetes' own kinds are maps under server-side apply, and by what keys. Only for
-// telling apart "another manager added an element" from "our list was changed"; lists that are not
-// named here are compared as a whole, which costs at most one superfluous apply.
-// Source: x-kubernetes-list-map-keys in the OpenAPI of Kubernetes 1.34.
+// The lists of built-in Kubernetes kinds that server-side apply treats as maps, and their keys. The
+// keys distinguish "another manager added an element" from "our list was changed". Lists that are
+// not named here are compared as a whole, which costs at most one superfluous apply. Source:
+// x-kubernetes-list-map-keys in the OpenAPI of Kubernetes 1.34.
 
 const BY_NAME = ["name"] as const;
 
-/** By field name; each name means the same list wherever it occurs in the kinds we render. */
+/** List keys by field name. A name means the same list wherever it occurs in the rendered kinds. */
 const LIST_KEYS: ReadonlyMap<string, readonly string[]> = new Map<string, readonly string[]>([
   ["conditions", ["type"]],
   ["containers", BY_NAME],
@@ -22,10 +22,13 @@ const LIST_KEYS: ReadonlyMap<string, readonly string[]> = new Map<string, readon
   ["volumes", BY_NAME],
 ]);
 
-/** Element defaults that are part of a key: a port without a protocol is a TCP port. */
+/** The keys of port lists. `protocol` is part of the key and defaults to TCP. */
 const PORT_KEYS = { container: ["containerPort", "protocol"], service: ["port", "protocol"] };
 
-/** Key fields of the list called `field`, judged by name and first element; undefined if atomic. */
+/**
+ * The key fields of the list called `field`, chosen by its name and its first element. Undefined if
+ * the list is atomic.
+ */
 export function listKeys(field: string, sample: unknown): readonly string[] | undefined {
   if (field === "ports" && typeof sample === "object" && sample !== null) {
     return "containerPort" in sample ? PORT_KEYS.container : PORT_KEYS.service;

@@ -116,7 +116,7 @@ describe("differences", () => {
 });
 
 describe("exactDifferences", () => {
-  it("counts what is there beyond the desired, both ways once", () => {
+  it("reports extra live fields too, and each difference only once", () => {
     const desired = { a: 1, conditions: [{ type: "Ready", status: "True" }] };
     const live = {
       a: 1,

@@ -1,23 +1,23 @@
-// Is what we want already there? `differences` compares a desired object with a live one the way
-// server-side apply would: what we do not mention is not ours. No I/O, no state.
+// Compares a desired object with a live one the way server-side apply would: fields that the
+// desired object does not set are ignored. No I/O, no state.
 
 import { elementKey, isAtomicMap, isSet, listKeys } from "./list-keys.ts";
 import { equalQuantities } from "./quantity.ts";
 
-/** A place where live is not as desired. `live` is for comparing with later, never for logs. */
+/** A field whose live value differs from the desired one. Never log `live`; only compare it. */
 export interface Difference {
-  /** As a user would write it: `spec.template.spec.containers[name=app].image`. */
+  /** The field's path, such as `spec.template.spec.containers[name=app].image`. */
   readonly path: string;
-  /** What is there, as JSON; empty if nothing is. */
+  /** The live value as JSON; empty if the field is absent. */
   readonly live: string;
-  /** What shall be there, as JSON; empty if nothing shall. */
+  /** The desired value as JSON; empty if the field should be absent. */
   readonly want: string;
 }
 
 /**
- * Every place where `live` lacks something of `desired` or has it otherwise, depth first. Values
- * that the API server writes differently are equal: quantities (`1000m` and `1`), and an empty list
- * or map is equal to none.
+ * Lists, depth first, every field of `desired` that is missing or different in `live`. Values that
+ * the API server normalizes count as equal: quantities (`1000m` and `1`), and an empty list or map
+ * and an absent one.
  */
 export function differences(desired: unknown, live: unknown, path = ""): readonly Difference[] {
   const found: Difference[] = [];
@@ -26,8 +26,8 @@ export function differences(desired: unknown, live: unknown, path = ""): readonl
 }
 
 /**
- * The same in both directions: what live has beyond `desired` counts too. For status, of which one
- * writer owns everything.
+ * Like {@link differences}, but also reports fields that only `live` has. Used for status, where
+ * one writer owns every field.
  */
 export function exactDifferences(desired: unknown, live: unknown): readonly Difference[] {
   const found = [...differences(desired, live)];
@@ -35,11 +35,13 @@ export function exactDifferences(desired: unknown, live: unknown): readonly Diff
   return found;
 }
 
-/** Where in the objects. Made into text only for a difference: nearly always there is none. */
+/**
+ * A position in the compared objects. It is turned into text only for a difference, which is rare.
+ */
 interface Place {
-  /** The root has none; its text is the path as it was given. */
+  /** The parent position. Absent at the root, whose `text` is the path given by the caller. */
   readonly above?: Place;
-  /** Name of the field, or what tells the element of a list. */
+  /** The name of a field, or the index or key of a list element. */
   readonly text: string;
   readonly isElement?: true;
 }

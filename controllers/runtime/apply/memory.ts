@@ -1,5 +1,6 @@
-// What is remembered between passes about children that we have applied. Losing it costs at most
-// one apply per child that the server stores otherwise than we wrote it; nothing else rests on it.
+// State about applied children that is kept between reconciles. It is only an optimization: losing
+// it costs at most one apply for each child that the server stores differently from how it was
+// sent.
 
 import type { KubeObject, Live } from "../kinds/kind.ts";
 import { keyOf, keyText } from "../kinds/kind.ts";
@@ -7,49 +8,52 @@ import type { Difference } from "./match.ts";
 
 interface Remembered {
   readonly uid: string;
-  /** contentHash of what was applied or found equal. */
+  /** The `contentHash` of the desired object that was last applied or found to match. */
   readonly content: string;
   readonly version: string;
-  /** Where the server's answer to our apply differed from it: path to live value. */
+  /** The fields that the server changed in its response to the apply: live value by path. */
   readonly accepted: ReadonlyMap<string, string>;
 }
 
 const NONE: ReadonlyMap<string, string> = new Map();
 
-/** By uid of the parent, then by kind and key of the child. Bounded by twice what is rendered. */
+/**
+ * Remembers applied children by parent uid, then by kind and key. Holds at most twice as many
+ * entries as there are rendered children.
+ */
 export class ApplyMemory {
   readonly #byParent = new Map<string, Map<string, Remembered>>();
 
-  /** An apply was answered; `remaining` is where the answer still differs. */
+  /** Records a successful apply. `remaining` lists the fields in which the response differs. */
   applied(parentUid: string, live: Live, content: string, remaining: readonly Difference[]): void {
     const accepted =
       remaining.length === 0 ? NONE : new Map(remaining.map((one) => [one.path, one.live]));
     this.#set(parentUid, live, content, accepted);
   }
 
-  /** A live object was found to be as desired without writing. */
+  /** Records that a live object matched the desired one without a write. */
   matched(parentUid: string, live: Live, content: string): void {
     if (this.#get(parentUid, live)?.content === content) return;
     this.#set(parentUid, live, content, NONE);
   }
 
-  /** True if a child has been in this place before, whatever became of it. */
+  /** True if a child of this kind and name is remembered, even one with another uid. */
   wasThere(parentUid: string, live: Live): boolean {
     return this.#byParent.get(parentUid)?.has(place(live)) ?? false;
   }
 
-  /** True if this very content was in place before: then another client made the difference. */
+  /** True if this content was already in place, so another client caused any difference. */
   wasApplied(parentUid: string, live: Live, content: string): boolean {
     return this.#get(parentUid, live)?.content === content;
   }
 
-  /** True if a metadata-only child has changed since our last write, as far as we know. */
+  /** True if a metadata-only child has another resource version than the remembered one. */
   touchedSince(parentUid: string, live: Live): boolean {
     const known = this.#get(parentUid, live);
     return known !== undefined && known.version !== live.metadata.resourceVersion;
   }
 
-  /** `found` without what the server has always answered to this content. */
+  /** Removes from `found` the differences that the server itself made to this same content. */
   withoutAccepted(
     parentUid: string,
     live: Live,
@@ -61,12 +65,14 @@ export class ApplyMemory {
     return found.filter((one) => known.accepted.get(one.path) !== one.live);
   }
 
-  /** We have pruned it ourselves: if it comes again, that is no fight. */
+  /**
+   * Forgets a pruned child, so that recreating it is not counted as a fight with another client.
+   */
   pruned(parentUid: string, live: Live): void {
     this.#byParent.get(parentUid)?.delete(place(live));
   }
 
-  /** These are all children now: about others, no more is remembered than there are of these. */
+  /** Forgets children that are not in `wanted`, once more are remembered than are wanted. */
   retain(parentUid: string, wanted: readonly KubeObject[]): void {
     const children = this.#byParent.get(parentUid);
     if (children === undefined || children.size <= wanted.length) return;

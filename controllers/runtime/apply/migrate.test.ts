@@ -45,7 +45,7 @@ describe("migrateEntries", () => {
     ]);
   });
 
-  it("keeps to the subresource that it is asked for", () => {
+  it("migrates only the requested subresource", () => {
     const given = [
       entry("old", "Update", { "f:spec": {} }),
       entry("old", "Update", { "f:status": { "f:phase": {} } }, "status"),

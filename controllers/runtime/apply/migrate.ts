@@ -1,7 +1,8 @@
-// Takes over the fields of managers that we have replaced. Server-side apply removes only fields of
-// its own manager, so what an older version has written by update or under another name would stay
-// for ever (kubernetes#99003). The entries of the old managers are joined to ours; the next apply
-// then removes what is no longer desired. The idea is that of client-go's csaupgrade.
+// Takes over the fields of former field managers. Server-side apply removes only the fields of its
+// own manager, so fields that an older version wrote by update or under another manager name would
+// stay forever (kubernetes#99003). The entries of the former managers are merged into ours, and the
+// next apply removes the fields that are no longer desired. The idea comes from client-go's
+// csaupgrade.
 
 import type { ManagedFieldsEntry } from "kubernetes-types/meta/v1.js";
 
@@ -9,7 +10,7 @@ import type { Client, JsonPatchOperation } from "../client/client.ts";
 import type { Kind, Live } from "../kinds/kind.ts";
 import { keyOf } from "../kinds/kind.ts";
 
-/** Whose fields become whose. */
+/** The former field managers, and the manager that takes over their fields. */
 export interface Migration {
   readonly from: readonly string[];
   readonly to: string;
@@ -20,8 +21,8 @@ export interface Migration {
 type FieldSet = Readonly<Record<string, unknown>>;
 
 /**
- * The entries with all fields of the old managers, whether updated or applied, under the apply
- * entry of the new one; undefined if there is nothing to take over.
+ * Returns the entries with all fields of the former managers, whether updated or applied, moved
+ * into the apply entry of the new manager. Returns undefined if there is nothing to take over.
  */
 export function migrateEntries(
   entries: readonly ManagedFieldsEntry[],
@@ -42,8 +43,9 @@ export function migrateEntries(
 }
 
 /**
- * Takes over the fields of exactly this object in the state that it has now, and returns it as it
- * is then; undefined if there was nothing to do. Throws ApiError 409 if it has changed.
+ * Takes over the managed fields of the object with the uid of `live`, and returns the patched
+ * object, or undefined if there was nothing to do. Throws ApiError 409 if the object changes
+ * between the read and the patch.
  */
 export async function migrateManagedFields(
   client: Client,

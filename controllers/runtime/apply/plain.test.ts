@@ -12,10 +12,10 @@ const anything = fc.anything({
 });
 
 describe("plain", () => {
-  it("is what JSON would carry", () => {
+  it("equals a round trip through JSON", () => {
     fc.assert(
       fc.property(fc.dictionary(fc.string(), anything), (value) => {
-        // No `toStrictEqual`: JSON.parse makes prototypes where there were none.
+        // Not `toStrictEqual`, because JSON.parse gives a prototype to objects that had none.
         expect(JSON.stringify(plain({ value }))).toBe(JSON.stringify({ value }));
         expect(plain({ value })).toEqual(JSON.parse(JSON.stringify({ value })));
       }),
@@ -28,11 +28,11 @@ describe("plain", () => {
     ["dates", { a: new Date(0) }, { a: "1970-01-01T00:00:00.000Z" }],
     ["what is no number", { a: [Number.NaN, -0] }, { a: [null, 0] }],
     ["what says itself what it is", { a: { toJSON: () => 1 } }, { a: 1 }],
-  ])("does not carry %s", (_, value, want) => {
+  ])("normalizes %s as JSON does", (_, value, want) => {
     expect(plain(value)).toStrictEqual(want);
   });
 
-  it("shares what it carries as it is", () => {
+  it("returns a value that is already plain without copying it", () => {
     const value = { a: [{ b: "c" }, null, true, 1.5] };
     expect(plain(value)).toBe(value);
   });

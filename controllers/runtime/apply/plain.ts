@@ -1,8 +1,9 @@
-// What the API server will be sent is JSON, and so must be what is compared with its answers.
+// Objects are sent to the API server as JSON, so they are normalized to JSON before comparing.
 
 /**
- * What JSON would carry of `value`: no undefined members, no prototypes. Shares everything with it
- * where it carries all of it, as nearly always; a copy otherwise. Never change the result.
+ * Returns `value` as it would be after a round trip through JSON: without undefined members or
+ * prototypes. Usually `value` is already plain and is returned without a copy, so never mutate the
+ * result.
  */
 export function plain<T extends object>(value: T): T {
   return isPlain(value) ? value : (JSON.parse(JSON.stringify(value)) as T);

@@ -2,7 +2,7 @@
 // difference for ever. Source: apimachinery pkg/api/resource, quantity syntax.
 import { parseQuantity } from "#api/meta/index.ts";
 
-/** Fields below which text is a quantity. */
+/** The fields whose values, including nested ones, are compared as quantities. */
 const QUANTITY_FIELDS =
   "requests|limits|capacity|sizeLimit|hard|overhead|averageValue|storage|size|value";
 const QUANTITY_PATH = new RegExp(`(^|\\.)(${QUANTITY_FIELDS})(\\.|\\[|$)`);
@@ -14,7 +14,7 @@ export function equalQuantities(path: string, a: unknown, b: unknown): boolean {
   return left !== undefined && left === nano(b);
 }
 
-/** Billionths, rounded up as the API server does; undefined if it is no quantity. */
+/** A quantity in billionths, rounded up as the API server does; undefined for other values. */
 function nano(value: unknown): bigint | undefined {
   if (typeof value !== "string" && typeof value !== "number") return undefined;
   return parseQuantity(value)?.nano;

@@ -1,6 +1,6 @@
-// What the framework itself puts on every child: whose it is, how it is pruned, and which fields
-// we have applied. With these three the inventory needs no store of its own and a restart needs no
-// write. Never put into pod templates.
+// The labels and annotations that the framework puts on every child: its owner, its prune policy
+// and a hash of the applied fields. With them, the inventory needs no store of its own and a
+// restart needs no write. They are never put into pod templates.
 
 import { hash } from "node:crypto";
 
@@ -13,11 +13,11 @@ import type { KubeObject, Live } from "../kinds/kind.ts";
 import { keyOf, keyText } from "../kinds/kind.ts";
 import { plain } from "./plain.ts";
 
-/** Names of the stamps for the group of the parent. */
+/** The label and annotation names for the parent's API group. */
 export interface StampNames {
-  /** Label: uid of the parent. Also on what inherits it through a template. */
+  /** Label: the uid of the parent. Objects created from a child's template may carry it too. */
   readonly ownerUid: string;
-  /** Annotation: `Kind/namespace/name` of the parent. Only on what we have applied ourselves. */
+  /** Annotation: `Kind/namespace/name` of the parent. Set only on directly applied children. */
   readonly owner: string;
   /**
    * Annotation: `Keep` (never deleted by us), `Orphan` (deleted when it is no longer rendered, but
@@ -28,7 +28,7 @@ export interface StampNames {
   readonly applied: string;
 }
 
-/** The stamps of a group. */
+/** The label and annotation names for an API group. */
 export function stampNames(group: string): StampNames {
   return {
     ownerUid: ownerUidLabel(group),
@@ -45,7 +45,7 @@ export interface StampedChild {
   readonly cluster: string;
   readonly ownership: "Reference" | "Label";
   readonly adopt: boolean;
-  /** Owner text of the new owner; see {@link PolicyChild.handOver}. */
+  /** The new owner as `Kind/namespace/name`; see {@link PolicyChild.handOver}. */
   readonly handOver?: string;
   /** See {@link PolicyChild.basedOn}. */
   readonly basedOn?: string;
@@ -57,14 +57,15 @@ export interface Parent {
   readonly object: Live;
 }
 
-/** `Kind/namespace/name`: survives the parent's uid. */
+/** The parent as `Kind/namespace/name`, which stays the same when the parent is recreated. */
 export function ownerText(parent: Parent): string {
   return `${parent.kind.kind}/${keyText(keyOf(parent.object))}`;
 }
 
 /**
- * True where an ownerReference can be and the garbage collector does the rest. It cannot in another
- * namespace or cluster, nor on a cluster-scoped child of a namespaced parent.
+ * True if the child can have an ownerReference, so that the garbage collector deletes it. This is
+ * impossible in another namespace or cluster, and for a cluster-scoped child of a namespaced
+ * parent.
  */
 export function isWithinReach(
   parent: Parent,
@@ -74,7 +75,7 @@ export function isWithinReach(
   return child.cluster === "" && (namespace === "" || namespace === child.namespace);
 }
 
-/** True if we have to delete this child ourselves when its parent goes. */
+/** True if the controller itself must delete this child when the parent is deleted. */
 export function needsFinalizer(child: Child, parent: Parent): boolean {
   const policy: PolicyChild = "object" in child ? child : { object: child };
   const { cluster = "", ownership, prune, handOver, object } = policy;
@@ -86,7 +87,10 @@ function ownerTextOf(owner: NonNullable<PolicyChild["handOver"]>): string {
   return `${owner.kind}/${keyText({ namespace: owner.namespace ?? "", name: owner.name })}`;
 }
 
-/** Stamps one rendered child. `metadataOnly` says that its content cannot be compared later. */
+/**
+ * Adds the owner labels and annotations to a rendered child. Set `metadataOnly` if the child's
+ * content is not cached and so cannot be compared later.
+ */
 export function stampChild(
   child: Child,
   parent: Parent,
@@ -135,15 +139,16 @@ export function stampChild(
   };
 }
 
-/** Full-content hash, for remembering in memory what was applied. */
+/** A hash of the whole object, used to remember in memory which content was applied. */
 export function contentHash(object: unknown): string {
   return hash("sha256", JSON.stringify(object), "base64url").slice(0, 22);
 }
 
 /**
- * Hash over what we mention, so that a field that we no longer mention makes a difference even
- * after a restart. Values are left out: they are compared with the live object, and Secrets have
- * no business in an annotation. Only where the live content is not cached are they in.
+ * Hashes the paths of the applied fields, so that a field that is no longer rendered causes an
+ * apply even after a restart. Values are normally left out: they are compared with the live object,
+ * and data from Secrets should not reach an annotation. They are included only for kinds whose live
+ * content is not cached.
  */
 function appliedHash(object: KubeObject, withValues: boolean): string {
   const text = withValues ? JSON.stringify(object) : pathsText(object);
@@ -157,12 +162,12 @@ function appliedHash(object: KubeObject, withValues: boolean): string {
   return known;
 }
 
-/** Children of one kind and shape have the same paths; what is rendered has few shapes. */
+/** Caches the hash of each set of field paths. Rendered children have few distinct sets. */
 const HASHES = new Map<string, string>();
 const HASHES_MAX = 256;
 
 function shortHash(text: string): string {
-  // One call for all of it: each call into the hash costs more than hashing a kilobyte.
+  // Hash the text in one call, because each call costs more than hashing a kilobyte.
   return hash("sha256", text, "hex").slice(0, 16);
 }
 
@@ -192,7 +197,7 @@ function ownerReference(parent: Parent): NonNullable<KubeObject["metadata"]["own
   };
 }
 
-/** `stringData` is write-only and would never be found again: it becomes `data`. */
+/** Converts a Secret's `stringData` to `data`. It is write-only and would never match on a read. */
 function withoutStringData(object: KubeObject): KubeObject {
   if (!("stringData" in object)) return object;
   const { stringData, data, ...rest } = object as KubeObject & {

@@ -1,6 +1,5 @@
-// Where children live: the manager's own cluster and, for kinds that are declared so, the clusters
-// beside it. Each has its own client, caches and memory; the rest of the engine does not care which
-// one it is.
+// The clusters that hold children: the manager's own and, for child kinds that allow it, remote
+// ones. Each has its own client, caches and memory, and the applier treats them all alike.
 
 import type { View } from "../cache/reader.ts";
 import type { Client } from "../client/client.ts";
@@ -9,13 +8,13 @@ import type { ApplyMemory } from "./memory.ts";
 
 /** One cluster, as the applier sees it. */
 export interface Target {
-  /** Empty for the manager's own. */
+  /** The cluster's name; empty for the manager's own cluster. */
   readonly name: string;
   readonly client: Client;
   readonly caches: WriteCache;
   readonly view: View;
   readonly memory: ApplyMemory;
-  /** Why nothing can be said or done there now; undefined if all is well. */
+  /** Returns the reason why the cluster cannot be used now, or undefined if it can. */
   readonly problem: () => string | undefined;
 }
 
@@ -23,6 +22,6 @@ export interface Target {
 export interface Targets {
   /** Undefined if no such cluster is known. */
   get(name: string): Target | undefined;
-  /** The manager's own first. */
+  /** All targets, starting with the manager's own cluster. */
   all(): readonly Target[];
 }

@@ -1,6 +1,6 @@
-// The clusters of one controller: the manager's own, and for the child kinds that are declared with
-// `clusters: "Any"` every other one, those that are there and those to come. A cluster that does
-// not answer, or whose caches are not filled, says so, and no pass waits for it.
+// The clusters of one controller: the manager's own and, for child kinds declared with `clusters:
+// "Any"`, every remote cluster, including those added later. A cluster that is unreachable or whose
+// caches are not synced reports a problem, and no reconcile waits for it.
 
 import type { Informer } from "../cache/informers.ts";
 import type { View } from "../cache/reader.ts";
@@ -16,9 +16,9 @@ import type { Target, Targets } from "./target.ts";
 export interface TargetsOptions {
   readonly controller: AnyController;
   readonly clusters: Clusters;
-  /** What is read of the manager's own cluster. */
+  /** The controller's caches of the manager's own cluster. */
   readonly home: View;
-  /** Told of changes of children in other clusters. */
+  /** Called when a child changes in a remote cluster. */
   readonly onChild: (change: StoreChange, child: ChildKind) => void;
 }
 
@@ -37,7 +37,7 @@ export function openTargets(options: TargetsOptions): Targets {
   };
 }
 
-/** The view of a reconciler on another cluster. */
+/** A reconciler's read access to a remote cluster; undefined if the cluster is unknown. */
 export function remoteView(
   targets: Targets,
   name: string,

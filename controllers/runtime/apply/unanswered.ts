@@ -1,5 +1,5 @@
-// Children whose making was asked for and never answered. They may be there although no cache shows
-// them yet, so a parent must not be let go as if it had none.
+// Tracks children whose create request got no definite response. Such a child may exist although no
+// cache shows it yet, so its parent must not be released as if it had no children.
 
 import { ApiError, CircuitOpenError, NotLeaderError } from "../client/errors.ts";
 import { describeObject } from "../kinds/kind.ts";
@@ -7,28 +7,28 @@ import type { Planned } from "./decide.ts";
 import { lookup, placeOf } from "./decide.ts";
 import type { Target } from "./target.ts";
 
-/** A child that was to be made in a cluster that is known. */
+/** A child whose create request was sent to a known cluster. */
 export type Asked = Planned & { readonly target: Target };
 
-/** By uid of the parent; empty but for the seconds after an answer was lost. */
+/** Unanswered creates by parent uid. Empty except for a few seconds after a response was lost. */
 export class Unanswered {
   readonly #byParent = new Map<string, Map<string, Asked>>();
 
-  /** Making it has failed like this; remembered if the server may have done it all the same. */
+  /** Records a failed create if the server may have carried it out despite the error. */
   failed(parentUid: string, one: Asked, cause: unknown): void {
     if (one.step.kind !== "create" || !mayHaveHappened(cause)) return;
     const asked = this.#byParent.get(parentUid) ?? new Map<string, Asked>();
     this.#byParent.set(parentUid, asked.set(placeOf(one.target.name, one.declared, one.key), one));
   }
 
-  /** Its parent is gone. */
+  /** Drops the entries of a deleted parent. */
   forget(parentUid: string): void {
     this.#byParent.delete(parentUid);
   }
 
   /**
-   * One that is there and that its cache does not show yet, in words; undefined if there is none.
-   * Asks the server for those in doubt, for their metadata only: they may have another owner.
+   * Describes a child that exists but is not in its cache yet, or returns undefined if there is
+   * none. Reads only the metadata of each unanswered child, because it may have another owner.
    */
   async unseen(parentUid: string, signal: AbortSignal): Promise<string | undefined> {
     const asked = this.#byParent.get(parentUid);
@@ -48,7 +48,7 @@ export class Unanswered {
   }
 }
 
-/** False where nothing was sent, or the server has said no. */
+/** False if the request was never sent, or if the server definitely rejected it. */
 function mayHaveHappened(cause: unknown): boolean {
   if (cause instanceof NotLeaderError || cause instanceof CircuitOpenError) return false;
   return !(cause instanceof ApiError) || cause.status >= 500;

@@ -221,8 +221,8 @@ export const APPLY_MUTANTS: readonly Mutant[] = [
     replace: ";\n",
     killers: [
       inChildren(
-        "children that the garbage collector cannot reach hold their parent although nobody has " +
-          "heard that they were made",
+        "children that the garbage collector cannot reach block the deletion of their parent " +
+          "even if their create was never answered",
       ),
     ],
   },
@@ -234,8 +234,8 @@ export const APPLY_MUTANTS: readonly Mutant[] = [
     replace: "",
     killers: [
       inChildren(
-        "children that the garbage collector cannot reach go with their parent although a restored " +
-          "server has them back unseen",
+        "children that the garbage collector cannot reach are deleted with their parent even if " +
+          "a restore brought them back unnoticed",
       ),
     ],
   },
