@@ -1,5 +1,5 @@
-// Metrics under the names that dashboards and alerts for controller-runtime know, and a few that
-// only we can fill. One registry per manager; nothing global, so that tests do not meet.
+// The manager's metrics. They use controller-runtime's names, so that its dashboards and alerts
+// work, and add a few of our own. Each manager has its own registry, so tests do not share state.
 
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 
@@ -10,7 +10,7 @@ const BYTES = [64, 256, 512, 1024, 4096, 16384, 65536, 262144, 1048576, 4194304,
 /** All metrics of a manager. */
 export interface Metrics {
   readonly registry: Registry;
-  /** Calls `measure` before every reading of the registry, for gauges about what is going on. */
+  /** Calls `measure` before every scrape, so that it can update gauges of the current state. */
   readonly onRead: (measure: () => void) => void;
   readonly reconciles: Counter<"controller" | "result">;
   readonly reconcileErrors: Counter<"controller">;
@@ -54,7 +54,7 @@ export interface Metrics {
 /** Results of passes as controller-runtime names them. */
 const RESULTS = ["success", "error", "requeue", "requeue_after"] as const;
 
-/** Begins the counters of a controller at 0, so that rates have a beginning. */
+/** Initializes a controller's counters to 0, so that rates include the first increment. */
 export function beginCounting(metrics: Metrics, controller: string): void {
   for (const result of RESULTS) metrics.reconciles.inc({ controller, result }, 0);
   for (const counter of [

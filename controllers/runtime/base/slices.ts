@@ -1,14 +1,14 @@
 import type { World } from "./timers.ts";
 
-/** Short beside what a request takes, long beside a turn of the loop. */
+/** The length of a time slice: short compared with a request, long compared with a loop turn. */
 const SLICE_MS = 5;
 
 /**
- * Passes that never wait follow each other without the event loop ever looking at a connection: ten
- * thousand of them after a restart would hold up a user's edit, the probes and the lease for
- * seconds. So they run in slices, and between two slices the loop has its turn.
+ * Yields to the event loop between time slices of work. Passes that never wait would otherwise run
+ * back to back, and ten thousand of them after a restart would delay user edits, probes and lease
+ * renewals for seconds.
  *
- * One for everything that runs in a process.
+ * One instance is shared by everything that runs in a process.
  */
 export class Slices {
   readonly #world: Pick<World, "clock" | "timers">;
@@ -19,7 +19,9 @@ export class Slices {
     this.#world = world;
   }
 
-  /** What to wait for before the next piece of work; undefined while the slice lasts. */
+  /**
+   * Returns a promise to await before the next piece of work, or undefined while the slice lasts.
+   */
   pause(): Promise<void> | undefined {
     const { clock, timers } = this.#world;
     if (this.#turn !== undefined) return this.#turn;

@@ -1,5 +1,5 @@
-// Timers as a port, so that tests and the simulator own time. Everything in the runtime that waits
-// goes through here.
+// Timers as a port, so that tests and the simulator control time. Every wait in the runtime goes
+// through them.
 
 import type { Clock, Rng, Scheduler } from "#api/base/index.ts";
 
@@ -8,15 +8,15 @@ export type { CancelTimer } from "#api/base/index.ts";
 /** The timers of an operator. */
 export interface Timers extends Scheduler {
   /**
-   * Resolves once the event loop has looked after its connections and timers. Absent under a
-   * simulated clock, where work takes no time and delays nothing.
+   * Resolves once the event loop has handled pending I/O and timers. Absent under a simulated
+   * clock, where work takes no time and delays nothing.
    */
   turn?(): Promise<void>;
 }
 
 /**
- * Timers of the process. They keep it alive: while the API server is away there may be nothing else
- * that does. Everything in the runtime cancels its timers when it stops.
+ * The real timers. They keep the process alive, which nothing else may do while the API server is
+ * unreachable. Every part of the runtime cancels its timers when it stops.
  */
 export const systemTimers: Timers = {
   schedule(delayMs, run) {
@@ -39,7 +39,7 @@ export const systemRng: Rng = {
   bytes: (count) => crypto.getRandomValues(new Uint8Array(count)),
 };
 
-/** The three together, as the runtime hands them down. */
+/** The clock, timers and random source that the runtime passes to its components. */
 export interface World {
   readonly clock: Clock;
   readonly timers: Timers;

@@ -1,7 +1,6 @@
-// Spans of OpenTelemetry for passes and API calls, through the API package alone: the program that
-// embeds the operator registers the provider of an SDK; without one no span is made and nothing is
-// measured. Spans of calls are children of their pass where the SDK also registers a context
-// manager.
+// OpenTelemetry spans for passes and API calls, using only the API package. The program that embeds
+// the operator registers an SDK provider; without one, no span is created. The spans of calls are
+// children of their pass if the SDK also registers a context manager.
 
 import type { Attributes, Span, Tracer } from "@opentelemetry/api";
 import { context, propagation, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
@@ -66,12 +65,14 @@ export function spanFields(): LogFields {
 
 const NONE: Readonly<Record<string, string>> = {};
 
-/** The API's proxy says whether a real provider is registered. */
+/** OpenTelemetry's proxy provider, which returns a tracer only if a real one is registered. */
 interface ProxyProvider {
   getDelegateTracer?(name: string): Tracer | undefined;
 }
 
-/** The tracer of the registered provider, if there is one. Not kept: a test may register anew. */
+/**
+ * The tracer of the registered provider, if any. Not cached, since tests may replace the provider.
+ */
 function activeTracer(): Tracer | undefined {
   const provider = trace.getTracerProvider();
   const proxy = provider as ProxyProvider;
