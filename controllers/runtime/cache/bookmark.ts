@@ -1,9 +1,12 @@
-// Bookmarks of a watch, and how metadata alone is asked for.
+// Parses watch bookmarks, and builds the Accept header for metadata-only requests.
 import { TransportError } from "../client/errors.ts";
 
 const INITIAL_EVENTS_END = "k8s.io/initial-events-end";
 
-/** What a bookmark says; `ends`: the streamed list is complete. Throws TransportError for none. */
+/**
+ * Parses a bookmark. `ends` is true if it completes a streaming list. Throws TransportError if the
+ * bookmark has no resource version.
+ */
 export function readBookmark(object: unknown): {
   readonly version: string;
   readonly ends: boolean;
@@ -15,7 +18,7 @@ export function readBookmark(object: unknown): {
   return { version, ends: annotations?.[INITIAL_EVENTS_END] === "true" };
 }
 
-/** The `accept` of a metadata-only answer: `PartialObjectMetadata`, or the list of them. */
+/** The Accept header that requests `PartialObjectMetadata`, or a list of them. */
 export function partial(kind: string): string {
   return `application/json;as=${kind};g=meta.k8s.io;v=v1`;
 }

@@ -14,22 +14,22 @@ import type { World } from "../base/timers.ts";
 import { Reflector } from "./reflector.ts";
 import { Store } from "./store.ts";
 
-/** What to keep in memory. */
+/** Selects the objects that an informer caches. */
 export interface InformerRequest {
   readonly kind: KindId;
-  /** Everything if empty or not given. */
+  /** Selects all objects if empty or absent. */
   readonly labelSelector?: string;
   readonly metadataOnly?: boolean;
   /**
-   * Only in these namespaces, whatever the manager watches otherwise, so that a Role in each of
-   * them is enough. One list and one watch per namespace; never empty; of no effect on
-   * cluster-scoped kinds.
+   * Watches only these namespaces instead of the manager's, so that a Role in each is enough. Each
+   * namespace gets its own list and watch. Must not be empty; ignored for cluster-scoped kinds.
    */
   readonly namespaces?: readonly string[];
   readonly fieldSelector?: string;
   /**
-   * What is kept of an object, such as a Pod without its containers: a pure function that leaves
-   * identity and labels as they are. Requests share an informer only if they give the same one.
+   * Reduces an object before it is cached, for example a Pod to one without containers. Must be
+   * pure and leave identity and labels unchanged. Requests share an informer only if they pass the
+   * same function.
    */
   readonly transform?: Transform;
 }
@@ -45,12 +45,12 @@ export interface Informer {
   readonly kind: KindId;
   readonly labelSelector: string;
   readonly metadataOnly: boolean;
-  /** What is watched, sorted; all namespaces (or a cluster-scoped kind) if empty. */
+  /** The watched namespaces, sorted. Empty for all namespaces or a cluster-scoped kind. */
   readonly namespaces: readonly string[];
   readonly store: Store;
   /** True once every reflector has had its first list. */
   readonly synced: boolean;
-  /** What holds up the reflectors; empty if nothing does. */
+  /** The error messages of the reflectors that are failing; empty if none is. */
   readonly problems: readonly string[];
   /** The errors of the reflectors whose last attempt failed. */
   readonly failures: readonly unknown[];
@@ -59,7 +59,7 @@ export interface Informer {
   /** Calls the listener whenever `isInstalled` may have changed. */
   onInstalledChange(listener: () => void): void;
   whenSynced(): Promise<void>;
-  /** What it keeps of an object that is selected. */
+  /** Returns the form in which this informer caches a selected object. */
   shown(object: Live): Live;
 }
 
@@ -69,7 +69,7 @@ export interface InformersOptions {
   readonly world: World;
   readonly logger: Logger;
   readonly metrics: Metrics;
-  /** Only these; all if not given. */
+  /** The namespaces to watch; all if absent. */
   readonly namespaces?: readonly string[];
   readonly freeze?: boolean;
   /** See {@link ReflectorOptions.silenceMs}. */
@@ -88,7 +88,7 @@ class SharedInformer implements Informer {
   readonly #labels: LabelMatcher;
   readonly #fields: FieldMatcher;
   readonly #transform: Transform;
-  /** Shared by all informers of the kind. */
+  /** The gauge of cached objects, shared by all informers of the kind. */
   readonly #count: Gauge.Internal<"kind">;
   readonly #installListeners: (() => void)[] = [];
 
@@ -129,27 +129,27 @@ class SharedInformer implements Informer {
     );
   }
 
-  /** The server's answer to an own write, as far as the watch of this informer would show it. */
+  /** Puts the response to one of our writes into the store, as this informer's watch would. */
   wrote(object: Live, writer: string): void {
     const { namespace = "", labels } = object.metadata;
     if (this.namespaces.length > 0 && !this.namespaces.includes(namespace)) return;
     const selected = this.#labels(labels) ? this.#fields(object) : false;
     if (selected === true) this.store.wrote(this.shown(object), writer);
-    // Our own write has taken it out of what is selected here: it must not be shown as before.
+    // The write made the object stop matching the selector, so remove it from the cache.
     else if (selected === false) this.store.left(object, writer);
-    // Selected by what only the server knows: news of an object that is here is kept, no others.
+    // Only the server can evaluate the field selector: update a cached object, but add none.
     else if (this.store.get(keyOf(object))?.metadata.uid === object.metadata.uid) {
       this.store.wrote(this.shown(object), writer);
     }
   }
 
-  /** What a metadata-only cache may hold: not the data of a Secret that we have just written. */
+  /** Reduces an object to its cached form, so that a metadata-only cache holds no Secret data. */
   shown(object: Live): Live {
     const { apiVersion, kind, metadata } = object;
     return this.#transform(this.metadataOnly ? { apiVersion, kind, metadata } : object);
   }
 
-  /** Its objects are counted no more. */
+  /** Subtracts this informer's objects from the gauge when it stops. */
   ended(): void {
     this.#count.dec(this.store.size);
   }
@@ -195,7 +195,9 @@ export class Informers {
     this.#options = options;
   }
 
-  /** The shared informer; starts at once if the others already run. */
+  /**
+   * Returns the shared informer for a request. A new one starts at once if the others are running.
+   */
   want(request: InformerRequest): Informer {
     const metadataOnly = request.metadataOnly ?? false;
     const { labelSelector = "", fieldSelector = "" } = request;
@@ -217,7 +219,7 @@ export class Informers {
     return [...this.#shared.values()];
   }
 
-  /** Starts everything; ends when `signal` aborts. */
+  /** Starts all informers, which run until `signal` aborts. */
   start(signal: AbortSignal): void {
     assert(this.#signal === undefined, "informers are started once");
     this.#signal = signal;
@@ -231,22 +233,22 @@ export class Informers {
     this.#shared.clear();
   }
 
-  /** Passes the answer to an own write on to every cache that would see it. */
+  /** Passes the response to one of our writes to every cache of the kind. */
   wrote(kind: KindId, object: Live, writer: string): void {
     for (const informer of this.#of(kind)) informer.wrote(object, writer);
   }
 
-  /** Passes a confirmed deletion on. */
+  /** Passes a confirmed deletion to every cache of the kind. */
   deleted(kind: KindId, key: ObjectKey, uid: string, writer: string): void {
     for (const informer of this.#of(kind)) informer.store.deleted(key, uid, writer);
   }
 
-  /** What the caches of this kind show of a namespace cannot be right: they are listed anew. */
+  /** Marks the caches of this kind as wrong about a namespace, which makes them relist. */
   doubt(kind: KindId, namespace: string): void {
     for (const informer of this.#of(kind)) informer.store.doubt(namespace);
   }
 
-  /** Functions have no name to compare by: the first one seen is 1, the next one 2. */
+  /** Numbers transform functions in order of first use, so that they can be part of a cache key. */
   #shapeOf(transform: Transform | undefined): number {
     if (transform === undefined) return 0;
     const known = this.#transforms.indexOf(transform);
@@ -262,7 +264,7 @@ export class Informers {
   }
 }
 
-/** Sorted and without repetition; empty for all namespaces. */
+/** The namespaces to watch, sorted and without duplicates; empty for all namespaces. */
 function namespacesOf(request: InformerRequest, options: InformersOptions): readonly string[] {
   assert(request.namespaces?.length !== 0, "an empty list of namespaces watches nothing");
   if (!request.kind.namespaced) return [];

@@ -1,4 +1,4 @@
-// What a reconciler reads: the informers that its controller has declared, as one view per kind.
+// The cache reader of a reconciler: its controller's informers, grouped into one view per kind.
 
 import { assert } from "#api/base/index.ts";
 import { ownerUidLabel } from "#api/meta/index.ts";
@@ -8,12 +8,12 @@ import type { Kind, Live, ObjectKey } from "../kinds/kind.ts";
 import { keyOf, keyText, kindId } from "../kinds/kind.ts";
 import type { Informer } from "./informers.ts";
 
-/** Index that every informer of a controller has: the inventory label of its group. */
+/** The name of the index by owner uid, which every informer of a controller has. */
 export function ownerIndex(group: string): string {
   return `owner-uid:${group}`;
 }
 
-/** The values of that index. */
+/** Returns the function that computes an object's values in the owner index. */
 export function ownerIndexValues(group: string): (object: Live) => readonly string[] {
   const label = ownerUidLabel(group);
   return (object) => {

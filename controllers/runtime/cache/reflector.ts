@@ -41,55 +41,60 @@ export interface ReflectorOptions {
   readonly metrics: Metrics;
   /** A stream without a byte for this long is dead; 70,000 if not given. */
   readonly silenceMs?: number;
-  /** {@link Reflector.isInstalled} has changed. */
+  /** Called when {@link Reflector.isInstalled} has changed. */
   readonly onInstalledChange?: () => void;
-  /** {@link Reflector.synced} or {@link Reflector.failure} may have changed. */
+  /** Called when {@link Reflector.synced} or {@link Reflector.failure} may have changed. */
   readonly onHealthChange?: () => void;
 }
 
 const BACKOFF = { baseMs: 800, maxMs: 30_000 };
 /** The server sends a bookmark every 60 s, provided that etcd has reported progress. */
 const SILENCE_MS = 70_000;
-/** A streamed list that stops for so long, or takes so long, will not come to its end. */
+/** A streaming list is abandoned after this much silence, or after `LIST_MS` in total. */
 const LIST_SILENCE_MS = 10_000;
 const LIST_MS = 120_000;
 const WATCH_SECONDS_MIN = 300;
 const PAGE_SIZE = 500;
-/** A watch that lived this long was healthy: the next failure starts from a short pause again. */
+/** A watch that lasted this long was healthy, so its failure resets the backoff. */
 const HEALTHY_MS = 30_000;
-/** After a stream that told everything for so long, the pause is no longer than it worked. */
+/** If a watch was current for at least this long, the next backoff is capped at that duration. */
 const USEFUL_MS = 5_000;
 /** A stream that ends sooner than this, even cleanly, counts as a failure: no reconnect storms. */
 const CLEAN_MS_MIN = 1_000;
-/** So many failures in a row without one event make the resume point suspect. */
+/** After this many consecutive failures without an event, the reflector relists. */
 const STUCK_ATTEMPTS = 12;
-/** A new list is made at least so often; each time after three quarters of it or more. */
+/** The longest interval between full lists. Jitter shortens it by up to a quarter. */
 const RELIST_MS = 3_600_000;
-/** Reflectors that wait for the same server come back spread over this time. */
+/** After an outage, reflectors spread their reconnects over this period. */
 const RECOVERY_SPREAD_MS = 1_000;
 
-/** A streamed list until its last bookmark, and what the store had when it was asked for. */
+/**
+ * The objects of a streaming list received so far, and the store's mark from before the request.
+ */
 interface Collecting {
   readonly objects: Map<string, Live>;
   readonly mark: number;
 }
 
 /**
- * Keeps a store equal to what the API server has: list once, then follow the watch from that
- * version, for ever. Every failure ends in another attempt; nothing ends the loop but its signal.
+ * Keeps a store in sync with the API server: lists once, then watches from that version. Every
+ * failure leads to a retry; only the signal ends the loop.
  *
- * - Streaming list (sendInitialEvents) where the server has it and ends it, else pages of one
- *   snapshot, else (that was compacted away between two pages) everything in one answer.
- * - Bookmarks keep the resume point fresh on quiet kinds. A stream that is silent for longer than
- *   bookmarks allow is dead and is opened again from the same point.
- * - 410 leads to a new list, which replaces the store in one step; what vanished meanwhile is told
- *   as gone.
- * - After a break the server's data may be older than what was seen (a backup of etcd): a watch
- *   from a version that it has not reached again is accepted and silent, so the version is asked
- *   for. Where versions were given out anew before that, an own write that the watch should have
- *   told long ago shows it, or children that are collected as soon as they are made, or else the
- *   hourly list. Source: docs/design/control-plane.md.
- * Lists ask for the most recent state (no resourceVersion), so a lagging server cannot take the
+ * - The list is streamed (sendInitialEvents) if the server supports that and completes it.
+ *   Otherwise it is read in pages, or in one response if the snapshot was compacted between two
+ *   pages.
+ * - Bookmarks keep the resume point fresh for quiet kinds. A stream that is silent for longer than
+ *   the bookmark interval is considered dead and is reopened from the same point.
+ * - A 410 causes a new list, which replaces the store in one step. Objects that disappeared in the
+ *   meantime are reported as deleted.
+ * - After a broken stream, the server may have been restored from an etcd backup. It accepts a
+ *   watch from a version that it has not reached and sends nothing, so the reflector checks the
+ *   server's version first. If the server has already reused those versions, the restore is
+ *   detected by one of our writes that the watch never reported, by children that are garbage
+ *   collected right after creation, or by the hourly list.
+ * Source: docs/design/control-plane.md.
+ *
+ * Lists request the most recent state (no resourceVersion), so a lagging server cannot take the
  * store back in time.
  */
 export class Reflector {
@@ -104,17 +109,19 @@ export class Reflector {
   /** The newest version ever seen here. */
   #seen = "";
   #streamingList = true;
-  /** The last snapshot was gone before its last page: ask for everything at once. */
+  /** Set when a snapshot expired between two pages, so that the next list is not paged. */
   #wholeList = false;
   #relistReason: RelistReason = "initial";
   #attempt = 0;
   #expiredAtMs = Number.NEGATIVE_INFINITY;
   #waitMs = 0;
-  /** Since when the stream that is open has told everything; undefined while none does. */
+  /**
+   * The time since which the open watch has been up to date; undefined if there is no such watch.
+   */
   #followsSinceMs: number | undefined;
-  /** The last stream broke: what is there now may be a server of the past. */
+  /** Set when a stream fails, because the server may since have been restored from a backup. */
   #isBroken = false;
-  /** The store has found out that it is wrong. */
+  /** Set when the store detects that its content is wrong; forces a relist. */
   #isDoubted = false;
   #endStream: () => void = () => undefined;
   #relistAtMs = Number.POSITIVE_INFINITY;
@@ -146,7 +153,7 @@ export class Reflector {
     return this.#isInstalled;
   }
 
-  /** Why it is not synced, or why the last attempt failed; empty if all is well. */
+  /** The message of the last failed attempt; empty while the reflector is healthy. */
   get lastError(): string {
     return this.#lastError;
   }
@@ -176,7 +183,7 @@ export class Reflector {
     }
   }
 
-  /** Waits; after an outage not much longer than until any request gets through again. */
+  /** Waits out the backoff. After an outage, the wait ends soon after any request succeeds. */
   async #pause(signal: AbortSignal, endsWithOutage: boolean): Promise<void> {
     const { timers, rng } = this.#options.world;
     const over = new AbortController();
@@ -184,7 +191,7 @@ export class Reflector {
     signal.addEventListener("abort", end, { once: true });
     let cancel: CancelTimer = () => undefined;
     const stop = this.#options.rest.reachability.onRecovery(() => {
-      // Not all at once: the server has just come back.
+      // Add jitter, so that the recovered server is not hit by all reflectors at once.
       if (endsWithOutage) cancel = timers.schedule(rng.next() * RECOVERY_SPREAD_MS, end);
     });
     await sleep(timers, this.#waitMs, over.signal);
@@ -193,7 +200,7 @@ export class Reflector {
     signal.removeEventListener("abort", end);
   }
 
-  /** One list if needed, and one watch to its end. */
+  /** Lists if necessary, then follows one watch until it ends. */
   async #pass(signal: AbortSignal): Promise<void> {
     const { clock } = this.#options.world;
     this.#followsSinceMs = undefined;
@@ -224,7 +231,7 @@ export class Reflector {
     this.#options.onHealthChange?.();
   }
 
-  /** Throws if the server's data is older than what was seen of it. */
+  /** Throws if the server's resource version is older than the one already seen. */
   async #checkVersion(signal: AbortSignal): Promise<void> {
     const { kind, namespace, rest } = this.#options;
     const response = await rest.call({
@@ -242,7 +249,10 @@ export class Reflector {
     this.#isBroken = false;
   }
 
-  /** False if a plain list has to do, as in client-go; otherwise list and watch are both done. */
+  /**
+   * Runs a streaming list and its watch. Returns false to fall back to a plain list, as in
+   * client-go.
+   */
   async #streamList(signal: AbortSignal): Promise<boolean> {
     const mark = this.#options.store.mark(this.#options.namespace);
     const query = { sendInitialEvents: "true", resourceVersionMatch: "NotOlderThan" };
@@ -253,7 +263,7 @@ export class Reflector {
       await this.#follow(response, signal, { objects: new Map(), mark });
       return true;
     } catch (cause) {
-      // A list that was complete has only lost the watch that followed it.
+      // If the list was complete, only the watch after it failed, so do not fall back.
       if (this.#version !== "" || signal.aborted) throw cause;
       const isUnknown = isRejected(cause);
       if (!isUnknown && !isOpen) throw cause;
@@ -310,8 +320,8 @@ export class Reflector {
   }
 
   /**
-   * The cached object where nothing has changed, so that a relist does not hold two of each. A
-   * version alone does not say so: a restored server gives the same ones out again.
+   * Returns the cached object if it is unchanged, so that a relist does not hold two copies of
+   * each. Equal versions are not enough, because a restored server reuses them.
    */
   #known(object: Live): Live {
     const cached = this.#options.store.get(keyOf(object));
@@ -355,7 +365,7 @@ export class Reflector {
     if (collecting === undefined) this.#followsSinceMs = clock.monotonicMs();
     let silent = false;
     let heardAtMs = clock.monotonicMs();
-    // One timer per silence and not per event: an event only moves the moment that it looks at.
+    // Events only move the deadline, so one timer per silence period is enough.
     const judge = (): void => {
       const endsAtMs =
         collecting === undefined
@@ -366,7 +376,7 @@ export class Reflector {
         cancel = timers.schedule(leftMs, judge);
         return;
       }
-      // Its end does not get through to here: asking again would be to wait again.
+      // The final bookmark never arrived and a retry would hang again, so stop streaming lists.
       if (collecting !== undefined) this.#streamingList = false;
       silent = true;
       response.close();
@@ -375,7 +385,7 @@ export class Reflector {
     judge();
     const onAbort = (): void => response.close();
     signal.addEventListener("abort", onAbort, { once: true });
-    // A list that is on its way puts everything right.
+    // A list in progress will correct the store anyway, so only a plain watch is closed.
     this.#endStream = (): void => {
       if (collecting === undefined) response.close();
     };
@@ -386,7 +396,7 @@ export class Reflector {
         heardAtMs = clock.monotonicMs();
         this.#bytes.inc(line.bytes);
         collecting = this.#take(line, collecting);
-        // Also what waited behind others of the same chunk, and behind whatever held up the loop.
+        // The lag includes time spent behind earlier events of the chunk and a busy event loop.
         const lagMs = clock.monotonicMs() - (line.receivedAtMs ?? heardAtMs);
         this.#lag.observe(lagMs / 1000);
       }
@@ -428,7 +438,7 @@ export class Reflector {
     return undefined;
   }
 
-  /** Everything up to this version is in the store, unless it is told once more. */
+  /** Records that the store has every change up to `version`. Older versions are ignored. */
   #reached(version: string): void {
     const { store, namespace } = this.#options;
     if ((compareVersions(version, this.#version) ?? 1) < 0) return;
@@ -490,8 +500,8 @@ export class Reflector {
       this.#relistReason = reason;
     }
     if (reason === "rewound") store.rewound(namespace === "" ? undefined : namespace);
-    // An expiry after a long outage is an answer, and no reason to go on waiting; only one in
-    // HEALTHY_MS, so that a server that never keeps its history is not stormed.
+    // An expiry shows that the server is responding, so reset the backoff. Do so at most once per
+    // HEALTHY_MS, so that a server that never keeps its history is not flooded with lists.
     const isAnswer = reason === "expired" || reason === "rewound";
     if (isAnswer && nowMs - this.#expiredAtMs >= HEALTHY_MS) {
       this.#attempt = 0;
@@ -499,7 +509,7 @@ export class Reflector {
     }
     // The first reconnect after an expiry or a break is quick, all further ones back off.
     this.#waitMs = backoffMs(BACKOFF, this.#attempt, this.#options.world.rng);
-    // What breaks every ten seconds and goes on where it was is blind for half of the time at most.
+    // Cap the backoff, so that a watch that breaks regularly is down at most half of the time.
     const followedMs = nowMs - (this.#followsSinceMs ?? nowMs);
     if (reason === undefined && followedMs >= USEFUL_MS) {
       this.#waitMs = Math.min(this.#waitMs, followedMs);

@@ -1,10 +1,10 @@
-// Why a cache has to be listed anew.
+// The reasons why a cache must be relisted.
 import { ApiError, parseStatus } from "../client/errors.ts";
 
 /** Why a full list was made. */
 export type RelistReason = "initial" | "expired" | "rejected" | "stuck" | "rewound" | "periodic";
 
-/** Thrown by the reader of a watch: its resume point is of no use any more. */
+/** Thrown by the reader of a watch when its resume point is no longer usable. */
 export class RelistNeeded extends Error {
   override readonly name = "RelistNeeded";
   readonly reason: RelistReason;
@@ -15,7 +15,7 @@ export class RelistNeeded extends Error {
   }
 }
 
-/** What a failed watch says about its resume point; undefined if it may go on from there. */
+/** The reason to relist after a failed watch, or undefined if the watch can resume. */
 export function relistReasonOf(cause: unknown): RelistReason | undefined {
   if (cause instanceof RelistNeeded) return cause.reason;
   if (!(cause instanceof ApiError)) return undefined;
@@ -25,7 +25,7 @@ export function relistReasonOf(cause: unknown): RelistReason | undefined {
   return tooLarge || isRejected(cause) ? "rejected" : undefined;
 }
 
-/** The failure that an ERROR event of a watch on `plural` tells. */
+/** Converts the ERROR event of a watch on `plural` to an error. */
 export function streamErrorOf(status: unknown, plural: string): Error {
   const code = (status as { readonly code?: unknown } | null)?.code;
   const parsed = parseStatus(status);
@@ -39,7 +39,7 @@ export function streamErrorOf(status: unknown, plural: string): Error {
   });
 }
 
-/** True if the server does not take the request as it is. */
+/** True if the server rejected the request as invalid (400 or 422). */
 export function isRejected(cause: unknown): boolean {
   return cause instanceof ApiError && (cause.status === 400 || cause.status === 422);
 }

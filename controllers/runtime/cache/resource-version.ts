@@ -1,5 +1,5 @@
-// Order of resourceVersions. Comparable as integers by contract since Kubernetes 1.35 (KEP-5504)
-// and in fact ever since etcd; anything else is opaque and only equal or not.
+// Compares resourceVersions. Kubernetes guarantees since 1.35 (KEP-5504) that they compare as
+// integers, and with etcd they always have. Other values are opaque and only tested for equality.
 
 /**
  * Negative, zero or positive as `a` is older, equal or newer; undefined if they are not comparable.

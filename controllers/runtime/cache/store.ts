@@ -1,15 +1,16 @@
-// The cached objects of one kind and selector. Two things feed it: what the API server tells
-// (lists and watches, through reflectors) and what this process has just written, which counts at
-// once, so that no reconcile ever acts on a view that is older than its own last write.
+// The cached objects of one kind and selector. The store has two inputs: lists and watches of the
+// API server, through reflectors, and the responses to this process's own writes. Those apply at
+// once, so that no reconcile acts on a view that is older than its own last write.
 //
-// Every own write leaves a floor: until the watch has caught up with it, older news about that key
-// is not believed. The other way round, an answer that arrives after the watch has passed its
-// version is old news itself: the object may have been deleted since. Source of the idea: JOSDK 5.3
-// read-cache-after-write, KEP-5647.
+// Every own write sets a floor for its key: until the watch reaches that version, older events for
+// the key are ignored. Conversely, a response that arrives after the watch has passed its version
+// is stale and is ignored, because the object may have been deleted since. Source of the idea:
+// JOSDK 5.3 read-cache-after-write, KEP-5647.
 //
-// Versions order news only while the server counts on. A server that was restored from a backup may
-// give them out again (docs/design/control-plane.md): a state that the watch has passed and never
-// told shows it, and where it is known, own writes count at once until the next list.
+// Versions order events only as long as the server's counter keeps increasing. A server that was
+// restored from a backup may reuse them (docs/design/control-plane.md). The store detects this by a
+// state that the watch has passed without reporting it. From then until the next list, own writes
+// apply regardless of their version.
 
 import { isDeepStrictEqual } from "node:util";
 
@@ -21,7 +22,7 @@ import { keyOf, keyText } from "../kinds/kind.ts";
 import { compareVersions } from "./resource-version.ts";
 import { RunningSums } from "./tally.ts";
 
-/** A change of one key, told after the store has it. */
+/** A change of one key, reported after the store has applied it. */
 export interface StoreChange {
   /** The new object, or the last known state of one that is gone. */
   readonly object: Live;
@@ -33,26 +34,26 @@ export interface StoreChange {
   readonly writer: string;
 }
 
-/** Must not throw; if it does, it is logged and the others are still told. */
+/** Listens for changes. If it throws, the error is logged and the other listeners still run. */
 export type StoreListener = (change: StoreChange) => void;
 
-/** Told of the namespace about which the cache turned out to be wrong. */
+/** Called with the namespace about which the cache turned out to be wrong. */
 export type DoubtListener = (namespace: string) => void;
 
 interface Floor {
   /**
-   * `deleted`: the server has confirmed that this uid is gone. `left`: our own write has taken the
-   * object out of what is selected.
+   * `deleted`: the server confirmed that this uid is gone. `left`: our own write made the object
+   * stop matching the selector.
    */
   readonly kind: "written" | "left" | "deleted";
   readonly uid: string;
   readonly version: string;
   readonly namespace: string;
-  /** Which of this store's floors it is, in their order. */
+  /** The floor's sequence number within this store. */
   readonly number: number;
 }
 
-/** Answers of the API server are never later than this many deletions. */
+/** The number of deletions remembered. No response is assumed to arrive later than that. */
 const ENDED_MAX = 4_096;
 
 /** Settings of a {@link Store}. */
@@ -62,27 +63,27 @@ export interface StoreOptions {
   readonly freeze?: boolean;
 }
 
-/** Objects handed out are shared and must not be changed. */
+/** The cache of one informer. The objects that it returns are shared and must not be mutated. */
 export class Store {
   readonly #logger: Logger;
   readonly #freeze: boolean;
   readonly #objects = new Map<string, Live>();
   readonly #floors = new Map<string, Floor>();
   #floorCount = 0;
-  /** Keys with a floor of kind `left`, at least. */
+  /** Includes every key that has a floor of kind `left`; may also hold outdated keys. */
   readonly #leaving = new Set<string>();
   readonly #indexes = new Map<string, DerivedIndex>();
   readonly #tallies = new Map<string, RunningSums>();
   readonly #listeners = new Set<StoreListener>();
-  /** How far the watch has come, by the namespace that it is limited to. */
+  /** The version that each watch has reached, by its namespace (empty for all namespaces). */
   readonly #progress = new Map<string, string>();
-  /** Ends that were told lately, by uid; only where versions are opaque. */
+  /** The uids of recently deleted objects. Used only if versions are opaque. */
   readonly #ended = new Set<string>();
-  /** What the watches are limited to whose server went back in time, until their next list. */
+  /** The namespaces whose watch saw the server go back in time. The next list removes the entry. */
   readonly #rewound = new Set<string>();
-  /** What lists are limited to that were asked for and have not come. */
+  /** The namespaces for which a list was requested and has not arrived yet. */
   readonly #listing = new Set<string>();
-  /** Answers to own writes that came meanwhile and were taken for old news, by key. */
+  /** Responses to own writes that arrived during a list and were considered stale, by key. */
   readonly #late = new Map<string, { readonly object: Live; readonly writer: string }>();
   readonly #doubtListeners = new Set<DoubtListener>();
   #filled = false;
@@ -98,7 +99,7 @@ export class Store {
     return this.#objects.size;
   }
 
-  /** Keys whose own write the watch has not shown yet; 0 at rest. */
+  /** The number of keys whose own write the watch has not reported yet; 0 when idle. */
   get pending(): number {
     return this.#floors.size;
   }
@@ -123,7 +124,7 @@ export class Store {
     return found;
   }
 
-  /** Declares an index; what is there already is indexed. Again under the same name: no effect. */
+  /** Declares an index and indexes the existing objects. Has no effect if the name is taken. */
   addIndex(name: string, values: Index["values"]): void {
     if (this.#indexes.has(name)) return;
     const index: DerivedIndex = { values, byValue: new Map() };
@@ -142,18 +143,18 @@ export class Store {
     return new Map(tally.sums);
   }
 
-  /** Told of every change from now on; returns how to stop. */
+  /** Calls `listener` for every later change. Returns a function that unsubscribes. */
   subscribe(listener: StoreListener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Told when the cache turns out to be wrong, so that only a list can put it right. */
+  /** Calls `listener` when the cache turns out to be wrong and needs a relist. */
   onDoubt(listener: DoubtListener): void {
     this.#doubtListeners.add(listener);
   }
 
-  /** A watch event. Older news than what is known is dropped. */
+  /** Applies a watch event, unless it is older than the known state. */
   put(object: Live): void {
     if (this.#isRepeated(object)) return;
     const text = keyText(keyOf(object));
@@ -166,8 +167,9 @@ export class Store {
     const text = keyText(keyOf(object));
     const floor = this.#floors.get(text);
     if (floor !== undefined) {
-      // The end of an earlier object of this name, or another client had moved it out of the
-      // selector: we have written a later state. The end itself is always later than our write.
+      // Ignore a deletion that is older than our write. It concerns an earlier object of this name,
+      // or a moment when another client had moved the object out of the selector. A real deletion
+      // is always newer than our write.
       const order = compareVersions(object.metadata.resourceVersion, floor.version);
       if (order === undefined ? floor.uid !== object.metadata.uid : order < 0) return;
     }
@@ -177,7 +179,7 @@ export class Store {
     if (current !== undefined) this.#unset(text, current, "Watch", "");
   }
 
-  /** The watch has told everything up to `version`; `namespace` as in {@link replace}. */
+  /** Records that the watch has reported everything up to `version`; see {@link replace}. */
   reached(version: string, namespace?: string): void {
     this.#progress.set(namespace ?? "", version);
     if (this.#leaving.size === 0) return;
@@ -186,7 +188,7 @@ export class Store {
       if (floor?.kind !== "left") this.#leaving.delete(text);
       else if (namespace === undefined || floor.namespace === namespace) {
         const order = compareVersions(version, floor.version);
-        // Nothing need ever be told about it again, so no event would lift this floor.
+        // The watch may never report this object again, so no event would lift this floor.
         if (order === undefined || order < 0) continue;
         this.#floors.delete(text);
         this.#leaving.delete(text);
@@ -194,17 +196,17 @@ export class Store {
     }
   }
 
-  /** To be taken before a list is asked for, and handed to {@link replace} with it. */
+  /** Call this before requesting a list, and pass the result to {@link replace} with the list. */
   mark(namespace?: string): number {
     this.#listing.add(namespace ?? "");
     return this.#floorCount;
   }
 
   /**
-   * A complete list at `version`, in one step: no reader sees a half-filled store. Objects that are
-   * no longer listed are told as gone. `namespace` limits what the list speaks about. Own writes
-   * from before `mark` are in a consistent list, or have never been: the server's data may have
-   * been restored from a backup, with versions that go on where they were or beyond.
+   * Replaces the content with a complete list at `version`, in one step, so that no reader sees a
+   * half-filled store. Objects that are no longer listed are reported as deleted. `namespace` is
+   * the scope of the list. The floors of writes from before `mark` are dropped: a consistent list
+   * either includes those writes, or they were lost when the server was restored from a backup.
    */
   replace(objects: readonly Live[], version: string, namespace?: string, mark = 0): void {
     const cause = this.#filled ? "Relist" : "Initial";
@@ -222,7 +224,7 @@ export class Store {
       listed.add(text);
       if (this.#heldBy(text, object)) continue;
       const previous = this.#objects.get(text);
-      // A restored server gives the same versions out again, for other states.
+      // Compare content, because a restored server reuses versions for different states.
       if (previous === object || isDeepStrictEqual(previous, object)) continue;
       this.#store(text, object, previous);
       told.push({ object, previous, gone: false, cause, writer: "" });
@@ -239,7 +241,7 @@ export class Store {
     for (const [text, floor] of [...this.#floors]) {
       if (listed.has(text) || floor.kind === "written") continue;
       if (namespace !== undefined && floor.namespace !== namespace) continue;
-      // The list may be older than the object whose end we know.
+      // Keep the floor if the list is older than the write or deletion that it records.
       if (isNewer(floor.version, version)) continue;
       this.#floors.delete(text);
     }
@@ -248,8 +250,8 @@ export class Store {
   }
 
   /**
-   * A list is older than an own write that seemed to be old news: the server has gone back in time
-   * since what made it seem so.
+   * Reapplies own writes that were considered stale but are newer than the list. This happens if
+   * the server went back in time after the watch had passed their versions.
    */
   #recall(version: string, namespace: string | undefined): void {
     this.#listing.delete(namespace ?? "");
@@ -261,8 +263,8 @@ export class Store {
   }
 
   /**
-   * The server's answer to a write of this process. Counts at once, unless the watch was faster.
-   * `writer` is passed on to listeners, which may want to ignore their own echo.
+   * Applies the response to a write of this process at once, unless the watch was faster. `writer`
+   * is passed to the listeners, so that they can ignore their own writes.
    */
   wrote(object: Live, writer: string): void {
     const text = keyText(keyOf(object));
@@ -277,8 +279,8 @@ export class Store {
   }
 
   /**
-   * The server's answer to a write of this process that has taken the object out of what this store
-   * is about (another label). Without effect on an object that is not here.
+   * Removes an object that a write of this process made stop matching the selector, for example by
+   * changing a label. Has no effect if the object is not cached.
    */
   left(object: Live, writer: string): void {
     const text = keyText(keyOf(object));
@@ -301,21 +303,23 @@ export class Store {
   }
 
   /**
-   * The server's data went back in time (restored from a backup): what was seen before may never
-   * have been, and its versions do not say what is old. Own writes count at once from now on, and
-   * the next list is believed. `namespace` as in {@link replace}.
+   * Records that the server's data went back in time (restored from a backup). Earlier states may
+   * be lost, and versions no longer show which state is newer. Own writes always apply until the
+   * next list, which is trusted. `namespace` is as in {@link replace}.
    */
   rewound(namespace?: string): void {
     this.#rewound.add(namespace ?? "");
   }
 
-  /** What is here of this namespace contradicts what the server does: only a list helps. */
+  /**
+   * Records that the cached content of a namespace contradicts the server, and requests a relist.
+   */
   doubt(namespace: string): void {
     this.rewound(this.#progress.has("") ? undefined : namespace);
     for (const listener of this.#doubtListeners) listener(namespace);
   }
 
-  /** False if the store knows as much as, or more than, this answer to an own write. */
+  /** False if the store already has the state in this write response, or a newer one. */
   #isNews(object: Live): boolean {
     const { uid, namespace = "", resourceVersion } = object.metadata;
     if (this.#isRewound(namespace)) return true;
@@ -324,7 +328,7 @@ export class Store {
     const order = isSame ? compareVersions(resourceVersion, current.resourceVersion) : undefined;
     if (!this.#isPassed(object)) return order === undefined || order > 0;
     if (order === undefined || order <= 0) return false;
-    // The watch is beyond a state of this object that it has never told.
+    // The watch has passed this state without reporting it, so the server has reused versions.
     this.doubt(namespace);
     return true;
   }
@@ -341,7 +345,7 @@ export class Store {
     this.#floors.set(keyText(keyOf(object)), { kind, uid, version, namespace, number });
   }
 
-  /** True if the watch is beyond this state already, so that the store knows better. */
+  /** True if the watch has already passed this state, so that the store is more recent. */
   #isPassed(object: Live): boolean {
     const { namespace = "", resourceVersion, uid } = object.metadata;
     const reached = this.#progress.get(namespace) ?? this.#progress.get("");
@@ -349,7 +353,7 @@ export class Store {
     return order === undefined ? this.#ended.has(uid) : order <= 0;
   }
 
-  /** True if the watch has told this before: it may since have told the end of it too. */
+  /** True if the watch has reported this version before. The object may have been deleted since. */
   #isRepeated({ metadata: { namespace = "", resourceVersion } }: Live): boolean {
     const reached = this.#progress.get(namespace) ?? this.#progress.get("");
     const order = reached === undefined ? undefined : compareVersions(resourceVersion, reached);
@@ -357,7 +361,7 @@ export class Store {
   }
 
   #rememberEnd({ metadata: { resourceVersion, uid } }: Live): void {
-    // How far the watch has come says more, where that can be told.
+    // With comparable versions, the watch's progress already identifies stale responses.
     if (compareVersions(resourceVersion, "0") !== undefined) return;
     this.#ended.add(uid);
     if (this.#ended.size <= ENDED_MAX) return;
@@ -376,7 +380,7 @@ export class Store {
     return order === undefined || order > 0;
   }
 
-  /** True if a floor says that this news is old. Lifts the floor when the news has reached it. */
+  /** True if the event is older than its key's floor. Lifts the floor once an event reaches it. */
   #heldBy(text: string, object: Live): boolean {
     const floor = this.#floors.get(text);
     if (floor === undefined) return false;
@@ -454,7 +458,7 @@ function inNamespace(object: Live, namespace: string | undefined): boolean {
   return namespace === undefined || (object.metadata.namespace ?? "") === namespace;
 }
 
-/** False where it cannot be known: then the list, being complete, is believed. */
+/** True if `version` is newer than `than`. False for opaque versions, so that the list wins. */
 function isNewer(version: string, than: string): boolean {
   const order = compareVersions(version, than);
   return order !== undefined && order > 0;
