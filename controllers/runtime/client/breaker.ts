@@ -12,27 +12,26 @@ export interface BreakerOptions {
   readonly cluster: string;
   readonly world: World;
   readonly logger: Logger;
-  /** Requests in a row without an answer that open the circuit; 3 if not given. */
+  /** The number of consecutive unanswered requests that opens the circuit; 3 by default. */
   readonly failuresMax?: number;
-  /** Limit of every request that brings none of its own; 10,000 if not given. */
+  /** The timeout of requests that set none themselves; 10,000 by default. */
   readonly timeoutMs?: number;
-  /** Told when the circuit opens (true) and closes (false). */
+  /** Called when the circuit opens (true) and when it closes (false). */
   readonly onChange?: (open: boolean) => void;
 }
 
 const FAILURES_MAX = 3;
 const TIMEOUT_MS = 10_000;
-/** From opening to the first probe, doubling with every probe that fails. */
+/** The pause before the first probe of an open circuit. It doubles with every failed probe. */
 const PAUSE = { baseMs: 2_000, maxMs: 30_000 };
 
 /**
- * Keeps the passes of an operator from waiting for a cluster that does not answer. After a few
- * requests in a row without any answer the circuit opens: requests fail at once, and one probe at a
- * time finds out whether the cluster answers again. It is for the clusters beside the manager's
- * own, which an operator can do without. It runs on the injected clock, so that the simulator owns
- * it.
+ * A circuit breaker that keeps passes from waiting for an unresponsive cluster. After several
+ * consecutive unanswered requests the circuit opens: requests fail at once, and one probe at a time
+ * checks whether the cluster is back. It is used for remote clusters, which an operator can do
+ * without. It runs on the injected clock, so that the simulator controls it.
  *
- * Any answer counts as one, whatever its status.
+ * Any response counts as success, regardless of its status.
  */
 export class BreakerTransport implements Transport {
   readonly #options: BreakerOptions;
@@ -73,7 +72,7 @@ export class BreakerTransport implements Transport {
       this.#answered();
       return answer;
     } catch (cause) {
-      // A caller that gives up says nothing about the cluster.
+      // A request that the caller aborted does not count as a failure of the cluster.
       if (cause instanceof TransportError && !cause.aborted) this.#failed(admission, cause);
       throw cause;
     } finally {

@@ -1,5 +1,5 @@
-// Typed calls for the rare direct use, and the only place that writes. Reads of reconcilers go to
-// the caches instead. Nothing is remembered here.
+// Typed calls to the API server. All writes go through this client. Reconcilers read from the
+// caches instead, so direct reads are rare. The client keeps no state.
 
 import { assert } from "#api/base/index.ts";
 import type { KindId } from "#api/meta/index.ts";
@@ -15,8 +15,8 @@ import type { RestClient } from "./rest-client.ts";
 
 const APPLY = "application/apply-patch+yaml";
 /**
- * An apply refuses unknown fields whatever it is asked for. All that `Strict` adds is a look for
- * fields that are there twice, which JSON of ours never has, by parsing the document once more.
+ * An apply refuses unknown fields at every validation level. `Strict` would only parse the document
+ * again to find duplicate fields, which our JSON never has.
  */
 const APPLY_VALIDATION = "Ignore";
 const JSON_PATCH = "application/json-patch+json";
@@ -25,22 +25,23 @@ const PAGE_SIZE = 500;
 const METADATA_LIST_ACCEPT = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1";
 const METADATA_ACCEPT = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1";
 
-/** Common to all calls. */
+/** The options that all calls share. */
 export interface CallOptions {
   readonly signal?: AbortSignal;
-  /** From sending to the last byte of one attempt; the client's own limit if not given. */
+  /** The timeout of one attempt, from sending to the last byte; the client's own by default. */
   readonly timeoutMs?: number;
 }
 
-/** How an apply meets what is there. */
+/** The options of a server-side apply. */
 export interface ApplyOptions extends CallOptions {
   readonly fieldManager: string;
   /** Takes fields over from other managers; true if not given. */
   readonly force?: boolean;
   readonly dryRun?: boolean;
   /**
-   * `Create`: 409 if the object exists. `uid`: 409 or 422 unless it exists and is this one (not
-   * judged by the server for status). `resourceVersion`: 409 unless it is exactly this state.
+   * A precondition. `Create`: fails with 409 if the object exists. `uid`: fails with 409 or 422
+   * unless the object with this uid exists (the server does not check this for status).
+   * `resourceVersion`: fails with 409 unless the object has exactly this version.
    */
   readonly expect?: "Create" | { readonly uid?: string; readonly resourceVersion?: string };
   readonly subresource?: "status" | "scale";
@@ -56,7 +57,7 @@ export interface DeleteOptions extends CallOptions {
   readonly dryRun?: boolean;
 }
 
-/** `terminating` is still there: finalizers or a grace period hold it. */
+/** The result of a delete. A `terminating` object is held by finalizers or a grace period. */
 export type Deleted<T extends object> =
   | { readonly outcome: "gone" }
   | { readonly outcome: "not-found" }
@@ -74,7 +75,7 @@ export interface ListOptions extends CallOptions {
 /** Which manager owns which fields of one object, as the server keeps it. */
 export interface ManagedFields {
   readonly uid: string;
-  /** For a `test` in the patch that writes `entries` back. */
+  /** Used as the precondition of the patch that writes `entries` back. */
   readonly resourceVersion: string;
   readonly entries: readonly ManagedFieldsEntry[];
 }
@@ -105,12 +106,12 @@ export class Client {
     this.#rest = rest;
   }
 
-  /** The calls without the write fence; see RestClient. */
+  /** Returns a client without the write fence; see RestClient. */
   unfenced(): Client {
     return new Client(this.#rest.unfenced());
   }
 
-  /** Which Kubernetes the API server is of. */
+  /** Reads the Kubernetes version of the API server. */
   async serverVersion(
     options: CallOptions = {},
   ): Promise<{ readonly major: number; readonly minor: number; readonly text: string }> {
@@ -137,7 +138,7 @@ export class Client {
     return (await this.#rest.call({ ...request, ...limitsOf(options) })).body;
   }
 
-  /** Whether the API server serves this group, by itself or through a server behind it. */
+  /** Whether the API server serves this group, directly or through an aggregated server. */
   async hasGroup(group: string, options: CallOptions = {}): Promise<boolean> {
     try {
       await this.#rest.call({ method: "GET", path: `/apis/${group}`, ...limitsOf(options) });
@@ -221,7 +222,7 @@ export class Client {
     return objects;
   }
 
-  /** Creates; 409 AlreadyExists if there is one. */
+  /** Creates an object. Throws ApiError 409 (AlreadyExists) if the name is taken. */
   async create<T extends object>(
     kind: Kind<T>,
     object: KubeObject,
@@ -294,7 +295,7 @@ export class Client {
     return decodeObject<T>(kind, response.body);
   }
 
-  /** Says how often an Event was repeated, and when last. */
+  /** Updates an Event's repeat count and the time of its last occurrence. */
   async patchSeries(
     key: ObjectKey,
     series: { readonly count: number; readonly lastObservedTime: string },
@@ -327,7 +328,7 @@ export class Client {
     });
   }
 
-  /** Deletes in the background unless told otherwise; a wrong uid or version is a 409. */
+  /** Deletes an object, by default in the background. A wrong uid or version causes a 409. */
   async delete<T extends object>(
     kind: Kind<T>,
     key: ObjectKey,
@@ -385,10 +386,10 @@ export function parseList(body: unknown): {
 }
 
 /**
- * Server-side apply has no precondition "does not exist". A resourceVersion that no object can have
- * is one all the same: it is not looked at when the object is created and is a conflict when there
- * is one (etcd's first revision, 1, never carries an object). Source: apiserver
- * registry/generic/registry Store.Update; held to the real server by test/integration/runtime.
+ * Emulates the precondition "does not exist", which server-side apply lacks. No object has
+ * resourceVersion 1, etcd's first revision. The server ignores the version when it creates the
+ * object, and reports a conflict if the object exists. Source: apiserver registry/generic/registry
+ * Store.Update; test/integration/runtime checks this against a real server.
  */
 const NEVER_A_VERSION = "1";
 

@@ -23,15 +23,15 @@ export interface KubeconfigFile {
   readonly context?: string;
 }
 
-/** Credentials in hand; nothing is read from disk and nothing is executed. */
+/** Credentials given directly. Nothing is read from disk and nothing is executed. */
 export interface InlineConfig {
   readonly kind: "inline";
   /** `https://host:port`, optionally with a path prefix. */
   readonly server: string;
-  /** PEM. The system's roots if not given. */
+  /** The CA certificates in PEM; the system's roots by default. */
   readonly ca?: string;
   readonly token?: string;
-  /** PEM. */
+  /** The client certificate in PEM. */
   readonly clientCertificate?: string;
   readonly clientKey?: string;
   readonly tlsServerName?: string;

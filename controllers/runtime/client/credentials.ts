@@ -1,6 +1,6 @@
-// Turns a ClusterConfig into what a connection needs, again and again: tokens and CAs are rotated
-// under a running process. Files are read at most once per `REFRESH_MS`, and at once after a 401 or
-// a connection that failed, for which a CA that was replaced is one reason.
+// Turns a ClusterConfig into connection credentials and keeps them fresh, because tokens and CAs
+// are rotated while the process runs. Files are read at most once per `REFRESH_MS`, and at once
+// after a 401 or a failed connection, which a replaced CA can cause.
 
 import { readFile } from "node:fs/promises";
 
@@ -14,7 +14,7 @@ import { ExecPlugin } from "./exec-plugin.ts";
 import type { KubeconfigAccess } from "./kubeconfig.ts";
 import { readKubeconfigFile } from "./kubeconfig.ts";
 
-/** What a connection needs now. */
+/** The current address and credentials of an API server. */
 export interface Access {
   /** `https://host:port` without a trailing slash, optionally with a path prefix. */
   readonly server: string;
@@ -23,7 +23,7 @@ export interface Access {
   readonly authorization?: string;
 }
 
-/** PEM and names of one connection; everything absent means the system's defaults. */
+/** The TLS settings of a connection, in PEM. Absent fields use the system's defaults. */
 export interface TlsMaterial {
   readonly ca?: string;
   readonly cert?: string;
@@ -37,8 +37,8 @@ export interface Credentials {
   /** Rejects with the file system's or the plugin's error. */
   current(): Promise<Access>;
   /**
-   * What `current` returned is in doubt: read it again next time. `Refused`: the server answered
-   * 401, so that plugins are run as well. `Unreachable`: there was no connection.
+   * Makes the next `current` read the credentials again. `Refused`: the server answered 401, so
+   * plugins are run again too. `Unreachable`: no connection could be made.
    */
   invalidate(why: "Refused" | "Unreachable"): void;
 }
@@ -46,7 +46,7 @@ export interface Credentials {
 /** Pods' tokens live an hour and are replaced after 80 % of that; client-go reads each minute. */
 const REFRESH_MS = 60_000;
 
-/** Told about every reading of files or a plugin; `error` if it failed. */
+/** Called after every read of files or of a plugin, with `error` if the read failed. */
 export type ReadListener = (error: unknown) => void;
 
 /** Credentials for any {@link ClusterConfig}. `monotonicMs` is the clock for refreshing. */
@@ -79,14 +79,14 @@ export function openCredentials(
 }
 
 /**
- * Credentials of a kubeconfig that the caller holds and may still change: what it says is read
- * again as often as files are.
+ * Credentials from a kubeconfig that the caller holds and may still change. It is read again as
+ * often as credential files are.
  */
 export function heldCredentials(
   kubeConfig: () => KubeConfig,
   monotonicMs: () => number,
 ): Credentials {
-  // Async, so that what throws at once is a failed read like any other.
+  // The function is async so that a synchronous throw also counts as a failed read.
   return refreshing(async () => accessOf(kubeConfig()), monotonicMs);
 }
 
@@ -100,7 +100,7 @@ function refreshing(
   let readAtMs = 0;
   let running: Promise<Access> | undefined;
   const refresh = async (): Promise<Access> => {
-    // In a turn of its own, so that `running` is set before it is cleared.
+    // Yield first, so that `running` is set before the `finally` block clears it.
     await Promise.resolve();
     const startedAtMs = monotonicMs();
     try {
@@ -108,8 +108,7 @@ function refreshing(
       onRead(undefined);
     } catch (cause) {
       onRead(cause);
-      // A file that is just being replaced must not stop a process whose token is still good;
-      // without a last good one there is nothing to go on with.
+      // Keep the last good credentials while a file is being replaced. Fail only if there are none.
       if (known === undefined) throw cause;
     } finally {
       running = undefined;
@@ -131,7 +130,9 @@ function refreshing(
   };
 }
 
-/** A kubeconfig file whose plugin, if it has one, outlives the readings of the file. */
+/**
+ * Credentials from a kubeconfig file. Its exec plugin, if any, is kept across rereads of the file.
+ */
 function kubeconfigCredentials(
   config: KubeconfigFile,
   monotonicMs: () => number,
@@ -188,7 +189,7 @@ async function readInCluster(config: InClusterConfig): Promise<Access> {
   };
 }
 
-/** Auth providers, which Kubernetes has retired. */
+/** Reads a kubeconfig with client-node, which supports the retired auth providers. */
 async function readByClientNode(config: KubeconfigFile): Promise<Access> {
   const { KubeConfig } = await import("@kubernetes/client-node");
   const kubeconfig = new KubeConfig();
@@ -197,7 +198,7 @@ async function readByClientNode(config: KubeconfigFile): Promise<Access> {
   return accessOf(kubeconfig);
 }
 
-/** What the kubeconfig's current context means now; plugins are run, files are read. */
+/** Resolves the kubeconfig's current context to credentials, running plugins and reading files. */
 async function accessOf(kubeconfig: KubeConfig): Promise<Access> {
   const cluster = kubeconfig.getCurrentCluster();
   if (cluster === null) {

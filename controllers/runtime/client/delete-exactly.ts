@@ -1,11 +1,11 @@
-// Deletes one object and never its successor of the same name: for ports that have a pod or a claim
-// made anew.
+// Deletes one object by uid, never a successor of the same name. Used by ports that delete a pod or
+// a claim to have it recreated.
 
 import type { Kind } from "../kinds/kind.ts";
 import type { Client } from "./client.ts";
 import { isStatus } from "./errors.ts";
 
-/** An object that was seen: its place and which one it was. */
+/** Identifies an observed object by namespace, name and uid. */
 export interface ExactObject {
   readonly namespace: string;
   readonly name: string;
@@ -13,9 +13,10 @@ export interface ExactObject {
 }
 
 /**
- * Deletes the object of this uid in the background. `going`: it is on its way or gone. `conflict`:
- * another one has its name, or the server would not decide just now (409 says both); the caller
- * retries if the object is still there later. Throws what {@link Client.delete} throws otherwise.
+ * Deletes the object with this uid in the background. Returns `going` if it is terminating or gone.
+ * Returns `conflict` on a 409, which means that another object has its name or that the server hit
+ * a transient conflict; the caller retries if the object still exists later. Other errors of {@link
+ * Client.delete} are thrown.
  */
 export async function deleteExactly(
   client: Pick<Client, "delete">,

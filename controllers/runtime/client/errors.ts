@@ -1,5 +1,5 @@
-// Failures of calls to the API server. A status that a caller branches on (404 on a read) is an
-// outcome of the typed client instead; everything else ends here.
+// Errors of calls to the API server. A status that callers branch on, such as 404 on a read, is a
+// return value of the typed client instead. Every other failure is one of these errors.
 
 import type { Retry } from "#api/base/index.ts";
 import { PlatformError } from "#api/base/index.ts";
@@ -55,7 +55,9 @@ export class ApiError extends PlatformError {
     this.code = codeOf(options.status, parsed.reason);
   }
 
-  /** The server looked at the document and will refuse it again: edit it or its admission rules. */
+  /**
+   * True if the server refused the document itself, so a retry needs an edit of it or of a policy.
+   */
   get isRefusal(): boolean {
     // An unknown field of an apply is answered with 500.
     const isKnown = this.unknownFields.length === 0;
@@ -67,7 +69,7 @@ export class ApiError extends PlatformError {
 export class TransportError extends PlatformError {
   override readonly name: string = "TransportError";
   readonly code: "KUBE_TRANSPORT" | "KUBE_CIRCUIT_OPEN" = "KUBE_TRANSPORT";
-  /** True if the caller's own signal ended it. */
+  /** True if the caller's own signal aborted the request. */
   readonly aborted: boolean;
 
   constructor(
@@ -80,7 +82,7 @@ export class TransportError extends PlatformError {
   }
 }
 
-/** This cluster has not answered lately, so nothing was sent; ask again after a while. */
+/** The request was not sent, because the cluster's circuit breaker is open. Retry later. */
 export class CircuitOpenError extends TransportError {
   override readonly name = "CircuitOpenError";
   override readonly code = "KUBE_CIRCUIT_OPEN" satisfies KubeErrorCode;
@@ -92,7 +94,7 @@ export class CircuitOpenError extends TransportError {
   }
 }
 
-/** The write fence is down: this process may not be the leader any more. Nothing was sent. */
+/** The write was not sent, because this process may no longer be the leader. */
 export class NotLeaderError extends PlatformError {
   override readonly name = "NotLeaderError";
   readonly code = "KUBE_NOT_LEADER" satisfies KubeErrorCode;
@@ -110,7 +112,7 @@ interface ParsedStatus {
   readonly retryAfterMs?: number;
 }
 
-/** Reads a `metav1.Status` from whatever came; never throws. */
+/** Reads a `metav1.Status` from any response body; never throws. */
 export function parseStatus(body: unknown): ParsedStatus {
   if (typeof body !== "object" || body === null) {
     return { reason: "", message: typeof body === "string" ? body.slice(0, 500) : "", causes: [] };
@@ -135,7 +137,7 @@ function unknownFieldsIn(message: string): readonly string[] {
   );
 }
 
-/** What helps against {@link ApiError.unknownFields} of a kind of this API group. */
+/** Advice for the user on {@link ApiError.unknownFields} in a kind of this API group. */
 export function schemaRemedy(group: string): string {
   const isBuiltIn = !group.includes(".") || group.endsWith(".k8s.io");
   return isBuiltIn ? "this version of Kubernetes is too old" : "apply the CRDs of this release";

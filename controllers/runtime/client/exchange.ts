@@ -1,23 +1,23 @@
-// One request over undici's lowest layer: its whole answer, or its body as it comes. undici's own
-// `request` makes a Node stream of every body, which costs a third of a call's time and, under
-// load, as much memory as the rest of an operator.
+// Sends one request through undici's dispatcher and returns the whole response, or its body as a
+// stream of chunks. undici's own `request` makes a Node stream of every body, which costs a third
+// of a call's time and, under load, as much memory as the rest of an operator.
 
 import type { Dispatcher } from "undici";
 
-/** An answer, whatever its status. */
+/** A complete response of any status. */
 export interface Exchanged {
   readonly statusCode: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: Buffer;
 }
 
-/** Sees to it that an exchange can be broken off. */
+/** Lets the caller cancel an exchange. */
 export interface StopSignal {
-  /** Calls `cancel` when the exchange has to end, at once if it should have already. */
+  /** Calls `cancel` when the exchange must stop, or at once if it was already stopped. */
   whenStopped(cancel: () => void): void;
 }
 
-/** An answer whose body is still coming. */
+/** A response whose body is still arriving. */
 export interface Streamed {
   readonly statusCode: number;
   readonly headers: Exchanged["headers"];
@@ -25,10 +25,10 @@ export interface Streamed {
   readonly chunks: AsyncIterable<Buffer>;
 }
 
-/** Chunks that may wait for their reader before the connection is held up. */
+/** The number of unread chunks at which the connection is paused. */
 const WAITING_MAX = 64;
 
-/** Sends and reads to the last byte. Rejects with undici's error or when `stop` says so. */
+/** Sends a request and reads the whole response. Rejects with undici's error or on `stop`. */
 export async function exchange(
   dispatcher: Dispatcher,
   options: Dispatcher.DispatchOptions,
@@ -66,7 +66,7 @@ export async function stream(
   });
 }
 
-/** The bytes of a body that is wanted whole after all. */
+/** Collects a streamed body into one buffer. */
 export async function whole(chunks: AsyncIterable<Buffer>): Promise<Buffer> {
   const all: Buffer[] = [];
   for await (const chunk of chunks) all.push(chunk);
@@ -77,7 +77,7 @@ interface Handlers {
   started(statusCode: number, headers: Exchanged["headers"]): void;
   data(chunk: Buffer, controller: Dispatcher.DispatchController): void;
   ended(): void;
-  /** More than once: first by `stop`, then by the connection that was broken off. */
+  /** May be called twice: first by `stop`, then by the aborted connection. */
   failed(cause: Error): void;
 }
 
@@ -91,7 +91,7 @@ function dispatch(
   let stopped: Error | undefined;
   stop.whenStopped(() => {
     stopped = new Error("broken off");
-    // Without one it still waits for a connection and is given up when it gets it.
+    // Without a controller, the request still awaits a connection and is aborted when it starts.
     controller?.abort(stopped);
     handlers.failed(stopped);
   });
@@ -116,7 +116,7 @@ function dispatch(
   });
 }
 
-/** What has come and was not read yet. */
+/** A queue of the received chunks that have not been read yet. */
 class Chunks implements AsyncIterable<Buffer> {
   #waiting: Buffer[] = [];
   #controller: Dispatcher.DispatchController | undefined;

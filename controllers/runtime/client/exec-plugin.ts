@@ -1,6 +1,6 @@
-// Credentials from a program, as a kubeconfig's `exec` names it (client.authentication.k8s.io). The
-// program is run when there is nothing yet, shortly before what it gave expires, and after the
-// server has refused it; never twice at the same time.
+// Credentials from the program that a kubeconfig's `exec` names (client.authentication.k8s.io). The
+// program runs on first use, shortly before its credential expires, and after the server has
+// refused the credential. It never runs twice at the same time.
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -15,9 +15,9 @@ export interface ExecConfig {
   readonly command: string;
   readonly args: readonly string[];
   readonly env: readonly { readonly name: string; readonly value: string }[];
-  /** Told to the program if it wants to know; undefined if not. */
+  /** Cluster details for the program; undefined unless it sets `provideClusterInfo`. */
   readonly cluster?: Readonly<Record<string, unknown>>;
-  /** Where a command with a slash is looked for. */
+  /** The directory against which a relative command path is resolved. */
   readonly directory: string;
   /**
    * Set if a person runs the command: the program writes to our stderr, has no time limit and, if
@@ -29,22 +29,24 @@ export interface ExecConfig {
   };
 }
 
-/** What the program said. */
+/** The credential that the program printed. */
 export interface ExecCredential {
   readonly token?: string;
-  /** PEM. */
+  /** The client certificate in PEM. */
   readonly certificate?: string;
   readonly key?: string;
 }
 
-/** The program did not run, failed, or printed something else. Holds none of its output. */
+/**
+ * The program did not run, failed, or printed no credential. The error holds none of its output.
+ */
 export class ExecPluginError extends Error {
   override readonly name = "ExecPluginError";
 }
 
 const TIMEOUT_MS = 60_000;
 const OUTPUT_MAX = 1024 * 1024;
-/** Renewed this long before the end. */
+/** A credential is renewed this long before it expires. */
 const EARLY_MS = 30_000;
 /** A program whose credentials are refused is run at most this often. */
 const REFUSED_PAUSE_MS = 10_000;
@@ -57,7 +59,7 @@ export class ExecPlugin {
   #ranAtMs = Number.NEGATIVE_INFINITY;
   #running: Promise<ExecCredential> | undefined;
 
-  /** The wall clock judges expiry, which the program states as a time. */
+  /** Expiry is checked against the wall clock, because the program states it as a timestamp. */
   constructor(
     config: ExecConfig,
     clock: { readonly nowMs: () => number; readonly monotonicMs: () => number },
@@ -66,7 +68,7 @@ export class ExecPlugin {
     this.#clock = clock;
   }
 
-  /** The credential now. Rejects with {@link ExecPluginError}. */
+  /** Returns a valid credential. Rejects with {@link ExecPluginError}. */
   current(): Promise<ExecCredential> {
     if (this.#known !== undefined && this.#clock.nowMs() < this.#known.expiresAtMs - EARLY_MS) {
       return Promise.resolve(this.#known.credential);
@@ -77,7 +79,7 @@ export class ExecPlugin {
     return this.#running;
   }
 
-  /** The server refused what {@link current} gave. */
+  /** Drops the credential after the server refused it, unless the program ran only recently. */
   invalidate(): void {
     if (this.#clock.monotonicMs() - this.#ranAtMs >= REFUSED_PAUSE_MS) this.#known = undefined;
   }
@@ -154,7 +156,7 @@ function parseCredential(text: string): {
   try {
     document = JSON.parse(text);
   } catch (cause) {
-    // The message of a syntax error quotes what it met.
+    // Omit the message of a syntax error, because it quotes output that may hold a credential.
     const kind = cause instanceof SyntaxError ? "no JSON" : errorMessage(cause);
     throw new ExecPluginError(`credential plugin printed ${kind}`);
   }

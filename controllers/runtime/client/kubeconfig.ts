@@ -12,7 +12,7 @@ import type { ExecConfig } from "./exec-plugin.ts";
 /** The parts of one context that say how to connect. Files are read, plugins are not run. */
 export interface KubeconfigAccess {
   readonly server: string;
-  /** PEM. */
+  /** The CA certificates in PEM. */
   readonly ca?: string;
   readonly certificate?: string;
   readonly key?: string;
@@ -21,11 +21,11 @@ export interface KubeconfigAccess {
   /** Value of the Authorization header. */
   readonly authorization?: string;
   readonly exec?: ExecConfig;
-  /** True if only client-node knows this kind of user. */
+  /** True if the user has an auth provider, which only client-node supports. */
   readonly authProvider: boolean;
 }
 
-/** The file is no kubeconfig, or what it says cannot be followed. */
+/** The file is not a valid kubeconfig, or uses a setting that is not supported. */
 export class KubeconfigError extends Error {
   override readonly name = "KubeconfigError";
 }
@@ -82,7 +82,7 @@ export function contextOf(
   return { name, cluster, user };
 }
 
-/** Token, token file (which wins, as it is newer) or password. */
+/** The Authorization header from a token file, a token or a password, in that order of priority. */
 async function authorizationOf(user: Fields, directory: string): Promise<string | undefined> {
   const file = text(user, "tokenFile");
   const token =
@@ -131,7 +131,7 @@ function execOf(
   };
 }
 
-/** `<field>-data` in base64, which wins, or the file that `<field>` names. */
+/** Reads PEM from `<field>-data` in base64 or, without that, from the file that `<field>` names. */
 async function pem(fields: Fields, field: string, directory: string): Promise<string | undefined> {
   const data = text(fields, `${field}-data`);
   if (data !== undefined) return Buffer.from(data, "base64").toString("utf8");
@@ -161,7 +161,7 @@ function fieldsOf(value: unknown, what: string): Fields {
   return value as Fields;
 }
 
-/** Empty texts count as absent, as kubectl writes them. */
+/** Reads a string field. Empty strings, which kubectl writes, count as absent. */
 export function text(fields: Fields, name: string): string | undefined {
   const value = fields[name];
   if (value === undefined || value === null || value === "") return undefined;

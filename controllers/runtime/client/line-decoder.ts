@@ -2,7 +2,7 @@
 
 import type { WatchLine } from "./transport.ts";
 
-/** Longest line taken; an object is at most 1.5 MB in etcd. */
+/** The maximum length of a line. An object is at most 1.5 MB in etcd. */
 const LINE_BYTES_MAX = 32 * 1024 * 1024;
 
 /** Thrown for a line that is no watch event; the stream cannot be trusted from there on. */
@@ -10,7 +10,7 @@ export class LineError extends Error {
   override readonly name = "LineError";
 }
 
-/** One per stream. */
+/** Decodes the lines of one watch stream. Each stream needs its own decoder. */
 export class LineDecoder {
   #rest: Uint8Array[] = [];
   #restBytes = 0;

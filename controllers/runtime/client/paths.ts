@@ -1,4 +1,4 @@
-// REST paths and label selectors: the two little languages of every request.
+// Builds REST paths, and compiles label and field selectors.
 
 import type { KindId } from "#api/meta/index.ts";
 
@@ -59,8 +59,8 @@ function compileTerm(term: string): (labels: Readonly<Record<string, string>>) =
 }
 
 /**
- * True or false if an object is known to be selected by a field selector or not, undefined if only
- * the server can tell: everything but `metadata.name=` and `metadata.namespace=`.
+ * Tests an object against a field selector. Returns undefined if only the server can decide, which
+ * holds for every term except `metadata.name=` and `metadata.namespace=`.
  */
 export type FieldMatcher = (object: {
   readonly metadata: { readonly name: string; readonly namespace?: string | undefined };

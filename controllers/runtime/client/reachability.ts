@@ -1,12 +1,12 @@
 import { ApiError, TransportError } from "./errors.ts";
 
-/** This long without any response is an outage; above the period of a leader's renewals. */
+/** The time without a response that counts as an outage; longer than the lease renewal period. */
 const OUTAGE_MS = 3_000;
 
 /**
- * Whether the API server answers, as all requests of one cluster see it. What waits out a long
- * pause after failures is told when the first request of any client gets through again. One kind
- * that keeps failing while others are served is no outage, and is told nothing.
+ * Tracks whether the API server responds, across all requests to one cluster. Listeners that are in
+ * a long backoff are notified when the first request of any client succeeds again. If one kind
+ * keeps failing while others are served, that is no outage and notifies no listener.
  */
 export class Reachability {
   readonly #listeners = new Set<() => void>();
@@ -19,7 +19,7 @@ export class Reachability {
     this.#answeredAtMs = monotonicMs();
   }
 
-  /** A request ended with this status: overload and errors of the server are trouble, too. */
+  /** Records a response. 429 and 5xx count as failures. */
   answered(status: number): void {
     if (status >= 500 || status === 429) {
       this.#troubled = true;
@@ -32,20 +32,20 @@ export class Reachability {
     if (isOver) for (const listener of [...this.#listeners]) listener();
   }
 
-  /** A request ended without an answer. A caller that gave up says nothing. */
+  /** Records a request without a response. Requests that the caller aborted are ignored. */
   failed(cause: unknown): void {
     if (cause instanceof TransportError && cause.aborted) return;
     this.#troubled = true;
   }
 
-  /** Called after each outage with the first answer; returns how to stop. */
+  /** Calls `listener` on the first success after each outage. Returns a function to unsubscribe. */
   onRecovery(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 }
 
-/** True for failures that end when the server is there again, unless it said when to come back. */
+/** True for transport errors and 5xx without Retry-After, which end when the server recovers. */
 export function isOutage(cause: unknown): boolean {
   if (cause instanceof TransportError) return true;
   return cause instanceof ApiError && cause.status >= 500 && cause.retry.kind !== "after";

@@ -1,8 +1,8 @@
-// What is told about every request after its answer, for tests and recordings of rights.
+// The log entry of a finished request, used by tests and to record the RBAC rights in use.
 
 /** One line of the request log. Bodies are not in it. */
 export interface RequestLogEntry {
-  /** Name in the manager of the cluster that was asked; empty for its own. */
+  /** The manager's name for the requested cluster; empty for its own cluster. */
   readonly cluster: string;
   readonly method: string;
   readonly path: string;

@@ -1,17 +1,19 @@
-// What a request needs in terms of RBAC, read off its log entry. Recordings of these, compared with
-// the granted rules, show which rights an operator uses and which it only has.
+// Derives from a log entry the RBAC right that a request needs. Comparing a recording of these with
+// the granted rules shows which rights an operator uses and which are superfluous.
 
 import type { RequestLogEntry } from "./request-log.ts";
 
-/** One use of one right. */
+/** The RBAC right that one request used. */
 export interface ResourceUse {
-  /** Name in the manager of the cluster that was asked; empty for its own. */
+  /** The manager's name for the requested cluster; empty for its own cluster. */
   readonly cluster: string;
   /** Empty for the core group. */
   readonly apiGroup: string;
   /** With its subresource, as RBAC names it: `widgets` or `widgets/status`. */
   readonly resource: string;
-  /** Lower-case RBAC verbs. Two where a server-side apply has created: `patch` and `create`. */
+  /**
+   * Lower-case RBAC verbs. A server-side apply that creates an object uses `patch` and `create`.
+   */
   readonly verbs: readonly string[];
   /** Empty for cluster-scoped objects and for all namespaces. */
   readonly namespace: string;
@@ -22,8 +24,8 @@ export interface ResourceUse {
 const CREATED = 201;
 
 /**
- * The right that a request used; undefined for paths that are no resources (`/version`). Requests
- * that were refused are told as well: look at `entry.status`.
+ * The right that a request used; undefined for non-resource paths such as `/version`. Refused
+ * requests are included, so check `entry.status`.
  */
 export function useOf(entry: RequestLogEntry): ResourceUse | undefined {
   const parts = entry.path.split("/").slice(1).map(decodeURIComponent);
@@ -44,7 +46,7 @@ export function useOf(entry: RequestLogEntry): ResourceUse | undefined {
   };
 }
 
-/** Subresources of a Namespace, which stand where a plural would. */
+/** The subresources of a Namespace, which take the place of a plural in the path. */
 const NAMESPACE_PARTS: ReadonlySet<string> = new Set(["status", "finalize"]);
 
 function verbsOf(entry: RequestLogEntry, named: boolean): readonly string[] {

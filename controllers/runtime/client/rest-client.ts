@@ -13,11 +13,11 @@ import type { RequestLogEntry } from "./request-log.ts";
 import { useOf } from "./request-use.ts";
 import type { ApiRequest, ApiResponse, Transport, WatchResponse } from "./transport.ts";
 
-/** Says whether writes may go out. */
+/** Decides whether this process may still send writes. */
 export interface WriteFence {
   /** Throws NotLeaderError if this process may no longer write. */
   check(): void;
-  /** Aborts when it may no longer write; requests under way are given up. */
+  /** Aborts when the process may no longer write, which cancels the requests in flight. */
   readonly signal: AbortSignal;
 }
 
@@ -27,28 +27,28 @@ export interface RestClientOptions {
   readonly world: World;
   readonly logger: Logger;
   readonly metrics: Metrics;
-  /** Name in the manager of the cluster that is asked; empty, the manager's own, if not given. */
+  /** The manager's name for the cluster. Empty or absent for the manager's own cluster. */
   readonly cluster?: string;
-  /** Limit of every attempt that brings none of its own; the transport's if not given. */
+  /** The timeout of attempts that set none themselves; the transport's by default. */
   readonly timeoutMs?: number;
   /** Applied to every method but GET. */
   readonly fence?: WriteFence;
-  /** Sees every request after its answer. */
+  /** Called for every request after its response. */
   readonly onRequest?: (entry: RequestLogEntry) => void;
 }
 
 const ATTEMPTS_MAX = 5;
 const BACKOFF = { baseMs: 250, maxMs: 5_000 };
-/** A server that wants a longer pause gets it from the caller's queue instead. */
+/** The longest Retry-After that is awaited here. Longer ones are left to the caller's queue. */
 const WAIT_MS_MAX = 15_000;
 
 /**
- * Calls with everything that every call needs: the write fence, retries where the server did not
- * act, metrics, a log for tests. What may be retried without knowing whether the server acted is
- * decided by the caller's own loop (queue, reflector), which looks at the world again first.
+ * Adds to every call the write fence, metrics, a request log, and retries where the server did not
+ * act. If it is unknown whether the server acted, the caller's own loop (queue or reflector)
+ * decides on a retry, after reading the current state again.
  */
 export class RestClient {
-  /** What all requests to this cluster have seen of it. */
+  /** The cluster's reachability, shared by all requests to it. */
   readonly reachability: Reachability;
   readonly #options: RestClientOptions;
 
@@ -58,16 +58,16 @@ export class RestClient {
     this.reachability = reachability ?? new Reachability(() => clock.monotonicMs());
   }
 
-  /** The same client without the fence: for leader election, which is what the fence is made of. */
+  /** The same client without the fence. Leader election uses it, because it controls the fence. */
   unfenced(): RestClient {
     const { fence: _fence, ...rest } = this.#options;
     return new RestClient(rest, this.reachability);
   }
 
   /**
-   * The answer with status 2xx. Throws {@link ApiError} for any other status,
-   * {@link TransportError} where there was none, NotLeaderError behind the fence. Tries again after
-   * 429 and 503 (not executed), once after 401, and for GET after a broken connection or any 5xx.
+   * Returns the 2xx response. Throws {@link ApiError} for any other status, {@link TransportError}
+   * if there was no response, and NotLeaderError if the fence blocks the write. Retries after 429
+   * and 503 (not executed), once after 401, and for GET after a broken connection or any 5xx.
    */
   call(request: ApiRequest): Promise<ApiResponse> {
     const name = (): string => `${request.method} ${resourceOf(request.path)}`;
@@ -95,7 +95,7 @@ export class RestClient {
         if (last || !mayRetry(failure, attempt, isRead)) throw failure;
       } catch (cause) {
         if (!(cause instanceof TransportError) || last || !isRead || cause.aborted) throw cause;
-        // Waiting is what the circuit is there to avoid.
+        // Do not wait and retry: the circuit breaker exists to fail fast.
         if (cause instanceof CircuitOpenError) throw cause;
         failure = cause;
       }
@@ -106,7 +106,7 @@ export class RestClient {
   /** Opens a watch; one attempt. Throws {@link TransportError} only. */
   watch(request: ApiRequest): Promise<WatchResponse> {
     const name = (): string => `WATCH ${resourceOf(request.path)}`;
-    // The span ends with the headers: what follows lasts for minutes.
+    // The span ends when the headers arrive, because the stream lasts for minutes.
     return traced({ name, kind: "Client", attributes: () => this.#attributes(request) }, (span) =>
       this.#watch(request, span),
     );
@@ -178,7 +178,7 @@ export class RestClient {
     }
   }
 
-  /** Names of the semantic conventions. The query may hold nothing secret, and is left out. */
+  /** Span attributes, named by OpenTelemetry's semantic conventions. The query is left out. */
   #attributes(request: ApiRequest): Attributes {
     const { transport, cluster = "" } = this.#options;
     return {
@@ -221,11 +221,11 @@ export class RestClient {
 
 function mayRetry(failure: ApiError, attempt: number, isRead: boolean): boolean {
   if (failure.status === 401) return attempt === 0;
-  // Whether a write that met another 5xx was carried out, the caller finds out by looking again.
+  // A write that got another 5xx may have been executed, so its caller must read again first.
   return failure.status === 429 || failure.status === 503 || (isRead && failure.status >= 500);
 }
 
-/** Resource and subresource of a path, without names: spans are told apart by few names. */
+/** The resource and subresource of a path, without object names, to keep span names few. */
 function resourceOf(path: string): string {
   const { resource = path } =
     useOf({ method: "", path, query: {}, cluster: "", status: 0, watch: false }) ?? {};

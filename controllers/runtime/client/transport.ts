@@ -9,13 +9,13 @@ export interface ApiRequest {
   readonly contentType?: string;
   /** `Accept`; `application/json` if not given. */
   readonly accept?: string;
-  /** The transport gives up with `TransportError` when it aborts. */
+  /** When this signal aborts, the transport cancels the request and throws `TransportError`. */
   readonly signal?: AbortSignal;
-  /** Limit from sending to the last byte; for a watch that is granted, to the headers. */
+  /** The timeout from sending to the last byte or, for an accepted watch, to the headers. */
   readonly timeoutMs?: number;
 }
 
-/** What came back, whatever the status. */
+/** A response of any status. */
 export interface ApiResponse {
   readonly status: number;
   /** `Retry-After` in milliseconds, if the server sent one. */
@@ -46,7 +46,7 @@ export interface WatchLine {
   readonly object: unknown;
   /** Bytes of the line. */
   readonly bytes: number;
-  /** When its last byte came, by the monotonic clock of the process, if that is known. */
+  /** The monotonic time at which the line's last byte arrived, if known. */
   readonly receivedAtMs?: number;
 }
 
@@ -60,7 +60,7 @@ export interface WatchLine {
 export interface Transport {
   request(request: ApiRequest): Promise<ApiResponse>;
   watch(request: ApiRequest): Promise<WatchResponse>;
-  /** Host in metrics. */
+  /** The value of the `host` label in metrics. */
   readonly host: string;
   /** Ends all connections; running requests fail. */
   close(): Promise<void>;

@@ -25,13 +25,13 @@ export interface UndiciTransportOptions {
   readonly userAgent: string;
 }
 
-/** Connections for calls. */
+/** The maximum number of connections for calls, not counting watches. */
 const CALLS_MAX = 16;
 const REQUEST_TIMEOUT_MS = 30_000;
 const CONNECT_TIMEOUT_MS = 10_000;
 
 interface Connections {
-  /** What they were last found to be right for. */
+  /** The credentials against which these connections were last checked. */
   readonly access: Access;
   readonly fingerprint: string;
   readonly origin: string;
@@ -40,7 +40,7 @@ interface Connections {
   readonly watches: Agent;
 }
 
-/** Opens no connection before the first request. */
+/** The transport over real connections, which it opens on the first request. */
 export class UndiciTransport implements Transport {
   readonly #options: UndiciTransportOptions;
   #connections: Connections | undefined;
@@ -104,7 +104,9 @@ export class UndiciTransport implements Transport {
     }
   }
 
-  /** The CA may have been replaced, or the server have moved: look at the files again. */
+  /**
+   * Rereads the credentials after a failure, since the CA or the server's address may have changed.
+   */
   #failed(failure: TransportError): TransportError {
     if (!failure.aborted) this.#options.credentials.invalidate("Unreachable");
     return failure;
@@ -143,7 +145,7 @@ export class UndiciTransport implements Transport {
     const { ca, cert, key, ...names } = access.tls;
     const connect = {
       ...names,
-      // Once for all connections: parsing certificates costs as much as a handshake.
+      // Share one context among all connections: parsing certificates costs as much as a handshake.
       secureContext: createSecureContext({
         ...(ca === undefined ? {} : { ca }),
         ...(cert === undefined ? {} : { cert }),
@@ -203,7 +205,7 @@ export class UndiciTransport implements Transport {
   }
 }
 
-/** The caller's signal and a time limit as one, without leaving listeners behind. */
+/** Combines the caller's signal and a timeout, and removes its listeners when it ends. */
 class Limit implements StopSignal {
   readonly #caller: AbortSignal | undefined;
   readonly #onAbort = (): void => this.#stop();
@@ -280,7 +282,7 @@ async function* readLines(
   }
 }
 
-/** URLSearchParams does the same at five times the cost. */
+/** Encodes a query string. URLSearchParams does the same at five times the cost. */
 function queryText(query: ApiRequest["query"]): string {
   let text = "";
   for (const name in query) {
@@ -298,7 +300,7 @@ function noEvents(): AsyncIterable<WatchLine> {
   };
 }
 
-/** Seconds or a date (RFC 9110, 10.2.3); a date in the past is none. */
+/** Parses Retry-After as seconds or a date (RFC 9110, 10.2.3). A date in the past is ignored. */
 function retryAfter(response: Pick<Exchanged, "headers">): { readonly retryAfterMs?: number } {
   const raw = response.headers["retry-after"];
   const header = Array.isArray(raw) ? raw[0] : raw;
