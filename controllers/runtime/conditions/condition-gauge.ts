@@ -1,6 +1,6 @@
-// The conditions of all reconciled objects as a gauge, read from the caches at a scrape, so that
-// "not Ready for 15 minutes" can be alerted on. Every replica shows the same, the leader or not:
-// no series ends when another one takes over.
+// Exposes the conditions of all reconciled objects as a gauge, read from the caches at each scrape,
+// so that "not Ready for 15 minutes" can be alerted on. Every replica exposes the same series, so
+// none ends when the leader changes.
 import type { Metric, Registry } from "prom-client";
 
 import type { Condition, KindId } from "#api/meta/index.ts";
@@ -32,7 +32,7 @@ export function exposeConditions(
       const found = informers().filter(({ kind }) => ids.has(kindId(kind)));
       return Promise.resolve({ ...about, values: linesOf(found), aggregator: "sum" });
     };
-    // At a scrape a registry asks for nothing else.
+    // The registry uses only these members during a scrape.
     registry.registerMetric({ ...about, get } as unknown as Metric);
   }
 }
@@ -41,7 +41,7 @@ function gaugeName({ group }: KindId): string {
   return `${group.replace(/\..*/, "").replaceAll(/\W/g, "_")}_condition`;
 }
 
-/** Of each object once: a kind may be cached several times, also without its status. */
+/** One series per condition. Objects are deduplicated, as a kind may be cached several times. */
 function linesOf(informers: readonly Informer[]): readonly Line[] {
   const seen = new Set<string>();
   const lines: Line[] = [];

@@ -1,7 +1,7 @@
-// From drafts to conditions that kstatus and Argo CD read rightly. The one place that knows: error
-// retried means not stalled; refused means stalled; times move only when a status does.
-// Pure; the time is an argument. Source: sigs.k8s.io/cli-utils pkg/kstatus, Kubernetes API
-// conventions "Typical status properties".
+// Turns drafts into conditions that kstatus and Argo CD read correctly. Only this module holds the
+// rules: an error that is retried is not Stalled, a refusal is Stalled, and a transition time
+// changes only with the status. Pure; the time is an argument. Source: sigs.k8s.io/cli-utils
+// pkg/kstatus, Kubernetes API conventions "Typical status properties".
 
 import type { Condition, ConditionDraft } from "#api/meta/index.ts";
 import { assert, cutText } from "#api/base/index.ts";
@@ -12,7 +12,7 @@ import type { Outcome } from "../controller/types.ts";
 /** Longest message; the schema of a condition allows 32,768 and ours 4,096. */
 const MESSAGE_MAX = 4_096;
 
-/** All that conditions are made of. */
+/** The inputs from which conditions are computed. */
 export interface ConditionInput {
   readonly drafts: readonly ConditionDraft[];
   readonly outcome: Outcome;
@@ -36,9 +36,9 @@ export function computeConditions(input: ConditionInput): readonly Condition[] {
   }
   assert(wanted.has(types.READY), "status without a Ready condition");
   for (const draft of demanded(input)) wanted.set(draft.type, draft);
-  // What is tried again is not stalled, whatever a child that is mirrored says.
+  // A failure that will be retried is not Stalled, even if a mirrored child condition is.
   if (input.outcome.kind === "failed") wanted.delete(types.STALLED);
-  // Work goes on or it does not: an object that waits for an edit is not reconciling.
+  // Stalled and Reconciling exclude each other: an object that needs an edit is not reconciling.
   if (wanted.get(types.STALLED)?.status === "True") wanted.delete(types.RECONCILING);
   for (const type of [types.RECONCILING, types.STALLED]) {
     if (wanted.get(type)?.status !== "True") wanted.delete(type);
@@ -66,14 +66,14 @@ function condition(
   };
 }
 
-/** Now, but never before the last one: the clock of an earlier leader may have been ahead. */
+/** The current time, or the last transition time if an earlier leader's clock was ahead. */
 function transitionTime(before: Condition | undefined, now: Date): string {
   const text = rfc3339(now);
   const last = before?.lastTransitionTime ?? "";
   return last > text ? last : text;
 }
 
-/** What the outcome says whatever the controller drafted. */
+/** The conditions that the outcome imposes, overriding the controller's drafts. */
 function demanded(input: ConditionInput): readonly ConditionDraft[] {
   const { outcome } = input;
   switch (outcome.kind) {

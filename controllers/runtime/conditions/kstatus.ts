@@ -1,8 +1,8 @@
-// What kstatus, and with it Argo CD's health checks, would say about an object. For tests: every
-// recorded status is run through it. Source: the description of cli-utils pkg/kstatus/status,
-// Compute() for kinds that it does not know.
+// Computes the status that kstatus, and so Argo CD's health checks, would report for an object.
+// Tests run every recorded status through it. Source: the description of cli-utils
+// pkg/kstatus/status, Compute() for kinds that it does not know.
 
-/** The verdict. */
+/** The status that kstatus reports for an object. */
 export type KStatus = "Terminating" | "InProgress" | "Failed" | "Current";
 
 interface Seen {

@@ -1,6 +1,6 @@
-// Is a status as the API conventions and kstatus want it, and does it follow from the one before?
-// In development and in tests every status that our writer sends goes through here. Pure.
-// Source: API conventions "Typical status properties", cli-utils pkg/kstatus/status.
+// Checks a status against the API conventions, against kstatus and against the previous status. In
+// development and tests, every status that the writer sends is checked. Pure. Source: API
+// conventions "Typical status properties", cli-utils pkg/kstatus/status.
 
 import type { Condition } from "#api/meta/index.ts";
 import { conditions as types } from "#api/meta/index.ts";
@@ -28,7 +28,7 @@ const TIME = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}Z$/;
 const MESSAGE_MAX = 32_768;
 const STATES = ["True", "False", "Unknown"];
 
-/** What is wrong with a status by itself; empty if nothing is. */
+/** Lists the problems of a status on its own; empty if there are none. */
 export function lintStatus(object: WithStatus): readonly string[] {
   const { status } = object;
   if (status === undefined) return ["there is no status"];
@@ -54,7 +54,7 @@ export function lintStatus(object: WithStatus): readonly string[] {
   return found;
 }
 
-/** What is wrong with writing `after` over `before`, as the outcome of a pass. */
+/** Lists the problems of replacing the status `before` with `after`, given the pass's outcome. */
 export function lintStatusWrite(
   before: WithStatus,
   after: WithStatus,
@@ -87,7 +87,7 @@ export function lintStatusWrite(
   return found;
 }
 
-/** False if the object was edited meanwhile: then kstatus rightly says that work is under way. */
+/** False if the object was edited meanwhile, in which case kstatus rightly reports InProgress. */
 function isCurrent({ metadata, status }: WithStatus): boolean {
   return metadata.generation === status?.observedGeneration;
 }

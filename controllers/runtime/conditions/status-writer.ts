@@ -26,7 +26,7 @@ export interface StatusWriterOptions {
   readonly informers: Informers;
   readonly ownWrites: OwnWrites;
   readonly metrics: Metrics;
-  /** Sees every status that was written, and what it was before; for development and tests. */
+  /** Called after every status write with the old and new object; for development and tests. */
   readonly onWritten?: (write: StatusWrite) => void;
 }
 
@@ -34,7 +34,7 @@ export interface StatusWriterOptions {
 export interface StatusWrite {
   readonly before: Live;
   readonly after: Live;
-  /** How the pass went that wrote it. */
+  /** The outcome of the pass that wrote the status. */
   readonly outcome: Outcome["kind"];
 }
 
@@ -42,11 +42,11 @@ export interface StatusWrite {
 export interface StatusWriteOptions {
   readonly signal: AbortSignal;
   readonly outcome: Outcome["kind"];
-  /** Asked before a write, with the paths that differ; false puts it off. Always if not given. */
+  /** Called before a write with the differing paths; returning false defers the write. */
   readonly mayWrite?: (paths: readonly string[]) => boolean;
 }
 
-/** `deferred`: it differs and `mayWrite` said no. */
+/** The result of a status write. `deferred`: the status differs, but `mayWrite` returned false. */
 export type StatusWritten = "written" | "equal" | "deferred";
 
 /** `status` of any object that we write. */
@@ -56,13 +56,13 @@ export interface StatusDocument {
 }
 
 /**
- * Writes status by server-side apply with a manager of its own, at most once a pass, and not at all
- * if the object says so already. Foreign conditions stay, our own fields that are no longer stated
- * vanish.
+ * Writes status by server-side apply under its own field manager, at most once per pass, and not at
+ * all if the status is unchanged. Conditions of other managers stay; our own fields that are no
+ * longer set are removed.
  */
 export class StatusWriter {
   readonly #options: StatusWriterOptions;
-  /** Where the server's answer differed from what we wrote, by uid; empty sets are not kept. */
+  /** The differences between a written status and the server's response, by uid; never empty. */
   readonly #accepted = new Map<string, { readonly content: string; readonly left: string }>();
 
   constructor(options: StatusWriterOptions) {
@@ -70,8 +70,8 @@ export class StatusWriter {
   }
 
   /**
-   * Makes the status of `live` this one. Throws ApiError 409 if the object has changed since `live`
-   * was read: then the status is about something old.
+   * Sets the status of `live`. Throws ApiError 409 if the object has changed since `live` was read,
+   * because the status would then describe an outdated state.
    */
   async write(
     live: Live,
@@ -114,7 +114,7 @@ export class StatusWriter {
     return "written";
   }
 
-  /** What an older version has written is ours from now on; the version to write at. */
+  /** Takes over the status fields of former managers. Returns the resourceVersion to write at. */
   async #takeOver(live: Live, signal: AbortSignal): Promise<string> {
     const { kind, client, informers, ownWrites, formerManagers } = this.#options;
     const { resourceVersion } = live.metadata;
@@ -131,7 +131,7 @@ export class StatusWriter {
     return answer.metadata.resourceVersion;
   }
 
-  /** The object is gone. */
+  /** Drops the state kept for a deleted object. */
   forget(uid: string): void {
     this.#accepted.delete(uid);
   }

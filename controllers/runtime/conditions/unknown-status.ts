@@ -1,5 +1,5 @@
-// What can be told of an object whose CRD is older than its controller: all but the fields of
-// status that the API server does not know, and that the CRD is to be brought up to date.
+// Builds a fallback status for an object whose CRD is older than its controller. It omits the
+// fields that the API server does not know, and reports that the CRD must be updated.
 
 import type { Condition } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
@@ -8,7 +8,7 @@ import { ApiError, schemaRemedy } from "../client/errors.ts";
 import { computeConditions } from "./conditions.ts";
 import type { StatusDocument } from "./status-writer.ts";
 
-/** A status that was refused, with why. */
+/** A status that the API server refused, and the error. */
 export interface RefusedStatus {
   readonly status: StatusDocument;
   readonly cause: unknown;
