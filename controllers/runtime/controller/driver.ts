@@ -14,21 +14,21 @@ import type { Pass, PassResult, StepsOptions } from "./steps.ts";
 import { isEdited, isHeld, retryOf, sooner, Steps } from "./steps.ts";
 import type { ChangeSet, Outcome, Rendered } from "./types.ts";
 
-/** A refusal by the API server may pass without an event (quota, a foreign object that goes). */
+/** The retry delay after a refusal, which may end without an event (quota, a name conflict). */
 const REFUSED_RETRY_MS = 10_000;
 
 /**
- * One pass of one object: calls a controller's functions in order and does what they say. Holds no
- * `if` about a domain. Everything it learns is in the caches, so that a pass can be broken off
- * anywhere and made again.
+ * Runs one pass for one object: calls the controller's functions in order and carries out their
+ * results. It holds no domain logic. All state is in the caches, so a pass can be aborted at any
+ * point and repeated.
  *
- * Safe for many keys at once, never for the same key twice.
+ * Safe for many keys at once, but never for the same key twice.
  */
 export class Driver {
   readonly #options: StepsOptions;
   readonly #steps: Steps;
   readonly #ending: Ending;
-  /** uid by key, to forget what was remembered when the object is gone. */
+  /** The uid of each key, used to drop remembered state when the object is deleted. */
   readonly #uids = new Map<string, string>();
 
   constructor(options: StepsOptions) {
@@ -48,7 +48,7 @@ export class Driver {
     }
   }
 
-  /** A term begins with these: forgets what has gone since the last one, untold to any pass. */
+  /** At the start of a leadership term, forgets objects that were deleted since the last term. */
   retain(keys: ReadonlySet<string>): void {
     for (const text of [...this.#uids.keys()]) {
       if (!keys.has(text)) this.#forget(parseKey(text));
@@ -65,7 +65,7 @@ export class Driver {
     this.#remember(key, live);
     annotateSpan("oaas.correlation_id", correlationOf(live).correlationId);
     const deleting = live.metadata.deletionTimestamp !== undefined;
-    // Its children go with it (garbage collection), and what we must undo is marked by a finalizer.
+    // Without our finalizer there is nothing to undo: the garbage collector deletes the children.
     if (deleting && !hasFinalizer(live, this.#steps.finalizer.name)) return { kind: "done" };
     const observed = await this.#steps.spec.observe(key, reader, this.#steps.spec.port);
     if (observed === undefined) return { kind: "gone" };
@@ -78,7 +78,7 @@ export class Driver {
       live,
       observed,
       plan,
-      // Few passes have anything to log, and a logger of one's own costs more than most of them do.
+      // Create the logger lazily: few passes log, and a child logger costs more than most passes.
       get log() {
         return (log ??= logger.child({ object: keyText(key), ...correlationOf(live) }));
       },
@@ -130,7 +130,7 @@ export class Driver {
     await this.#steps.call(this.#steps.spec.urgentCalls?.(pass.observed) ?? [], signal);
   }
 
-  /** True if what the pass has written makes another one do more than this one did. */
+  /** True if, after this pass's writes, another pass would render or call something different. */
   #follows(
     pass: Pass,
     done: { readonly rendered: Rendered; readonly calls: readonly unknown[] },
@@ -140,7 +140,7 @@ export class Driver {
     return !isDeepStrictEqual({ rendered, calls }, done);
   }
 
-  /** Children that changed without an edit, counted against the limits; how long to wait now. */
+  /** Counts child writes that no edit caused against the limits. Returns how long to wait. */
   #unasked(pass: Pass, changeSet: ChangeSet): number {
     if (isEdited(pass.live)) return 0;
     const waitMs = this.#options.limits.changedChildren(keyText(pass.key), changeSet);
@@ -148,7 +148,7 @@ export class Driver {
     return waitMs;
   }
 
-  /** The calls outside Kubernetes, once every child is in place. */
+  /** Makes the calls outside Kubernetes once every child is in place, and returns the outcome. */
   async #act(
     pass: Pass,
     result: ApplyResult,
@@ -190,7 +190,7 @@ export class Driver {
     return { outcome: { kind: "applied", changeSet: result.changeSet } };
   }
 
-  /** What shall exist, once the object is marked as one that has to be undone, if it has to be. */
+  /** Renders the children. If the object needs the finalizer, adds it and renders again. */
   async #renderHeld(pass: Pass, signal: AbortSignal): Promise<Rendered> {
     const rendered = this.#steps.render(pass);
     if (hasFinalizer(pass.live, this.#steps.finalizer.name) || !this.#isHeld(pass, rendered)) {
@@ -206,7 +206,7 @@ export class Driver {
     return this.#steps.render(pass);
   }
 
-  /** Takes the finalizer off an object that nothing has to be undone for any more. */
+  /** Removes the finalizer from an object that no longer needs any cleanup. */
   async #letGo(pass: Pass, rendered: Rendered, signal: AbortSignal): Promise<void> {
     const { name } = this.#steps.finalizer;
     if (!hasFinalizer(pass.live, name) || this.#isHeld(pass, rendered)) return;
@@ -230,7 +230,7 @@ export class Driver {
       return { kind: "failed", ...retryOf(failure) };
     }
     if (outcome.kind === "refused") return { kind: "refused", retryAfterMs: REFUSED_RETRY_MS };
-    // Waits for a child to go, of which an event tells; looks again in case there is none.
+    // The pass is waiting for a child. An event should wake it, but requeue in case none comes.
     if (outcome.kind === "failed") return { kind: "done", requeueAfterMs: REFUSED_RETRY_MS };
     const wishMs = this.#steps.spec.requeueAfterMs?.(pass.observed, pass.plan, this.#steps.now());
     return { kind: "done", ...(wishMs === undefined ? {} : { requeueAfterMs: wishMs }) };

@@ -9,18 +9,19 @@ import type { Finalization, Outcome } from "./types.ts";
 
 const FINALIZING_REQUEUE_MS = 10_000;
 
-/** What is in the way of the end. */
+/** The reason why an object's finalizer cannot be removed yet. */
 interface Obstacle {
   readonly reason: string;
   readonly message: string;
 }
 
-/** Verdict for objects whose controller has nothing to undo itself. */
+/** The finalization result for controllers that declare no finalizer of their own. */
 const DONE: Finalization<unknown> = { kind: "done" };
 
 /**
- * The end of an object that bears our finalizer: children that the garbage collector does not
- * delete, calls that undo what is outside Kubernetes, and at last the finalizer itself.
+ * Finalizes a deleted object that carries our finalizer. Deletes the children that the garbage
+ * collector cannot reach, makes the calls that clean up outside Kubernetes, and finally removes the
+ * finalizer.
  */
 export class Ending {
   readonly #options: StepsOptions;
@@ -32,8 +33,8 @@ export class Ending {
   }
 
   /**
-   * One pass of an object that is being deleted and bears our finalizer: undoes what has to be
-   * undone and, once it is, lets the object go.
+   * Runs one pass for an object that is being deleted and carries our finalizer. Cleans up, and
+   * removes the finalizer once the cleanup is complete.
    */
   async pass(pass: Pass, signal: AbortSignal): Promise<PassResult> {
     const { name, escapeAnnotation, timeoutMs } = this.#steps.finalizer;
@@ -88,7 +89,7 @@ export class Ending {
       : { reason: REASONS.Deleting, message: `${left} children are still being deleted` };
   }
 
-  /** A child whose creation was never answered may exist, and would leak. */
+  /** Waits for a child whose create was never answered, because it may exist and would leak. */
   async #unseen(pass: Pass, signal: AbortSignal): Promise<Obstacle | undefined> {
     if (isOrphaning(pass.live)) return undefined;
     const child = await this.#options.applier.unseen(this.#steps.parent(pass), signal);
@@ -96,7 +97,7 @@ export class Ending {
     return { reason: REASONS.Deleting, message: `${child} exists and was not seen yet` };
   }
 
-  /** The user lets the object go undone; what can be deleted of its children still is. */
+  /** Handles the escape annotation: skips the cleanup, but still deletes the children it can. */
   async #abandon(pass: Pass, signal: AbortSignal): Promise<void> {
     const { applier, teller } = this.#options;
     const { name } = this.#steps.finalizer;
@@ -118,7 +119,7 @@ export class Ending {
     teller.abandoned(pass.live, note);
   }
 
-  /** Children and calls of a finalization; says what is still in the way. */
+  /** Applies the children and makes the calls of a finalization. Returns any remaining obstacle. */
   async #undo(
     pass: Pass,
     verdict: Finalization<unknown>,
@@ -165,7 +166,7 @@ export class Ending {
     }
   }
 
-  /** Children that are neither kept nor still wanted. */
+  /** Counts the children that are neither kept nor still wanted. */
   #leftOver(pass: Pass, wanted: number): number {
     const keep = `${this.#steps.kind.group}/prune`;
     const inventory = this.#options.applier
@@ -185,13 +186,13 @@ export class Ending {
       ownWrites.wrote(informers, this.#steps.kind, left, pass.key);
       return { kind: "done" };
     }
-    // Without a finalizer the server has removed it in the same step. No other news of it comes.
+    // With its last finalizer removed, the server deleted the object in the same request.
     ownWrites.deleted(informers, this.#steps.kind, { key: pass.key, uid }, pass.key);
     return { kind: "gone" };
   }
 }
 
-/** `kubectl delete --cascade=orphan`. */
+/** True if the object was deleted with `kubectl delete --cascade=orphan`. */
 function isOrphaning(live: Live): boolean {
   return live.metadata.finalizers?.includes("orphan") ?? false;
 }

@@ -5,19 +5,20 @@ import type { StoreChange } from "../cache/store.ts";
 import type { LiveObject, ObjectKey } from "../kinds/kind.ts";
 import { keyText } from "../kinds/kind.ts";
 
-/** The part of {@link Informers} that writes are told to. */
+/** The methods of {@link Informers} that record writes in the caches. */
 export type WriteCache = Pick<Informers, "wrote" | "deleted" | "doubt">;
 
-/** Identity of one state of one object, or of its end. */
+/** Identifies one version of an object, or its deletion. */
 export function stateId(object: LiveObject, gone: boolean): string {
   const { uid, resourceVersion } = object.metadata;
   return gone ? `${uid} gone` : `${uid} ${resourceVersion}`;
 }
 
 /**
- * What a pass has written itself. A pass knows what it wrote and looks at the result before it
- * ends, so the news of it must not cost another pass: neither when the answer is put into the
- * caches, nor when the watch is faster than the answer. Other affected objects are queued.
+ * Tracks the writes of each running pass, so that they do not trigger another pass of the same
+ * object. A pass already observes its own writes before it ends. This covers both the response that
+ * is put into the caches and a watch event that arrives before the response. Other affected objects
+ * are still queued.
  *
  * One per controller.
  */
@@ -29,19 +30,19 @@ export class OwnWrites {
     this.#controller = controller;
   }
 
-  /** A pass of this key begins. */
+  /** Starts tracking the writes of a pass for this key. */
   begin(key: string): void {
     this.#running.set(key, new Set());
   }
 
-  /** It is over; the states that it has written. */
+  /** Stops tracking the pass, and returns the ids of the states that it wrote. */
   end(key: string): ReadonlySet<string> {
     const written = this.#running.get(key) ?? new Set();
     this.#running.delete(key);
     return written;
   }
 
-  /** The answer to a write that the pass of `by` has made. */
+  /** Records the response to a write by the pass of `by`, and puts it into the caches. */
   wrote(caches: WriteCache, kind: KindId, object: LiveObject, by: ObjectKey): void {
     this.#running.get(keyText(by))?.add(stateId(object, false));
     caches.wrote(kind, object, this.#writer(keyText(by)));

@@ -1,7 +1,7 @@
-// A pass gets a time limit. The limit asks by its signal, which every call to the API server
-// honours. Code that does not listen cannot be stopped, but it must not hold up the other objects:
-// after a grace its worker is given back. Its key stays taken until it really ends, so that an
-// object never has two passes, and an aborted signal lets none of its writes through.
+// Enforces the timeout of a pass by aborting its signal, which every call to the API server
+// honours. Code that ignores the signal cannot be stopped, but must not block other objects, so its
+// worker is released after a grace period. Its key stays taken until it really ends, so that an
+// object never has two passes at once. The aborted signal blocks all of its writes.
 
 import type { Timers } from "../base/timers.ts";
 
@@ -9,15 +9,17 @@ import type { Timers } from "../base/timers.ts";
 export interface PassLimit {
   readonly timers: Timers;
   readonly timeoutMs: number;
-  /** From the signal to being given up. */
+  /** The time between aborting the signal and reporting the pass as stuck. */
   readonly graceMs: number;
-  /** Ends the pass whatever its time. */
+  /** Aborts the pass before its timeout. */
   readonly abort: AbortSignal;
-  /** Called once if the time is over. */
+  /** Called once if the pass times out. */
   readonly onTimeout: () => void;
 }
 
-/** `ended`: `work` has settled. `stuck`: it goes on, deaf to its signal. Never rejects. */
+/**
+ * Resolves with `ended` when `work` settles, or `stuck` if it ignores its signal. Never rejects.
+ */
 export function runPass(
   work: (signal: AbortSignal) => Promise<void>,
   limit: PassLimit,

@@ -5,18 +5,18 @@
 import type { AnyController, ChildKind, PermissionRule } from "./types.ts";
 
 const READ = ["list", "watch"] as const;
-/** `get` sorts out an object that no cache shows; `create` is asked for by server-side apply. */
+/** `get` checks an object that no cache shows; server-side apply needs `create` for a new one. */
 const WRITE = ["create", "delete", "get", "list", "patch", "watch"] as const;
 
 /**
- * Rights that every operator needs for Events: where it watches, and in the namespace `default` for
- * those about cluster-scoped objects.
+ * The rights that every operator needs to record Events: in the namespaces that it watches, and in
+ * `default` for Events about cluster-scoped objects.
  */
 export const EVENT_PERMISSIONS: readonly PermissionRule[] = [
   { apiGroups: ["events.k8s.io"], resources: ["events"], verbs: ["create", "patch"] },
 ];
 
-/** Rights of {@link runOperator}: the cluster goes by the uid of a namespace that all have. */
+/** The rights of {@link runOperator}, which identifies a cluster by the uid of `kube-system`. */
 export const CLUSTER_UID_PERMISSIONS: readonly PermissionRule[] = [
   {
     apiGroups: [""],
@@ -41,8 +41,8 @@ export function leasePermissions(leaseName: string, namespace: string): readonly
 }
 
 /**
- * What the framework does for this controller: one rule per kind, and nothing for what it does not
- * declare (no finalizer, no children, no former field managers).
+ * The rights that the framework needs for this controller: one rule per kind, and none for features
+ * that the controller does not declare (finalizer, children, former field managers).
  */
 export function requiredPermissions(controller: AnyController): readonly PermissionRule[] {
   const { kind, spec, children } = controller;
@@ -58,16 +58,17 @@ export function requiredPermissions(controller: AnyController): readonly Permiss
   return [
     { apiGroups: group, resources: [kind.plural], verbs: own, scope },
     { apiGroups: group, resources: [`${kind.plural}/status`], verbs: ["patch"], scope },
-    // blockOwnerDeletion, where the admission plugin OwnerReferencesPermissionEnforcement is on.
+    // blockOwnerDeletion needs this under the admission plugin
+    // OwnerReferencesPermissionEnforcement.
     ...(children.length === 0 ? [] : [owner]),
     ...children.map((child) => rule(child, WRITE)),
     ...(spec.watches ?? []).map((watched) => rule(watched, READ)),
   ];
 }
 
-/** True if more of the controller's own objects is written than their status. */
+/** True if the framework writes more than the status of the controller's own objects. */
 function changesOwn({ kind, spec, children }: AnyController): boolean {
-  // The garbage collector does not reach these children: the framework holds the parent for them.
+  // The garbage collector cannot reach these children, so their parent gets a finalizer.
   const isRemote = (child: ChildKind): boolean =>
     child.clusters === "Any" ||
     (kind.namespaced && (!child.kind.namespaced || child.namespaces !== undefined));

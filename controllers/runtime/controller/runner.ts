@@ -35,16 +35,16 @@ import type { PassResult } from "./steps.ts";
 import { Teller } from "./tell.ts";
 import type { AnyController, Matters, WatchedKind } from "./types.ts";
 
-/** What all controllers of a manager share. */
+/** A controller, and the services that all controllers of a manager share. */
 export interface RunnerOptions {
   readonly controller: AnyController;
   readonly client: Client;
   readonly informers: Informers;
-  /** The manager's own cluster, to which `client` and `informers` belong, and those beside it. */
+  /** The manager's own cluster, to which `client` and `informers` belong, and the remote ones. */
   readonly clusters: Clusters;
   /** False for objects of other shards. */
   readonly serves: (object: Live) => boolean;
-  /** True: a status that breaks the API conventions ends the term with an error. */
+  /** If true, a status that violates the API conventions ends the term with an error. */
   readonly checks: boolean;
   readonly events: EventRecorder;
   readonly world: World;
@@ -56,19 +56,19 @@ export interface RunnerOptions {
 
 const CONCURRENCY = 4;
 const PASS_TIMEOUT_MS = 60_000;
-/** From the signal that a pass should end to giving its worker back. */
+/** The time between aborting a pass and releasing its worker. */
 const PASS_GRACE_MS = 5_000;
-/** With this many deaf passes something is wrong with all of them: no more workers are given. */
+/** With this many stuck passes, the workers of further stuck passes are no longer released. */
 const STUCK_MAX = 16;
 
 /**
- * Runs one controller: turns changes of caches into keys, and keys into passes. A term is the time
- * in which passes run: from leading to leading no more. Between terms the caches stay warm and
- * changes are ignored, because every term begins with all keys.
+ * Runs one controller: turns cache changes into keys, and keys into passes. Passes run only during
+ * a term, which lasts from gaining leadership to losing it. Between terms the caches stay warm and
+ * changes are ignored, because every term begins by queueing all keys.
  */
 export class ControllerRunner {
   readonly name: string;
-  /** What it reconciles. */
+  /** The kind that the controller reconciles. */
   readonly kind: KindId;
   readonly leaderOnly: boolean;
   readonly #options: RunnerOptions;
@@ -80,10 +80,10 @@ export class ControllerRunner {
   readonly #wakeReader: CacheReader;
   readonly #ownWrites: OwnWrites;
   readonly #limits: WriteLimits;
-  /** Keys of passes that go on although their time, or even their term, is over. */
+  /** The keys of passes that are still running after their timeout, or even after their term. */
   readonly #stuck = new Set<string>();
   #queue: WorkQueue | undefined;
-  /** What ends the term with an error; see {@link RunnerOptions.checks}. */
+  /** The error that ends the term; see {@link RunnerOptions.checks}. */
   #fault: Error | undefined;
 
   constructor(options: RunnerOptions) {
@@ -147,7 +147,7 @@ export class ControllerRunner {
     metrics.activeWorkers.set({ controller: controller.name }, 0);
   }
 
-  /** True if nothing waits, runs or is due later; between terms always. */
+  /** True if no key is queued, running or scheduled. Always true between terms. */
   get isQuiet(): boolean {
     return this.#queue?.isQuiet ?? true;
   }
@@ -157,7 +157,7 @@ export class ControllerRunner {
     await Promise.all([...this.#view.values()].flat().map((informer) => informer.whenSynced()));
   }
 
-  /** Has the object reconciled soon; between terms without effect. */
+  /** Queues the object for a reconcile. Has no effect between terms. */
   wake(key: ObjectKey): void {
     const object = this.#primary.store.get(key);
     if (object !== undefined && this.#options.serves(object)) {
@@ -165,14 +165,14 @@ export class ControllerRunner {
     }
   }
 
-  /** Fills the gauges about what waits and what runs. */
+  /** Updates the work queue's gauges. */
   measure(): void {
     this.#queue?.measure();
   }
 
   /**
-   * One term. Takes no more keys once `stop` aborts and returns when the passes under way have
-   * ended; they are told to end by `abort`.
+   * Runs one term. Takes no more keys once `stop` aborts, and returns when the running passes have
+   * ended. `abort` aborts those passes.
    */
   async term(stop: AbortSignal, abort: AbortSignal): Promise<void> {
     assert(this.#queue === undefined, "one term at a time");
@@ -259,7 +259,7 @@ export class ControllerRunner {
       informer.store.addIndex(ownerIndex(group), ownerIndexValues(group));
       for (const declared of controller.spec.indexes ?? []) {
         if (kindId(declared.kind) !== kindId(informer.kind)) continue;
-        // Typed by the kind, which has just been compared.
+        // The cast is safe because the index and the informer have the same kind.
         informer.store.addIndex(declared.name, declared.values as (object: Live) => string[]);
       }
     }
@@ -272,12 +272,12 @@ export class ControllerRunner {
     const { matters } = this.#options.controller.spec;
     const { object, previous } = change;
     if (previous !== undefined && serves(previous) && !serves(object)) {
-      // Another shard's from now on: this one has a last pass, which forgets it.
+      // The object moved to another shard. Queue one last pass, which drops its state.
       this.#queue?.add(keyText(keyOf(object)), priority);
       return;
     }
     if (priority !== "edit" && isEditUntold(change)) {
-      // Though it comes with the state that a pass has written: the pass did not know of it.
+      // Queue the edit even if it arrived with a pass's own write: that pass did not see it.
       this.#queue?.add(keyText(keyOf(object)), "edit");
       return;
     }
@@ -296,7 +296,7 @@ export class ControllerRunner {
           this.#wakeBy(change, keyOf(parent), "change");
         }
       }
-      // The text outlives the uid: a new parent waits for what its predecessor left.
+      // Also wake by the owner's name: a recreated parent waits for its predecessor's children.
       const owner = state?.metadata.annotations?.[names.owner];
       if (owner?.startsWith(`${kind}/`) !== true) continue;
       const key = parseKey(owner.slice(kind.length + 1));
@@ -318,11 +318,11 @@ export class ControllerRunner {
     }
   }
 
-  /** News wakes an object unless its own pass has made them. */
+  /** Queues an object for a change, unless the object's own pass made that change. */
   #wakeBy(change: StoreChange, key: ObjectKey, priority: Priority): void {
     const text = keyText(key);
     if (this.#queue === undefined || this.#ownWrites.made(change, text)) return;
-    // What is not there any more is the changed object itself: others wake only what is there.
+    // A key that is not cached is that of the deleted object itself, so use its last state.
     if (!this.#options.serves(this.#primary.store.get(key) ?? change.object)) return;
     this.#queue.add(text, priority, stateId(change.object, change.gone));
   }
@@ -331,7 +331,7 @@ export class ControllerRunner {
     const { wakes } = watched;
     if (wakes === undefined || this.#queue === undefined) return;
     if (!isWorth(change, watched.matters)) return;
-    // Typed by the kind of the informer.
+    // The cast is safe because the informer delivers only objects of the watched kind.
     const call = wakes as unknown as (object: Live, reader: CacheReader) => readonly ObjectKey[];
     for (const state of new Set([change.object, change.previous])) {
       if (state === undefined) continue;
@@ -345,7 +345,7 @@ export class ControllerRunner {
     const { world, slices, metrics, controller } = this.#options;
     const labels = { controller: this.name };
     for (;;) {
-      // Before a key is taken: what is more urgent may have come by then.
+      // Yield before taking a key, since a more urgent one may arrive during the pause.
       const pause = slices.pause();
       if (pause !== undefined) await pause;
       const key = await queue.take();
@@ -370,7 +370,7 @@ export class ControllerRunner {
     }
   }
 
-  /** One pass and what follows from it for the queue. Never rejects. */
+  /** Runs one pass and requeues its key as the result requires. Never rejects. */
   async #pass(
     queue: WorkQueue,
     key: string,
@@ -395,7 +395,7 @@ export class ControllerRunner {
       if (this.#stuck.delete(key)) {
         metrics.stuck.set(labels, this.#stuck.size);
         this.#log.info("pass has ended after all", { object: key });
-        // A later term holds the key for this pass.
+        // A later term has reserved the key for this stuck pass, so release it there too.
         if (this.#queue !== queue) this.#queue?.done(key);
       }
     }
@@ -473,16 +473,16 @@ export class ControllerRunner {
   }
 }
 
-/** What comes or goes always is. */
+/** True if a change should trigger a pass. Creations and deletions always do. */
 function isWorth(change: StoreChange, matters: Matters<never> | undefined): boolean {
   if (matters === undefined || change.gone || change.previous === undefined) return true;
-  // Typed by the kind of the informer that tells the change.
+  // The cast is safe because the informer delivers only objects of the predicate's kind.
   return (matters as unknown as Matters)(change.object, change.previous);
 }
 
 /**
- * Another spec of the same generation: a server that went back in time has given the generation out
- * again, and no other event will tell of the edit.
+ * True if the spec changed but the generation did not. A restored server has then reused the
+ * generation, and no other event will report the edit.
  */
 function isEditUntold({ object, previous }: StoreChange): boolean {
   const { generation } = object.metadata;
@@ -494,7 +494,7 @@ function specOf(object: object | undefined): unknown {
   return (object as { readonly spec?: unknown } | undefined)?.spec;
 }
 
-/** A user's change goes first; what a list brings goes last. */
+/** A user's edit has the highest priority, and changes from a list have the lowest. */
 function priorityOf(change: StoreChange): Priority {
   if (change.cause === "Initial" || change.cause === "Relist") return "background";
   const before = change.previous?.metadata;

@@ -21,12 +21,12 @@ import type { WriteLimits } from "./write-limits.ts";
 import type { Teller } from "./tell.ts";
 import type { AnyController, ChangeSet, Outcome, Rendered } from "./types.ts";
 
-/** What a pass needs. */
+/** The dependencies of a pass. */
 export interface StepsOptions {
   readonly controller: AnyController;
   readonly client: Client;
   readonly informers: Informers;
-  /** What a pass reads; its port calls end with this signal. */
+  /** Creates the reader of a pass. `signal` also aborts the pass's port calls. */
   readonly reader: (signal: AbortSignal) => CacheReader;
   readonly applier: Applier;
   readonly statusWriter: StatusWriter;
@@ -46,7 +46,7 @@ export interface PassResult {
   /** `refused` waits for an edit, or for `retryAfterMs` where that is given. */
   readonly kind: "done" | "gone" | "refused" | "failed";
   readonly requeueAfterMs?: number;
-  /** What the queue waits at least. */
+  /** The minimum time that the queue waits before a retry. */
   readonly retryAfterMs?: number;
 }
 
@@ -60,26 +60,28 @@ export interface Pass {
   plan: unknown;
 }
 
-/** The finalizer that an object of this controller bears while it must not go without us. */
+/** The finalizer that an object carries while the controller must clean up before its deletion. */
 export type HeldFinalizer = Pick<
   NonNullable<AnyController["spec"]["finalizer"]>,
   "name" | "escapeAnnotation" | "timeoutMs"
 >;
 
 const UNSUPPORTED_MAX = 8;
-/** Until the whole status is tried again with a kind whose schema is too old for it. */
+/** The delay before the full status is retried when the CRD is too old for it. */
 const OLD_SCHEMA_RETRY_MS = 60_000;
-/** For children that only we can delete. */
+/** The timeout of the framework's finalizer for children beyond the garbage collector's reach. */
 const CLEANUP_MS = 600_000;
 
 /**
- * The single steps of a pass, each of which both the upkeep of an object and its end take: render,
- * call, observe again, write the status, tell. No order is fixed here.
+ * The steps that both reconciling and finalizing use: render, call, observe again, write the status
+ * and record Events. The caller decides their order.
  */
 export class Steps {
   readonly kind: Kind;
   readonly spec: AnyController["spec"];
-  /** The controller's own, or one for children that the garbage collector cannot reach. */
+  /**
+   * The controller's finalizer, or the framework's for children that the collector cannot reach.
+   */
   readonly finalizer: HeldFinalizer;
   readonly #options: StepsOptions;
 
@@ -102,7 +104,9 @@ export class Steps {
     await this.spec.act(calls, this.spec.port, signal);
   }
 
-  /** The object itself was written. The answer may hold an edit of which no other news comes. */
+  /**
+   * Records a write to the object itself and observes again, as the response may hold a new edit.
+   */
   async rewritten(pass: Pass, answer: Live): Promise<void> {
     const { ownWrites, informers } = this.#options;
     ownWrites.wrote(informers, this.kind, answer, pass.key);
@@ -110,7 +114,7 @@ export class Steps {
     await this.observeAgain(pass);
   }
 
-  /** The status shall tell what is there after our own writes, which the caches already show. */
+  /** Observes and plans again, so that the status reflects the pass's own writes. */
   async observeAgain(pass: Pass): Promise<void> {
     const observed = await this.spec.observe(pass.key, pass.reader, this.spec.port);
     if (observed === undefined) return;
@@ -118,7 +122,9 @@ export class Steps {
     pass.plan = this.spec.plan(observed, this.now(), this.spec.defaults);
   }
 
-  /** How long a status that was put off has to wait; 0 if it is as it should be. */
+  /**
+   * Writes the status. Returns the delay until a deferred write is retried, or 0 if none is due.
+   */
   async writeStatus(pass: Pass, outcome: Outcome, signal: AbortSignal): Promise<number> {
     const now = this.now();
     const draft = this.spec.computeStatus(pass.observed, pass.plan, outcome, now);
@@ -178,7 +184,7 @@ export class Steps {
   }
 }
 
-/** What shall exist, or why nothing is touched; first of all, what is set and not served. */
+/** Renders the children, or the reason to touch none. Unsupported fields are refused first. */
 export function renderChildren(
   spec: AnyController["spec"],
   given: Pick<Pass, "live" | "observed" | "plan">,
@@ -222,7 +228,7 @@ export function finalizerOf({ kind, spec }: AnyController): HeldFinalizer {
   );
 }
 
-/** True if the object may not go without us. */
+/** True if the object needs the finalizer. */
 export function isHeld(
   spec: AnyController["spec"],
   parent: Parent,
@@ -240,20 +246,20 @@ function conditionsOf(live: Live): readonly Condition[] {
   return status?.conditions ?? [];
 }
 
-/** True if the status is not yet about what the user has last written. */
+/** True if the status does not yet reflect the object's latest generation. */
 export function isEdited(live: Live): boolean {
   const status = (live as { readonly status?: { readonly observedGeneration?: number } }).status;
   return status?.observedGeneration !== live.metadata.generation;
 }
 
-/** The result with its next look at the soonest of these times. */
+/** Returns the result with its requeue delay shortened to the smallest of `timesMs`. */
 export function sooner(result: PassResult, timesMs: readonly number[]): PassResult {
   if (timesMs.length === 0) return result;
   const soonestMs = Math.min(...timesMs, result.requeueAfterMs ?? Infinity);
   return { ...result, requeueAfterMs: soonestMs };
 }
 
-/** What the failure itself asks to wait. */
+/** The retry delay that the error itself requests, if any. */
 export function retryOf(failure: unknown): { readonly retryAfterMs?: number } {
   const retry = (
     failure as { readonly retry?: { readonly kind: string; readonly delayMs?: number } }

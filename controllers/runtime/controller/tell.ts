@@ -8,9 +8,8 @@ import type { EventInput, EventRecorder } from "../lifecycle/events.ts";
 import type { ChangeSet, StatusDraft } from "./types.ts";
 
 /**
- * What a pass has to tell besides the status: Events about changed conditions, undone changes and
- * pruned children, about what the controller itself wants told, and about passes that failed before
- * a status could be computed.
+ * Records the Events of a pass: changed conditions, reverted and pruned children, Events that the
+ * controller drafts, and passes that failed before a status could be computed.
  */
 export class Teller {
   readonly #events: EventRecorder;
@@ -19,7 +18,7 @@ export class Teller {
     this.#events = events;
   }
 
-  /** What was done to children that a user may wonder about. */
+  /** Records an Event for each child that was reverted or pruned. */
   changes(regarding: Live, changeSet: ChangeSet): void {
     for (const { action, kind, name, paths } of changeSet.changes) {
       if (action === "Reverted") {
@@ -41,7 +40,7 @@ export class Teller {
     }
   }
 
-  /** A change of Ready or Stalled is worth an Event; anything else is in the status. */
+  /** Records an Event when Ready or Stalled changes. Other changes appear only in the status. */
   conditions(regarding: Live, previous: readonly Condition[], current: readonly Condition[]): void {
     const before = new Map(previous.map((condition) => [condition.type, condition]));
     const stalled = current.find((condition) => condition.type === types.STALLED);
@@ -51,8 +50,8 @@ export class Teller {
     if (old?.status === told.status && old.reason === told.reason) return;
     const well = told.type === types.READY && told.status === "True";
     const working = stalled === undefined && current.some(({ type }) => type === types.RECONCILING);
-    // What was well and is not any more is worth a warning, even if it is being worked on.
-    // A deletion is not, because a user asked for it.
+    // Warn when a ready object stops being ready, even if it is being reconciled. A deletion is no
+    // warning, because a user asked for it.
     const lost =
       told.type === types.READY && old?.status === "True" && told.reason !== REASONS.Deleting;
     const type = well || (working && !lost) ? "Normal" : "Warning";
@@ -60,14 +59,16 @@ export class Teller {
     this.#record(regarding, { type, reason, action: "Reconcile", note });
   }
 
-  /** What the controller wants told. */
+  /** Records the Events that the controller drafted with its status. */
   draft(regarding: Live, draft: StatusDraft): void {
     for (const { type, reason, action, message: note } of draft.events ?? []) {
       this.#record(regarding, { type, reason, action: action ?? "Reconcile", note });
     }
   }
 
-  /** Status cannot be computed without an observation, so an Event must tell. */
+  /**
+   * Records a failed pass as an Event, because no status can be computed without an observation.
+   */
   failure(regarding: Live | undefined, cause: unknown, signal: AbortSignal): void {
     const passing = cause instanceof ApiError && cause.status === 409;
     if (passing || cause instanceof NotLeaderError || signal.aborted) return;
@@ -80,12 +81,12 @@ export class Teller {
     });
   }
 
-  /** A finalizer let go although its work is not done. */
+  /** Records that the escape annotation removed a finalizer before its cleanup was complete. */
   abandoned(regarding: Live, note: string): void {
     this.#record(regarding, { type: "Warning", reason: "Abandoned", action: "Finalize", note });
   }
 
-  /** The object is gone. */
+  /** Drops the Event state of a deleted object. */
   forget(uid: string): void {
     this.#events.forget(uid);
   }

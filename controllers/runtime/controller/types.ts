@@ -1,34 +1,36 @@
-// What a controller declares. A controller is data and six small functions; it never sees an
-// event, a client, a resourceVersion or a condition's time. The driver (`reconcile.ts` in this
-// folder) calls the functions in order and holds the whole retry policy.
+// The types with which a controller is declared. A controller is data and six small functions; it
+// never sees an event, a client, a resourceVersion or a condition's time. The driver (`driver.ts`)
+// calls the functions in the order below, and the runner (`runner.ts`) schedules retries.
 //
-//   observe -> plan -> render -> [applySet] -> act -> observe again if something was written
-//           -> computeStatus -> [status writer]
+// observe -> plan -> render -> [applySet] -> act -> observe again if something was written
+// -> computeStatus -> [status writer]
 //
-// Types are structural on purpose: pure files (`render.ts`, `plan.ts`, `status.ts`,
-// `permissions.ts`, `fields.ts`) cannot import this folder and need not.
+// The types are structural on purpose: pure files (`render.ts`, `plan.ts`, `status.ts`,
+// `permissions.ts`, `fields.ts`) may not import this folder, and do not need to.
 
 import type { ConditionDraft, FieldProblem } from "#api/meta/index.ts";
 
 import type { FieldTable } from "../fields/unsupported.ts";
 import type { Kind, KubeObject, Live, LiveObject, ObjectKey } from "../kinds/kind.ts";
 
-/** Cache lookups, never a call; an object is at least as new as our own last write of it. */
+/** Reads from the caches, never from the server. An object is at least as new as our last write. */
 export interface Reader {
-  /** The object, or undefined. Kinds must be declared by the controller; others are a bug. */
+  /**
+   * Returns the object, or undefined. Reading a kind that the controller did not declare is a bug.
+   */
   get<T extends object>(kind: Kind<T>, key: ObjectKey): Live<T> | undefined;
   /** Objects of a kind, sorted by namespace and name. */
   list<T extends object>(kind: Kind<T>, filter?: ListFilter): readonly Live<T>[];
-  /** Objects of a kind that carry this inventory label, from any creator, sorted likewise. */
+  /** The objects of a kind whose inventory label has this uid, sorted by namespace and name. */
   owned<T extends object>(kind: Kind<T>, ownerUid: string): readonly Live<T>[];
   /** The sums of a tally by key. The first call reads all objects; later calls read none. */
   sums<T extends object>(tally: Tally<T>): ReadonlyMap<string, number>;
   /** False while an optional kind has no CRD. A change wakes all objects of the controller. */
   isInstalled(kind: Kind): boolean;
   /**
-   * What is cached of a cluster beside the manager's own: the child kinds that are declared with
-   * `clusters: "Any"`. Undefined if no such cluster was added. While it is not `reachable`, the
-   * caches show what was last seen there, or nothing yet.
+   * The caches of a remote cluster, which hold the child kinds declared with `clusters: "Any"`.
+   * Undefined if no such cluster was added. While the cluster is not `reachable`, the caches show
+   * its last known state, or nothing.
    */
   cluster(name: string): RemoteView | undefined;
   /** Aborted at the reconcile timeout and when the manager stops; hand it to every port call. */
@@ -41,17 +43,17 @@ export interface RemoteView {
   readonly reachable: boolean;
 }
 
-/** Which objects {@link Reader.list} returns; all parts must hold. */
+/** Filters the objects that {@link Reader.list} returns. All given criteria must match. */
 export interface ListFilter {
   /** Only this namespace. */
   readonly namespace?: string;
-  /** Labels that must all be there with these values. */
+  /** Labels that an object must have, with exactly these values. */
   readonly labels?: Readonly<Record<string, string>>;
   /** A declared index and the value to look up. */
   readonly index?: { readonly name: string; readonly value: string };
 }
 
-/** Names values under which an object is found again by {@link ListFilter.index}. Pure. */
+/** Computes the values under which {@link ListFilter.index} finds an object. Pure. */
 export interface Index<T extends object = object> {
   readonly kind: Kind<T>;
   /** Unique per kind. Declaring the same index twice is allowed if both mean the same. */
@@ -77,11 +79,11 @@ export interface PermissionRule {
   readonly resources: readonly string[];
   readonly verbs: readonly string[];
   readonly resourceNames?: readonly string[];
-  /** Cluster: also needed in a ClusterRole when the operator is limited to namespaces. */
+  /** `Cluster` puts the rule in a ClusterRole even if the operator is limited to namespaces. */
   readonly scope?: "Namespace" | "Cluster";
-  /** Only in these namespaces, whatever the operator watches otherwise. */
+  /** Grants the rule only in these namespaces, regardless of those that the operator watches. */
   readonly namespaces?: readonly string[];
-  /** Why, where it does not follow from what is declared. */
+  /** The reason for the rule, if it does not follow from the controller's declaration. */
   readonly reason?: string;
 }
 
@@ -95,11 +97,13 @@ export type Child = KubeObject | PolicyChild;
 export interface PolicyChild {
   readonly object: KubeObject;
   /**
-   * `Reference` (default): ownerReference and inventory label; goes with the parent. `Label`:
-   * inventory label only; stays when the parent goes, unless the controller's finalizer says
-   * otherwise. Where an ownerReference cannot be (a child in another namespace or cluster, a
-   * cluster-scoped child of a namespaced parent) the default holds all the same: such children get
-   * the label only, the parent gets a finalizer, and the framework deletes them before it goes.
+   * `Reference` (default): the child gets an ownerReference and the inventory label, and is deleted
+   * with the parent. `Label`: the child gets only the label and outlives the parent, unless the
+   * controller's finalizer deletes it.
+   *
+   * An ownerReference is impossible for a child in another namespace or cluster, and for a
+   * cluster-scoped child of a namespaced parent. By default such a child gets only the label, the
+   * parent gets a finalizer, and the framework deletes the child before the parent.
    */
   readonly ownership?: "Reference" | "Label";
   /**
@@ -108,23 +112,23 @@ export interface PolicyChild {
    * later parent of the same name takes the child over.
    */
   readonly prune?: "Delete" | "Keep";
-  /** True: an existing object of this name without any owner of ours is taken over. */
+  /** If true, an existing object of this name that has no known owner is taken over. */
   readonly adopt?: boolean;
   /**
-   * resourceVersion of the live object from which a value was read back that others write, too
-   * (the replicas of an autoscaler). If it has changed since, nothing is written, and another pass
-   * looks again.
+   * The resourceVersion of the live object from which a shared value was copied, such as the
+   * replicas that an autoscaler sets. If the object has changed since, nothing is written and
+   * another pass follows.
    */
   readonly basedOn?: string;
   /**
-   * The cluster that it lives in, by the name under which it was added to the manager; its kind is
-   * declared with `clusters: "Any"`. The manager's own if not given.
+   * The child's cluster, by the name under which it was added to the manager. The child's kind must
+   * be declared with `clusters: "Any"`. Defaults to the manager's own cluster.
    */
   readonly cluster?: string;
   /**
-   * This parent gives the object away: it stays as it is, but belongs to that object of the same
-   * group from now on, which takes it over when it renders it. Rendered until that has happened;
-   * then it may be left out. Never creates anything.
+   * Hands the child over to another parent of the same API group, which takes it over when it
+   * renders it. Keep rendering the child until that has happened; afterwards it may be left out. A
+   * child that does not exist is not created.
    */
   readonly handOver?: {
     readonly kind: string;
@@ -133,7 +137,7 @@ export interface PolicyChild {
   };
 }
 
-/** The input cannot be served. Nothing is written or pruned; `Stalled` with this reason. */
+/** A refusal of invalid input. Nothing is written or pruned, and the object becomes `Stalled`. */
 export interface Refusal {
   readonly reason: string;
   readonly message: string;
@@ -150,11 +154,11 @@ export interface Refusal {
   };
 }
 
-/** What `render` answers: everything that shall exist, or why nothing is to be touched. */
+/** The result of `render`: all children that should exist, or the reason to touch none. */
 export type Rendered =
   | readonly Child[]
   | { readonly refused: Refusal }
-  /** Nothing is touched and this is no error: suspended, or waiting for a dependency. */
+  /** No child is touched, without an error: the object is suspended or awaits a dependency. */
   | { readonly held: { readonly reason: string; readonly message: string } };
 
 /** What happened to one child. */
@@ -164,15 +168,15 @@ export interface Change {
   readonly namespace: string;
   readonly name: string;
   /**
-   * `Reverted` is `Configured` where our own desired state had not changed: another client had
-   * touched a field of ours. `Kept` is a child that left the set but may not be deleted.
+   * `Reverted` is an update although the desired state had not changed, because another client had
+   * changed one of our fields. `Kept` is a child that is no longer rendered but may not be deleted.
    */
   readonly action: "Created" | "Configured" | "Reverted" | "Unchanged" | "Deleted" | "Kept";
-  /** Of `Created`: we had made it before, and another client has deleted it. */
+  /** For `Created`: true if the child existed before and another client deleted it. */
   readonly again?: boolean;
-  /** Not given for the manager's own cluster. */
+  /** The child's cluster; absent for the manager's own. */
   readonly cluster?: string;
-  /** Paths that differed, without values, at most 16. */
+  /** Up to 16 paths of fields that differed, without their values. */
   readonly paths?: readonly string[];
 }
 
@@ -200,21 +204,21 @@ export type Outcome =
       readonly message: string;
       readonly changeSet: ChangeSet;
     }
-  /** The object is being deleted and its finalizer is at work. */
+  /** The object is being deleted and its finalizer is still cleaning up. */
   | {
       readonly kind: "finalizing";
       readonly reason: string;
       readonly message: string;
-      /** True once the finalizer's time is over; the driver adds `Stalled=True`. */
+      /** True once the finalizer has timed out; the driver adds `Stalled=True`. */
       readonly overdue: boolean;
     };
 
-/** An Event that is worth telling besides the changes of conditions, which are told anyway. */
+/** An Event to record in addition to those for changed conditions, which are automatic. */
 export interface EventDraft {
   readonly type: "Normal" | "Warning";
-  /** CamelCase. */
+  /** The Event's reason, in CamelCase. */
   readonly reason: string;
-  /** UpperCamelCase verb of what was done, as events.k8s.io wants it; `Reconcile` if not given. */
+  /** The action as an UpperCamelCase verb, as events.k8s.io requires; `Reconcile` by default. */
   readonly action?: string;
   readonly message: string;
 }
@@ -231,26 +235,29 @@ export interface StatusDraft<Fields extends object = object> {
 }
 
 /**
- * Whether a change is worth a pass; for kinds that change more often than a controller has any use
- * for. Objects that come or go, and edits of the controller's own objects, always are. Pure.
+ * Decides whether an update should trigger a pass, for kinds that change more often than the
+ * controller needs to know. Creations, deletions and edits of the controller's own objects always
+ * trigger one. Pure.
  */
 export type Matters<T extends object = object> = (object: Live<T>, previous: Live<T>) => boolean;
 
 /** A kind that the controller renders. Only kinds listed here are pruned. */
 export interface ChildKind {
   readonly kind: Kind;
-  /** True for kinds of our own: children are dry-run before a changed apply. */
+  /** If true, a changed child is dry-run before it is applied. Set it for our own kinds. */
   readonly dryRun?: boolean;
-  /** True: only metadata is cached (Secrets). Matching then rests on what we applied. */
+  /**
+   * If true, only metadata is cached (for Secrets), and matching relies on a hash of the content.
+   */
   readonly metadataOnly?: boolean;
   /** Children of this kind are in these namespaces only, and watched only there. */
   readonly namespaces?: readonly string[];
   /**
-   * `Any`: children of this kind may also be in clusters beside the manager's own
-   * ({@link PolicyChild.cluster}), where they are watched likewise. `Own` if not given.
+   * `Any`: children of this kind may also live in remote clusters ({@link PolicyChild.cluster}),
+   * and are watched there too. Defaults to `Own`.
    */
   readonly clusters?: "Own" | "Any";
-  /** Every change does if not given; see {@link child}. */
+  /** Selects the updates that trigger a pass; all by default. See {@link child}. */
   readonly matters?: Matters<never>;
 }
 
@@ -260,29 +267,31 @@ export interface WatchedKind<T extends object = object> {
   /** Narrows the watch; also narrows what `Reader` sees of this kind. */
   readonly labelSelector?: string;
   readonly metadataOnly?: boolean;
-  /** Narrows the watch by what the server lets select (`metadata.name`, CRDs' selectableFields). */
+  /** Narrows the watch by fields that the server can select (`metadata.name`, selectableFields). */
   readonly fieldSelector?: string;
-  /** What is kept in memory; a pure function that leaves identity and labels as they are. */
+  /** Reduces an object before it is cached. Must be pure and keep identity and labels unchanged. */
   readonly transform?: (object: Live) => Live;
-  /** Watched in these namespaces only, whatever the manager watches otherwise. */
+  /** Watches only these namespaces, regardless of those that the manager watches. */
   readonly namespaces?: readonly string[];
   /** Keys of the controller's own kind to reconcile when this object changes or goes. */
   readonly wakes?: (object: Live<T>, reader: Reader) => readonly ObjectKey[];
-  /** Every change does if not given. */
+  /** Selects the updates that trigger a pass; all by default. */
   readonly matters?: Matters<T>;
 }
 
-/** Something outside Kubernetes that wakes objects: a stream, a file, a timer of the operator. */
+/** An event source outside Kubernetes that wakes objects, such as a stream, a file or a timer. */
 export interface Source {
-  /** Begins; returns how to end. Called once on the leader, after the caches are filled. */
+  /**
+   * Starts the source and returns its stop function. Called on the leader once caches are synced.
+   */
   start(wake: (key: ObjectKey) => void): () => void;
   /** Called when an object is gone, so that the source can release what it keeps for it. */
   forget?(key: ObjectKey): void;
 }
 
-/** What a finalizer has to say about an object that is being deleted. */
+/** The result of `finalize` for an object that is being deleted. */
 export type Finalization<Call> =
-  /** All is undone. With `children: []` every pruneable child is deleted first and awaited. */
+  /** The cleanup is complete. With `children: []`, all prunable children are deleted first. */
   | { readonly kind: "done"; readonly children?: readonly Child[] }
   | {
       readonly kind: "waiting";
@@ -290,29 +299,29 @@ export type Finalization<Call> =
       readonly message: string;
       /** Calls outside Kubernetes, idempotent. */
       readonly calls?: readonly Call[];
-      /** The children that shall exist meanwhile; left alone if not given. */
+      /** The children that should exist while waiting. If absent, children are left unchanged. */
       readonly children?: readonly Child[];
-      /** When to look again if nothing wakes the object; 10 s if not given. */
+      /** The delay until the next pass if no event wakes the object; 10 s by default. */
       readonly requeueAfterMs?: number;
     };
 
-/** Undoes what the garbage collector cannot reach. */
+/** Cleans up resources that the garbage collector cannot reach. */
 export interface Finalizer<Observed, Call, Defaults> {
   /** Qualified name, such as `example.io/volume`. */
   readonly name: string;
-  /** Whether this object needs it; re-judged on every pass, always true if not given. */
+  /** Whether an object needs the finalizer. Evaluated on every pass; true by default. */
   readonly needed?: (observed: Observed) => boolean;
   readonly finalize: (observed: Observed, now: Date, defaults: Defaults) => Finalization<Call>;
   /** After this long in deletion the object is `Stalled`, naming the annotation. */
   readonly timeoutMs: number;
-  /** Annotation that a user sets to `"true"` to let the object go undone. */
+  /** The annotation that a user sets to `"true"` to delete the object without the cleanup. */
   readonly escapeAnnotation: string;
 }
 
 /**
- * A controller. All functions but `observe`, `act` and `Source.start` are pure; none keeps state.
- * Type parameters: the kind's object, what is observed, what is planned, status without conditions,
- * one call outside Kubernetes, the port to there, the operator's settings.
+ * A controller. All functions except `observe`, `act` and `Source.start` are pure, and none keeps
+ * state. The type parameters are the kind's object, the observation, the plan, the status without
+ * conditions, one call outside Kubernetes, the port for such calls, and the operator's settings.
  */
 export interface Controller<
   T extends object,
@@ -335,16 +344,16 @@ export interface Controller<
    */
   readonly formerManagers?: readonly string[];
   readonly children: readonly ChildKind[];
-  /** Of changes of the controller's own objects that are no edits; every one if not given. */
+  /** Selects the updates of the controller's own objects, other than edits, that trigger a pass. */
   readonly matters?: Matters<T>;
   readonly watches?: readonly WatchedKind<never>[];
   readonly indexes?: readonly Index<never>[];
   readonly sources?: readonly Source[];
-  /** What ports do in Kubernetes. The rest follows from what is declared: `requiredPermissions`. */
+  /** The RBAC rules that the ports need. `requiredPermissions` derives the rest. */
   readonly permissions: readonly PermissionRule[];
   /** Fields of spec that are served. Anything else that is set is refused as `Unsupported`. */
   readonly served?: FieldTable;
-  /** Fields of spec that the kind has and that are not served yet; any further one is misspelt. */
+  /** Fields of spec that exist but are not served yet. Any other field is reported as misspelt. */
   readonly unserved?: FieldTable;
   /** Served fields that are switched off; see {@link refuseFields}. */
   readonly gated?: { readonly paths: readonly string[]; readonly message: string };
@@ -352,26 +361,31 @@ export interface Controller<
   readonly port: Port;
   /** Handed to `plan`, `render` and `finalize`. */
   readonly defaults: Defaults;
-  /** Objects reconciled at the same time, never the same one twice; 4 if not given. */
+  /**
+   * The number of objects reconciled in parallel; 4 by default. No object has two passes at once.
+   */
   readonly concurrency?: number;
-  /** Limit of one pass; 60,000 if not given. */
+  /** The timeout of one pass; 60,000 by default. */
   readonly timeoutMs?: number;
-  /** False: runs on every replica and not only on the leader. Such a controller must not write. */
+  /** If false, the controller runs on every replica, not only the leader, and must not write. */
   readonly leaderOnly?: boolean;
 
-  /** All reads, nothing else. Undefined if there is nothing to do for this key. May be async. */
+  /**
+   * Reads everything that the pass needs, and writes nothing. Returns undefined if there is nothing
+   * to do for this key. May be async. If it throws, the pass is retried with backoff.
+   */
   observe(
     key: ObjectKey,
     reader: Reader,
     port: Port,
   ): Observed | undefined | Promise<Observed | undefined>;
-  /** What happens next. Pure. */
+  /** Decides from the observation what happens next. Pure. */
   plan(observed: Observed, now: Date, defaults: Defaults): Plan;
-  /** Everything that shall exist, complete, in the order of creation. Pure and repeatable. */
+  /** Returns all children that should exist, in the order of creation. Pure and repeatable. */
   render(observed: Observed, plan: Plan, defaults: Defaults): Rendered;
   /**
-   * The API server's refusal of a child, told in the words of the user's own document. Pure; told
-   * as it is if not given.
+   * Rewords the API server's refusal of a child in terms of the user's own document. Pure. Without
+   * it, the refusal is reported unchanged.
    */
   explain?(observed: Observed, plan: Plan, refusal: Refusal): Refusal;
   /** The calls outside Kubernetes that the plan wants now. Pure; none if not given. */
@@ -380,9 +394,9 @@ export interface Controller<
   urgentCalls?(observed: Observed): readonly Call[];
   /** Makes these calls in order. Each is idempotent; results come back through `observe` only. */
   act?(calls: readonly Call[], port: Port, signal: AbortSignal): Promise<void>;
-  /** What was seen, never what was just asked for. Pure. */
+  /** Computes the status from the observed state, never from what was only requested. Pure. */
   computeStatus(observed: Observed, plan: Plan, outcome: Outcome, now: Date): StatusDraft<Fields>;
-  /** When to look again though nothing changes. Pure; never if not given or undefined. */
+  /** The delay until another pass even if nothing changes; undefined for none. Pure. */
   requeueAfterMs?(observed: Observed, plan: Plan, now: Date): number | undefined;
   readonly finalizer?: Finalizer<Observed, Call, Defaults>;
 }
@@ -398,7 +412,7 @@ export interface AnyController {
   readonly spec: Controller<object, unknown, unknown, object, unknown, unknown, unknown>;
 }
 
-/** Checks the declaration and hides its type parameters, so that a manager can hold a list. */
+/** Hides a controller's type parameters, so that a manager can hold a list of controllers. */
 export function defineController<
   T extends object,
   Observed,
@@ -431,13 +445,13 @@ export function refuseFields(
   return { ...controller, spec: { ...controller.spec, gated: { paths, message } } };
 }
 
-/** Lets a list of watches with different object types stand in {@link Controller.watches}. */
+/** Hides a watch's object type, so that {@link Controller.watches} can hold different kinds. */
 export function watch<T extends object>(watched: WatchedKind<T>): WatchedKind<never> {
   // The driver calls `wakes` only with objects of `watched.kind`.
   return watched as unknown as WatchedKind<never>;
 }
 
-/** Declares a child kind whose changes are judged by the type of its objects. */
+/** Declares a child kind whose `matters` predicate is typed by the kind's objects. */
 export function child<T extends object>(
   declared: Omit<ChildKind, "kind" | "matters"> & {
     readonly kind: Kind<T>;
@@ -448,7 +462,7 @@ export function child<T extends object>(
   return declared;
 }
 
-/** Lets a list of indexes with different object types stand in {@link Controller.indexes}. */
+/** Hides an index's object type, so that {@link Controller.indexes} can hold different kinds. */
 export function index<T extends object>(declared: Index<T>): Index<never> {
   // The store calls `values` only with objects of `declared.kind`.
   return declared as unknown as Index<never>;

@@ -5,13 +5,19 @@ import type { BudgetPolicy } from "../queue/budget.ts";
 import { Budget } from "../queue/budget.ts";
 import type { ChangeSet } from "./types.ts";
 
-/** Writes of one object that no edit has asked for: enough for a rolling update, not for a loop. */
+/**
+ * The budget for an object's writes that no edit caused: enough for a rolling update, not a loop.
+ */
 const WRITES: BudgetPolicy = { burst: 30, refillMs: 10_000 };
-/** Passes that a pass asks for within the second. */
+/** The budget for requeues that a pass requests with a delay of under a second. */
 const PASSES: BudgetPolicy = { burst: 100, refillMs: 1_000 };
-/** Passes with calls outside Kubernetes: what a call makes may be undone as fast as it is seen. */
+/**
+ * The budget for passes with calls outside Kubernetes, whose effect may be undone again at once.
+ */
 const CALLS: BudgetPolicy = { burst: 30, refillMs: 2_000 };
-/** Passes that make children again: some ten seconds of them, which is more than a late watch. */
+/**
+ * The budget for passes that recreate children. It lasts about ten seconds, longer than watch lag.
+ */
 const REMADE: BudgetPolicy = { burst: 15, refillMs: 60_000 };
 const DOUBT_EVERY_MS = 300_000;
 const SOON_MS = 1_000;
@@ -19,7 +25,7 @@ const WARN_EVERY_MS = 300_000;
 const SWEEP_AT = 1_024;
 const PATHS_MAX = 16;
 
-/** What does not come to rest: label `what` of the metric. */
+/** The activity that exceeded its budget; the value of the metric's `what` label. */
 type What = "status" | "children" | "calls" | "requeue";
 
 /** Settings of a {@link WriteLimits}; one per controller. */
@@ -31,10 +37,10 @@ export interface WriteLimitsOptions {
 }
 
 /**
- * Objects come to rest: once nothing outside changes, nothing is written. A controller that has a
- * bug there (a time or a random value in a status, a render that is not repeatable, two operators
- * that write over each other) would keep the API server busy for ever. Here is what bounds it. An
- * edit of the object is never held up.
+ * Rate-limits the writes for each object. A correct controller stops writing once nothing changes.
+ * A bug, such as a time or random value in a status, a render that is not repeatable, or two
+ * operators that overwrite each other, would otherwise keep the API server busy forever. An edit of
+ * the object is never delayed.
  */
 export class WriteLimits {
   readonly #options: WriteLimitsOptions;
@@ -55,19 +61,23 @@ export class WriteLimits {
     this.#remade = new Budget(REMADE, options.clock);
   }
 
-  /** False if this status, which differs at `paths`, is to be written later. */
+  /**
+   * False if the status write must be deferred. `paths` are the differing fields, for the warning.
+   */
   mayWriteStatus(key: string, paths: readonly string[]): boolean {
     if (this.#status.take(key)) return true;
     this.#restless(key, "status", paths);
     return false;
   }
 
-  /** How long a status that was put off has to wait. */
+  /** The delay until a deferred status may be written. */
   statusWaitMs(key: string): number {
     return this.#status.waitMs(key);
   }
 
-  /** Children were changed without an edit of the parent; how long to leave them alone now. */
+  /**
+   * Counts child updates that no edit of the parent caused. Returns how long the next must wait.
+   */
   changedChildren(key: string, changeSet: ChangeSet): number {
     const changed = changeSet.changes.filter((one) => one.action === "Configured");
     if (changed.length === 0 || this.#children.take(key)) return 0;
@@ -79,9 +89,9 @@ export class WriteLimits {
   }
 
   /**
-   * Children were made again that had been there. True if that goes on and on, so that their owner
-   * may be gone and the garbage collector takes what is made for it: time to look whether the cache
-   * is right. At most every five minutes, because another client may be the one that deletes them.
+   * Counts a pass that recreated children. Returns true if this keeps happening, so that the caller
+   * relists: the parent may be gone, with the garbage collector deleting each new child. Returns
+   * true at most every five minutes, because another client may be deleting them instead.
    */
   remadeChildren(key: string, remade: ChangeSet["changes"]): boolean {
     if (this.#remade.take(key)) return false;
@@ -100,14 +110,14 @@ export class WriteLimits {
     return false;
   }
 
-  /** When a pass that asks for another one gets it. */
+  /** The delay of a requeue: `wishMs`, or longer if quick requeues have used up their budget. */
   requeueMs(key: string, wishMs: number): number {
     if (wishMs >= SOON_MS || this.#passes.take(key)) return wishMs;
     this.#restless(key, "requeue", []);
     return Math.max(wishMs, this.#passes.waitMs(key));
   }
 
-  /** The object is gone. */
+  /** Drops the budgets of a deleted object. */
   forget(key: string): void {
     for (const budget of this.#budgets) budget.forget(key);
     this.#warnedAtMs.delete(key);
