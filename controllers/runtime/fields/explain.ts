@@ -1,16 +1,16 @@
-// Why a field that `findUnsupported` has found is refused: the kind has it and it is not served
-// yet, or there is no such field, mostly because it is misspelt. Pure.
+// Explains why a field that `findUnsupported` found is refused: either the kind has the field and
+// it is not served yet, or there is no such field, usually because it is misspelt. Pure.
 
 import type { FieldTable } from "./unsupported.ts";
 
-/** What is known of the fields of a kind. */
+/** The known fields of a kind. */
 export interface KnownFields {
   readonly served: FieldTable;
-  /** Fields that the kind has beside them; not given: any other field may be one. */
+  /** Fields that exist but are not served. If absent, any other field may be one of them. */
   readonly unserved?: FieldTable | undefined;
 }
 
-/** The reason, in words that follow `path: `; `path` as `findUnsupported` answers it. */
+/** Returns the reason as text to follow `path: `. `path` comes from `findUnsupported`. */
 export function explainField(path: string, { served, unserved }: KnownFields): string {
   const entry = path.replace(/^spec\./, "").replaceAll(/\[\d+\]/g, "[]");
   if (unserved?.some((known) => covers(known, entry)) === true) return "not served yet";
@@ -23,7 +23,7 @@ function covers(known: string, entry: string): boolean {
   return entry === known || entry.startsWith(`${known}.`) || entry.startsWith(`${known}[`);
 }
 
-/** The name beside which the last field of `entry` stands that is most like it, if any is. */
+/** The known sibling field whose name is most similar to the last field of `entry`, if any. */
 function nearest(entry: string, tables: FieldTable): string | undefined {
   const at = entry.lastIndexOf(".") + 1;
   const above = entry.slice(0, at);
@@ -38,7 +38,7 @@ function nearest(entry: string, tables: FieldTable): string | undefined {
   return best !== undefined && best.edits * 3 <= name.length ? best.other : undefined;
 }
 
-/** Letters to add, take away, replace or swap with the next one. */
+/** The edit distance: the number of insertions, deletions, replacements and adjacent swaps. */
 function distance(a: string, b: string): number {
   let before: readonly number[] = [];
   let row: readonly number[] = Array.from({ length: b.length + 1 }, (_, column) => column);

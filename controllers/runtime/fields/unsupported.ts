@@ -11,7 +11,7 @@
 export type FieldTable = readonly string[];
 
 interface Node {
-  /** Everything from here on is served. */
+  /** True if this field and everything below it is served. */
   whole: boolean;
   readonly below: Map<string, Node>;
 }
