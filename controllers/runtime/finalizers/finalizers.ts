@@ -14,7 +14,9 @@ export function hasFinalizer(object: Live, name: string): boolean {
   return object.metadata.finalizers?.includes(name) ?? false;
 }
 
-/** Adds the finalizer to this very object (by uid). Throws as {@link Client.apply} does. */
+/**
+ * Adds the finalizer, with the object's uid as precondition. Throws as {@link Client.apply} does.
+ */
 export async function addFinalizer(
   client: Client,
   kind: Kind,
