@@ -12,11 +12,11 @@ interface ManagerEntry {
   readonly subresource?: string;
 }
 
-/** One array per combination of managers ever seen; a cluster has a few dozen. */
+/** Shared arrays of manager entries, one per combination seen. A cluster has a few dozen. */
 const shared = new Map<string, readonly ManagerEntry[]>();
 const SHARED_MAX = 10_000;
 
-/** Thrown for JSON that is no object of the API. */
+/** Thrown for JSON that is not a Kubernetes object. */
 export class DecodeError extends Error {
   override readonly name = "DecodeError";
 }
@@ -40,7 +40,7 @@ export function decodeObject<T extends object>(kind: KindId, raw: unknown): Live
   if (Array.isArray(metadata["managedFields"])) {
     metadata["managedFields"] = shareManagers(metadata["managedFields"]);
   }
-  // Checked above as far as the runtime relies on it; the rest is the API server's promise.
+  // The fields that the runtime relies on were checked above; the API server validates the rest.
   return object as unknown as Live<T>;
 }
 

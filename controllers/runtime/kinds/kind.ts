@@ -22,7 +22,7 @@ export interface KubeObject {
   readonly metadata: ObjectMeta;
 }
 
-/** What the API server has filled in on every object that it returns. */
+/** The fields that the API server sets on every object that it returns. */
 export interface LiveObject {
   readonly apiVersion: string;
   readonly kind: string;
@@ -64,7 +64,7 @@ export function kindId(kind: KindId): string {
   return id;
 }
 
-/** Asked for several times a pass and kind. */
+/** Caches kind ids, which are requested several times per pass and kind. */
 const IDS = new WeakMap<KindId, string>();
 
 /** True if `object` is of `kind`, judged by apiVersion and kind. */
