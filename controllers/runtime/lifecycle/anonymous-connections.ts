@@ -1,6 +1,8 @@
 import type { Socket } from "node:net";
 
-/** Far more than the probes, scrapers and gateways that connect at one moment. */
+/**
+ * The connection limit, far above the number of probes, scrapers and gateways connecting at once.
+ */
 const CONNECTIONS_MAX = 256;
 
 /**
@@ -9,7 +11,7 @@ const CONNECTIONS_MAX = 256;
  */
 export class AnonymousConnections {
   readonly #deadlineMs: number | undefined;
-  /** Oldest first, each with the timer of its deadline. */
+  /** The untrusted connections, oldest first, each with the timer of its deadline. */
   readonly #open = new Map<Socket, NodeJS.Timeout | undefined>();
 
   /** With `deadlineMs`, a connection that is not trusted by then is closed. */
@@ -17,7 +19,7 @@ export class AnonymousConnections {
     this.#deadlineMs = deadlineMs;
   }
 
-  /** Takes a new connection. */
+  /** Tracks a new connection, and closes the oldest one if the limit is reached. */
   add(socket: Socket): void {
     const [oldest] = this.#open.keys();
     if (oldest !== undefined && this.#open.size >= CONNECTIONS_MAX) this.#close(oldest);
@@ -35,7 +37,7 @@ export class AnonymousConnections {
     }
   }
 
-  /** Closes all that are not trusted. */
+  /** Closes all untrusted connections. */
   closeAll(): void {
     for (const socket of this.#open.keys()) this.#close(socket);
   }

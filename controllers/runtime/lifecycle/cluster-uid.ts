@@ -1,4 +1,4 @@
-// What a cluster is called: the uid of its namespace kube-system, which lives as long as it does.
+// Identifies a cluster by the uid of its namespace kube-system, which lives as long as the cluster.
 import type { Logger } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 
@@ -10,8 +10,8 @@ import { sleep, systemTimers } from "../base/timers.ts";
 const RETRY_MS = 2_000;
 
 /**
- * The uid of the cluster; undefined if `signal` aborts first. Waits for an API server that does not
- * answer yet, and says so in the log.
+ * Reads the uid of the cluster; undefined if `signal` aborts first. Retries, with a warning in the
+ * log, while the API server does not answer.
  */
 export async function readClusterUid(
   client: Client,

@@ -16,7 +16,7 @@ import type { Metrics } from "../base/metrics.ts";
 import { WriteThroughClient } from "./write-through-client.ts";
 import type { World } from "../base/timers.ts";
 
-/** What all clusters of a manager share. */
+/** The settings and services that all clusters of a manager share. */
 export interface ClusterDefaults {
   readonly world: World;
   readonly logger: Logger;
@@ -30,24 +30,24 @@ export interface ClusterDefaults {
   readonly onRequest?: (entry: RequestLogEntry) => void;
 }
 
-/** Caches that their user starts and stops, and a client whose writes they show at once. */
+/** Caches that the caller starts and stops, and a client whose writes appear in them at once. */
 export interface OwnCaches {
   readonly informers: Informers;
   readonly client: Client;
 }
 
 /**
- * One cluster as the runtime uses it: connections, calls, caches. A manager has its own cluster, on
- * which everything depends, and any number of others beside it, which may be away for as long as
- * they like: their caches fill when they can, their calls fail at once while they do not answer,
- * and no pass waits for them.
+ * The connections, client and caches of one cluster. A manager has its own cluster, on which
+ * everything depends, and any number of remote ones, which may be unreachable for any length of
+ * time. Their caches fill when they can, their calls fail fast during an outage, and no pass waits
+ * for them.
  */
 export class Cluster {
-  /** Empty for the manager's own. */
+  /** The cluster's name; empty for the manager's own cluster. */
   readonly name: string;
-  /** Writes only pass while the manager leads. */
+  /** The cluster's client. Its writes succeed only while the manager leads. */
   readonly client: Client;
-  /** The same for direct calls: the caches know of its writes before they return. */
+  /** The client for direct calls, which puts its writes into the caches before it returns. */
   readonly directClient: Client;
   readonly informers: Informers;
   readonly #cacheOptions: InformersOptions;
@@ -55,7 +55,7 @@ export class Cluster {
   readonly #breaker: BreakerTransport | undefined;
   readonly #stop = new AbortController();
 
-  /** `name` is empty for the manager's own cluster, which has no circuit. */
+  /** `name` is empty for the manager's own cluster, which has no circuit breaker. */
   constructor(
     name: string,
     access: ClusterConfig | Transport,
@@ -99,19 +99,19 @@ export class Cluster {
     this.directClient = new WriteThroughClient(rest, this.informers);
   }
 
-  /** Caches of one namespace, apart from {@link informers}. They must end before {@link close}. */
+  /** Opens separate caches for one namespace. The caller must stop them before {@link close}. */
   openCaches(namespace: string, onHealthChange: () => void): OwnCaches {
     const options = { ...this.#cacheOptions, namespaces: [namespace], onHealthChange };
     const informers = new Informers(options);
     return { informers, client: new WriteThroughClient(options.rest, informers) };
   }
 
-  /** False while a cluster beside the manager's own does not answer. */
+  /** False while a remote cluster's circuit breaker is open. */
   get reachable(): boolean {
     return this.#breaker?.isClosed ?? true;
   }
 
-  /** Begins to fill the caches, until `signal` aborts or {@link close}. */
+  /** Starts the caches, which run until `signal` aborts or {@link close} is called. */
   start(signal: AbortSignal): void {
     const onAbort = (): void => this.#stop.abort();
     signal.addEventListener("abort", onAbort, { once: true });
@@ -128,7 +128,7 @@ export class Cluster {
   }
 }
 
-/** The clusters of a manager by name; its own is always there under the empty name. */
+/** The clusters of a manager by name. Its own cluster always exists, under the empty name. */
 export class Clusters {
   readonly #defaults: ClusterDefaults;
   readonly #home: Cluster;
@@ -152,7 +152,7 @@ export class Clusters {
     return name === "" ? this.#home : this.#others.get(name);
   }
 
-  /** The clusters beside the manager's own, in the order in which they were added. */
+  /** The remote clusters, in the order in which they were added. */
   get others(): readonly Cluster[] {
     return [...this.#others.values()];
   }
@@ -168,14 +168,14 @@ export class Clusters {
   }
 
   /**
-   * Connects to a cluster without adding it. The caller probes it and closes it, so it has no
-   * circuit.
+   * Connects to a cluster without adding it. The connection has no circuit breaker, because the
+   * caller probes it and closes it.
    */
   connect(name: string, access: ClusterConfig | Transport): Cluster {
     return new Cluster(name, access, this.#defaults, false);
   }
 
-  /** Forgets a cluster; its objects stay as they are. Without effect if there is none. */
+  /** Removes a cluster and leaves its objects unchanged. Has no effect for an unknown name. */
   async remove(name: string): Promise<void> {
     const cluster = this.#others.get(name);
     if (cluster === undefined) return;
@@ -185,7 +185,7 @@ export class Clusters {
     await cluster.close();
   }
 
-  /** Called for each cluster beside the manager's own, those that are there and those to come. */
+  /** Calls `listener` for each remote cluster, both existing ones and those added later. */
   onJoin(listener: (cluster: Cluster) => void): void {
     this.#joined.push(listener);
     for (const cluster of this.#others.values()) listener(cluster);
@@ -196,14 +196,14 @@ export class Clusters {
     this.#left.push(listener);
   }
 
-  /** Begins to fill the caches of all, present and to come, until `signal` aborts. */
+  /** Starts the caches of all clusters, including those added later, until `signal` aborts. */
   start(signal: AbortSignal): void {
     assert(this.#signal === undefined, "clusters are started once");
     this.#signal = signal;
     for (const cluster of [this.#home, ...this.#others.values()]) cluster.start(signal);
   }
 
-  /** Ends everything. */
+  /** Closes the watches and connections of all clusters. */
   async close(): Promise<void> {
     await Promise.all([this.#home, ...this.#others.values()].map((cluster) => cluster.close()));
   }

@@ -12,7 +12,7 @@ import { microTime } from "./micro-time.ts";
 import type { CancelTimer, World } from "../base/timers.ts";
 import { sleep } from "../base/timers.ts";
 
-/** One thing to tell about an object. */
+/** An Event to record for an object. */
 export interface EventInput {
   readonly regarding: Live;
   readonly type: "Normal" | "Warning";
@@ -33,21 +33,21 @@ export interface EventRecorderOptions {
   readonly metrics: Metrics;
 }
 
-/** In bytes, as the API server counts. */
+/** The maximum length of an Event's note, in bytes as the API server counts them. */
 const NOTE_MAX = 1_024;
 const PENDING_MAX = 1_000;
 const BURST = 25;
 const REFILL_MS = 300_000;
-/** After this long without the same event its series has ended; the next one begins a new one. */
+/** A series ends after this long without a repeat. The next occurrence starts a new series. */
 const SERIES_MS = 360_000;
 /** A series that goes on is written at least this often. */
 const REFRESH_MS = 1_800_000;
 const SWEEP_MS = 60_000;
 const SERIES_MAX = 4_096;
-/** Events about cluster-scoped objects live here. */
+/** The namespace of Events about cluster-scoped objects. */
 const CLUSTER_NAMESPACE = "default";
 
-/** One write is tried this often while the API server does not answer. */
+/** The maximum number of attempts of one write while the API server does not answer. */
 const TRIES_MAX = 12;
 const RETRY = { baseMs: 1_000, maxMs: 10_000 };
 
@@ -57,7 +57,7 @@ interface Series {
   readonly document: KubeObject;
   count: number;
   lastAtMs: number;
-  /** What the API server has been told. */
+  /** The count that was last written to the API server. */
   writtenCount: number;
   writtenAtMs: number;
 }
@@ -68,11 +68,11 @@ interface Bucket {
 }
 
 /**
- * Events of events.k8s.io/v1. The same thing said again becomes one series: written when its count
- * has doubled, every half hour while it goes on, and when it has ended. A noisy object is cut off
- * by a token bucket. Nothing here ever fails or delays a reconcile. Source: API conventions
- * "Events", client-go tools/events (6 min, 30 min, 12 tries) and tools/record EventCorrelator
- * (25 events, then one in 300 s).
+ * Records Events of events.k8s.io/v1. Repeats of an Event form one series, which is written when
+ * its count has doubled, every half hour while it continues, and when it ends. A token bucket
+ * limits each object's Events. Recording never fails or delays a reconcile. Source: API conventions
+ * "Events", client-go tools/events (6 min, 30 min, 12 tries) and tools/record EventCorrelator (25
+ * events, then one in 300 s).
  */
 export class EventRecorder {
   readonly #options: EventRecorderOptions;
@@ -81,7 +81,7 @@ export class EventRecorder {
   readonly #pending: (() => Promise<void>)[] = [];
   #running: Promise<void> | undefined;
   #cancelSweep: CancelTimer | undefined;
-  /** Aborted while a caller waits for the queue: then every write is tried once. */
+  /** Aborted while a caller waits in `flushed`, so that each write is tried only once. */
   #retries = new AbortController();
 
   constructor(options: EventRecorderOptions) {
@@ -119,13 +119,13 @@ export class EventRecorder {
     });
   }
 
-  /** The object is gone: forget its series and its budget. */
+  /** Drops the series and the token bucket of a deleted object. */
   forget(uid: string): void {
     this.#buckets.delete(uid);
     for (const [key, series] of this.#series) if (series.uid === uid) this.#series.delete(key);
   }
 
-  /** Resolves when everything told so far was tried once, the counts of series included. */
+  /** Resolves when every Event recorded so far, and every series count, has been tried once. */
   async flushed(): Promise<void> {
     for (const series of this.#series.values()) this.#write(series);
     this.#retries.abort();
@@ -133,7 +133,7 @@ export class EventRecorder {
     this.#retries = new AbortController();
   }
 
-  /** No more timers; what is still queued is given up. */
+  /** Cancels all timers and drops the queued writes. */
   close(): void {
     this.#cancelSweep?.();
     this.#cancelSweep = undefined;
@@ -147,7 +147,7 @@ export class EventRecorder {
     if (series.count >= series.writtenCount * 2) this.#write(series);
   }
 
-  /** Tells the API server how far a series has come, unless it knows. */
+  /** Writes the count of a series, unless that count was already written. */
   #write(series: Series): void {
     if (series.count === series.writtenCount) return;
     const { clock } = this.#options.world;
@@ -161,7 +161,7 @@ export class EventRecorder {
       try {
         await client.patchSeries(key, said, options);
       } catch (cause) {
-        // Events live for an hour; a series may live longer.
+        // The server deletes Events after an hour, so recreate the Event of a longer series.
         if (!isStatus(cause, 404)) throw cause;
         const again: KubeObject & { readonly series: typeof said } = { ...document, series: said };
         await client.create(KINDS.Event, again, options);

@@ -1,12 +1,12 @@
-// The write fence: no write leaves this process after it may have lost the lease. Judged by the
-// monotonic clock at every write, so that a process which was stopped for a while finds the fence
-// down before any timer has fired.
+// The write fence: no write leaves this process after it may have lost the lease. Every write
+// checks the monotonic clock, so a process that was suspended finds the fence closed even before
+// any timer has fired.
 
 import type { WriteFence } from "../client/rest-client.ts";
 import { NotLeaderError } from "../client/errors.ts";
 import type { CancelTimer, World } from "../base/timers.ts";
 
-/** Opened for one term at a time by the elector. Closed at first. */
+/** A write fence that starts closed. The leader elector opens it for one term at a time. */
 export class LeaseFence implements WriteFence {
   readonly #world: World;
   #validUntilMs = Number.NEGATIVE_INFINITY;
@@ -18,7 +18,7 @@ export class LeaseFence implements WriteFence {
     this.#term.abort();
   }
 
-  /** Of the present term; aborted while there is none. */
+  /** The signal of the current leadership term; aborted between terms. */
   get signal(): AbortSignal {
     return this.#term.signal;
   }
@@ -40,7 +40,7 @@ export class LeaseFence implements WriteFence {
     this.#cancel = this.#world.timers.schedule(leftMs, () => this.close());
   }
 
-  /** Ends the term: writes under way are given up. Idempotent. */
+  /** Ends the term and aborts the writes in flight. Idempotent. */
   close(): void {
     this.#cancel?.();
     this.#cancel = undefined;

@@ -1,5 +1,5 @@
-// The flags that every operator has, and what follows from them. The environment is an argument:
-// only an operator's own options.ts reads it.
+// The command-line flags that every operator has, and the settings derived from them. The
+// environment is an argument, because only an operator's own options.ts may read it.
 import { InvalidArgumentError, Option } from "commander";
 import type { Command } from "commander";
 
@@ -13,19 +13,19 @@ import type { ShardOptions } from "./shard.ts";
 /** Values of the environment by name. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Where to listen. */
+/** The host and port on which a server listens. */
 export interface ListenAddress {
   readonly host: string;
   readonly port: number;
 }
 
-/** What {@link addOperatorFlags} adds, as commander gives it back. */
+/** The parsed values of the flags that {@link addOperatorFlags} adds. */
 export interface OperatorFlags {
   readonly kubeconfig?: string;
   readonly context?: string;
   readonly namespace: string;
   readonly identity: string;
-  /** All namespaces if not given. */
+  /** The namespaces to watch; all if absent. */
   readonly watchNamespaces?: readonly string[];
   readonly leaderElect: boolean;
   readonly healthListen: ListenAddress;
@@ -47,7 +47,7 @@ export function parseListen(text: string): ListenAddress {
   return { host: host === "" ? ANY_HOST : host, port };
 }
 
-/** `a,b`: names of objects. Throws InvalidArgumentError naming the one that is none. */
+/** Parses comma-separated object names. Throws InvalidArgumentError naming an invalid one. */
 export function parseNames(text: string): readonly string[] {
   const names = text.split(",").map((name) => name.trim());
   const bad = names.find((name) => !/^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$/.test(name));
@@ -55,7 +55,7 @@ export function parseNames(text: string): readonly string[] {
   return names;
 }
 
-/** `a,b`: names of namespaces. Throws InvalidArgumentError naming the one that is none. */
+/** Parses comma-separated namespace names. Throws InvalidArgumentError naming an invalid one. */
 function parseNamespaces(text: string): readonly string[] {
   const names = text.split(",").map((name) => name.trim());
   const bad = names.find((name) => !/^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/.test(name));
@@ -71,13 +71,13 @@ function parseShard(text: string): ShardOptions {
   return shard;
 }
 
-/** What {@link addShardFlags} adds, as commander gives it back. */
+/** The parsed values of the flags that {@link addShardFlags} adds. */
 export interface ShardFlags {
   readonly shard?: ShardOptions;
   readonly shardLabel?: string;
 }
 
-/** Adds the flags of an operator that can be split, which what runs beside it must allow. */
+/** Adds the sharding flags. Use it only if the operator's other components support sharding. */
 export function addShardFlags(command: Command): Command {
   return command
     .option(

@@ -1,6 +1,6 @@
-// `/healthz`, `/readyz` and `/metrics` on one port, plaintext, for the kubelet and Prometheus.
-// Alive means that the event loop keeps up; ready means that the caches are filled, on the leader
-// and on standbys alike.
+// Serves `/healthz`, `/readyz` and `/metrics` on one plaintext port, for the kubelet and
+// Prometheus. Alive means that the event loop keeps up. Ready means that the caches are synced, on
+// the leader and on standbys alike.
 
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
@@ -11,21 +11,21 @@ import { ANY_HOST, errorMessage, hostToBind } from "#api/base/index.ts";
 import { AnonymousConnections } from "./anonymous-connections.ts";
 
 /**
- * @NOTE An import of node:http, though not of the module itself, reads all its names, and one of
- * them loads a whole WebSocket and fetch: 14 MB that an operator never uses.
+ * @NOTE An `import` of node:http evaluates all its exports, and one of them loads WebSocket and
+ * fetch: 14 MB that an operator never uses. `getBuiltinModule` avoids that.
  */
 const { createServer } = process.getBuiltinModule("node:http");
 
-/** Each unanswered request of a connection may hold a whole page of metrics. */
+/** The limit of pipelined requests per connection. Each may hold a whole page of metrics. */
 const PIPELINED_MAX = 2;
 
-/** What is served. */
+/** The health server's address and the sources of its responses. */
 export interface HealthOptions {
   readonly host?: string;
   readonly port: number;
-  /** Why it is not alive and should be restarted; undefined if it is. */
+  /** Returns the reason why the process should be restarted, or undefined if it is alive. */
   readonly illness: () => string | undefined;
-  /** Why it is not ready; empty if it is. */
+  /** Returns the reasons why the process is not ready; empty if it is ready. */
   readonly problems: () => readonly string[];
   readonly metrics: () => Promise<{ readonly contentType: string; readonly text: string }>;
   readonly logger: Logger;
@@ -33,12 +33,12 @@ export interface HealthOptions {
 
 /** The running server. */
 export interface HealthServer {
-  /** The port that was bound, where 0 was asked for. */
+  /** The port that was bound, which differs from the requested one if that was 0. */
   readonly port: number;
   close(): Promise<void>;
 }
 
-/** Listens; rejects if the port cannot be had. */
+/** Starts the health server. Rejects if the port cannot be bound. */
 export async function serveHealth(options: HealthOptions): Promise<HealthServer> {
   const unanswered = new WeakMap<Socket, number>();
   const server = createServer((request, response) => {

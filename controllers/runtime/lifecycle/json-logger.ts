@@ -11,12 +11,12 @@ import { spanFields } from "../base/tracing.ts";
 /** Least severe level that is written. */
 export type LogLevel = "debug" | "info" | "warn" | "error";
 
-/** Names of fields whose values never leave the process, wherever they stand. */
+/** The names of fields whose values are redacted from log lines. */
 const SECRET_FIELDS = ["authorization", "token", "password", "clientKey", "data", "stringData"];
 
 /**
- * Lines go out by the page, after a tenth of a second, and at the latest when the process ends: a
- * system call per line would cost more than the pass that it tells of.
+ * Log lines are buffered and flushed after 4 KiB, after 100 ms, or when the process ends. A system
+ * call per line would cost more than the pass that it logs.
  */
 const PAGE_BYTES = 4_096;
 const FLUSH_MS = 100;
@@ -56,7 +56,7 @@ export function createJsonLogger(
   );
 }
 
-/** `bound`: what every line tells. pino would write a field again that a line has, too. */
+/** Adapts pino to `Logger`. Merges `bound` into each line here, since pino would duplicate keys. */
 function wrap(log: Pino, written: () => void, bound: LogFields = {}): Logger {
   const write =
     (level: LogLevel) =>

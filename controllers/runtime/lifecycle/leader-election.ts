@@ -14,12 +14,12 @@ import type { LeaderElectionOptions } from "./options.ts";
 import type { World } from "../base/timers.ts";
 import { sleep, whenAborted } from "../base/timers.ts";
 
-/** What an elector needs. */
+/** The settings and dependencies of a {@link LeaderElector}. */
 export interface ElectorOptions extends LeaderElectionOptions {
   readonly identity: string;
-  /** Without the fence, which the elector itself controls. */
+  /** A client without the write fence, which the elector itself controls. */
   readonly client: Client;
-  /** Caches the one Lease, if there is one. */
+  /** The informer that caches the Lease. */
   readonly lease: Informer;
   readonly fence: LeaseFence;
   readonly world: World;
@@ -41,9 +41,9 @@ export class LeaderElector {
   readonly #leaseDurationMs: number;
   readonly #renewDeadlineMs: number;
   readonly #retryPeriodMs: number;
-  /** The record as last seen, and when it was first seen so, by the monotonic clock. */
+  /** The Lease's last seen resourceVersion, and the monotonic time at which it was first seen. */
   #seen: { readonly version: string; readonly atMs: number } | undefined;
-  /** What we hold, as the server last answered. */
+  /** The Lease that this process holds, as the server last returned it. */
   #held: Live<Lease> | undefined;
   #wake: () => void = () => undefined;
 
@@ -81,7 +81,7 @@ export class LeaderElector {
     const ended = new AbortController();
     const renewing = this.#renewUntil(ended.signal);
     try {
-      // `lead` returns when its work has drained: after the fence fell, or because of a stop.
+      // `lead` returns when its work has drained, after the fence closed or a stop was requested.
       await lead(term);
     } finally {
       ended.abort();
@@ -96,7 +96,7 @@ export class LeaderElector {
   /** True once the lease is ours; false if the signal came first. */
   async #acquire(signal: AbortSignal): Promise<boolean> {
     const { world, lease } = this.#options;
-    // Without a view of the Lease a create or replace would be a shot in the dark.
+    // Wait for the cached Lease, which decides between creating and replacing it.
     await Promise.race([lease.whenSynced(), whenAborted(signal)]);
     while (!signal.aborted) {
       const waitMs = this.#waitMs();
@@ -107,7 +107,7 @@ export class LeaderElector {
     return false;
   }
 
-  /** How long the present holder must be respected; 0 or less if it may be tried now. */
+  /** The time until the current holder's lease expires; 0 or less if it can be acquired now. */
   #waitMs(): number {
     const record = this.#record();
     const nowMs = this.#options.world.clock.monotonicMs();
@@ -149,7 +149,7 @@ export class LeaderElector {
     return true;
   }
 
-  /** Renews until `ended`, or until the fence falls because it did not succeed in time. */
+  /** Renews the lease until `ended` aborts, or until the fence closes because renewals failed. */
   async #renewUntil(ended: AbortSignal): Promise<void> {
     const { world, fence, logger } = this.#options;
     while (!ended.aborted && fence.isOpen) {
@@ -162,7 +162,7 @@ export class LeaderElector {
           fence.close();
           return;
         }
-        // Counted from sending: the server cannot have renewed it earlier than that.
+        // Count from the time of sending, since the server cannot have renewed the lease earlier.
         if (fence.isOpen) fence.openUntil(sentAtMs + this.#renewDeadlineMs);
       } catch (cause) {
         logger.warn("lease not renewed", { cause: errorMessage(cause) });
@@ -170,7 +170,7 @@ export class LeaderElector {
     }
   }
 
-  /** False if another replica holds it. */
+  /** Renews the lease once. Returns false if another replica holds it. */
   async #renew(): Promise<boolean> {
     const { client, identity, metrics, leaseName } = this.#options;
     const held = this.#held;
@@ -184,7 +184,7 @@ export class LeaderElector {
         throw cause;
       }
     }
-    // Not as we left it: an answer that we missed, a label of an admin, or another holder.
+    // The Lease has changed, through a renewal whose response was lost, an admin or a new holder.
     metrics.leaderSlowpath.inc({ name: leaseName });
     const { timeoutMs } = this.#call();
     const now = await client.get(KINDS.Lease, this.#key, { timeoutMs });
@@ -200,14 +200,14 @@ export class LeaderElector {
     const { client, fence, logger } = this.#options;
     const held = this.#held;
     if (held === undefined) return;
-    // Before the request: another replica may lead before its answer is here.
+    // Close the fence first: another replica may become leader before the response arrives.
     fence.close();
     const spec = { ...held.spec, ...this.#spec(), holderIdentity: "", leaseDurationSeconds: 1 };
     try {
       this.#keep(await client.replace(KINDS.Lease, this.#document(spec, held), this.#call()));
       logger.info("lease released");
     } catch (cause) {
-      // It runs out by itself.
+      // The lease will expire by itself.
       logger.warn("lease not released", { cause: errorMessage(cause) });
     }
   }
@@ -218,7 +218,7 @@ export class LeaderElector {
   }
 
   #record(): Live<Lease> | undefined {
-    // The store holds Leases only.
+    // The cast is safe because this store holds only Leases.
     return this.#options.lease.store.get(this.#key) as Live<Lease> | undefined;
   }
 
@@ -232,13 +232,13 @@ export class LeaderElector {
 
   #document(spec: NonNullable<Lease["spec"]>, base?: Live<Lease>): KubeObject {
     const { namespace, name } = this.#key;
-    // Everything that others have put there stays; the version makes it a compare-and-swap.
+    // Keep metadata that others added. The resourceVersion makes the write a compare-and-swap.
     const { managedFields: _managers, ...metadata } = base?.metadata ?? { namespace, name };
     const document = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata, spec };
     return document;
   }
 
-  /** An answer that does not come must leave time for another attempt on a new connection. */
+  /** Call options whose timeout leaves time for a second attempt before the renew deadline. */
   #call(): { readonly fieldManager: string; readonly timeoutMs: number } {
     return { fieldManager: "leader-election", timeoutMs: this.#renewDeadlineMs / 2 };
   }

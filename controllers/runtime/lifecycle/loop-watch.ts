@@ -1,15 +1,15 @@
-// Says whether the event loop is alive enough to be left alone. One long pause (a big list, a
-// stopped process) is forgiven; a loop that is late again and again does not get its work done,
-// renews no lease in time, and is better restarted.
+// The liveness check of the event loop. One long pause, such as a large list or a suspended
+// process, is tolerated. A loop that is late again and again cannot finish its work or renew its
+// lease in time, so the process should be restarted.
 
 import type { CancelTimer, World } from "../base/timers.ts";
 
 const PERIOD_MS = 1_000;
-/** Late by this much in each of the last periods. */
+/** The loop is unhealthy if it was at least this late in each of the last `PERIODS` periods. */
 const LATE_MS = 2_000;
 const PERIODS = 10;
 
-/** Measures from {@link start} on. */
+/** Measures the event loop's lag, from the call of {@link start} on. */
 export class LoopWatch {
   readonly #world: World;
   /** How late the last periods ended, newest last. */
@@ -20,13 +20,13 @@ export class LoopWatch {
     this.#world = world;
   }
 
-  /** Begins to measure; returns how to stop. */
+  /** Starts measuring. Returns a function that stops it. */
   start(): () => void {
     this.#wait();
     return () => this.#cancel?.();
   }
 
-  /** What is wrong, or undefined if the loop is well. */
+  /** Describes the lag if the loop is unhealthy; otherwise undefined. */
   get problem(): string | undefined {
     if (this.#late.length < PERIODS) return undefined;
     const leastMs = Math.min(...this.#late);

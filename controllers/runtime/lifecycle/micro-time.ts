@@ -1,5 +1,5 @@
-// Times as Lease and Event want them. The server demands exactly six digits of a second; three, as
-// Date writes them, are a 400 on every renewal.
+// Formats times for Leases and Events. The server requires exactly six fractional digits; the three
+// that Date writes would cause a 400 on every renewal.
 
 /** `metav1.MicroTime` of milliseconds since the epoch. */
 export function microTime(nowMs: number): string {

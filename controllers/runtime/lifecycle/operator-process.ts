@@ -29,19 +29,21 @@ import type { World } from "../base/timers.ts";
 import { Slices } from "../base/slices.ts";
 import { sleep, systemClock, systemRng, systemTimers, whenAborted } from "../base/timers.ts";
 
-/** Something that runs beside the controllers, such as a server that reads the caches. */
+/** A component that runs beside the controllers, such as a server that reads the caches. */
 export interface Runnable {
   readonly name: string;
-  /** True: only while this process leads. */
+  /** If true, the component runs only while this process leads. */
   readonly leaderOnly: boolean;
   /** Runs until `signal` aborts; a rejection before that ends the manager. */
   run(signal: AbortSignal): Promise<void>;
 }
 
-/** A window on the caches for code that is no controller. */
+/** Read access to the caches for code that is not a controller. */
 export interface CacheView {
   readonly reader: Reader;
-  /** Called after every change of what the view shows; must be quick. Returns how to stop. */
+  /**
+   * Calls `listener`, which must be quick, after every change. Returns a function to unsubscribe.
+   */
   onChange(listener: (change: StoreChange) => void): () => void;
   whenSynced(): Promise<void>;
 }
@@ -64,7 +66,7 @@ export class Manager {
   readonly #world: World;
   readonly #slices: Slices;
   readonly #metrics: Metrics;
-  /** The manager's own cluster and those beside it. */
+  /** The manager's own cluster and the remote ones. */
   readonly clusters: Clusters;
   readonly #fence: LeaseFence | undefined;
   readonly #serves: (object: Live) => boolean;
@@ -106,7 +108,7 @@ export class Manager {
     this.#elector = this.#createElector();
   }
 
-  /** All metrics, for more of one's own. */
+  /** The metrics registry, in which callers may register their own metrics. */
   get registry(): Registry {
     return this.#metrics.registry;
   }
@@ -159,12 +161,12 @@ export class Manager {
     return this;
   }
 
-  /** Queues an Event for code that is no controller; never fails and never waits. */
+  /** Queues an Event for code that is not a controller. Never fails and never waits. */
   recordEvent(event: EventInput): void {
     this.#events.record(event);
   }
 
-  /** Has these kinds cached and gives a window on them; `group` is that of `Reader.owned`. */
+  /** Caches the requested kinds and returns a view of them. `group` is used by `Reader.owned`. */
   view(
     requests: readonly InformerRequest[],
     options: { readonly group?: string; readonly indexes?: readonly Index<never>[] } = {},
@@ -175,7 +177,7 @@ export class Manager {
       informer.store.addIndex(ownerIndex(group), ownerIndexValues(group));
       for (const index of options.indexes ?? []) {
         if (kindId(index.kind) !== kindId(informer.kind)) continue;
-        // Typed by the kind, which has just been compared.
+        // The cast is safe because the index and the informer have the same kind.
         informer.store.addIndex(index.name, index.values as Index["values"]);
       }
     }
@@ -192,8 +194,8 @@ export class Manager {
   }
 
   /**
-   * Runs everything until `signal` aborts, then stops in good order. Rejects if the health port
-   * cannot be had or a runnable fails; faults of the API server never end it.
+   * Runs everything until `signal` aborts, then shuts down gracefully. Rejects if the health port
+   * cannot be bound or a runnable fails. Errors of the API server never end it.
    */
   async run(signal: AbortSignal): Promise<void> {
     assert(this.#startedAtMs === undefined, "run is called once");
@@ -230,7 +232,7 @@ export class Manager {
     if (failure !== undefined) throw failure;
   }
 
-  /** What runs on every replica. */
+  /** Starts the controllers and runnables that run on every replica, not only the leader. */
   #everywhere(stop: AbortController): readonly Promise<void>[] {
     return [
       ...this.#runners
@@ -281,7 +283,7 @@ export class Manager {
     }
   }
 
-  /** Once `ended` aborts, there is this long for going in good order. Returns how to stop it. */
+  /** Calls `over` when the shutdown timeout has passed after `ended`. Returns a cancel function. */
   #limit(ended: AbortSignal, over: () => void): () => void {
     const quit = new AbortController();
     const wait = async (): Promise<void> => {
@@ -401,7 +403,9 @@ export class Manager {
   }
 }
 
-/** Waits for all of it. The first failure stops the rest in good order and is thrown at the end. */
+/**
+ * Waits for all of `work`. The first failure stops the rest gracefully and is thrown at the end.
+ */
 async function allEnded(stop: AbortController, work: readonly Promise<void>[]): Promise<void> {
   const results = await Promise.allSettled(
     work.map((one) =>

@@ -1,5 +1,5 @@
-// What a manager needs to be told. Nothing here reads the environment: an operator's options.ts
-// does, and hands it in.
+// The options of a manager. Nothing here reads the environment: an operator's options.ts does so
+// and passes the values in.
 
 import type { Clock, Logger, Rng } from "#api/base/index.ts";
 
@@ -40,7 +40,9 @@ export interface ManagerOptions {
   readonly shard?: ShardOptions;
   /** A watch without a byte for this long is dead; 70,000, above the server's 60 s bookmarks. */
   readonly watchSilenceMs?: number;
-  /** From sending a request to its last byte; 30,000, of clusters beside one's own 10,000. */
+  /**
+   * The timeout of a request, to its last byte; by default 30,000, or 10,000 for remote clusters.
+   */
   readonly requestTimeoutMs?: number;
   /** Where `/healthz`, `/readyz` and `/metrics` are served; nowhere if not given. */
   readonly health?: { readonly host?: string; readonly port: number };
@@ -48,16 +50,16 @@ export interface ManagerOptions {
   readonly shutdownTimeoutMs?: number;
   /** How long the first fill of the caches may take before `/readyz` turns bad; 120,000. */
   readonly cacheSyncTimeoutMs?: number;
-  /** Sees every request after its answer; for tests and recordings. */
+  /** Called for every request after its response; for tests and recordings. */
   readonly onRequest?: (entry: RequestLogEntry) => void;
   /**
    * For development and tests: freezes cached objects deeply, so that a controller that changes one
    * fails, and ends the manager with an error at a status that breaks the API conventions.
    */
   readonly freezeObjects?: boolean;
-  /** Shared with other managers of the process; a registry of its own if not given. */
+  /** Metrics to share with other managers of the process. By default the manager has its own. */
   readonly metrics?: Metrics;
-  /** World: real ones if not given. */
+  /** The clock, timers and random source; the real ones by default. */
   readonly clock?: Clock;
   readonly timers?: Timers;
   readonly rng?: Rng;
@@ -67,10 +69,12 @@ export interface ManagerOptions {
 export interface LeaderElectionOptions {
   readonly leaseName: string;
   readonly leaseNamespace: string;
-  /** How long a silent holder is respected; 15,000. */
+  /** How long other replicas wait for a holder that stops renewing; 15,000 by default. */
   readonly leaseDurationMs?: number;
-  /** How long the holder goes on without a successful renewal; 10,000, below the duration. */
+  /**
+   * How long the leader continues without a renewal; 10,000 by default. Must be below the duration.
+   */
   readonly renewDeadlineMs?: number;
-  /** Between attempts; 2,000. */
+  /** The interval between attempts to acquire or renew the lease; 2,000 by default. */
   readonly retryPeriodMs?: number;
 }

@@ -1,6 +1,6 @@
-// The image of an operator's own container, from which those of the programs that it runs follow:
-// all images of a release have one registry and one tag, so that what rewrites an operator's image
-// (kustomize, Helm, an admission policy) rewrites them all.
+// Derives the images of the programs that an operator runs from the image of its own container. All
+// images of a release share one registry and one tag, so a tool that rewrites the operator's image
+// (kustomize, Helm, an admission policy) thereby rewrites them all.
 import type { Pod } from "kubernetes-types/core/v1.js";
 
 import type { Client } from "../client/client.ts";
@@ -26,7 +26,7 @@ export async function readOwnImage(client: Client, pod: ObjectKey): Promise<stri
 }
 
 interface Reference {
-  /** Registry and folders with a slash at the end, or nothing. */
+  /** The registry and path with a trailing slash; empty if the image has none. */
   readonly prefix: string;
   readonly tag: string | undefined;
   readonly hasDigest: boolean;
@@ -44,8 +44,9 @@ function parseReference(image: string): Reference {
 }
 
 /**
- * The image `name` beside this one: `R/operator-oaas:V` -> `R/odgm:V`. A digest is left out where
- * there is a tag too; undefined for a digest alone, which tells nothing of other images.
+ * Derives the image `name` from the operator's: `R/operator-oaas:V` -> `R/odgm:V`. A digest is
+ * dropped if there is also a tag. Returns undefined for a digest alone, from which no other image
+ * can be derived.
  */
 export function imageBeside(own: string, name: string): string | undefined {
   const { prefix, tag, hasDigest } = parseReference(own);

@@ -1,5 +1,5 @@
-// The life of an operator's process between its options and its exit code: manager, name of the
-// cluster, the operator's own start. Signals and the environment stay in the operator's main.
+// Runs an operator's process from its options to its exit code: creates the manager, reads the
+// cluster's uid and calls the operator's own start. Signals and the environment stay in its main.
 import type { Logger } from "#api/base/index.ts";
 
 import type { ClusterConfig } from "../client/config.ts";
@@ -9,7 +9,7 @@ import { Manager } from "./operator-process.ts";
 import { assertServerVersion, KUBERNETES_MIN } from "./server-version.ts";
 import type { ShardOptions } from "./shard.ts";
 
-/** What every operator can be told from outside. */
+/** The options that every operator has. */
 export interface CommonOptions {
   readonly cluster: ClusterConfig;
   /** Namespace of the operator. */
@@ -18,13 +18,13 @@ export interface CommonOptions {
   readonly identity: string;
   readonly leaderElect: boolean;
   readonly health: ListenAddress;
-  /** All namespaces if not given. */
+  /** The namespaces to watch; all if absent. */
   readonly watchNamespaces?: readonly string[] | undefined;
-  /** All objects if not given. */
+  /** The shard to serve; all objects if absent. */
   readonly shard?: ShardOptions | undefined;
 }
 
-/** What an operator's start is given. */
+/** The arguments of an operator's `start` function. */
 export interface OperatorParts<Options extends CommonOptions> {
   readonly manager: Manager;
   readonly options: Options;
@@ -34,8 +34,8 @@ export interface OperatorParts<Options extends CommonOptions> {
 }
 
 /**
- * Runs an operator until `signal` aborts and answers the exit code: 0 after an orderly end, 1 if
- * something failed, which is then in the log. `start` adds controllers and runs the manager.
+ * Runs an operator until `signal` aborts and returns the exit code: 0 after an orderly end, or 1
+ * after a failure, which is logged. `start` adds the controllers and runs the manager.
  */
 export async function runOperator<Options extends CommonOptions>(setup: {
   readonly name: string;

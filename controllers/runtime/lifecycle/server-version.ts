@@ -1,5 +1,5 @@
-// Whether a cluster is new enough for an operator, asked once at its start: an older one drops
-// fields of its kinds without a word, and its caches would never fill.
+// Checks once at start-up that the cluster is new enough for the operator. An older cluster
+// silently drops fields of the operator's kinds, and the caches would never sync.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 
@@ -9,8 +9,8 @@ import type { Client } from "../client/client.ts";
 export const KUBERNETES_MIN = "1.31";
 
 /**
- * Throws, with what to do, if the API server is older than `min` (`MAJOR.MINOR`). A server that
- * does not tell its version passes, with a line in the log.
+ * Throws an error with advice if the API server is older than `min` (`MAJOR.MINOR`). A server that
+ * does not report its version passes, with a warning in the log.
  */
 export async function assertServerVersion(client: Client, min: string, log: Logger): Promise<void> {
   let version: Awaited<ReturnType<Client["serverVersion"]>>;

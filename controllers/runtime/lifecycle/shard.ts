@@ -11,15 +11,15 @@ import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 
 /** Which part of all objects a process serves. */
 export interface ShardOptions {
-  /** From 0 on. */
+  /** The shard's index, from 0. */
   readonly index: number;
-  /** At least 1. */
+  /** The number of shards; at least 1. */
   readonly count: number;
   /** Objects with the same value of this label share a shard; without it the name decides. */
   readonly label?: string;
 }
 
-/** The part of an object that decides. */
+/** The part of an object that determines its shard. */
 export interface Sharded {
   readonly metadata: ObjectMeta;
 }
@@ -37,7 +37,7 @@ export function shardFilter(options: ShardOptions): (object: Sharded) => boolean
   };
 }
 
-/** The shard of a text, for ever the same: operators of different versions must agree. */
+/** Maps a text to its shard. The result must never change: all operator versions must agree. */
 export function shardOf(text: string, count: number): number {
   const base = fnv1a(text);
   let best = 0;
