@@ -1,9 +1,9 @@
-// What of a plan concerns the objects that the user has given: these, what is made of them, and
-// what would be otherwise without them. The rest of a cluster was only looked at.
+// Selects the part of a plan that concerns the objects that the user gave: those objects, their
+// descendants, and the changes that they cause. The rest of the cluster was only read.
 
 import type { PlannedChange, PlannedObject, PlanResult } from "./types.ts";
 
-/** `plan` without the rest, and the changes of the rest. */
+/** Splits a plan into the part that concerns the given objects and the remaining changes. */
 export function concernOf(plan: PlanResult): {
   readonly plan: PlanResult;
   readonly rest: readonly PlannedChange[];

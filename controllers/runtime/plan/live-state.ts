@@ -1,5 +1,5 @@
-// Where a dry-run reads: an API server, through requests that cannot write, or objects in hand. The
-// type has no way to write, and the transport below lets none through, whatever is done above it.
+// The sources from which a dry-run reads: an API server, or a list of objects. `LiveState` has no
+// write methods, and the read-only transport refuses every write as a second safeguard.
 
 import type { KindId } from "#api/meta/index.ts";
 
@@ -11,7 +11,7 @@ import type { ApiRequest, ApiResponse, Transport, WatchResponse } from "../clien
 import type { KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
 import { isOfKind, keyOf, keyText, kindId } from "../kinds/kind.ts";
 
-/** What is there. */
+/** Read access to the existing objects of a cluster. */
 export interface LiveState {
   /** Objects of a kind with this label selector (all if empty); none if the kind is not served. */
   list(kind: KindId, labelSelector: string): Promise<readonly Live[]>;
@@ -36,7 +36,7 @@ export function clusterState(client: Client): LiveState {
   };
 }
 
-/** The same state, each part of it read once. */
+/** Wraps a state so that each list and each object is read only once. */
 export function remembered(state: LiveState): LiveState {
   const lists = new Map<string, Promise<readonly Live[]>>();
   const objects = new Map<string, Promise<Live | undefined>>();
@@ -54,7 +54,7 @@ export function remembered(state: LiveState): LiveState {
   };
 }
 
-/** Objects in hand, such as the items of `kubectl get -o yaml`, as if they were a cluster. */
+/** Presents a list of objects, such as the items of `kubectl get -o yaml`, as a cluster's state. */
 export function snapshotState(objects: readonly KubeObject[]): LiveState {
   const decode = (kind: KindId, object: KubeObject, index: number): Live => {
     const { uid = `snapshot-${index}`, resourceVersion = "1" } = object.metadata;
@@ -78,7 +78,7 @@ export function snapshotState(objects: readonly KubeObject[]): LiveState {
   };
 }
 
-/** A transport on which nothing but reads reach the server; anything else is refused unsent. */
+/** A transport that sends only GET requests and rejects all others without sending them. */
 export function readOnlyTransport(transport: Transport): Transport {
   return {
     get host() {

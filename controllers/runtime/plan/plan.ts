@@ -1,10 +1,11 @@
-// Dry-run of whole controllers: what would become of a cluster if these objects were applied to it.
-// The controllers' own functions decide, on caches that are read once and then updated in memory:
-// rendered children are put into them, controllers of their kinds go on from there, and controllers
-// that would be woken are. Nothing is written anywhere.
+// Dry-runs whole controllers, to predict how a cluster would change if the given objects were
+// applied. The controllers' own functions decide, on caches that are read once and then updated in
+// memory. Rendered children are put into the caches, and every controller that they would wake runs
+// in turn. Nothing is written anywhere.
 //
-// What it cannot know: what the API server's schema, CEL and admission would say, what pods will
-// do, and what programs outside Kubernetes answer. Such steps end in a wait that says for what.
+// The dry-run cannot predict the API server's schema validation, CEL and admission, the behaviour
+// of pods, or the responses of programs outside Kubernetes. Such a step ends in a wait that names
+// its reason.
 
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
@@ -36,11 +37,11 @@ import type {
 } from "./types.ts";
 import { declaredBy, placeOf, PlanWorld } from "./world.ts";
 
-/** What to dry-run. */
+/** The controllers, objects and cluster state of a dry-run. */
 export interface PlanOptions {
-  /** With ports that answer from nothing; they are never asked to act. */
+  /** The controllers, with stub ports. Their `act` is never called. */
   readonly controllers: readonly AnyController[];
-  /** As a user would apply them, namespaces filled in. */
+  /** The objects as a user would apply them, with their namespaces filled in. */
   readonly objects: readonly KubeObject[];
   readonly live: LiveState;
   readonly now: Date;
@@ -48,15 +49,15 @@ export interface PlanOptions {
   readonly signal?: AbortSignal;
 }
 
-/** An object that comes back this often is told as one that does not come to rest. */
+/** An object that is requeued this often is reported as not converging. */
 const PASSES_MAX = 20;
 
-/** The change set. Rejects with what `live` rejects with; faults of controllers are in it. */
+/** Computes the plan. Rejects if `live` does; errors of controllers are reported in the result. */
 export async function planChanges(options: PlanOptions): Promise<PlanResult> {
   const live = remembered(options.live);
   const run = new PlanRun({ ...options, live });
   const result = await run.result();
-  // The same objects once more without what the user gives: what is left was due in any case.
+  // Run again without the user's objects, to find the changes that were due anyway.
   const without = new PlanRun({ ...options, live, objects: [] });
   const baseline = await without.result(run.woken);
   return {
@@ -73,7 +74,7 @@ export async function planChanges(options: PlanOptions): Promise<PlanResult> {
   };
 }
 
-/** `all`, with a mark on those whose text is that of one in `baseline`. */
+/** Returns `all` with `due` set on each entry that also occurs in `baseline`. */
 function marked<T extends object>(
   all: readonly T[],
   baseline: readonly T[],
@@ -88,7 +89,7 @@ function marked<T extends object>(
 
 interface Woken {
   readonly controller: AnyController;
-  /** {@link keyText}. */
+  /** The object's key, as {@link keyText} formats it. */
   readonly key: string;
 }
 
@@ -104,7 +105,9 @@ class PlanRun {
   readonly #options: PlanOptions;
   readonly #world: PlanWorld;
   readonly #signal: AbortSignal;
-  /** By place, in the order in which they were come to. */
+  /**
+   * The objects that the plan touches, by kind and key, in the order in which they were reached.
+   */
   readonly #touched = new Map<string, Touched>();
   readonly #refusals = new Map<string, PlannedRefusal>();
   readonly #waits = new Map<string, PlannedWait>();
@@ -148,7 +151,7 @@ class PlanRun {
     };
   }
 
-  /** What the user applies. */
+  /** Predicts the apply of one object that the user gave. */
   async #given(object: KubeObject): Promise<void> {
     const kind = this.#kindOf(object);
     if (kind === undefined) {
@@ -187,7 +190,7 @@ class PlanRun {
     }
   }
 
-  /** One pass, up to where the real one would write. */
+  /** Runs one pass, and predicts its writes instead of sending them. */
   async #pass(id: string, controller: AnyController, live: Live): Promise<void> {
     const { spec, kind } = controller;
     const reader = this.#reader(controller);
@@ -250,7 +253,7 @@ class PlanRun {
     return { kind: "applied", changeSet: { ...changeSet, complete: true } };
   }
 
-  /** Undefined if the child would be in place. */
+  /** Predicts the write of one child. Returns the obstacle, or undefined if there is none. */
   async #child(
     controller: AnyController,
     parent: Parent,
@@ -278,7 +281,7 @@ class PlanRun {
     const { kind } = one.declared;
     const found = await this.#world.get(kind, one.key);
     if (step.kind === "create" && found !== undefined) {
-      // No cache shows it: either not ours, or ours with a lost label.
+      // The object exists but no cache shows it: it has another owner, or it lost our label.
       const names = stampNames(parent.kind.group);
       const claim = claimOf(found, parent, names, one.child.adopt);
       if (claim.kind === "foreign") {
@@ -327,7 +330,7 @@ class PlanRun {
     }
   }
 
-  /** What the garbage collector would take along with a deleted object. */
+  /** Predicts which children the garbage collector would delete along with a deleted object. */
   async #orphans(kind: Kind, gone: Live): Promise<void> {
     const controller = this.#options.controllers.find((one) => kindId(one.kind) === kindId(kind));
     if (controller === undefined) return;
@@ -355,14 +358,14 @@ class PlanRun {
       this.#wake(kind, await this.#world.put(kind, object));
       return;
     }
-    // Nothing changes here, but what it is made of may not be as it should.
+    // The object is unchanged, but its children may be outdated, so reconcile it once.
     if (this.#passes.has(placeOf(kind, key))) return;
     for (const controller of this.#options.controllers) {
       if (kindId(controller.kind) === kindId(kind)) this.#enqueue(controller, key);
     }
   }
 
-  /** The finalizer that the framework would put on the object. */
+  /** Predicts the finalizer that the framework would add to the object. */
   async #hold(controller: AnyController, live: Live): Promise<void> {
     const { name } = finalizerOf(controller);
     const { finalizers = [] } = live.metadata;
@@ -376,7 +379,7 @@ class PlanRun {
     await this.#world.put(controller.kind, { ...live, metadata });
   }
 
-  /** What others read in the status of this object. */
+  /** Predicts the object's status, which other controllers may read. */
   async #predictStatus(controller: AnyController, key: ObjectKey, outcome: Outcome): Promise<void> {
     const { spec, kind } = controller;
     const { now } = this.#options;

@@ -1,5 +1,5 @@
-// A plan for people: a tree of parents and children, one sign per object as in a diff, fields below
-// it, and at the end what is refused, what is waited for, and the sum. Pure.
+// Prints a plan for people: a tree of parents and children with one sign per object, as in a diff,
+// and the changed fields below each. Refusals, waits and a summary follow. Pure.
 
 import { concernOf } from "./concern.ts";
 import type { PlannedChange, PlannedObject, PlanResult } from "./types.ts";
@@ -19,11 +19,13 @@ const WORDS: Readonly<Record<PlannedChange["action"], string>> = {
   Unchanged: "unchanged",
 };
 const VALUE_MAX = 100;
-/** Annotations that only we read; told if nothing else is to be told. */
+/** The framework's own labels and annotations, which are shown only if no other field changes. */
 const INTERNAL =
   /^metadata\.(annotations|labels)\[[^\]]*\/(owner|owner-uid|applied-fields|prune)\]$/;
 
-/** The text, with a line break at its end: what concerns the given objects, the rest as a count. */
+/**
+ * Prints the changes that concern the given objects, and a count of the rest. Ends with a newline.
+ */
 export function printPlan(all: PlanResult): string {
   const { plan, rest } = concernOf(all);
   const lines: string[] = [];
@@ -93,7 +95,7 @@ function short(json: string): string {
   return json.length <= VALUE_MAX ? json : `${json.slice(0, VALUE_MAX)}...`;
 }
 
-/** What a controller calls is its own affair; most of them name it. */
+/** A short name for a controller's call. Calls are opaque, but most have a `kind`. */
 function callOf(call: unknown): string {
   const named = call as { readonly kind?: unknown; readonly call?: { readonly kind?: unknown } };
   const kind = named.call?.kind ?? named.kind;

@@ -1,12 +1,12 @@
-// What a dry-run of controllers answers: changes, refusals and what has to be waited for.
+// The result of a dry-run of controllers: changes, refusals and waits.
 
-/** A field that would change. Values are JSON; of Secrets there are none. */
+/** A field that would change. Values are JSON, and are omitted for Secrets. */
 export interface PlannedField {
-  /** As a user would write it: `spec.template.spec.containers[name=app].image`. */
+  /** The field's path, such as `spec.template.spec.containers[name=app].image`. */
   readonly path: string;
-  /** Not given if nothing is there. */
+  /** The current value; absent if the field is not set. */
   readonly from?: string;
-  /** Not given if it would go. */
+  /** The new value; absent if the field would be removed. */
   readonly to?: string;
 }
 
@@ -16,11 +16,11 @@ export interface PlannedObject {
   readonly kind: string;
   readonly namespace: string;
   readonly name: string;
-  /** Not given for the cluster itself. */
+  /** The name of a remote cluster; absent for the local one. */
   readonly cluster?: string;
 }
 
-/** What would become of one object. */
+/** The predicted change of one object. */
 export interface PlannedChange extends PlannedObject {
   /** `Keep`: no longer wanted, but it may not be deleted. */
   readonly action: "Create" | "Configure" | "Delete" | "Keep" | "Unchanged";
@@ -28,9 +28,9 @@ export interface PlannedChange extends PlannedObject {
   readonly by: string;
   /** The object that renders it; not given for objects that the user has given. */
   readonly parent?: PlannedObject;
-  /** Of `Configure`, sorted by path. */
+  /** The fields that a `Configure` would change, sorted by path. */
   readonly fields: readonly PlannedField[];
-  /** True for what controllers would do without the given objects, too. */
+  /** True if the controllers would make this change even without the given objects. */
   readonly due?: true;
 }
 
@@ -41,11 +41,11 @@ export interface PlannedRefusal extends PlannedObject {
   readonly message: string;
   /** Path of the field at fault in this object. */
   readonly path?: string;
-  /** True if it is so without the given objects, too. */
+  /** True if the object would be refused even without the given objects. */
   readonly due?: true;
 }
 
-/** Something that has to happen before more can be said. */
+/** A condition that an object waits for, beyond which the dry-run cannot predict. */
 export interface PlannedWait extends PlannedObject {
   readonly by: string;
   readonly reason: string;
@@ -60,7 +60,7 @@ export interface PlannedCalls extends PlannedObject {
   readonly due?: true;
 }
 
-/** The whole answer. Changes are in the order in which controllers come to them. */
+/** The result of a dry-run. Changes are in the order in which the controllers reach them. */
 export interface PlanResult {
   readonly changes: readonly PlannedChange[];
   readonly refusals: readonly PlannedRefusal[];

@@ -15,7 +15,7 @@ import type { Kind, KubeObject, Live, ObjectKey } from "../kinds/kind.ts";
 import { keyOf, keyText, kindId } from "../kinds/kind.ts";
 import type { LiveState } from "./live-state.ts";
 
-/** What a controller reads of one kind. */
+/** A kind that a controller reads, with the selector and the wake function of its watch. */
 interface Declared {
   readonly kind: Kind;
   readonly labelSelector: string;
@@ -57,19 +57,19 @@ export class PlanWorld {
       informer.store.addIndex(ownerIndex(group), ownerIndexValues(group));
       for (const index of controller.spec.indexes ?? []) {
         if (kindId(index.kind) !== kindId(informer.kind)) continue;
-        // Typed by the kind, which has just been compared.
+        // The cast is safe because the index and the informer have the same kind.
         informer.store.addIndex(index.name, index.values as (object: Live) => string[]);
       }
     }
     this.#views.set(controller, viewOf(used));
   }
 
-  /** What a controller sees. */
+  /** The caches that a controller has declared. */
   view(controller: AnyController): View {
     return this.#views.get(controller) ?? new Map<string, readonly Informer[]>();
   }
 
-  /** The manager's own cluster; others are not looked at. */
+  /** The controller's targets. A dry-run covers only the manager's own cluster. */
   targets(controller: AnyController): Targets {
     const nothing = (): void => undefined;
     const home: Target = {
@@ -177,7 +177,7 @@ export function declaredBy(controller: AnyController): readonly Declared[] {
       kind: watched,
       labelSelector,
       metadataOnly: metadataOnly ?? false,
-      // Typed by the kind of the informer.
+      // The cast is safe because the informer delivers only objects of the watched kind.
       ...(wakes === undefined ? {} : { wakes: wakes as NonNullable<WatchedKind["wakes"]> }),
     })),
   ];
