@@ -1,9 +1,9 @@
-// How often something may happen to one key: a burst, then one at a time. What bounds a controller
-// that never comes to rest, whatever keeps it going. Pure but for the clock.
+// Rate-limits an action per key: a burst, then one at a fixed interval. This bounds a controller
+// that never converges, for any reason. Its only dependency is the clock.
 
 import type { Clock } from "#api/base/index.ts";
 
-/** `burst` at once, then one every `refillMs`. */
+/** Allows `burst` actions at once, then one every `refillMs`. */
 export interface BudgetPolicy {
   readonly burst: number;
   readonly refillMs: number;
@@ -25,7 +25,7 @@ export class Budget {
     this.#clock = clock;
   }
 
-  /** Takes one; false if there is none left. */
+  /** Takes a token from the key's bucket. Returns false if the bucket is empty. */
   take(key: string): boolean {
     const bucket = this.#refilled(key);
     if (bucket.tokens < 1) return false;
@@ -33,7 +33,7 @@ export class Budget {
     return true;
   }
 
-  /** Milliseconds until there is one; 0 if there is. */
+  /** The time until the key's bucket has a token; 0 if it has one now. */
   waitMs(key: string): number {
     if (!this.#buckets.has(key)) return 0;
     const { tokens } = this.#refilled(key);
@@ -44,7 +44,7 @@ export class Budget {
     this.#buckets.delete(key);
   }
 
-  /** Drops what is full again. */
+  /** Drops the buckets that are full again. */
   sweep(): void {
     for (const key of [...this.#buckets.keys()]) {
       if (this.#refilled(key).tokens >= this.#policy.burst) this.#buckets.delete(key);

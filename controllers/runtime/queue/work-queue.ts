@@ -14,9 +14,9 @@ const LEVEL_LABEL: Readonly<Record<Priority, string>> = {
   background: "-100",
 };
 const FAIR_TURN = 8;
-/** Changes wake a troubled key at most this often. */
+/** The longest delay with which a change wakes a key that keeps failing or is contested. */
 const TROUBLED_MS = 1_000;
-/** A fight that has rested for this long is over. */
+/** A key stops counting as contested after this long without a revert. */
 const FIGHT_MS = 60_000;
 
 /** Pauses after failures of one key: 5 ms doubling to 1,000 s. */
@@ -29,7 +29,7 @@ export interface WorkQueueOptions {
   readonly metrics: Metrics;
 }
 
-/** How often in a row, and when last. */
+/** The number of consecutive failures or reverts of a key, and the time of the last one. */
 interface Trouble {
   readonly count: number;
   readonly atMs: number;
@@ -41,32 +41,34 @@ interface Waiting {
 
 interface Again {
   priority: Priority;
-  /** Why, as long as every wish named a cause; undefined once one did not. */
+  /** The causes for which the key was added again; undefined once an add named no cause. */
   causes: Set<string> | undefined;
 }
 
-/** More causes than a pass can have written: then it is woken in any case. */
+/**
+ * The most causes kept per key. No pass writes that many, so beyond it the key is always requeued.
+ */
 const CAUSES_MAX = 64;
 
 /**
- * The keys that wait for their pass. A key is there once however often it is added, is never
- * worked on twice at a time, and comes back after the pass if it was added meanwhile. Urgent keys
- * go first, but every eighth turn the longest waiting key of the lowest level goes, so that a flood
- * of edits does not starve a resync.
+ * The queue of keys that wait for a pass. A key is queued once however often it is added, is never
+ * processed twice at a time, and is queued again after its pass if it was added meanwhile. Urgent
+ * keys go first, but every eighth turn takes the longest-waiting key of the lowest priority, so
+ * that a flood of edits does not starve a resync.
  *
- * Keys are the texts of object keys.
+ * Keys are object keys in text form.
  */
 export class WorkQueue {
   readonly #options: WorkQueueOptions;
   readonly #labels: { readonly name: string; readonly controller: string };
-  /** Insertion order is waiting order. */
+  /** The waiting keys of each priority, in the order in which they were added. */
   readonly #levels: Readonly<Record<Priority, Map<string, Waiting>>> = {
     edit: new Map(),
     change: new Map(),
     background: new Map(),
   };
   readonly #running = new Map<string, number>();
-  /** Added while running. */
+  /** The keys that were added again while their pass was running. */
   readonly #again = new Map<string, Again>();
   readonly #later = new Map<string, { readonly atMs: number; readonly cancel: CancelTimer }>();
   readonly #failures = new Map<string, Trouble>();
@@ -94,8 +96,9 @@ export class WorkQueue {
   }
 
   /**
-   * Adds a key, or raises its priority if it waits already. Without effect once closed. `cause`
-   * names the news; a running pass that turns out to have caused it is not followed by another.
+   * Adds a key, or raises its priority if it is already waiting. Has no effect once closed. `cause`
+   * identifies the change: if the key's running pass made that change itself, no further pass
+   * follows.
    */
   add(key: string, priority: Priority, cause?: string): void {
     if (this.#closed) return;
@@ -119,7 +122,7 @@ export class WorkQueue {
     this.#serve();
   }
 
-  /** Adds the key after a while; the sooner of two such wishes counts. */
+  /** Adds the key after a delay. If the key is already scheduled, the earlier time wins. */
   addAfter(key: string, delayMs: number, priority: Priority): void {
     if (this.#closed) return;
     if (delayMs <= 0) {
@@ -139,7 +142,7 @@ export class WorkQueue {
     this.#later.set(key, { atMs, cancel });
   }
 
-  /** Adds the key after its own pause, which doubles with every failure; returns the pause. */
+  /** Adds the key after its backoff, which doubles with every failure. Returns the delay. */
   addFailed(key: string, atLeastMs = 0): number {
     const failures = this.#failures.get(key)?.count ?? 0;
     const atMs = this.#options.world.clock.monotonicMs();
@@ -150,7 +153,7 @@ export class WorkQueue {
     return delayMs;
   }
 
-  /** The key is well: its next failure starts from a short pause, and what was due later is not. */
+  /** Records a successful pass: resets the key's backoff and cancels its scheduled requeue. */
   succeeded(key: string): void {
     this.#failures.delete(key);
     this.#later.get(key)?.cancel();
@@ -163,7 +166,7 @@ export class WorkQueue {
     this.#fights.set(key, { count, atMs: this.#options.world.clock.monotonicMs() });
   }
 
-  /** Failures of this key in a row. */
+  /** The number of consecutive failures of this key. */
   failures(key: string): number {
     return this.#failures.get(key)?.count ?? 0;
   }
@@ -187,7 +190,7 @@ export class WorkQueue {
     this.#running.set(key, this.#options.world.clock.monotonicMs());
   }
 
-  /** The pass of a taken key is over; `own` are the causes that it has made itself. */
+  /** Ends the pass of a taken key. `own` holds the causes that the pass itself produced. */
   done(key: string, own?: ReadonlySet<string>): void {
     const startedAtMs = this.#running.get(key);
     if (startedAtMs === undefined) return;
@@ -200,7 +203,7 @@ export class WorkQueue {
     if (this.#running.size === 0) for (const resolve of this.#idle.splice(0)) resolve();
   }
 
-  /** Stops handing out keys; those that wait are dropped, those that run go on. */
+  /** Stops handing out keys. Waiting keys are dropped; running passes continue. */
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -218,7 +221,7 @@ export class WorkQueue {
     return new Promise((resolve) => this.#idle.push(resolve));
   }
 
-  /** Fills the gauges about what waits and what runs; called when metrics are read. */
+  /** Updates the gauges of waiting and running keys. Called when metrics are scraped. */
   measure(): void {
     this.#measureDepth();
     const nowMs = this.#options.world.clock.monotonicMs();
@@ -231,7 +234,7 @@ export class WorkQueue {
     metrics.longestRunningSeconds.set(this.#labels, Math.max(0, ...ages));
   }
 
-  /** Until when changes do not wake this key. */
+  /** The time until which changes do not wake this key, because it failed or is contested. */
   #heldUntilMs(key: string): number {
     const nowMs = this.#options.world.clock.monotonicMs();
     const fight = this.#fights.get(key);
@@ -258,8 +261,8 @@ export class WorkQueue {
   }
 
   /**
-   * Hands keys to waiting workers, once the present turn is over: one change often wakes a key in
-   * several ways, and the pass that begins with the first must not be followed by one for the rest.
+   * Hands keys to waiting workers in a microtask. One change often adds a key several times, and a
+   * pass that started on the first add would be followed by a needless second pass.
    */
   #serve(): void {
     if (this.#serving || this.#takers.length === 0) return;
