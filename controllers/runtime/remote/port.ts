@@ -9,7 +9,7 @@ import type { InformerRequest } from "../cache/informers.ts";
 import type { Reader, Source } from "../controller/types.ts";
 import type { ObjectKey } from "../kinds/kind.ts";
 
-/** One namespace of another cluster. With a problem, nothing is known about its objects. */
+/** One namespace of another cluster. If `problem` is set, its objects are unknown. */
 export type RemoteNamespace =
   | { readonly problem: RemoteProblem }
   | {
@@ -34,10 +34,10 @@ export interface RemotePort extends Source {
   write(key: ObjectKey, writes: readonly RemoteWrite[], signal: AbortSignal): Promise<void>;
 }
 
-/** What one controller does in other clusters. */
+/** The field manager and the watches that one controller uses in other clusters. */
 export interface RemoteUse {
   readonly fieldManager: string;
-  /** The kinds that it reads. It can write only these. */
+  /** The kinds that the controller reads. It can write only these kinds. */
   readonly watches: readonly Pick<InformerRequest, "kind" | "labelSelector" | "metadataOnly">[];
 }
 
@@ -46,7 +46,7 @@ export interface RemoteClusters {
   open(use: RemoteUse): RemotePort;
 }
 
-/** The problem of a name under which no cluster is connected. */
+/** The problem reported for a cluster name that has no connection. */
 export function unknownCluster(name: string): RemoteProblem {
   return { reason: REASONS.Unreachable, message: `no connection to ${name} is configured` };
 }

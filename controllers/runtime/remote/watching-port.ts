@@ -26,7 +26,7 @@ export class WatchingPort implements RemotePort {
   readonly #use: RemoteUse;
   readonly #find: (name: string) => Cluster | RemoteProblem;
   readonly #places = new Map<string, Place>();
-  /** Set during a term. */
+  /** The runner's wake function. Set by `start`, and reset when the term ends. */
   #wake: ((key: ObjectKey) => void) | undefined;
 
   /** `find` returns a usable cluster, or why there is none of this name. */
