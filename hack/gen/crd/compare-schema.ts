@@ -1,4 +1,5 @@
-// Two schemas, node by node: what the newer one refuses or prunes that the older one took.
+// Compares two schemas node by node, and finds values that the old one accepted and the new one
+// refuses or prunes.
 
 import type { Finding } from "./finding.ts";
 import type { Schema } from "./schema.ts";
@@ -7,7 +8,7 @@ import { asList, asSchema, isSchema } from "./schema.ts";
 interface Pair {
   readonly old: Schema;
   readonly now: Schema;
-  /** `v1.spec.a.list[].b` */
+  /** The path of the node, such as `v1.spec.a.list[].b`. */
   readonly path: string;
 }
 
@@ -15,7 +16,7 @@ interface Pair {
 export function schemaFindings(old: Schema, now: Schema, path: string): readonly Finding[] {
   const pair = { old, now, path };
   const type = typeFinding(pair);
-  // Below another type nothing can be compared.
+  // Nodes of different types cannot be compared any further.
   if (type !== undefined) return [type];
   return [
     ...enumFindings(pair),
@@ -32,14 +33,14 @@ export function schemaFindings(old: Schema, now: Schema, path: string): readonly
   ];
 }
 
-/** What a schema takes, in one word. */
+/** The type that a schema accepts, in one word. */
 function typeOf(schema: Schema): string {
   if (schema["x-kubernetes-int-or-string"] === true) return "int-or-string";
   if (schema["additionalProperties"] !== undefined) return "map";
   return String(schema["type"] ?? "anything");
 }
 
-/** Types that take all that another one takes. */
+/** For each type, the wider types that accept all of its values. */
 const WIDER: Readonly<Record<string, readonly string[]>> = {
   integer: ["number", "int-or-string"],
   string: ["int-or-string"],
@@ -103,7 +104,7 @@ function numberOf(value: unknown, otherwise: number): number {
   return typeof value === "number" ? value : otherwise;
 }
 
-/** A length of at least 0 bounds nothing. */
+/** True for a minimum length or count of 0, which restricts nothing. */
 function isEmptyBound(key: string, value: unknown): boolean {
   return value === 0 && /^min(Length|Items|Properties)$/.test(key);
 }
@@ -177,7 +178,7 @@ const LIST_KEYS = [
   "x-kubernetes-map-type",
 ] as const;
 
-/** What the API server takes where nothing is said. */
+/** The values that the API server assumes when these keys are absent. */
 const LIST_DEFAULTS: Readonly<Record<string, string>> = {
   "x-kubernetes-list-type": "atomic",
   "x-kubernetes-map-type": "granular",
@@ -186,7 +187,7 @@ const LIST_DEFAULTS: Readonly<Record<string, string>> = {
 function listFindings({ old, now, path }: Pair): readonly Finding[] {
   const valueOf = (schema: Schema, key: (typeof LIST_KEYS)[number]): string =>
     keyText(schema[key] ?? LIST_DEFAULTS[key]);
-  // Other keys go with another type: the first difference says it.
+  // A changed list type also changes the other keys, so report only the first difference.
   const changed = LIST_KEYS.find((key) => valueOf(old, key) !== valueOf(now, key));
   if (changed === undefined) return [];
   return [
@@ -219,7 +220,7 @@ function defaultFindings({ old, now, path }: Pair): readonly Finding[] {
   ];
 }
 
-/** allOf and its kin: whether they became stricter cannot be told, only that they are others. */
+/** Reports any change of allOf, anyOf, oneOf or not, since it is unknown whether it is stricter. */
 function junctorFindings({ old, now, path }: Pair): readonly Finding[] {
   if (now["x-kubernetes-int-or-string"] === true) return [];
   const changed = ["allOf", "anyOf", "oneOf", "not"].filter(
@@ -250,7 +251,7 @@ function ruleFindings({ old, now, path }: Pair): readonly Finding[] {
     }));
 }
 
-/** `!has(self.a) || ...` holds for all old objects if there was no `a`. */
+/** True for a rule `!has(self.a) || ...` on a new field `a`, which every old object satisfies. */
 function isAboutNewMember(rule: string, known: Schema): boolean {
   const member = /^!has\(self\.([A-Za-z0-9_]+)\) \|\| /.exec(rule)?.[1];
   return member !== undefined && known[member] === undefined && !rule.includes("?");

@@ -1,5 +1,5 @@
-// Every way in which a change of a CRD breaks its users, and beside it the change in the other
-// direction or a like one that does not.
+// Tests each kind of breaking change to a CRD, together with the reverse change or a similar one
+// that is safe.
 import { describe, expect, it } from "@jest/globals";
 
 import { compareCrds } from "./compare.ts";
@@ -20,7 +20,7 @@ const rule = (expression: string): Schema => ({
   "x-kubernetes-validations": [{ rule: expression, message: "m" }],
 });
 
-/** A CRD whose spec has one field `f`, or what is given in its place. */
+/** A CRD whose spec has the field `f`. `more` overrides parts of the spec or the version. */
 function crd(
   f: Schema | undefined,
   more: { readonly spec?: Schema; readonly version?: Schema } = {},
@@ -41,7 +41,7 @@ function document(versions: readonly Schema[], more: Schema = {}): Schema {
   return { spec: { group: "t.io", scope: "Namespaced", names, versions, ...more } };
 }
 
-/** [what, before, after, finding of before -> after]; after -> before must be safe. */
+/** [title, before, after, expected change, path]. The reverse change must be safe. */
 const ONE_WAY: readonly (readonly [string, Schema, Schema, ChangeKind, string])[] = [
   ["a field is removed", crd(text), crd(undefined), "FieldRemoved", "v1.spec.f"],
   [
@@ -187,7 +187,7 @@ const ONE_WAY: readonly (readonly [string, Schema, Schema, ChangeKind, string])[
   ],
 ];
 
-/** As above, but the way back breaks too. */
+/** Rows like those of `ONE_WAY`, but the reverse change is breaking too. */
 const BOTH_WAYS: typeof ONE_WAY = [
   ["another type", crd(text), crd({ type: "boolean" }), "TypeChanged", "v1.spec.f"],
   [
@@ -274,21 +274,21 @@ function told(old: Schema, now: Schema): readonly string[] {
   return compareCrds(old, now).map(({ path, change }) => `${change} ${path}`);
 }
 
-describe("breaks, and its reverse does not", () => {
+describe("a breaking change whose reverse is safe", () => {
   it.each(ONE_WAY)("%s", (_what, before, after, change, path) => {
     expect(told(before, after)).toEqual([`${change} ${path}`]);
     expect(told(after, before)).toEqual([]);
   });
 });
 
-describe("breaks both ways", () => {
+describe("a change that is breaking in both directions", () => {
   it.each(BOTH_WAYS)("%s", (_what, before, after, change, path) => {
     expect(told(before, after)).toEqual([`${change} ${path}`]);
     expect(told(after, before)).toEqual([`${change} ${path}`]);
   });
 });
 
-describe("is safe", () => {
+describe("a safe change", () => {
   const open = crd(undefined);
   it.each<readonly [string, Schema, Schema]>([
     ["nothing changes", crd(list(["name"])), crd(list(["name"]))],
@@ -334,12 +334,12 @@ function twoVersions(): Schema {
   return document([version("v1", text), version("v2", text, { storage: false })]);
 }
 
-it("a rule about a new field that says more than that is reported", () => {
+it("a rule about a new field is reported if it can also reject old objects", () => {
   const before = crd({ type: "object", properties: {} });
   expect(told(before, crd(rule("!has(self.a) || true ? false : true")))).toHaveLength(1);
 });
 
-it("every finding has a mend", () => {
+it("every finding states the problem and a remedy", () => {
   for (const [, before, after] of [...ONE_WAY, ...BOTH_WAYS]) {
     for (const { mend, problem } of compareCrds(before, after)) {
       expect(mend.length).toBeGreaterThan(10);

@@ -1,6 +1,6 @@
-// What a change of a CRD does to those who use it: objects that are stored, manifests in
-// repositories, programs that read and write them. Two documents in, findings with path and mend
-// out. A change that only widens says nothing. Descriptions, columns and messages are not compared.
+// Finds the changes of a CRD that can break its users: stored objects, manifests in repositories,
+// and programs that read and write them. Each finding has a path and a remedy. A change that only
+// accepts more is not reported. Descriptions, columns and messages are not compared.
 
 import { schemaFindings } from "./compare-schema.ts";
 import type { Finding } from "./finding.ts";
@@ -25,7 +25,7 @@ export function compareCrds(old: Schema, now: Schema): readonly Finding[] {
   ];
 }
 
-/** The same for one version of a CRD, or between two of them. */
+/** Finds the breaking changes between two revisions of a CRD version, or between two versions. */
 export function compareVersions(old: Schema, now: Schema): readonly Finding[] {
   const name = String(old["name"]);
   const rootOf = (version: Schema): Schema =>
@@ -37,7 +37,7 @@ export function compareVersions(old: Schema, now: Schema): readonly Finding[] {
   ];
 }
 
-/** The finding for a CRD that is not there any more. */
+/** The finding for a CRD that was removed. */
 export function removedCrd(name: string): Finding {
   return {
     path: name,

@@ -36,7 +36,7 @@ describe("constructs without a structural form are refused with the line of thei
   const message = messageOf(() => compile("kinds.ts"));
   const problems = message.split("\n");
 
-  /** The one problem that names this path; its line must hold this text. */
+  /** Returns the only problem that names `path`, and the source line that it points to. */
   function problemOf(path: string): { readonly text: string; readonly source: string } {
     const found = problems.filter((problem) => problem.includes(`: ${path}: `));
     expect(found).toHaveLength(1);
@@ -87,7 +87,7 @@ describe("constructs without a structural form are refused with the line of thei
   });
 });
 
-describe("constructs that are turned into something", () => {
+describe("supported constructs", () => {
   const document = compile("good.ts") as {
     readonly spec: {
       readonly versions: readonly [
@@ -100,7 +100,7 @@ describe("constructs that are turned into something", () => {
     };
   };
 
-  it("is the golden document", () => {
+  it("compile to the golden document", () => {
     expect(document).toMatchSnapshot();
   });
 });
@@ -113,13 +113,13 @@ describe("lint", () => {
     ]);
   });
 
-  it("finds tags that mean nothing, by line", () => {
+  it("finds unknown tags, by line", () => {
     const text =
       "export interface R {\n  /**\n   * Name.\n   * @maxlength 5\n   */\n  name: string;\n}\n";
     expect(lintOf(text)).toEqual(["r.ts:4: @maxlength is not a tag of the compiler"]);
   });
 
-  it("is silent about the rest", () => {
+  it("reports nothing for valid JSDoc", () => {
     const text =
       "/** R. */\nexport interface R {\n  /** Name. @maxLength 5 */\n  name: string;\n}\n";
     expect(lintOf(text)).toEqual([]);

@@ -1,6 +1,6 @@
-// TypeScript types of kinds to CustomResourceDefinitions. A kind is an interface with `@crd`; the
-// types of its members `spec` and `status` are the schemas. Nothing is assumed about whose files
-// these are.
+// Compiles the TypeScript types of kinds to CustomResourceDefinitions. A kind is an interface with
+// `@crd`; the types of its members `spec` and `status` are the schemas. The compiler works on the
+// files of any project.
 
 import { createGenerator } from "ts-json-schema-generator";
 import ts from "typescript";
@@ -18,18 +18,18 @@ import { StructuralCompiler } from "./structural.ts";
 import type { Definitions, StructuralOptions } from "./structural.ts";
 import { structuralProblems } from "./structural-rules.ts";
 
-/** What to compile, and how. */
+/** The sources to compile and the compiler's options. */
 export interface CompileOptions {
   /**
-   * One entry per program. Types of one name may stand in several programs but not in one, so that
-   * versions of a kind that share names come as several.
+   * One entry per TypeScript program. Type names must be unique within a program, so versions of a
+   * kind that reuse type names need separate programs.
    */
   readonly programs: readonly ProgramOptions[];
-  /** In the metadata of every CRD. */
+  /** Labels and annotations added to every CRD. */
   readonly metadata?: DocumentMetadata;
   /** Refuses members without a description; default false. */
   readonly requireDescriptions?: boolean;
-  /** Descriptions are cut to so many characters; whole if not given. */
+  /** The maximum length of a description in characters; unlimited if absent. */
   readonly descriptionMax?: number;
 }
 
@@ -71,7 +71,7 @@ export function compileCrds(options: CompileOptions): readonly CompiledCrd[] {
   return compiled;
 }
 
-/** What the compiler made is held to the API server's rules once more: a breach is its bug. */
+/** Checks a compiled CRD against the API server's rules. A violation is a bug in the compiler. */
 function checked(document: Schema): Schema {
   const problems = structuralProblems(document);
   if (problems.length > 0) throw new Error(`the compiler made a bad CRD:\n${problems.join("\n")}`);
@@ -101,7 +101,7 @@ function compileProgram(
 }
 
 function messageOf(cause: unknown): string {
-  // Errors of the schema generator say where in a diagnostic.
+  // Errors of the schema generator carry their source position in a diagnostic.
   const diagnostic = (cause as { readonly diagnostic?: ts.Diagnostic }).diagnostic;
   const text = diagnostic === undefined ? errorMessage(cause) : diagnosticText(diagnostic);
   return text.replace(/Unknown node of kind "(\w+)"/, "$1 has no schema");
@@ -126,7 +126,7 @@ class SchemaSource {
 
   definitionsOf(node: ts.Node): Definitions {
     const { definitions } = this.#generator.createSchemaFromNodes([node]);
-    // JSON Schema of the draft, which the structural compiler reads key by key.
+    // The generator returns plain JSON Schema, which the structural compiler reads key by key.
     return (definitions ?? {}) as Definitions;
   }
 }
@@ -159,7 +159,7 @@ function compileKind(input: KindInput): CrdParts {
       return compiler.compile(member.declaration.name.text, path);
     } catch (cause) {
       const message = messageOf(cause);
-      // Some errors of the schema generator know no line.
+      // Some errors of the schema generator have no source position, so add that of the kind.
       problems.push(/^\S+:[0-9]+: /.test(message) ? message : `${where}: ${path}: ${message}`);
       return {};
     }
@@ -212,7 +212,10 @@ function memberType({ kind, program }: KindInput, name: string): RootMember | un
   );
 }
 
-/** The API server allows more at the root, but `/status` and pruning work only with these. */
+/**
+ * Refuses root members outside `ROOT_MEMBERS`. The API server allows more, but the status
+ * subresource and pruning work only with these.
+ */
 function refuseOtherMembers({ kind, program }: KindInput, where: string): void {
   const checker = program.getTypeChecker();
   const type = checker.getTypeAtLocation(kind);

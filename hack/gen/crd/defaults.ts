@@ -1,5 +1,5 @@
-// Whether a value is valid under a structural schema, for defaults: the API server refuses a CRD
-// whose defaults are invalid or would be pruned. CEL rules are left to it.
+// Validates default values against a structural schema, because the API server refuses a CRD whose
+// defaults are invalid or would be pruned. CEL rules are left to the API server.
 
 import type { Schema } from "./schema.ts";
 

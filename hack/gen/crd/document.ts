@@ -13,19 +13,19 @@ export interface CrdTag {
   readonly scope: "Namespaced" | "Cluster";
   readonly shortNames?: readonly string[];
   readonly categories?: readonly string[];
-  /** Name of the kind; that of the interface if not given, as it must be with several versions. */
+  /** The kind's name, by default that of the interface. Set it if there are several versions. */
   readonly kind?: string;
-  /** Default true. */
+  /** Whether the API server serves this version. Defaults to true. */
   readonly served?: boolean;
-  /** Default true, so with several versions all but one must say false. */
+  /** Whether this is the storage version. Defaults to true; all other versions must set false. */
   readonly storage?: boolean;
-  /** True, or the warning that clients are to read. */
+  /** Marks the version as deprecated. A string is the warning that clients receive. */
   readonly deprecated?: boolean | string;
-  /** Only None is built: every version has the same fields. */
+  /** The conversion strategy. Only None is supported, so every version has the same fields. */
   readonly conversion?: string;
 }
 
-/** One entry of `@printcolumns`: a JSON path, or a field of a condition (`status` if not said). */
+/** One entry of `@printcolumns`: a JSON path, or a field of a condition (`status` by default). */
 export interface ColumnTag {
   readonly name: string;
   readonly type?: string;
@@ -46,13 +46,13 @@ export interface CrdParts {
   readonly rules: readonly Schema[];
   readonly spec: Schema;
   readonly isSpecRequired: boolean;
-  /** Undefined: the kind has no status, and so no subresource. */
+  /** Undefined if the kind has no status, and therefore no status subresource. */
   readonly status: Schema | undefined;
   /** `file:line` of the kind, for messages. */
   readonly where: string;
 }
 
-/** What goes into the metadata of every CRD. */
+/** The labels and annotations added to every CRD. */
 export interface DocumentMetadata {
   readonly annotations?: Readonly<Record<string, string>>;
   readonly labels?: Readonly<Record<string, string>>;
@@ -149,7 +149,9 @@ function versionProblems(versions: readonly CrdParts[]): readonly string[] {
   return problems;
 }
 
-/** With conversion None the API server prunes what a version does not know. */
+/**
+ * Refuses versions whose fields differ, because conversion None prunes a version's unknown fields.
+ */
 function refuseLosses(versions: readonly Schema[], where: string): void {
   const [stored] = versions.filter((version) => version["storage"] === true);
   if (stored === undefined) return;
@@ -171,7 +173,7 @@ function refuseLosses(versions: readonly Schema[], where: string): void {
   if (problems.length > 0) throw new Error([...new Set(problems)].join("\n"));
 }
 
-/** As the API server orders versions: stable before beta before alpha, newest first. */
+/** Orders versions as the API server does: stable before beta before alpha, newest first. */
 function byPriority(a: CrdParts, b: CrdParts): number {
   const key = ({ crd }: CrdParts): readonly [number, number, number] => {
     const parsed = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(crd.version);
@@ -226,7 +228,9 @@ function rootSchema(parts: CrdParts): Schema {
   };
 }
 
-/** A new object reads as in progress before any controller has written to it. */
+/**
+ * Defaults `observedGeneration` to -1, so a new object is in progress until a controller writes.
+ */
 function withStart(status: Schema): Schema {
   const properties = (status["properties"] ?? {}) as Readonly<Record<string, Schema>>;
   const minimum = properties["observedGeneration"]?.["minimum"];

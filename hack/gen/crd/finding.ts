@@ -1,6 +1,6 @@
-// What a comparison of two CRDs has to say.
+// The results of comparing two CRDs.
 
-/** What kind of change it is. */
+/** The category of a change between two CRDs. */
 export type ChangeKind =
   | "CrdRemoved"
   | "NamesChanged"
@@ -23,14 +23,14 @@ export type ChangeKind =
   | "DefaultChanged"
   | "RuleAdded";
 
-/** One finding. */
+/** One change that may break users of a CRD. */
 export interface Finding {
-  /** `v1.spec.a.list[].b`, or the part of the CRD. */
+  /** The changed field, such as `v1.spec.a.list[].b`, or the changed part of the CRD. */
   readonly path: string;
   readonly change: ChangeKind;
-  /** Breaking for certain, or possibly: only a look at the rule or the objects can tell. */
+  /** `Possible` means that only a review of the rule or of the stored objects can decide. */
   readonly severity: "Breaking" | "Possible";
   readonly problem: string;
-  /** What to do instead. */
+  /** Advice on how to avoid the breaking change. */
   readonly mend: string;
 }

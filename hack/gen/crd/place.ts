@@ -1,6 +1,6 @@
-// Where in the types the compiler is: what messages say and what depends on the surroundings.
+// The compiler's position in the types, used for messages and for rules that depend on context.
 
-/** A spot in the types. */
+/** A position in the types being compiled. */
 export interface Place {
   /** JSON path of the field, for messages. */
   readonly path: string;
@@ -15,7 +15,7 @@ export interface Place {
   readonly inside: readonly string[];
   /** False below a list that is not a map: transition rules cannot work there. */
   readonly correlatable: boolean;
-  /** Programs write status; people write spec. */
+  /** True below `status`, which programs write; false below `spec`, which people write. */
   readonly isStatus: boolean;
 }
 

@@ -1,21 +1,21 @@
-// The TypeScript program that holds the types of kinds: any files under any tsconfig. Nothing of
-// the result is emitted, so options that are about emitting are dropped.
+// Creates the TypeScript program that holds the types of kinds, from any files and any tsconfig.
+// Nothing is emitted, so options about emitting are dropped.
 
 import { dirname, relative } from "node:path";
 
 import ts from "typescript";
 
-/** Which types are compiled. */
+/** The source files and compiler options of one program. */
 export interface ProgramOptions {
-  /** Files in which kinds stand; what they import comes with them. */
+  /** The files that declare kinds. Their imports are included automatically. */
   readonly files: readonly string[];
-  /** Options are taken from here; sensible strict ones if not given. */
+  /** The tsconfig that supplies the compiler options; strict defaults apply if absent. */
   readonly tsconfig?: string;
   /** Shares parsed files between programs; for many small programs in one process. */
   readonly host?: ts.CompilerHost;
 }
 
-/** What a file that comes without a tsconfig is read as. */
+/** The compiler options used when no tsconfig is given. */
 const DEFAULT_OPTIONS: ts.CompilerOptions = {
   target: ts.ScriptTarget.ES2023,
   module: ts.ModuleKind.NodeNext,
@@ -27,7 +27,7 @@ const DEFAULT_OPTIONS: ts.CompilerOptions = {
   skipLibCheck: true,
 };
 
-/** Options that are about emitting, or that only make sense for the whole of somebody's project. */
+/** Options that concern emitting, or that apply only to the build of a whole project. */
 const DROPPED = [
   "out",
   "outDir",
@@ -44,8 +44,8 @@ const DROPPED = [
 ] as const;
 
 /**
- * The program. Throws an error whose message lists every type error with file and line: types that
- * do not check have no schema.
+ * Creates and type-checks the program. Throws an error that lists every type error with file and
+ * line, because no schema can be derived from types with errors.
  */
 export function createTypeProgram(options: ProgramOptions): ts.Program {
   const compilerOptions = { ...optionsOf(options.tsconfig), noEmit: true };
@@ -72,28 +72,28 @@ function optionsOf(tsconfig: string | undefined): ts.CompilerOptions {
   };
   if (read.error !== undefined) throw new Error(diagnosticText(read.error));
   const parsed = ts.parseJsonConfigFileContent(read.config, ts.sys, dirname(tsconfig));
-  // 18003: the tsconfig includes no file. It need not: the files are given.
+  // Ignore error 18003 (the tsconfig includes no files), because the files are passed explicitly.
   const wrong = parsed.errors.filter((error) => error.code !== 18003);
   if (wrong.length > 0) throw new Error(wrong.map(diagnosticText).join("\n"));
   const dropped = new Set<string>(DROPPED);
   return Object.fromEntries(Object.entries(parsed.options).filter(([name]) => !dropped.has(name)));
 }
 
-/** `file:line: message`. */
+/** Formats a diagnostic as `file:line: message`. */
 export function diagnosticText(diagnostic: ts.Diagnostic): string {
   const message = ts.flattenDiagnosticMessageText(diagnostic.messageText, " ");
   const { file, start } = diagnostic;
   return file === undefined ? message : `${positionIn(file, start ?? 0)}: ${message}`;
 }
 
-/** `file:line` of an offset; the file as seen from the working directory. */
+/** Formats an offset as `file:line`, with the path relative to the working directory. */
 export function positionIn(file: ts.SourceFile, offset: number): string {
   const path = relative(process.cwd(), file.fileName);
   const shown = path === "" || path.startsWith("..") ? file.fileName : path;
   return `${shown}:${file.getLineAndCharacterOfPosition(offset).line + 1}`;
 }
 
-/** The files of a program that people wrote for it: no declarations, nothing of node_modules. */
+/** The program's own source files, without declaration files and `node_modules`. */
 export function ownFiles(program: ts.Program): readonly ts.SourceFile[] {
   return program
     .getSourceFiles()

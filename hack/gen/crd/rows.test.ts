@@ -21,7 +21,7 @@ const folder = join(import.meta.dirname, "testdata", "rows");
 /** [row of the table, file without its extension, options]. */
 type Row = readonly [string, string, Partial<CompileOptions>?];
 
-/** What becomes something. */
+/** Constructs that compile to a schema. */
 const HANDLED: readonly Row[] = [
   ["$ref and definitions: inlined, the place of use wins", "references-are-inlined"],
   ["recursion: cut at the depth that is asked for", "recursive-type-cut"],
@@ -48,7 +48,7 @@ const HANDLED: readonly Row[] = [
   ["generics, utility types, inheritance, intersections", "generics-and-utility-types"],
 ];
 
-/** What is refused. */
+/** Constructs that the compiler refuses. */
 const REFUSED: readonly Row[] = [
   ["recursion", "recursive-type"],
   ["named members and an index signature", "index-signature-mix"],
@@ -84,7 +84,7 @@ const REFUSED: readonly Row[] = [
   ["conversion webhooks", "conversion-by-webhook"],
 ];
 
-describe("becomes something", () => {
+describe("a supported construct compiles to its golden CRD", () => {
   it.each(HANDLED)("%s", (_row, name, options = {}) => {
     const [crd, ...more] = compile(name, options);
     expect(more).toEqual([]);
@@ -94,7 +94,7 @@ describe("becomes something", () => {
   });
 });
 
-describe("is refused with its line", () => {
+describe("an unsupported construct is refused with its line", () => {
   it.each(REFUSED)("%s", (_row, name) => {
     const text = refusalOf(name);
     expectGolden(`${text}\n`, join(folder, `${name}.txt`));

@@ -1,4 +1,4 @@
-// The one type that all steps of the compiler pass on, and how it is read.
+// The schema type that all steps of the compiler share, and functions to read it.
 
 /** A JSON schema node, or any other part of a document. */
 export type Schema = { readonly [key: string]: unknown };
@@ -8,12 +8,12 @@ export function isSchema(value: unknown): value is Schema {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** The node, or an empty one where there is none. */
+/** Returns `value` if it is a node, otherwise an empty node. */
 export function asSchema(value: unknown): Schema {
   return isSchema(value) ? value : {};
 }
 
-/** The list, or an empty one where there is none. */
+/** Returns `value` if it is a list, otherwise an empty list. */
 export function asList(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? (value as unknown[]) : [];
 }

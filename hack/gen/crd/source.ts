@@ -1,13 +1,13 @@
-// Reads the sources of the kinds themselves: tags on the kind's interface, where a member stands,
-// and JSDoc that the schema generator would drop without a word. ts-json-schema-generator ignores a
-// comment on the line of the opening brace, and every tag that it does not know.
+// Reads the source files of kinds: the tags on a kind's interface, the positions of members, and
+// JSDoc that the schema generator would silently drop. ts-json-schema-generator ignores a comment
+// on the line of the opening brace, and every tag that it does not know.
 
 import ts from "typescript";
 import { parse } from "yaml";
 
 import { positionIn } from "./program.ts";
 
-/** Tags that mean something to the compiler and that the schema generator must pass on. */
+/** The compiler's own tags, which the schema generator must pass on. */
 export const SCHEMA_TAGS = [
   "x-kubernetes-int-or-string",
   "x-kubernetes-list-map-keys",
@@ -78,14 +78,14 @@ export class Sources {
     }
   }
 
-  /** True if a type of this name stands in these files. */
+  /** True if these files declare a type of this name. */
   has(type: string): boolean {
     return this.#declarations.has(baseName(type));
   }
 
   /**
-   * `path:line` of a type or of a member of it, found by the names on the way to it; as far as it
-   * can be followed, and the type's name where it is not in these files.
+   * Returns `path:line` of a type, or of the nested member that `trail` leads to, following the
+   * trail as far as possible. Returns the type's name if these files do not declare it.
    */
   locate(type: string, trail: readonly string[] = []): string {
     const node = this.#find(type, trail);
@@ -114,7 +114,7 @@ export class Sources {
     );
   }
 
-  /** Problems that would make documentation or constraints vanish without a word. */
+  /** Finds documentation and constraints that the schema generator would silently drop. */
   lint(): readonly string[] {
     return this.#files.flatMap((file) =>
       declarationsOf(file).flatMap((declaration) => [
@@ -136,7 +136,7 @@ export class Sources {
     return found;
   }
 
-  /** The member of a type, of a member's type, of the items of a list, of what is extended. */
+  /** Finds a member by name, looking through aliases, member types, list items and base types. */
   #memberOf(node: ts.Node, name: string, depth: number): ts.Node | undefined {
     if (depth > DEPTH_MAX) return undefined;
     const further = (next: ts.Node | undefined): ts.Node | undefined =>
@@ -169,7 +169,7 @@ function firstOf<T, R>(items: readonly T[], find: (item: T) => R | undefined): R
   return undefined;
 }
 
-/** `List<Item>` is written as `List`. */
+/** Removes type arguments: `List<Item>` becomes `List`. */
 function baseName(type: string): string {
   return type.replace(/<.*$/s, "");
 }
@@ -203,7 +203,7 @@ export function descriptionOf(declaration: ts.InterfaceDeclaration): string {
 function parseTag(text: string, where: string, tag: string): unknown {
   if (text === "") return true;
   try {
-    // Flow style of YAML reads what JSON5 does here, escaped line ends included.
+    // YAML's flow style parses the JSON5 used in tags, including escaped line ends.
     return parse(text) as unknown;
   } catch (cause) {
     throw new Error(`${where}: @${tag} cannot be read`, { cause });

@@ -1,4 +1,4 @@
-// The rules of the API server, one document per rule that breaks it.
+// Tests each rule of the API server with a document that violates it.
 import { describe, expect, it } from "@jest/globals";
 
 import type { Schema } from "./schema.ts";
@@ -19,7 +19,7 @@ const map = (items: Schema, keys: unknown = ["name"]): Schema =>
     "x-kubernetes-list-map-keys": keys,
   });
 
-describe("is refused", () => {
+describe("an invalid schema is refused", () => {
   it.each<readonly [string, Schema]>([
     ["properties[f].$ref: is not supported", root({ $ref: "#/definitions/A", type: "string" })],
     ["properties[f].const: is not supported", root({ type: "string", const: "A" })],
@@ -142,7 +142,7 @@ describe("is refused", () => {
   });
 });
 
-describe("is taken", () => {
+describe("a valid schema is accepted", () => {
   const pattern = [{ type: "integer" }, { type: "string" }];
   it.each<readonly [string, Schema]>([
     ["int-or-string", root({ "x-kubernetes-int-or-string": true, anyOf: pattern })],

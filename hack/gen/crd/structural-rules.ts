@@ -1,7 +1,7 @@
-// The rules of kube-apiserver for the schemas of a CRD, in our own words, for any CRD, ours or not:
-// what makes a schema structural, which keys may stand together, what lists and defaults must be.
-// CEL is left to the API server: only it can compile rules and estimate what they cost.
-// Source: apiextensions-apiserver v0.34, pkg/apiserver/schema/validation.go and
+// Checks the schemas of any CRD against the rules of kube-apiserver: the conditions for a
+// structural schema, the allowed combinations of keys, and the rules for lists and defaults. CEL is
+// left to the API server, since only it can compile rules and estimate their cost. Source:
+// apiextensions-apiserver v0.34, pkg/apiserver/schema/validation.go and
 // pkg/apis/apiextensions/validation/validation.go.
 
 import { valueProblems } from "./defaults.ts";
@@ -23,7 +23,7 @@ const FORBIDDEN = [
 
 const TYPES = new Set(["array", "boolean", "integer", "number", "object", "string"]);
 
-/** What only the core of a schema may say, and nothing below allOf, anyOf, oneOf or not. */
+/** Keys that are allowed only in the core of a schema, not below allOf, anyOf, oneOf or not. */
 const CORE_ONLY = [
   "additionalProperties",
   "default",
@@ -61,7 +61,7 @@ export function structuralProblems(document: Schema): readonly string[] {
   ];
 }
 
-/** The same for one root schema. */
+/** Lists the problems that the API server would find in one root schema. */
 export function schemaProblems(root: Schema, path: string): readonly string[] {
   return [...node(root, "root", path), ...complete(root, path)];
 }
@@ -99,7 +99,7 @@ function columnProblems(version: Schema, index: number): readonly string[] {
     });
 }
 
-/** What holds at every node of the core. */
+/** Checks the rules that apply to every node outside allOf, anyOf, oneOf and not. */
 function node(schema: Schema, level: Level, path: string): readonly string[] {
   return [
     ...FORBIDDEN.filter((key) => schema[key] !== undefined).map(
@@ -273,7 +273,7 @@ function defaultRules(schema: Schema, path: string): readonly string[] {
 function patternRules(schema: Schema, path: string): readonly string[] {
   const { pattern } = schema;
   if (pattern === undefined) return [];
-  // The API server uses RE2, which has neither of these.
+  // The API server uses RE2, which supports neither lookaround nor backreferences.
   if (/\(\?<?[=!]|\\[1-9]/.test(String(pattern))) {
     return [`${path}.pattern: RE2 has no lookaround and no back references`];
   }
@@ -311,7 +311,10 @@ function metaRules(schema: Schema, level: Level, path: string): readonly string[
   return problems;
 }
 
-/** Junctors may only reason about values; the one exception is the pattern of int-or-string. */
+/**
+ * Checks that allOf, anyOf, oneOf and not only constrain values. The one exception is the pattern
+ * for int-or-string.
+ */
 function junctorRules(schema: Schema, path: string): readonly string[] {
   const isIntOrString = schema["x-kubernetes-int-or-string"] === true;
   const skips = (members: unknown): boolean =>
@@ -365,7 +368,7 @@ function nested(schema: Schema, path: string, skipsAnyOf: boolean): readonly str
   ];
 }
 
-/** Every field that a junctor speaks of must stand in the core too. */
+/** Checks that every field named in allOf, anyOf, oneOf or not is also declared outside them. */
 function complete(schema: Schema, path: string): readonly string[] {
   const missing = junctors(schema, path).flatMap(({ member, at }) => uncovered(member, schema, at));
   const { items, additionalProperties: values } = schema;

@@ -1,6 +1,6 @@
-// JSON schema, as ts-json-schema-generator makes it, to a structural schema as the API server wants
-// it. Every construct is either turned into an allowed one or refused with the line of its source.
-// Rules: apiextensions-apiserver pkg/apiserver/schema/validation.go and
+// Converts the JSON schema from ts-json-schema-generator to the structural schema that the API
+// server requires. Every construct is either converted to an allowed one or refused with its source
+// line. Rules: apiextensions-apiserver pkg/apiserver/schema/validation.go and
 // pkg/apis/apiextensions/validation/validation.go; conventions of kubernetes/community.
 
 import { valueProblems } from "./defaults.ts";
@@ -11,26 +11,26 @@ import type { Schema } from "./schema.ts";
 import type { Sources } from "./source.ts";
 import { mergeVariants } from "./unions.ts";
 
-/** What the generator made: named types that refer to each other. */
+/** The schema generator's output: named types that refer to each other. */
 export interface Definitions {
   readonly [name: string]: Schema;
 }
 
-/** What may differ from project to project. */
+/** The options that a project can choose for its schemas. */
 export interface StructuralOptions {
   /** Refuses members without a description. */
   readonly requireDescriptions: boolean;
-  /** Descriptions are cut to so many characters, at the end of a sentence if there is one. */
+  /** The maximum length of a description. Longer ones are cut at a sentence end if possible. */
   readonly descriptionMax?: number;
 }
 
 /** Words that YAML 1.1, and so kubectl, reads as a boolean or as null where they are not quoted. */
 const YAML_WORDS = /^(y|n|yes|no|on|off|true|false|null)$/i;
 
-/** CamelCase words, a word of acronyms in front or behind; a size is written as a Quantity. */
+/** A valid enum value: CamelCase with optional acronyms, or a size written as a Quantity. */
 const ENUM_VALUE = /^([A-Z]|([A-Z]+[a-z0-9]+)+[A-Z]*|[0-9]+[KMGT]i)$/;
 
-/** What every API server checks; any other is ignored without a word. */
+/** The string formats that every API server validates. Other formats are silently ignored. */
 const STRING_FORMATS = new Set(
   (
     "bsonobjectid uri email hostname ipv4 ipv6 cidr mac uuid uuid3 uuid4 uuid5 isbn isbn10 " +
@@ -38,14 +38,14 @@ const STRING_FORMATS = new Set(
   ).split(" "),
 );
 
-/** Formats that bound the length by themselves, also where the cost of a rule is estimated. */
+/** Formats that imply a maximum length, including in the cost estimate of CEL rules. */
 const BOUNDED_FORMATS = new Set(["date", "duration", "date-time"]);
 
 const COST =
   ": the API server estimates the cost of CEL rules by the largest value, and takes the size of " +
   "a whole request where there is no bound";
 
-/** Keys that pass as they are. */
+/** Keys that are copied to the structural schema unchanged. */
 const PASSED = [
   "pattern",
   "minLength",
@@ -62,7 +62,7 @@ const PASSED = [
   "x-kubernetes-map-type",
 ] as const;
 
-/** Keys that are turned into something, looked at elsewhere or for readers of the source only. */
+/** All accepted keys: those that are copied, converted, handled elsewhere or only documentation. */
 const KNOWN = new Set<string>([
   ...PASSED,
   ..."type description format default enum const anyOf properties required".split(" "),
@@ -100,7 +100,7 @@ export class StructuralCompiler {
   #refuse(place: Place, problem: string): Schema {
     const where = this.#sources.locate(place.type, place.trail);
     const line = `${where}: ${place.path}: ${problem}`;
-    // Variants of a union are met once more when they are merged.
+    // Skip duplicates, because the variants of a union are visited again when they are merged.
     if (!this.#problems.includes(line)) this.#problems.push(line);
     return {};
   }
@@ -132,7 +132,9 @@ export class StructuralCompiler {
     return out;
   }
 
-  /** Inlines a reference. What the place of use says wins; rules of both count. */
+  /**
+   * Inlines a reference. Keys at the place of use override the target's; CEL rules of both apply.
+   */
   #resolve(given: Schema, place: Place): readonly [Schema, Place] | undefined {
     const ref = given["$ref"];
     if (typeof ref !== "string") return [given, place];
@@ -174,7 +176,7 @@ export class StructuralCompiler {
     return clean === "" ? {} : { description: shortened(clean, this.#options.descriptionMax) };
   }
 
-  /** Null is taken out where the source asks for it by its tag, and refused elsewhere. */
+  /** Removes null from a type that is tagged `@nullable`, and refuses null in any other type. */
   #withoutNull(
     schema: Schema,
     place: Place,
@@ -345,7 +347,7 @@ export class StructuralCompiler {
       path: `${place.path}.${name}`,
       type: isOwn ? place.type : owner,
       trail: isOwn ? [...place.trail, name] : [name],
-      // The literal that tells a variant apart explains itself.
+      // The discriminator literal of a variant needs no description.
       item: place.variant === true && member["const"] !== undefined,
       variant: false,
     };
@@ -486,7 +488,7 @@ function nameOf(member: Schema): string | undefined {
     : undefined;
 }
 
-/** At most `max` characters: whole sentences, or else cut short with dots. */
+/** Shortens text to `max` characters: at a sentence end if possible, otherwise with an ellipsis. */
 function shortened(text: string, max: number | undefined): string {
   if (max === undefined || text.length <= max) return text;
   const end = text.slice(0, max).lastIndexOf(". ");

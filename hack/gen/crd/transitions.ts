@@ -1,18 +1,19 @@
-// `@immutable` and `@growonly` on an interface to rules on it. A rule on the field itself would let
-// unset -> A -> unset -> B through, because transition rules do not run when a value comes or goes;
-// so the parent compares value-or-default with old value-or-default, and names the field.
+// Turns `@immutable` and `@growonly` on an interface into CEL rules on that interface. A rule on
+// the field itself would allow unset -> A -> unset -> B, because transition rules do not run when a
+// value is added or removed. The rule on the parent therefore compares the new value or default
+// with the old value or default, and names the field.
 
 import type { Schema } from "./schema.ts";
 
-/** One field that is held over an update. */
+/** A field whose changes are restricted on update. */
 export interface HeldField {
   /** Dotted path below the tagged interface. */
   readonly field: string;
-  /** Paths whose values count, in this order, where `field` is unset. */
+  /** Fallback paths, tried in this order, whose value is used when `field` is unset. */
   readonly or?: readonly string[];
-  /** What an unset field means; leave out only for a required field. */
+  /** The value assumed for an unset field. Omit it only for a required field. */
   readonly default?: string | number | boolean;
-  /** What to do instead, for the message. */
+  /** Advice for the user, added to the rule's message. */
   readonly mend: string;
 }
 
@@ -39,7 +40,7 @@ export function immutableRules(fields: readonly ImmutableField[]): readonly Sche
 
 /** A quantity that may only grow. */
 export interface GrowingField extends HeldField {
-  /** CEL over `self`: where it is true the field may shrink. */
+  /** A CEL expression over `self`. The field may shrink when it is true. */
   readonly unless?: string;
 }
 

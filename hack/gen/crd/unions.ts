@@ -1,18 +1,19 @@
-// Unions of objects have no structural form: a junctor may only say what the core has said. They
-// become one object of optional members and rules that allow exactly the members of one variant.
+// Compiles unions of objects, which have no structural form because anyOf and oneOf cannot declare
+// fields of their own. A union becomes one object with optional members, plus CEL rules that allow
+// exactly the members of one variant.
 
 import type { Schema } from "./schema.ts";
 
 /** A variant of a union, compiled. */
 export interface Variant {
-  /** For messages. */
+  /** The variant's name in error messages. */
   readonly name: string;
   readonly schema: Schema;
 }
 
 type Members = Readonly<Record<string, Schema>>;
 
-/** The merged object, or why there is none. */
+/** The merged object schema, or the reason why the variants cannot be merged. */
 export type Merged = { readonly schema: Schema } | { readonly problem: string };
 
 const ADVICE =
@@ -20,9 +21,9 @@ const ADVICE =
   "by one string literal, or exactly one required member of its own";
 
 /**
- * Merges variants. Told apart by a string literal, that becomes an enum, and rules say what goes
- * with which value; else each variant must have exactly one required member that no other has, and
- * exactly one of them must be set.
+ * Merges the variants of a union. If a string literal distinguishes them, it becomes an enum, and
+ * rules state which members go with each value. Otherwise each variant must have exactly one
+ * required member that no other has, and exactly one of those members must be set.
  */
 export function mergeVariants(variants: readonly Variant[]): Merged {
   const tag = discriminatorOf(variants);
@@ -88,7 +89,7 @@ function mergeTagged(variants: readonly Variant[], tag: string): Merged {
   };
 }
 
-/** What a member asks of the discriminator. */
+/** The rules that forbid or require one member, depending on the value of the discriminator. */
 function tagRules(
   tag: string,
   name: string,
@@ -170,7 +171,7 @@ function mergeExclusive(variants: readonly Variant[]): Merged {
   };
 }
 
-/** Members of all variants; one that stands in several must mean the same in each. */
+/** Merges the members of all variants. A shared member must have the same schema in each. */
 function mergeMembers(
   variants: readonly Variant[],
   except?: string,
@@ -205,7 +206,7 @@ function sorted(members: Members): Members {
   return Object.fromEntries(Object.entries(members).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** Words that CEL keeps for itself; as names of fields they stand between double underscores. */
+/** CEL's reserved words. As field names they are escaped with double underscores. */
 const CEL_WORDS = new Set(
   (
     "true false null in as break const continue else for function if import let loop package " +
@@ -213,7 +214,7 @@ const CEL_WORDS = new Set(
   ).split(" "),
 );
 
-/** A field's name as CEL wants it. */
+/** Escapes a field name for use in CEL. */
 export function celName(name: string): string {
   return CEL_WORDS.has(name) ? `__${name}__` : name;
 }
