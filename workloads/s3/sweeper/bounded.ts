@@ -1,6 +1,6 @@
 // Runs the sweeper's reads and copies side by side, few enough to leave room for requests.
 
-/** At most so many calls run at once, and compaction holds at most so many chunks. */
+/** Maximum number of concurrent calls, and of chunks that compaction holds. */
 const CONCURRENCY = 8;
 
 /** The results in order. After a failure no call starts, and it is thrown once all have ended. */

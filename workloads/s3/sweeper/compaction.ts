@@ -27,7 +27,7 @@ export interface Compacted {
   readonly isFull: boolean;
 }
 
-/** What a collected key costs besides its characters. */
+/** The memory of a collected key in addition to its characters. */
 const KEY_OVERHEAD_BYTES = 64;
 /** Entries that are read together. Their values are in memory at once. */
 const ENTRIES_PER_STEP = 64;
@@ -61,7 +61,7 @@ class Round {
   movedChunks = 0;
   readonly #context: SweeperContext;
   readonly #term: Term;
-  /** By victim, in their order: the keys that refer to it. */
+  /** The keys that refer to each victim segment, in the order of the victims. */
   readonly #keys: Map<string, string[]>;
   /** The cost of all keys in `#keys`. */
   #keyBytes = 0;

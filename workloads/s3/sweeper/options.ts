@@ -1,4 +1,4 @@
-// What a sweeper is given, and its settings.
+// The dependencies and settings of a sweeper.
 import type { Clock, Logger, Rng, Scheduler } from "#api/base/index.ts";
 import { systemClock, systemRng } from "#workloads/platform/clock/index.ts";
 
@@ -15,17 +15,17 @@ export interface SweeperSettings {
   readonly reclaimDelayMs: number;
   /** A backup counts as begun after a scan only if it began this much later. */
   readonly clockSkewMs: number;
-  /** Between the end of a sweep and the next. */
+  /** The pause between two sweeps. */
   readonly intervalMs: number;
-  /** The same while space is short, and after compaction has moved chunks. */
+  /** The pause while space is short, and after compaction has moved chunks. */
   readonly shortIntervalMs: number;
   /** How often the election entry is renewed or read, and the heartbeats are read. */
   readonly beatMs: number;
-  /** An election entry that has not changed for so long is taken over. */
+  /** An election entry that has not changed for this long is taken over. */
   readonly leaseMs: number;
-  /** A gateway whose heartbeat has not changed for so long loses its segments. */
+  /** A gateway whose heartbeat has not changed for this long loses its segments. */
   readonly silenceMs: number;
-  /** An upload that began so long ago is aborted. */
+  /** An upload that is older than this is aborted. */
   readonly uploadAgeMs: number;
   /** Entries in one page of a scan. */
   readonly pageEntries: number;

@@ -1,19 +1,19 @@
 // The entries of the index that belong to the sweeper: its election, the report of its last scan,
-// and what the operator has told it about backups.
+// and the operator's record of backups.
 import type { S3BackupRecord, S3ScanReport } from "#api/workload/s3/s3-admin.ts";
 import { plainCodec, STORE_KEY } from "#workloads/core/s3/layout/entries.ts";
 
 import { IndexError } from "../index/port.ts";
 import type { Index } from "../index/port.ts";
 
-/** Who sweeps. */
+/** The key of the entry that names the elected sweeper. */
 export const ELECTION_KEY = "sweeper/election";
 /** The report of the last complete scan. */
 export const REPORT_KEY = "sweeper/report";
-/** What is known about backups. While it is absent, no segment is deleted. */
+/** The key of the backup record. While it is absent, no segment is deleted. */
 export const BACKUPS_KEY = "sweeper/backups";
 
-/** What the last sweep found. Lists of names hold the first 100. */
+/** The findings of the last sweep. Lists of names hold the first 100. */
 export interface SweepReport extends S3ScanReport {
   readonly startedMs: number;
   /** Objects, parts and uploads that the scan read. */
@@ -43,7 +43,7 @@ export async function readSweepReport(index: Index): Promise<SweepReport | undef
   return value === undefined ? undefined : REPORT.decode(value);
 }
 
-/** What `recordBackups` last recorded. Throws IndexError. */
+/** Reads the record that `recordBackups` last wrote. Throws IndexError. */
 export async function readBackups(index: Index): Promise<S3BackupRecord | undefined> {
   const value = await index.get(BACKUPS_KEY);
   return value === undefined ? undefined : BACKUPS.decode(value);

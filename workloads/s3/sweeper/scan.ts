@@ -1,5 +1,5 @@
-// One pass over uploads, objects and parts. It removes what is garbage, and counts the rest by
-// bucket and by segment, so its memory is one page plus a few numbers for each of those.
+// One pass over uploads, objects and parts. It removes garbage, and counts the rest by bucket and
+// by segment, so its memory is one page plus a few numbers for each of those.
 //
 // The pass is no snapshot, but it misses no reference to a segment that was sealed before it began:
 // such a reference cannot appear under a key that does not have it already, so one that exists at
@@ -33,7 +33,7 @@ import type { Term } from "./election.ts";
 import { DAY_MS, type SweeperContext } from "./options.ts";
 import { commitProposals } from "./proposals.ts";
 
-/** What a complete pass has counted. */
+/** The totals of a complete pass. */
 export interface ScanResult {
   readonly entries: number;
   readonly objects: number;
@@ -54,7 +54,7 @@ interface ScannedBucket {
   readonly expiryDays: number | undefined;
 }
 
-/** What becomes of some entries: `count` runs unless `removal` is committed. */
+/** The decision about some entries: `count` runs unless `removal` is committed. */
 interface Verdict {
   readonly removal: IndexBatch | undefined;
   readonly count?: () => void;
@@ -201,7 +201,7 @@ class Scan {
     return [kept, { removal, count: counting(others) }];
   }
 
-  /** Those of gateways without a heartbeat. Removing a receipt is always safe. */
+  /** Removes the receipts of gateways without a heartbeat. Removing a receipt is always safe. */
   async #removeReceipts(): Promise<void> {
     const heartbeats = await this.#term.all(PREFIX.gateway);
     const alive = new Set(heartbeats.map(({ key }) => key.slice(PREFIX.gateway.length)));

@@ -10,7 +10,7 @@ import { scanIndex, type ScanResult } from "./scan.ts";
 import { isSealed, type KnownSegment, readSegments, sealSegments, sealVolume } from "./sealing.ts";
 import { type Occupancy, planVictims } from "./victims.ts";
 
-/** What a sweep has done. */
+/** The result of a sweep. */
 export interface Swept {
   readonly report: SweepReport;
   readonly movedChunks: number;
@@ -22,11 +22,11 @@ export interface Swept {
 
 const REPORTED_NAMES_MAX = 100;
 
-/** Throws if the index or the disks fail, or the term ends; what it has done by then stays. */
+/** Runs one sweep. Throws if the index or disks fail or the term ends; finished work stays. */
 export async function sweep(context: SweeperContext, term: Term, isShort: boolean): Promise<Swept> {
   const { clock, index } = context;
   const startedMs = clock.nowMs();
-  // The scan proves something only about the segments that were sealed before it began.
+  // The scan's counts are reliable only for the segments that were sealed before it began.
   const before = await readSegments(term);
   const sealed = before.filter(isSealed);
   const scan = await scanIndex(context, term);
@@ -86,8 +86,9 @@ interface Volumes {
 }
 
 /**
- * Finds unknown and missing volumes. It seals in the map what the index has sealed, and the unknown
- * volumes, because the lease of a crashed gateway would keep them from being repaired or drained.
+ * Finds unknown and missing volumes. It seals in the map the segments that the index has sealed,
+ * and the unknown volumes, because the lease of a crashed gateway would keep them from being
+ * repaired or drained.
  */
 async function compareVolumes(
   context: SweeperContext,

@@ -7,7 +7,7 @@ import { contextOf, type SweeperContext, type SweeperOptions } from "./options.t
 import { GatewayWatch } from "./sealing.ts";
 import { sweep, type Swept } from "./sweep.ts";
 
-/** What this process has done as the sweeper, for metrics. */
+/** The statistics of this process as the sweeper, for metrics. */
 export interface SweeperStats {
   readonly isElected: boolean;
   /** A gateway has found no room for a segment. Only the elected sweeper knows that. */

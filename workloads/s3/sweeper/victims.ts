@@ -16,7 +16,7 @@ export function planVictims(sealed: readonly Occupancy[], isShort: boolean): rea
     .filter(({ sizeBytes, liveBytes }) => 4 * liveBytes < 3 * sizeBytes)
     .sort((a, b) => a.liveBytes / a.sizeBytes - b.liveBytes / b.sizeBytes);
   if (isShort) return sparse;
-  // Three times the bytes by which a segment exceeds 4/3 of what it holds.
+  // Three times the bytes by which a segment exceeds 4/3 of its live data.
   const excessOf = ({ sizeBytes, liveBytes }: Occupancy): number => 3 * sizeBytes - 4 * liveBytes;
   const allowed = 3 * sealed.reduce((most, { sizeBytes }) => Math.max(most, sizeBytes), 0);
   let excess = sealed.reduce((sum, segment) => sum + excessOf(segment), 0);
