@@ -41,9 +41,9 @@ const ATTEMPTS = 8;
 const STORE_ID_LENGTH = 32;
 
 /**
- * What the operator does to a store through a gateway's admin port. Every call is idempotent and
- * throws StoreError. Only `initialize` writes to an empty index, because a restore needs it empty.
- * The names that are put have 1 to 128 characters.
+ * The operations that the operator performs on a store through a gateway's admin port. Every call
+ * is idempotent and throws StoreError. Only `initialize` writes to an empty index, because a
+ * restore needs it empty. The names that are put have 1 to 128 characters.
  */
 export class StoreAdmin {
   readonly buckets: Lookup<BucketEntry>;
@@ -133,7 +133,7 @@ export class StoreAdmin {
     }
   }
 
-  /** Records what a key may do. */
+  /** Records the owner and the grants of an access key. */
   async putKey(accessKeyId: string, settings: AccessKeyEntry): Promise<void> {
     assert(isName(accessKeyId), "an access key id has 1 to 128 characters");
     const set = [{ key: accessKeyKey(accessKeyId), value: ACCESS_KEY.encode(settings) }];

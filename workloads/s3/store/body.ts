@@ -14,9 +14,9 @@ export interface StoredBody {
   readonly digests: Digests;
 }
 
-/** What becomes of a body. */
+/** The callbacks through which a request's body is stored. */
 export interface BodyUse<Result> {
-  /** The size of what it replaces, for the quota. */
+  /** Returns the size of the object that the body replaces, for the quota. */
   readonly replacedBytes: () => Promise<number>;
   /** As in `transact`. The conditions on the segments are added to its batch. */
   readonly decide: (

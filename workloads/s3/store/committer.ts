@@ -20,7 +20,7 @@ interface Receipt {
 
 interface Lane {
   readonly number: number;
-  /** What the index holds, as far as the lane knows. Reset while a batch may change it. */
+  /** The lane's receipt as last known from the index. Reset while a batch may change it. */
   receipt: Receipt | undefined;
 }
 
@@ -178,7 +178,7 @@ export class Committer {
   }
 }
 
-/** How many of the first writes do in one batch what they would do one after another. */
+/** How many of the first writes have the same effect in one batch as one after another. */
 function groupLength(queue: readonly Write[]): number {
   const written = new Set<string>();
   const expected = new Map<string, Uint8Array | undefined>();

@@ -32,7 +32,7 @@ export interface StoreTuning {
   readonly lookupTtlMs: number;
   /** Commits that a gateway has in flight. Further writes wait and share one. */
   readonly lanes: number;
-  /** A bucket with a quota and at most so many entries is counted by the gateway itself. */
+  /** A bucket with a quota and at most this many entries is counted by the gateway itself. */
   readonly recountEntries: number;
 }
 
@@ -54,9 +54,7 @@ export const STORE_TUNING: StoreTuning = {
   recountEntries: 10_000,
 };
 
-/**
- * What all parts of the store are given: the ports, the tuning, and a few functions on top of them.
- */
+/** The ports, the tuning and a few helper functions that all parts of the store share. */
 export interface Context {
   readonly index: Index;
   readonly segments: Segments;
@@ -107,7 +105,7 @@ export function failureOf(cause: unknown): unknown {
   return new StoreError(isLost ? "DAMAGED" : "UNAVAILABLE", cause.message, cause);
 }
 
-/** The same promise, rejecting with {@link failureOf} its error. */
+/** Wraps a promise so that its error is translated by {@link failureOf}. */
 export function translated<T>(promise: Promise<T>): Promise<T> {
   return promise.catch((cause: unknown) => {
     throw failureOf(cause);
@@ -124,7 +122,7 @@ export async function logged(log: Logger, message: string, work: Promise<unknown
   }
 }
 
-/** The same promise, which may now fail long before it is awaited, or without being awaited. */
+/** Marks a promise as handled, so that it may fail long before it is awaited, if it ever is. */
 export function awaitedLater<T>(promise: Promise<T>): Promise<T> {
   void Promise.allSettled([promise]);
   return promise;

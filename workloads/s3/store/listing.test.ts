@@ -11,7 +11,7 @@ const LETTERS = ["/", "/", "a", "b", "\u0001", "\uffff", "😀", "\u{10FFFF}"];
 
 const byBytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
 
-/** What all pages together must hold. */
+/** The expected content of all pages together. */
 function wanted(keys: readonly string[], { prefix, delimiter, after }: ListRequest): string[] {
   const names = keys
     .filter((key) => key.startsWith(prefix))

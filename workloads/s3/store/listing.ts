@@ -30,7 +30,7 @@ const LAST_CHARACTER = "\u{10FFFF}";
 /** Longer than any key, so cutting a marker here does not change which keys are above it. */
 const AFTER_BYTES_MAX = STORE_LIMITS.keyBytes + 8;
 const UPLOAD_MARKER_BYTES_MAX = 64;
-/** With a delimiter, the first scan has this many entries; later ones follow what was useful. */
+/** With a delimiter, the first scan has this many entries. Later ones adapt to its yield. */
 const FIRST_SCAN_ENTRIES = 128;
 const SCAN_GROWTH = 8;
 

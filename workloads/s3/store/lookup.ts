@@ -1,6 +1,6 @@
 // The key and the bucket of a request, cached for `lookupTtlMs` from the start of their read, so a
-// revocation holds on every gateway after that time. Absence is not cached: what is new works at
-// once, and made-up names take no memory.
+// revocation holds on every gateway after that time. Absence is not cached: new keys and buckets
+// work at once, and made-up names take no memory.
 import type { Codec } from "#workloads/core/s3/layout/entries.ts";
 
 import { type Context, readMarker } from "./context.ts";

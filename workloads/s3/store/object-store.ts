@@ -1,5 +1,5 @@
-// What the HTTP front calls. Operations on one key are linearizable across gateways. What a client
-// can cause is a returned `Refusal`; failures of the store are thrown as `StoreError`.
+// The interface that the HTTP front calls. Operations on one key are linearizable across gateways.
+// Client errors are returned as a `Refusal`; failures of the store are thrown as `StoreError`.
 import { PlatformError } from "#api/base/index.ts";
 import type {
   AccessKeyEntry,
@@ -72,7 +72,7 @@ export interface Bucket {
   readonly settings: BucketSettings;
 }
 
-/** What the front computes from a body. The store compares ETags as text. */
+/** The digests that the front computes from a body. The store compares ETags as text. */
 export interface Digests {
   readonly etag: string;
   readonly checksum?: StoredChecksum | undefined;
@@ -143,7 +143,7 @@ export interface UploadRef {
   readonly uploadId: string;
 }
 
-/** What the start of an upload decides. */
+/** The settings that are fixed when an upload starts. */
 export interface UploadSettings {
   readonly headers: ObjectHeaders;
   readonly checksum?: { readonly algorithm: string; readonly type: ChecksumType } | undefined;
@@ -206,7 +206,7 @@ export interface ObjectStore {
     bucket: Bucket,
     keys: readonly { readonly key: string; readonly ifMatch?: string | undefined }[],
   ): Promise<readonly (Refusal | undefined)[]>;
-  /** Its pages contain every key that existed throughout the listing, once. */
+  /** Lists objects. The pages contain once every key that existed throughout the listing. */
   list(bucket: Bucket, request: ListRequest): Promise<Listing<ObjectInfo>>;
 
   createUpload(
@@ -238,7 +238,10 @@ export interface ObjectStore {
     | { readonly upload: UploadInfo; readonly parts: readonly PartInfo[]; readonly more: boolean }
     | Refusal
   >;
-  /** By key, then by age. With `afterUploadId`, later uploads of the key `after` are included. */
+  /**
+   * Lists uploads by key, then by age. With `afterUploadId`, later uploads of the key `after` are
+   * included.
+   */
   listUploads(
     bucket: Bucket,
     request: ListRequest,

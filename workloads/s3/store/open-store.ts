@@ -44,8 +44,8 @@ export interface Store {
   readonly placements: Placements;
   readonly admin: StoreAdmin;
   /**
-   * Seals this gateway's segments and removes its heartbeat; writes that still run fail. What
-   * cannot be done is logged and left to the sweeper.
+   * Seals this gateway's segments and removes its heartbeat; writes that still run fail. A step
+   * that fails is logged and left to the sweeper.
    */
   close(): Promise<void>;
 }

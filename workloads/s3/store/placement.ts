@@ -9,7 +9,9 @@ import type { IndexCondition } from "../index/port.ts";
 export interface Placement {
   /** Stores 1 byte to 1 MiB durably. Calls may overlap. Throws StoreError: FULL or UNAVAILABLE. */
   append(bytes: Uint8Array): Promise<Chunk>;
-  /** That the segments of these appended chunks are open. The commit must include them. */
+  /**
+   * Conditions that the segments of these appended chunks are open. The commit must include them.
+   */
   conditions(chunks: readonly Chunk[]): IndexCondition[];
   /**
    * Reports the key of a commit's failed condition. If it is one of `conditions`, the result is

@@ -36,7 +36,7 @@ export class Pool implements Placements {
   readonly presence: Presence;
   readonly #context: Context;
   readonly #life: SegmentLife;
-  /** By ascending size. */
+  /** The spare segments, by ascending size. */
   readonly #spares: Slot[] = [];
   readonly #current = new Map<Purpose, Slot>();
   readonly #retired = new Set<Slot>();

@@ -4,7 +4,7 @@ import type { IndexCondition, IndexEntry, IndexOutcome } from "../index/port.ts"
 import { type Context, contended, randomHex, readMarker } from "./context.ts";
 import { StoreError } from "./object-store.ts";
 
-/** What the heartbeat reports on. */
+/** The owner of the segments that the heartbeat reports. */
 export interface Holder {
   /** The segments that were recorded under this id and are still held. */
   held(gatewayId: string): readonly string[];

@@ -17,7 +17,9 @@ interface Tally {
   /** The last count, and the wall-clock time at which it began. */
   countedBytes: number;
   countedMs: number;
-  /** All that this gateway has ever admitted, and how much of it preceded the last count. */
+  /**
+   * The bytes that this gateway has ever admitted, and how many of them preceded the last count.
+   */
   writtenBytes: number;
   includedBytes: number;
   /** `writtenBytes` at the wall-clock times of past refreshes, oldest first. */
@@ -51,7 +53,7 @@ export class Quotas {
     this.#context = context;
   }
 
-  /** Refuses a write that would exceed the quota. `replaced` gives the size of what it replaces. */
+  /** Refuses a write that would exceed the quota. `replaced` gives the replaced object's size. */
   async check(
     bucket: Bucket,
     bytes: number,
@@ -77,7 +79,7 @@ export class Quotas {
     return { refused: "QuotaExceeded", message: `${text} ${quotaBytes}; delete objects` };
   }
 
-  /** Counts a write. It may have replaced something, which only the next count shows. */
+  /** Counts a write in full. If it replaced an object, only the next count shows that. */
   wrote(bucket: Bucket, bytes: number): void {
     const tally = this.#tallies.get(bucket.id);
     if (tally === undefined) return;

@@ -39,7 +39,7 @@ interface PartSource {
 /** How often one chunk may move during its read. */
 const MOVES_MAX = 4;
 
-/** What the front is told about an object. */
+/** The metadata of an object for the HTTP front. */
 export function infoOf(key: string, object: ObjectEntry): ObjectInfo {
   const { sizeBytes, modifiedMs, etag, checksum, headers } = object;
   return { key, sizeBytes, modifiedMs, etag, checksum, headers };

@@ -28,8 +28,8 @@ const NAME_LENGTH = 20;
 
 /**
  * The steps that create and end one segment. The name is recorded before the volume exists and the
- * id before the first write; sealing happens first in the index and then in the map. Whatever an
- * interrupted step leaves is missing from the gateway's heartbeat, so the sweeper finishes it.
+ * id before the first write; sealing happens first in the index and then in the map. A segment left
+ * by an interrupted step is missing from the gateway's heartbeat, so the sweeper finishes it.
  */
 export class SegmentLife {
   /** The gateway's id for each segment, from its recording until it has ended or is given up. */

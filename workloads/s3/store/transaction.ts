@@ -10,7 +10,7 @@ import type { Placements } from "./placement.ts";
 import type { Quotas } from "./quotas.ts";
 import { conditionRefusal, isRefusal, NO_BUCKET } from "./refusals.ts";
 
-/** What writes need. */
+/** The dependencies of a write. */
 export interface Writing {
   readonly context: Context;
   readonly committer: Committer;
@@ -26,7 +26,7 @@ export interface Decision<Result> {
 
 const ATTEMPTS = 32;
 
-/** Runs `decide` until its batch commits. It is told which condition failed last. */
+/** Runs `decide` until its batch commits, and passes it the condition that failed last. */
 export async function transact<Result>(
   { committer }: Writing,
   bucket: Bucket,
@@ -47,7 +47,7 @@ export async function transact<Result>(
   throw contended("the key");
 }
 
-/** Checks a request's conditions, if it has any, and returns what keeps them true. */
+/** Checks a request's conditions, if any, and returns index conditions that keep them true. */
 export async function guardObject(
   { context }: Writing,
   bucket: Bucket,

@@ -1,5 +1,5 @@
 // PUT, DELETE and the copy of an object onto itself. An unconditional one is a single commit and
-// reads nothing: the chunks and parts of what it replaces are left to the sweeper.
+// reads nothing: the chunks and parts of the replaced object are left to the sweeper.
 import {
   type Content,
   OBJECT,
