@@ -15,7 +15,7 @@ const PAGE_ITEMS = 250;
 const POLL_MIN_MS = 50;
 const POLL_MAX_MS = 500;
 
-/** A RawstorVolume with what the API server adds. */
+/** A RawstorVolume with the metadata that the API server adds. */
 export type SegmentVolume = RawstorVolume & {
   readonly metadata: {
     readonly name: string;
@@ -24,7 +24,7 @@ export type SegmentVolume = RawstorVolume & {
   };
 };
 
-/** Where the volumes are, and what new ones look like. */
+/** The namespace of the segment volumes, and the settings of new ones. */
 export interface SegmentVolumesOptions {
   readonly kube: KubeClient;
   readonly namespace: string;

@@ -17,7 +17,7 @@ import { assertSize, translated, Writers } from "./writers.ts";
 
 const ALLOCATION_MS = 60_000;
 
-/** The fields of `S3SegmentsConfig`, and what the gateway's process adds. */
+/** The fields of `S3SegmentsConfig`, and the resources of the gateway's process. */
 export interface VolumeSegmentsOptions
   extends
     SegmentVolumesOptions,

@@ -1,5 +1,5 @@
-// What both implementations of Segments share: the writer on top of the client library's appender,
-// the checks of arguments, and the translation of errors.
+// Code that both implementations of Segments share: the writer on top of the client library's
+// appender, the checks of arguments, and the translation of errors.
 import { assert, errorMessage } from "#api/base/index.ts";
 import type { RawstorErrorCode } from "#workloads/rawstor/errors.ts";
 import { RawstorError } from "#workloads/rawstor/errors.ts";
