@@ -28,7 +28,7 @@ const FINAL: ReadonlySet<string> = new Set([
 /** The member is the right one, but it has too much to do. Nothing was done. */
 const BUSY: ReadonlySet<string> = new Set(["OVERLOADED", "LINK_BUSY", "WINDOW_FULL"]);
 
-/** What differs between calls. */
+/** The fields that differ between calls. */
 export type LeaderCall = Pick<StreamCall, "method" | "request" | "identity" | "demand">;
 
 /** How a call ended. `mayHaveRun`: some attempt was sent, and not known to be refused. */
@@ -38,7 +38,7 @@ export type LeaderAnswer =
 
 /** How the members are reached. */
 export interface LeaderLinkOptions {
-  /** At least one. */
+  /** The addresses of the members, at least one. */
   readonly addresses: readonly string[];
   readonly tls: NonNullable<DialTarget["tls"]>;
   readonly log: Logger;
@@ -47,7 +47,7 @@ export interface LeaderLinkOptions {
 /** The connections of one gateway to the members. */
 export class LeaderLink {
   readonly #options: LeaderLinkOptions;
-  /** By address, oldest first. */
+  /** The open links by address, oldest first. */
   readonly #links = new Map<string, StreamClient>();
   /** Where calls go: the latest hint, or after a failure there the next configured address. */
   #address: string;
@@ -99,7 +99,7 @@ export class LeaderLink {
     }
   }
 
-  /** Of the many calls that fail at one member, only the first chooses the next. */
+  /** Switches to another member. If many calls fail at one member, only the first switches. */
   #leave(address: string, hint: string | undefined): void {
     if (address !== this.#address) return;
     if (hint === undefined) this.#position += 1;

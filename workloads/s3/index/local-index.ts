@@ -133,7 +133,7 @@ class LocalIndex implements Index {
     return { entries, more: false };
   }
 
-  /** The key of the first condition that fails; else what the engine must find unchanged. */
+  /** Returns the key of the first failing condition, or else the conditions for the engine. */
   #check({ conditions }: IndexBatch): string | readonly StoreCondition[] {
     const seen: StoreCondition[] = [];
     for (const { key: text, equals } of conditions) {

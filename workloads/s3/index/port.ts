@@ -2,13 +2,13 @@
 // batches. Every read and every commit is linearizable. See docs/design/s3.md.
 import { PlatformError } from "#api/base/index.ts";
 
-/** What every implementation accepts. Input past a limit is refused with INVALID. */
+/** The limits that every implementation accepts. Larger input is refused with INVALID. */
 export const INDEX_LIMITS = {
   /** A key is well-formed Unicode text of 1 to this many bytes of UTF-8. It may contain NUL. */
   keyBytes: 1280,
   /** The most that {@link batchBytes} may be. It leaves room in a Raft command of 1 MiB. */
   batchBytes: 960 * 1024,
-  /** What each condition, entry and removal counts in addition to its key and value. */
+  /** The overhead of each condition, entry and removal, in addition to its key and value. */
   itemBytes: 32,
   /** Entries in one page of a scan. */
   scanEntries: 1024,
@@ -30,9 +30,9 @@ export interface IndexCondition {
 }
 
 /**
- * One atomic change. The conditions are checked first, in order. Of several entries with one key
- * the last counts, and removals follow the entries. Removing an absent key is no error. A batch
- * with nothing but conditions checks them at one instant.
+ * One atomic change. The conditions are checked first, in order. If several entries have one key
+ * the last wins, and removals follow the entries. Removing an absent key is no error. A batch with
+ * nothing but conditions checks them at one instant.
  */
 export interface IndexBatch {
   readonly conditions: readonly IndexCondition[];
@@ -50,7 +50,7 @@ export interface IndexScan {
   readonly prefix: string;
   /** Only keys above this one. It need not exist or start with the prefix. */
   readonly after?: string | undefined;
-  /** At least 1. A greater limit than `INDEX_LIMITS.scanEntries` counts as that. */
+  /** The maximum number of entries, at least 1. It is capped at `INDEX_LIMITS.scanEntries`. */
   readonly limit: number;
 }
 
@@ -92,7 +92,7 @@ export class IndexError extends PlatformError {
   }
 }
 
-/** What one condition, entry or removal adds to {@link batchBytes}. */
+/** The bytes that one condition, entry or removal adds to {@link batchBytes}. */
 export function itemBytes(key: string, value?: Uint8Array): number {
   return INDEX_LIMITS.itemBytes + Buffer.byteLength(key) + (value?.byteLength ?? 0);
 }
