@@ -1,5 +1,5 @@
-// Which key may do what with which bucket. A grant names a bucket's id, so it does not hold for a
-// later bucket of the same name.
+// Checks an access key's permissions on a bucket. A grant names a bucket's id, so it does not hold
+// for a later bucket of the same name.
 import type { Bucket } from "../store/object-store.ts";
 import type { Call } from "./call.ts";
 import { S3Error } from "./call.ts";

@@ -18,7 +18,7 @@ export const DOCUMENT_BYTES_MAX = 4 * 2 ** 20;
 const DOCUMENT_TAGS_MAX = 100_000;
 const DOCUMENT_DEPTH_MAX = 8;
 
-/** What the request's headers promise about its body. */
+/** The encoding and digests that the request's headers declare for its body. */
 export function payloadOf({ head, claim }: Call): Payload {
   return accepted(parsePayload(head.headers, claim.payloadHash));
 }

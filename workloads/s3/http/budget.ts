@@ -6,7 +6,7 @@ interface Waiter {
   readonly grant: () => void;
 }
 
-/** Returns what was taken. Call it once. */
+/** Returns the taken bytes to the budget. Call it once. */
 export type Release = () => void;
 
 /**
@@ -17,7 +17,7 @@ export class Budget {
   /** The amount that one key may hold. */
   readonly share: number;
   #free: number;
-  /** By key; a key that holds nothing has no entry. */
+  /** The bytes held by each key. A key that holds none has no entry. */
   readonly #held = new Map<string, number>();
   /** In order of arrival. None of them fits, because every release grants all that do. */
   readonly #waiters = new Set<Waiter>();

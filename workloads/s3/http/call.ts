@@ -1,5 +1,5 @@
-// What the operations of the front share: an authenticated request, its answer, and the exception
-// that carries a refusal out of a body's iterator and through the store.
+// The types that the operations of the front share: an authenticated request, its answer, and the
+// exception that carries a refusal out of a body's iterator and through the store.
 import { PlatformError } from "#api/base/index.ts";
 import type { AccessKeyEntry } from "#workloads/core/s3/layout/entries.ts";
 import type {

@@ -33,7 +33,7 @@ export async function loadDigests(): Promise<StartDigest> {
 function startCrc32(): Digest {
   let value = 0;
   return {
-    // zlib answers 0 for an empty view without memory, whatever the value so far.
+    // zlib returns 0 for an empty view without memory, regardless of the value so far.
     update: (bytes) => (value = bytes.length === 0 ? value : crc32(bytes, value)),
     digest: () => Buffer.from(value.toString(16).padStart(8, "0"), "hex"),
   };

@@ -14,7 +14,7 @@ export interface Patience {
   readonly idleMs: number;
   /** How long the rest of a refused body is discarded, so that the client can read the answer. */
   readonly drainMs: number;
-  /** After each such time, a slow copy sends a space, so that its client keeps waiting. */
+  /** The interval at which a slow copy sends a space, so that its client keeps waiting. */
   readonly keepAliveMs: number;
 }
 
@@ -157,7 +157,7 @@ export class Exchange implements Client {
     }
   }
 
-  /** Closes the connection unless the client takes what has been written within `idleMs`. */
+  /** Closes the connection unless the client reads the written bytes within `idleMs`. */
   #taken(event: "drain" | "finish"): Promise<void> {
     const response = this.#response;
     return new Promise((resolve) => {

@@ -52,7 +52,7 @@ import { UnsignedLookups } from "./unsigned-lookups.ts";
 export interface S3RequestReport {
   /** Unknown: the request was refused before it was routed. */
   readonly operation: Operation | "Preflight" | "Unknown";
-  /** Of the outcome, also where a 200 had already been sent. */
+  /** The status of the real outcome, even if a 200 had already been sent. */
   readonly status: number;
   readonly code: S3ErrorCode | undefined;
   readonly seconds: number;
@@ -72,7 +72,7 @@ export interface S3Limits extends Patience {
   readonly unsignedLookupsPerSecond: number;
 }
 
-/** What the front needs. */
+/** The dependencies of the HTTP front. */
 export interface S3HandlerOptions {
   readonly store: ObjectStore;
   /** The secret for any id, also an unknown one. It must not change while the handler lives. */
@@ -239,7 +239,7 @@ async function corsOf(
   return corsHeadersOf(bucket?.settings.cors ?? [], method, headers);
 }
 
-/** It reads nothing from the index, because a secret is derived from the key's id. */
+/** Checks a request's signature. It needs no index read, as secrets derive from key ids. */
 function signatureOf(front: Front, head: RequestHead): Signature {
   const claim = parseClaim(head, front.clock.nowMs());
   if (isRefusal(claim)) return claim;

@@ -7,7 +7,7 @@ import { STORE_TUNING } from "../store/index.ts";
 /** A request that needs no more than this reserves nothing, so it never waits behind large ones. */
 export const UNRESERVED_BYTES_MAX = 64 * 1024;
 
-/** The rest is for the program, for copies on their way to the disks, and for garbage. */
+/** The share of memory for bodies. The rest is for the program, copies in flight and garbage. */
 const MEMORY_SHARE = 0.4;
 const { chunkBytes, chunksInFlight } = STORE_TUNING;
 /** The chunks in flight, and the one that is being filled or sent. */

@@ -8,9 +8,9 @@ import { S3Error } from "./call.ts";
 const KNOWN_BUCKETS_MAX = 10_000;
 
 /**
- * The reads of the index for requests without a valid signature. The store caches only what
- * exists, so each made-up name costs reads; these lookups therefore have a rate. Buckets that are
- * known to exist are exempt, so a flood does not refuse their preflights.
+ * Rate-limits the index reads for requests without a valid signature. The store caches only
+ * existing names, so each made-up name costs reads. Buckets that are known to exist are exempt, so
+ * that a flood does not refuse their preflights.
  */
 export class UnsignedLookups {
   readonly #store: ObjectStore;
