@@ -9,7 +9,7 @@ import { StoreError } from "../store/index.ts";
 import { readBackups, readSweepReport, recordBackups } from "../sweeper/index.ts";
 import { BadRequest, parseBody } from "./bodies.ts";
 
-/** What the routes work on. */
+/** The parts of the store that the routes use. */
 export interface Administered extends Pick<RunningStore, "index" | "store"> {
   readonly secretOf: (accessKeyId: string) => string;
 }
