@@ -1,4 +1,4 @@
-// What a scrape shows of a store in memory, with a real sweeper, on a clock that the test moves.
+// Tests the metrics of an in-memory store with a real sweeper, on a virtual clock.
 import { expect, it } from "@jest/globals";
 
 import { silentLogger as log } from "#workloads/platform/log/index.ts";

@@ -19,7 +19,7 @@ export interface S3Metrics {
 
 type Measured = Pick<RunningStore, "index" | "store" | "sweeper">;
 
-/** What an initialized index has answered. */
+/** The values read from an initialized index. */
 interface Reading {
   readonly isWritable: boolean;
   readonly scan: SweepReport | undefined;

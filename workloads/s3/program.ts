@@ -25,7 +25,7 @@ import { createMetrics } from "./metrics.ts";
 import { runStore } from "./running-store.ts";
 import { openVolumeSegments } from "./segments/volume-segments.ts";
 
-/** What a gateway gets from its pod. */
+/** The resources that a gateway gets from its pod. */
 export interface Pod {
   readonly node: string;
   readonly kube: KubeClient;

@@ -29,7 +29,7 @@ export class MemoryIndex implements Index {
   intercept?: (call: IndexCall) => IndexFault | undefined | Promise<IndexFault | undefined>;
   /** While true, batches that set an entry throw FULL. */
   isFull = false;
-  /** Pages have at most this many entries, whatever the caller's limit. */
+  /** Pages have at most this many entries, regardless of the caller's limit. */
   pageEntries = Infinity;
   #values = new Map<string, Uint8Array>();
   /** The keys of `#values` in the order of their UTF-8 bytes. */
@@ -127,7 +127,7 @@ export class MemoryIndex implements Index {
     this.#keys = entries.map(({ key }) => key);
   }
 
-  /** Of the first key that is not below `key`. */
+  /** The position of the first key that is not below `key`. */
   #positionOf(key: string): number {
     let [low, high] = [0, this.#keys.length];
     while (low < high) {

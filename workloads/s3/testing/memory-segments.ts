@@ -31,12 +31,12 @@ export type SegmentGate = <T>(call: SegmentCall, effect: () => T) => Promise<T>;
 export interface MemoryVolume {
   readonly id: string;
   readonly sizeBytes: number;
-  /** By offset. */
+  /** The volume's chunks, by offset. */
   readonly chunks: Map<number, Uint8Array>;
   sealed: boolean;
 }
 
-/** What the gateways of one store share. */
+/** The in-memory volumes that the gateways of one store share. */
 export class MemoryDisks {
   readonly volumes = new Map<string, MemoryVolume>();
   /** `create` throws NO_SPACE if all segments together would exceed it. */

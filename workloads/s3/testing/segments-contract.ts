@@ -20,7 +20,7 @@ export function isSame(a: Uint8Array, b: Uint8Array): boolean {
   return Buffer.compare(a, b) === 0;
 }
 
-/** Declares the tests. The caller closes what `open` returns. */
+/** Declares the tests. The caller closes the segments that `open` returns. */
 export function segmentsContract(open: OpenSegments): void {
   appendTests(open);
   lifeTests(open);
