@@ -41,7 +41,7 @@ export async function checkSource(source: string, name: string, path: string): P
   return await checkModule(path, file);
 }
 
-/** The same for a bundle. Nothing is written or run unless its digest matches. */
+/** Checks a bundle. No code is written or run unless its digest matches. */
 export async function checkBundle(bundle: MountedBundle, path: string): Promise<CodeReport> {
   const module = await joinParts(bundle).catch((cause: unknown) => {
     throw new SourceError(`${BUNDLE} cannot be read: ${errorMessage(cause)}`, { cause });
@@ -64,8 +64,8 @@ export async function writeModule(path: string, module: string | Uint8Array): Pr
 }
 
 /**
- * What is wrong with a module that does not load, after its place in the sources below `root`.
- * `file` stands in for the place if the error has none.
+ * Describes why a module does not load, prefixed by the place in the sources below `root`, or by
+ * `file` if the error has no place.
  */
 export function faultOf(cause: unknown, file: string, root: string): string {
   return `${placeOf(cause, root) ?? file}: ${errorMessage(cause)}`;

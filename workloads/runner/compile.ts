@@ -7,7 +7,7 @@ import * as sdk from "#workloads/sdk/classes/index.ts";
 
 const SDK = Symbol.for("oaas.sdk");
 
-/** The compiled module, or what is wrong with the source, first fault first. */
+/** The compiled module, or the problems of the source in order. */
 export type Compiled =
   | { readonly kind: "ok"; readonly code: string }
   | { readonly kind: "invalid"; readonly problems: readonly string[] };

@@ -3,9 +3,9 @@
 // requests back, but not a `fetch` or a socket.
 //
 // The test reads the text of the module, so a name in a string or a variable counts too. That errs
-// on the safe side. It prevents accidents, and is no sandbox for code that hides what it does.
+// on the safe side. It prevents accidents, and is no sandbox for deliberately obfuscated code.
 
-/** What the compiler adds to every source or bundle. */
+/** The text that the compiler adds to every source or bundle. */
 const GENERATED = [
   'import { createRequire as __oaasCreateRequire } from "node:module";',
   "const require = __oaasCreateRequire(import.meta.url);",
@@ -22,7 +22,7 @@ const EXITS = [
   ...["localStorage", "globalThis", "global", "eval", "Function"],
   ...["setTimeout", "setInterval", "setImmediate"],
 ];
-/** One of them as a name of its own, not as a property; or a re-export of a module. */
+/** Matches a name from `EXITS` that is not a property, or a re-export of a module. */
 const EXIT = new RegExp(
   String.raw`(?<![\w$])(?<!(?<!\.)\.)(?:${EXITS.join("|")})(?![\w$])|\bfrom\s*["']`,
 );

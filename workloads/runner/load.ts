@@ -1,4 +1,4 @@
-// Loads a compiled class and says what it offers.
+// Loads a compiled class and reports its methods.
 import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
@@ -29,7 +29,7 @@ export async function loadClass(path: string, limitMs = LOAD_MS): Promise<new ()
   return target;
 }
 
-/** The methods of a class. Throws what its constructor throws. */
+/** Reports the methods of a class. Errors of its constructor are passed on. */
 export function reportOf(target: new () => object): CodeReport {
   const [described] = extractPackageMetadata(target).classes;
   const methods = described?.functions ?? [];

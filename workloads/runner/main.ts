@@ -20,7 +20,7 @@ import { checkBundle, checkSource, SourceError } from "./check.ts";
 import { serveClass } from "./serve.ts";
 import { logUnhandledErrors } from "./unhandled.ts";
 
-/** Kubernetes shows what is written there as the container's termination message. */
+/** Kubernetes shows this file's content as the container's termination message. */
 const TERMINATION_LOG = "/dev/termination-log";
 const MODULE = "class.mjs";
 
@@ -44,7 +44,7 @@ async function check(
     const problem = process.env[RUNNER_ENV.shardType] === "Mst" ? mstProblemOf(report) : undefined;
     if (problem !== undefined) throw new SourceError(problem);
     tell(encodeCodeReport({ ...report, callFormat: CALL_FORMAT }));
-    // The module may have started something that goes on.
+    // Exit explicitly, because the module may have started timers or connections.
     process.exit(0);
   } catch (cause: unknown) {
     tell(errorMessage(cause));

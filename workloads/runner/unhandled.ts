@@ -30,7 +30,7 @@ export function logUnhandledErrors(): void {
   });
 }
 
-/** The same handlers; unhandled errors of what they start are logged with method and object. */
+/** Wraps the handlers, so that unhandled errors of their work are logged with method and object. */
 export function withOrigin(handlers: FunctionHandlers): FunctionHandlers {
   const traced = Object.entries(handlers).map(([name, handler]): [string, FunctionHandler] => [
     name,
