@@ -1,5 +1,5 @@
 // Which part of a returning replica a rebuild has to compare. The proof comes from the targets
-// alone, so it holds across clients and whatever the volume map says: two replicas that have the
+// alone, so it holds across clients and regardless of the volume map: two replicas that have the
 // same checkpoint are identical outside the regions that either of them has changed since.
 import type { CopyLink } from "./copy-link.ts";
 import type { Piece } from "./equalize.ts";

@@ -8,7 +8,7 @@ import { LimitedDevice } from "../qos/limited-device.ts";
 import type { OpenedStripes } from "../stripes/open-stripes.ts";
 import { systemTime } from "../system-time.ts";
 
-/** What the user of an encrypted volume needs to know; both are absent for a plain volume. */
+/** The facts that the user of an encrypted volume needs; both are absent for a plain volume. */
 export interface EncryptionFacts {
   /** Writes of less than this must read first, so a block device should have such sectors. */
   readonly sectorBytes?: number;

@@ -118,7 +118,7 @@ class CopyRun {
     return spans;
   }
 
-  /** Cuts the spans into what one request compares. */
+  /** Splits the spans into windows, each of which one request compares. */
   *#windows(spans: readonly Piece[]): Generator<Piece> {
     const { throttle, windowRegions = WINDOW_REGIONS } = this.#job;
     for (const { offset, lengthBytes } of spans) {

@@ -343,7 +343,7 @@ export class CopyLink {
         throw new CopyError("gone", target, "the volume is closed");
       }
       try {
-        // The error is handled a moment later, because `#disconnect` may be what has caused it.
+        // The error is handled a moment later, because `#disconnect` may have caused it.
         return await (failed === undefined ? run() : Promise.reject(failed));
       } catch (cause: unknown) {
         const failure = this.#classifyError(cause);

@@ -1,5 +1,5 @@
-// Gives an NBD export what the maps of its open volume remember for it; see volume-export.ts in
-// api/workload.
+// Gives an NBD export the state that the maps of its open volume store for it; see volume-export.ts
+// in api/workload.
 import type { ExportClient } from "#api/rawstor/v1alpha1/index.ts";
 import { unacknowledgedLossOf } from "#api/workload/rawstor/volume/volume-export.ts";
 

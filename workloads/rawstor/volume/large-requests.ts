@@ -5,7 +5,7 @@ import { NO_DATA, perform } from "../block-request.ts";
 const READ_BYTES_MAX = 1 << 20;
 const WRITE_BYTES_MAX = 16 << 20;
 const DISCARD_BYTES_MAX = 1 << 30;
-/** With snapshots a target copies what it discards, and must do so within a request's timeout. */
+/** With snapshots a target copies discarded data, and must do so within a request's timeout. */
 const LAYERED_DISCARD_BYTES_MAX = 16 << 20;
 
 /** Whether the operation goes to the replicas as it is. An empty change has no piece at all. */

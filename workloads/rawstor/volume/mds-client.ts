@@ -27,7 +27,7 @@ import type { ChangeMessage } from "./snapshot-messages.ts";
 import { parseSnapshots, snapshotChangeMessage, snapshotMessages } from "./snapshot-messages.ts";
 
 const TIMEOUT_MS = 5_000;
-/** A watch is made again after so long; the map is looked at then. */
+/** A watch is restarted after this long, and the map is reread then. */
 const WATCH_MS = 10 * 60_000;
 const RETRY_MS = 1_000;
 const ANSWERS: readonly status[] = [
@@ -83,7 +83,7 @@ export class MdsClient implements MapService {
     } catch (cause: unknown) {
       const isAnswer = cause instanceof GrpcFailure && ANSWERS.includes(cause.status);
       if (!isAnswer) throw cause;
-      // The service names what changeMap has refused; an older service does not know every change.
+      // The code is the refusal of changeMap. An older service does not know every change.
       const reason = cause.code as MapRefusal | "Missing";
       return { kind: "refused", reason, message: cause.message };
     }
@@ -313,7 +313,7 @@ function viewOf(map: VolumeMap): VolumeView {
       ...parseSnapshots(map),
       ...accessIn(map),
       ...stripeIn(map),
-      // The service sends what the schema of RawstorMap allows.
+      // The service sends only values that the schema of RawstorMap allows.
       policy: { copies, minCopies, failureDomain: map.failureDomain as FailureDomain },
       copies: map.copies.map(({ target, address, state, retiring }) => {
         return {

@@ -52,11 +52,11 @@ export interface OpenVolumeOptions {
    * `NodeAttachments.detach`; closing the device does not detach it. Absent: it is not attached.
    */
   readonly attach?: AttachRequest;
-  /** Not if a client of another node has the volume: what is cached on this node is old then. */
+  /** If set, opening fails if another node's client has the volume, as our cache is then stale. */
   readonly isResumed?: boolean;
   /**
-   * Writes back what is cached above the volume, before each snapshot. The snapshot waits for it at
-   * most 30 seconds, and is tried again later if it rejects.
+   * Writes back the data cached above the volume, before each snapshot. The snapshot waits for it
+   * at most 30 seconds, and is tried again later if it rejects.
    */
   readonly beforeSnapshot?: (() => Promise<void>) | undefined;
   /** Required for an encrypted volume, and refused for a plain one. */

@@ -1,4 +1,4 @@
-// What `VolumeIo` keeps of a request, which the state machine knows only by its id.
+// The state that `VolumeIo` keeps for a request, which the state machine knows only by its id.
 import { assert } from "#api/base/index.ts";
 import type { BlockRequest } from "#workloads/core/rawstor/ost/index.ts";
 import type { OpId, VolumeRequest } from "#workloads/core/rawstor/volume/index.ts";
@@ -32,7 +32,7 @@ export interface PendingRequest {
 /** Receives the results of all sends of one volume. */
 export type OnSent = (send: ReplicaSend, error: Error | undefined, data: Uint8Array) => void;
 
-/** A pending request on its way to one replica. */
+/** A pending request that is being sent to one replica. */
 export class ReplicaSend implements BlockRequest {
   readonly kind: BlockRequest["kind"];
   readonly offset: number;

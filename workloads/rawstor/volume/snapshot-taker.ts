@@ -25,7 +25,7 @@ export interface SnapshotTakerOptions {
   /** The id of the client, which makes the names of its layers unique. */
   readonly holder: string;
   /**
-   * Writes back what is cached above the volume. A rejection fails the attempt. No lock is held
+   * Writes back the data cached above the volume. A rejection fails the attempt. No lock is held
    * while it runs.
    */
   readonly beforeSnapshot?: (() => Promise<void>) | undefined;
@@ -162,7 +162,7 @@ export class SnapshotTaker {
     }
   }
 
-  /** Removes deleted snapshots and what failed attempts have left, from stripe 0 last. */
+  /** Removes deleted snapshots and the leftovers of failed attempts, from stripe 0 last. */
   async #tidy(): Promise<void> {
     const first = this.#first;
     if (

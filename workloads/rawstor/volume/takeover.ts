@@ -249,7 +249,7 @@ async function resyncDirtyRegions(
     const dirty = RegionSet.of(links.length < 2 ? [] : lists);
     const isPostponed = dirty.size > (options.resyncAtOpenMax ?? RESYNC_AT_OPEN_MAX);
     const behind = links.find((link) => !link.isComplete);
-    // In the background any replica may become the source, so none may lack what another one has.
+    // In the background any replica may become the source, so none may lack another's writes.
     if (isPostponed && behind !== undefined && links.some((link) => link.isComplete)) {
       return new CopyError("gone", behind.target, "was restarted and may lack writes");
     }

@@ -28,7 +28,7 @@ export interface ThrottleOptions {
   readonly attempts?: number;
 }
 
-/** What a request takes. */
+/** The cost of a request against the limits. */
 export interface Cost {
   /** The data that it copies. */
   readonly bytes?: number;

@@ -11,7 +11,7 @@ import { VolumeIo } from "./volume-io.ts";
 const lengthBytes = 1 << 20;
 const memberOf = (target: string) => ({ target, state: "Current", isLocal: false }) as const;
 
-/** Starts a write to the replicas `a`, which answers at once, and `b`, which does as it is told. */
+/** Starts a write to the replicas `a`, which answers at once, and `b`, which the test controls. */
 function startWrite(data: Uint8Array, answerOfB: Promise<void>) {
   const linkOf = (target: string, answer: Promise<void>) =>
     [
