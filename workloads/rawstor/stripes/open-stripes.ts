@@ -20,7 +20,7 @@ export interface OpenStripesOptions {
    * which is closed with its stripe or when opening fails. `attach` applies to the whole volume.
    */
   readonly optionsOf: (id: string) => RedundantVolumeOptions;
-  /** Writes back what is cached above the volume before each snapshot; see `SnapshotTaker`. */
+  /** Writes back the data cached above the volume before each snapshot; see `SnapshotTaker`. */
   readonly beforeSnapshot?: (() => Promise<void>) | undefined;
 }
 

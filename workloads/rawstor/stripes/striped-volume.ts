@@ -16,7 +16,7 @@ import { rangeErrorOf } from "../running-calls.ts";
 import type { VolumeTime } from "../volume/ports.ts";
 import { SplitRequest } from "./split-request.ts";
 
-/** What the volume needs of one stripe. */
+/** The interface of one stripe that the volume uses. */
 export interface Stripe extends RemoteDevice {
   readonly isFenced: boolean;
   readonly attachmentNumber: number | undefined;
