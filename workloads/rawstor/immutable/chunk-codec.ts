@@ -32,14 +32,14 @@ export interface StoredChunk {
   readonly offset: number;
   /** Without padding. */
   readonly storedBytes: number;
-  /** Before compression and encryption. */
+  /** The chunk's size before compression and encryption. */
   readonly bytes: number;
   /** XXH3-64 of the stored bytes. */
   readonly hash: bigint;
   readonly encoding: number;
 }
 
-/** What is done to new chunks. Reading needs only the passphrase. */
+/** The compression and encryption of new chunks. Reading needs only the passphrase. */
 export interface ChunkCodecOptions {
   /** A chunk is stored compressed if that saves a block. */
   readonly compress?: boolean | undefined;

@@ -53,11 +53,11 @@ export class ChunkReader {
   readonly #options: ChunkReaderOptions;
   readonly #client = `reader-${randomUUID()}`;
   readonly #pool: ConnectionPool<TargetReader>;
-  /** By volume id, in the order of loading. */
+  /** The known maps by volume id, in the order of loading. */
   readonly #maps = new Map<string, KnownMap>();
   /** The running requests to mds, which concurrent reads share. */
   readonly #loads = new Map<string, Promise<KnownMap>>();
-  /** By address: until when it is asked last. `#readBlocks` sets and deletes entries. */
+  /** Until when each suspect address is asked last. `#readBlocks` sets and deletes entries. */
   readonly #suspectUntilMs = new Map<string, number>();
   readonly #idleTimer: NodeJS.Timeout;
   #isClosed = false;

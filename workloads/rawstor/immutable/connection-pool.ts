@@ -1,7 +1,7 @@
 // A connection to a target serves one volume, and a target takes a limited number of them. A reader
 // of thousands of volumes therefore keeps only those connections that it used last.
 
-/** What the pool needs of a connection. */
+/** The parts of a connection that the pool uses. */
 export interface PooledConnection {
   readonly isBroken: boolean;
   close(): void;

@@ -30,7 +30,7 @@ export function chunkKeyOf(rootKey: Uint8Array, salt: Uint8Array): Uint8Array {
 /** Derives each key once, in the thread pool. */
 export class RootKeys {
   readonly #passphrase: Uint8Array;
-  /** By salt in hexadecimal. A failed derivation is removed. */
+  /** The derived keys, by salt in hexadecimal. A failed derivation is removed. */
   readonly #cached = new Map<string, Promise<RootKey>>();
 
   constructor(passphrase: Uint8Array) {
