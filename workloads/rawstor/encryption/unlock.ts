@@ -8,7 +8,7 @@ import type { Passphrases, SecretEntries } from "./passphrases.ts";
 import { describeEntry, keyError, parsePassphrases, previousEntryOf } from "./passphrases.ts";
 import { createDataKey, holdsDataKey, unwrapDataKey } from "./wrapped-key.ts";
 
-/** What a client has to open an encrypted volume. With both, the data key is used. */
+/** The secrets with which a client opens an encrypted volume. With both, the data key is used. */
 export interface VolumeKeys {
   /** The entries of the user's Secret. Line breaks at the end of the passphrase are ignored. */
   readonly secret?: SecretEntries | undefined;
