@@ -4,13 +4,12 @@
 import type { BlockRequest } from "#workloads/core/rawstor/ost/index.ts";
 
 /**
- * An open volume. Calls run side by side, as many as the user likes to have in flight; those whose
- * ranges overlap take effect in any order unless the first had returned before the second began.
+ * An open volume. Any number of calls may run concurrently. Calls with overlapping ranges take
+ * effect in any order, unless the first had returned before the second began.
  *
- * A call waits as long as the options of the device allow, and rejects with RawstorError:
- * RAWSTOR_NO_SPACE beyond the end or on full targets, RAWSTOR_CLOSED after {@link close}, anything
- * else means that the volume cannot be relied on for that range now. What can be tried again has
- * been.
+ * A call waits as long as the device's options allow, and rejects with RawstorError:
+ * RAWSTOR_NO_SPACE beyond the end or on full targets, and RAWSTOR_CLOSED after {@link close}. Any
+ * other code means that the range cannot be relied on now. All possible retries have been made.
  */
 export interface BlockDevice {
   /** A multiple of 512. Changes in {@link resized} only. */
@@ -30,9 +29,8 @@ export interface BlockDevice {
   write(offset: number, data: Uint8Array, options?: { readonly sync?: boolean }): Promise<void>;
 
   /**
-   * Whatever returned before this call is durable when it returns, also across a loss of power. If
-   * that cannot be promised it rejects, once; then the user must take its writes since the last
-   * good flush for lost.
+   * Makes all writes that returned before this call durable, even across a power failure. If it
+   * cannot, it rejects once, and the user must treat all writes since the last good flush as lost.
    */
   flush(): Promise<void>;
 
@@ -54,8 +52,8 @@ export interface BlockDevice {
   resized(): Promise<number>;
 
   /**
-   * Waits for calls in flight, then lets the volume go. Calls that still wait after ten seconds
-   * are rejected. What was not flushed may be lost. A second call does nothing.
+   * Waits for calls in flight, then releases the volume. Calls that still wait after ten seconds
+   * are rejected. Unflushed writes may be lost. A second call does nothing.
    */
   close(): Promise<void>;
 }

@@ -5,7 +5,7 @@ import type { BlockRequest } from "#workloads/core/rawstor/ost/index.ts";
 /** The `data` of a request or a result that has none. */
 export const NO_DATA: Uint8Array = new Uint8Array(0);
 
-/** What a request asks for. */
+/** The operation of a request, without its completion callback. */
 export type BlockOperation = Omit<BlockRequest, "complete">;
 
 /** Takes requests with a callback. */

@@ -105,7 +105,7 @@ export class OstClient {
     }
   }
 
-  /** What the target holds and can hold. */
+  /** The used space and the capacity of the target. */
   async info(): Promise<LocationInfo> {
     const response = await this.#ask({ command: "location-info" });
     return this.#decode("info", response, decodeLocationInfo);

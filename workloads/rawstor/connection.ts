@@ -35,7 +35,7 @@ export interface ConnectionTimeouts {
   readonly requestMs: number;
 }
 
-/** A response, or why there is none. The peer may or may not have done what was asked. */
+/** A response, or why there is none. After a failure, the peer may still have run the request. */
 export type CallOutcome =
   | { readonly kind: "response"; readonly response: OstResponse }
   | { readonly kind: "failed"; readonly failure: CallFailure };
@@ -126,7 +126,7 @@ export class Connection {
       case "end":
         this.#broken = true;
         clearInterval(this.#ticker);
-        // Not by FIN: the kernel would go on to send writes that are repeated elsewhere.
+        // Reset instead of FIN, or the kernel would keep sending writes that are retried elsewhere.
         this.#socket.resetAndDestroy();
         return;
       default:

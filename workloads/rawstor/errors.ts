@@ -36,11 +36,11 @@ export type RawstorErrorCode =
   | "RAWSTOR_KEY"
   | "RAWSTOR_CLOSED";
 
-/** An operation on a target failed for good: what can be retried has been. */
+/** An operation on a target has failed for good, after all possible retries. */
 export class RawstorError extends PlatformError {
   override readonly name = "RawstorError";
   override readonly code: RawstorErrorCode;
-  /** Of RAWSTOR_FENCED: the epoch that is installed. */
+  /** For RAWSTOR_FENCED, the epoch that is installed on the target. */
   readonly epoch: number | undefined;
 
   constructor(

@@ -1,7 +1,6 @@
-// An open object on one target. Reads and writes run side by side and may be repeated after a
-// broken connection: the caller does not let two of them overlap that it would not want in either
-// order. Flush is the exception: the target may have been restarted and have lost what was not
-// synced, so that a repeated flush would promise too much.
+// An open object on one target. Reads and writes run concurrently and may be retried after a broken
+// connection, so the caller must not overlap two whose order matters. A flush is not retried: the
+// target may have restarted and lost unsynced writes, which a repeated flush would wrongly confirm.
 import type { ObjectId, OstCall, OstResponse } from "#workloads/core/rawstor/ost/index.ts";
 import { PAYLOAD_BYTES_MAX } from "#workloads/core/rawstor/ost/index.ts";
 import { xxh3 } from "#workloads/platform/hash/index.ts";
@@ -83,7 +82,7 @@ export class RemoteObject {
   }
 
   /**
-   * Everything answered before the call is durable when it returns. Throws RAWSTOR_IN_DOUBT once if
+   * Makes all writes that were answered before the call durable. Throws RAWSTOR_IN_DOUBT once if
    * that can no longer be promised.
    */
   async flush(): Promise<void> {

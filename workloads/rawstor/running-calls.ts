@@ -56,8 +56,8 @@ export class RunningCalls {
   }
 
   /**
-   * Accepts a request if the device is open and the range lies within `sizeBytes`, and returns what
-   * to complete in its place. Otherwise fails the request and returns undefined.
+   * Accepts a request if the device is open and the range lies within `sizeBytes`, and returns the
+   * completion to use instead of its own. Otherwise fails the request and returns undefined.
    */
   accept(request: BlockRequest, sizeBytes: number): Completion | undefined {
     const refusal = this.#refusalOf(request.offset, request.lengthBytes, sizeBytes);

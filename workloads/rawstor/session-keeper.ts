@@ -19,11 +19,11 @@ export interface KeeperOptions {
   readonly rng: Rng;
   /** Bound on every new connection. */
   readonly object?: ObjectId;
-  /** A connection that had been used broke; what was not synced on it may be lost. */
+  /** Called when a used connection breaks. Its unsynced writes may be lost. */
   readonly onBroken?: () => void;
 }
 
-/** At most one connection at a time; calls share it. */
+/** Keeps at most one connection open, which all calls share. */
 export class SessionKeeper {
   readonly #options: KeeperOptions;
   #connection: Connection | undefined;

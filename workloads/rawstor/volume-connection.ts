@@ -1,6 +1,6 @@
-// One TCP connection that speaks the volume protocol: pairs answers with calls, bounds each in
-// time, checks every hash. It lives once: a call without an answer in time breaks it, because what
-// the target still does with that call is unknown.
+// One TCP connection that speaks the volume protocol. It matches answers to calls, times out each
+// call and checks every hash. A timeout breaks the connection for good, because the target may
+// still be executing that call.
 import type { Socket } from "node:net";
 
 import type {
@@ -25,7 +25,7 @@ import type { RawstorErrorCode } from "./errors.ts";
 import { errorOfResult, RawstorError } from "./errors.ts";
 import { payloads } from "./payloads.ts";
 
-/** What a call sends; the rest is 0. */
+/** The fields that a call sets in its request. All others are 0. */
 export type VolumeCall = Pick<VolumeRequest, "command"> &
   Partial<Omit<VolumeRequest, "command" | "cid" | "hash">>;
 
@@ -85,7 +85,7 @@ export class VolumeConnection {
     return this.#broken !== undefined;
   }
 
-  /** What the target has said about stopping; see {@link VolumeTarget.stop}. */
+  /** The target's announcement that it is stopping; see {@link VolumeTarget.stop}. */
   get stop(): VolumeTarget["stop"] {
     return this.#stop;
   }
@@ -190,7 +190,7 @@ export class VolumeConnection {
     this.#broken = new RawstorError("RAWSTOR_UNREACHABLE", `${this.#where}: ${why}`);
     clearInterval(this.#ticker);
     const socket = this.#socket;
-    // Not by FIN: the kernel would go on to send writes that are repeated on the next connection.
+    // Reset instead of FIN, or the kernel would keep sending writes that are retried later.
     const reset = (): void => void socket.resetAndDestroy();
     // A stopping target takes no more writes, and its second notice is still to come.
     if (this.#stop === undefined) reset();
@@ -205,7 +205,7 @@ export function answerOf<T>(response: { readonly payload: Uint8Array }): T {
   return decodeBody(response.payload) as T;
 }
 
-/** The result of `ask`, or undefined if the target does not have what it asks about. */
+/** The result of `ask`, or undefined if the target answers "not found". */
 export async function unlessMissing<T>(ask: () => Promise<T>): Promise<T | undefined> {
   try {
     return await ask();
@@ -215,7 +215,7 @@ export async function unlessMissing<T>(ask: () => Promise<T>): Promise<T | undef
   }
 }
 
-/** True of the answer to a question about something that is not there. */
+/** Whether the error is the target's "not found". */
 export function isNotFound(cause: unknown): boolean {
   return cause instanceof RawstorError && cause.code === "RAWSTOR_NOT_FOUND";
 }

@@ -63,7 +63,7 @@ export async function connectVolumeTarget(options: VolumeTargetOptions): Promise
   return new RemoteVolumeTarget(connection, hello, options.epoch ?? 0);
 }
 
-/** All that a target knows of volumes, for a reconstruction; `key` is that of the zero id. */
+/** Lists a target's volume records, for a reconstruction. `key` is that of the zero id. */
 export async function listVolumes(
   options: Omit<VolumeTargetOptions, "volume" | "epoch">,
 ): Promise<readonly VolumeRecord[]> {
