@@ -1,5 +1,5 @@
-// A client of a Zenoh network: keeps a connection to one of its routers, the first that answers,
-// and sees to it that whichever that is knows what is served here.
+// A client of a Zenoh network. It keeps a connection to the first router that answers, and declares
+// the served keys to every router that it connects to.
 import { setTimeout as sleep } from "node:timers/promises";
 
 import type { Clock, Logger } from "#api/base/index.ts";
@@ -12,9 +12,9 @@ import { systemClock, systemRng } from "../clock/index.ts";
 import type { ZenohDeclaration, ZenohHandler } from "./connection.ts";
 import { ZenohConnection } from "./connection.ts";
 
-/** What a client is given. */
+/** The options of a client. */
 export interface ZenohClientOptions {
-  /** At least one. */
+  /** The routers to try, at least one. */
   readonly routers: readonly HostPort[];
   readonly handler: ZenohHandler;
   readonly log: Logger;
@@ -22,10 +22,10 @@ export interface ZenohClientOptions {
   readonly messageBytesMax: number;
 }
 
-/** Those of Zenoh's own programs. */
+/** The same timeouts as in Zenoh's own programs. */
 const LEASE_MS = 10_000;
 const OPENING_MS = 10_000;
-/** Between rounds in which no router answered, doubled each time. */
+/** The pause after a round in which no router answered. It doubles each time. */
 const BACKOFF = { baseMs: 100, maxMs: 5_000 };
 /** Polling interval while waiting for running work to end. */
 const LOOK_MS = 20;
@@ -59,7 +59,7 @@ export class ZenohClient {
     if (this.#isOpen) this.#connection?.declare(declarations);
   }
 
-  /** Serves nothing more, waits up to `drainMs` for what runs, and takes leave. */
+  /** Stops serving, waits up to `drainMs` for running requests, and closes the session. */
   async close(drainMs: number): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#timer);
@@ -101,7 +101,7 @@ export class ZenohClient {
         const text = wasOpen ? "lost a Zenoh router" : "no Zenoh router";
         if (this.#failedRounds === 0) log.warn(text, { router, why });
         else log.debug(text, { router, why });
-        // After a loss all are tried from the first, with a pause: it may just be starting again.
+        // After a loss, pause and start again with the first router: it may just be restarting.
         this.#connect(wasOpen ? routers.length : at + 1);
       },
     });
