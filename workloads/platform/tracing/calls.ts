@@ -5,7 +5,7 @@ import { GrpcCode, responseStatus } from "#workloads/core/net/rest/index.ts";
 
 import type { SpanStart } from "./spans.ts";
 
-/** What a call addresses. `fn` and `object` are empty or undefined if it has none. */
+/** The target of a call. `fn` and `object` are empty or undefined if it has none. */
 export interface TracedCall {
   readonly method: Method;
   readonly cls: string;

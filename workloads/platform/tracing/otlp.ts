@@ -50,7 +50,7 @@ const EXPORTERS = {
 /** A running export. */
 export interface SpanExport {
   readonly tracer: Tracer;
-  /** Exports what is queued, within {@link FLUSH_MS}. Never rejects. */
+  /** Exports the queued spans, within {@link FLUSH_MS}. Never rejects. */
   readonly close: () => Promise<void>;
 }
 

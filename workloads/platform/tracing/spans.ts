@@ -13,7 +13,7 @@ export interface SpanStart {
   readonly kind: "Server" | "Client" | "Internal";
   /** The header traceparent. Without a valid one, the span begins a trace. */
   readonly parent: string | undefined;
-  /** Those that are undefined or empty are left out. */
+  /** The span's attributes. Undefined or empty ones are left out. */
   readonly attributes?: Readonly<Record<string, string | number | undefined>>;
   /** Replaces the sampling ratio of the process if the span begins a trace. */
   readonly ratio?: number | undefined;
