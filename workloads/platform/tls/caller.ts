@@ -39,7 +39,7 @@ export class CallerCredentials {
     this.#reader = new CredentialReader(() => folder.current().ca, clock);
   }
 
-  /** What a function of this class is given. */
+  /** Issues the credential for a function of this class. */
   issue(cls: string): string {
     const nowMs = this.#clock.nowMs();
     const { material, der, issued } = this.#currentSigner();

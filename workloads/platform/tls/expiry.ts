@@ -1,5 +1,5 @@
-// When the certificate in use ends, for alerts: what renews it may be broken for weeks before
-// anything else shows it.
+// Exports the expiry time of the certificate in use, for alerts. Its renewal may be broken for
+// weeks without any other symptom.
 import type { Registry } from "prom-client";
 
 import { addMeasured } from "../metrics/index.ts";

@@ -94,7 +94,7 @@ export class TlsFolder {
     return true;
   }
 
-  /** Reads the folder now; answers whether anything has changed. Trouble is logged, not thrown. */
+  /** Rereads the folder and returns whether it has changed. Errors are logged, not thrown. */
   async refresh(): Promise<boolean> {
     const changes = await Promise.all([this.#refreshMaterial(), this.refreshPeers()]);
     return changes.includes(true);
@@ -153,7 +153,7 @@ export class TlsFolder {
     return false;
   }
 
-  /** Runs `listener` after each change of the set or the peers; answers how to stop that. */
+  /** Runs `listener` after each change of the set or the peers. Returns a function to stop. */
   onRenewed(listener: () => void): () => void {
     this.#renewedListeners.add(listener);
     return () => void this.#renewedListeners.delete(listener);
@@ -218,7 +218,7 @@ export async function readMaterial(path: string, isServerOnly = false): Promise<
     if (!leaf.checkPrivateKey(createPrivateKey(privateKey))) {
       throw new Error("tls.key does not belong to tls.crt");
     }
-    // Throws for what the leaf does not show, such as a damaged intermediate certificate.
+    // Throws for faults beyond the leaf, such as a damaged intermediate certificate.
     if (isServerOnly) createSecureContext({ cert: certificate, key: privateKey });
     else new X509Certificate(ca);
     return { ca, certificate, privateKey, expiresAtMs: Date.parse(leaf.validTo) };

@@ -15,7 +15,7 @@ export class PeerTrust {
   readonly bundle: Buffer;
   readonly #ownCluster: string;
   readonly #peers: readonly Peer[];
-  /** By cluster. A revoked cluster has no entry, and no peer replaces our own. */
+  /** The authorities by cluster. A revoked cluster has no entry, and no peer replaces our own. */
   readonly #authorities = new Map<string, readonly X509Certificate[]>();
 
   constructor(own: { readonly ca: Buffer; readonly certificate: Buffer }, peers: readonly Peer[]) {
