@@ -1,5 +1,5 @@
-// What may go beside a request or a response on a link, field by field; see codec.ts. Everything
-// that reads throws if the bytes are no such message.
+// Encodes the metadata of a request or response on a link, field by field; see codec.ts. Every
+// decoder throws on malformed bytes.
 import { utf8Decode } from "#api/base/index.ts";
 import { Consistency } from "#api/gen/oaas-stream_pb.ts";
 import type {

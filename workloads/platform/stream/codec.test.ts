@@ -1,4 +1,4 @@
-// What the codec writes is what the schema says, field by field: protobuf's own reader sees the same.
+// Checks with the protobuf library that the codec's output matches the schema, field by field.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 

@@ -28,17 +28,17 @@ import {
   writeToken,
 } from "./codec-extras.ts";
 
-/** What may come with a call beside its request. */
+/** The optional metadata of a call. */
 export interface CallExtras {
   /** Makes a repetition recognisable. */
   readonly identity?: CallIdentity | undefined;
-  /** What a read must see beyond what its class says. */
+  /** The consistency that a read demands beyond that of its class. */
   readonly demand?: ReadDemand | undefined;
   /** NOT_LEADER with a hint is wanted rather than a call that is handed on. */
   readonly wantsHint?: boolean | undefined;
   /** The exclusive call on whose behalf the write is. */
   readonly token?: HeldToken | undefined;
-  /** Of an invocation: an answer is wanted as soon as it is sure to be carried out. */
+  /** For an invocation: answer as soon as it is certain to be executed. */
   readonly respondAsync?: boolean | undefined;
   /** The gateway knows that the class has Exact ids. */
   readonly exactIds?: boolean | undefined;
@@ -52,9 +52,9 @@ export interface LeaderHint {
   readonly address: string;
 }
 
-/** What may come with a reply beside its response. */
+/** The optional metadata of a reply. */
 export interface ReplyExtras {
-  /** Of a write: a read that demands this mark sees it. Only the mark itself is on the wire. */
+  /** For a write: a read that demands this mark sees it. Only the mark itself is on the wire. */
   readonly mark?: SessionMark | PlacedMark | undefined;
   /** The answer that the same call had when it ran before. */
   readonly repeated?: boolean | undefined;
@@ -88,7 +88,7 @@ export interface WireReply extends ReplyExtras {
   readonly reason: string;
   readonly rightPartition: number;
   readonly generation: bigint;
-  /** With NOT_LEADER. */
+  /** The current leader, in a NOT_LEADER reply. */
   readonly leader?: LeaderHint | undefined;
   /** More of the response follows; see pieces.ts. */
   readonly partial?: boolean | undefined;
@@ -97,7 +97,7 @@ export interface WireReply extends ReplyExtras {
 /** A reply that is still being made. */
 export type ReplyDraft = { -readonly [Name in keyof WireReply]: WireReply[Name] };
 
-/** One that says OK and nothing else. */
+/** Creates an empty reply with the status OK. */
 export function newReply(id: number): ReplyDraft {
   return {
     id,
@@ -115,7 +115,7 @@ export function newReply(id: number): ReplyDraft {
   };
 }
 
-/** One that says why nothing came of the call. */
+/** Creates the reply to a failed call. */
 export function failedReply(id: number, code: number, reason: string, message: string): ReplyDraft {
   const reply = newReply(id);
   reply.code = code;

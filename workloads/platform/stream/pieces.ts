@@ -1,9 +1,9 @@
 // Requests and responses that are larger than a frame travel in pieces: all but the last are marked
-// `partial`, and the last one carries whatever else the message says. A receiver puts them together
+// `partial`, and the last one carries the message's other fields. A receiver puts them together
 // within a bound.
 import { assert } from "#api/base/index.ts";
 
-/** Bytes of one piece; with what goes around it the frame stays below 256 KiB. */
+/** Maximum bytes of one piece, so that the whole frame stays below 256 KiB. */
 export const PIECE_BYTES_MAX = 192 * 1024;
 /** Largest request or response that is put together. */
 export const WHOLE_BYTES_MAX = 64 * 1024 * 1024;
@@ -18,11 +18,11 @@ export function piecesOf(bytes: Uint8Array): readonly Uint8Array[] {
   return pieces;
 }
 
-/** What an assembly makes of a piece. */
+/** The result of adding a piece to an assembly. */
 export type Assembled =
   | { readonly kind: "partial" }
   | { readonly kind: "whole"; readonly bytes: Uint8Array }
-  /** The whole is over the bound; what had come is dropped, and so is the rest of it. */
+  /** The message exceeds the bound. Its earlier and later pieces are dropped. */
   | { readonly kind: "too-large" };
 
 interface Assembly {
@@ -64,7 +64,7 @@ export class Assemblies {
     return { kind: "whole", bytes: Buffer.concat(assembly.pieces, assembly.bytes) };
   }
 
-  /** Forgets what has come of this message. */
+  /** Drops the pieces received so far for this message. */
   drop(id: number): void {
     if (!this.has(id)) return;
     this.#bytes -= this.#open.get(id)?.bytes ?? 0;
