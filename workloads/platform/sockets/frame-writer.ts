@@ -48,7 +48,7 @@ function flushAll(): void {
   for (let writer = unflushed.pop(); writer !== undefined; writer = unflushed.pop()) writer.flush();
 }
 
-/** All that is written in this turn of the event loop leaves in one system call. */
+/** Corks the socket, so that all writes of this event loop turn leave in one system call. */
 export function corkTurn(socket: Socket): void {
   if (socket.writableCorked > 0) return;
   socket.cork();

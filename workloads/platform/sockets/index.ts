@@ -1,4 +1,4 @@
-// What every protocol over plain TCP needs of a socket.
+// Socket helpers that every protocol over plain TCP needs.
 import type { Socket } from "node:net";
 import { connect } from "node:net";
 
