@@ -52,10 +52,10 @@ export async function runShutdown(
 }
 
 /**
- * On SIGTERM or SIGINT: `steps`, then exit 0, or 1 if one failed or `boundMs` passed. A second
- * signal exits at once with 130. Call once, from main, before anything can tell that the program
- * is there: `steps` may be a promise of what is still starting, and is awaited within the bound. If
- * it rejects there is nothing to close; main tells why.
+ * On SIGTERM or SIGINT, runs `steps` and exits with 0, or with 1 if one failed or `boundMs` passed.
+ * A second signal exits at once with 130. Call it once, from main, before the program becomes
+ * visible to others. `steps` may be a promise while the program is starting, and is awaited within
+ * the bound. If it rejects there is nothing to close, and main reports the error.
  */
 export function exitOnSignal(options: {
   readonly steps: readonly ShutdownStep[] | Promise<readonly ShutdownStep[]>;
