@@ -11,8 +11,8 @@ interface Named {
 }
 
 /**
- * What ends thousands of times a second: a counter by how it ended, a histogram of how long it
- * took.
+ * Metrics for operations that end thousands of times a second: a counter by outcome, and a
+ * histogram of durations.
  */
 export class Endings {
   readonly #counts: Counts;
@@ -38,14 +38,14 @@ export class Endings {
     this.#how = how;
   }
 
-  /** What has these labels; asked for once, and kept. */
+  /** Returns the series with these labels. Callers look it up once and keep it. */
   of(labels: Labels): Ending {
     const count = (how: number): Count => this.#counts.of({ ...labels, [this.#how]: how });
     return new Ending(new LazyMap(count), this.#seconds.of(labels));
   }
 }
 
-/** All that has the same labels but for how it ended. */
+/** The series that share all labels except the outcome. */
 export class Ending {
   readonly #counts: LazyMap<number, Count>;
   readonly #seconds: Timing;
@@ -55,7 +55,7 @@ export class Ending {
     this.#seconds = seconds;
   }
 
-  /** One has ended so, after so long. */
+  /** Records one operation with its outcome and duration. */
   add(how: number, seconds: number): void {
     this.#counts.get(how).added += 1;
     this.#seconds.observe(seconds);

@@ -1,6 +1,6 @@
-// Counters and histograms for what happens thousands of times a second. prom-client looks up the
-// labels of every value, which costs more than what is counted: here the caller asks for the series
-// of its labels once, and keeps it. The names and lines at a scrape are prom-client's.
+// Counters and histograms for events that occur thousands of times a second. prom-client looks up
+// the labels for every value, which costs more than the counted work. Here the caller looks up a
+// series once and keeps it. The output at a scrape is the same as prom-client's.
 import type {
   CounterConfiguration,
   Histogram,
@@ -47,7 +47,7 @@ export class Counts {
 export class Timing {
   readonly labels: Labels;
   readonly #bounds: readonly number[];
-  /** Of each bucket alone; the last one has what is above all bounds. */
+  /** The count of each bucket, not cumulative. The last one counts values above all bounds. */
   readonly #counts: number[];
   #sum = 0;
 
@@ -66,7 +66,7 @@ export class Timing {
     this.#sum += value;
   }
 
-  /** Its lines: buckets with all below them, the sum, the count. */
+  /** The lines for a scrape: cumulative buckets, the sum and the count. */
   lines(name: string): readonly Line[] {
     const { labels } = this;
     const bounds = [...this.#bounds, "+Inf"];
@@ -102,7 +102,7 @@ export function addMeasured(
   lines: () => readonly Line[],
 ): void {
   const get = () => Promise.resolve({ ...about, values: lines(), aggregator: "sum" });
-  // At a scrape a registry asks for nothing else.
+  // The cast is safe, because a registry uses only these members at a scrape.
   registry.registerMetric({ ...about, get } as unknown as Histogram);
 }
 
