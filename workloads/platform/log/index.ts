@@ -67,7 +67,7 @@ export const silentLogger: Logger = {
   child: () => silentLogger,
 };
 
-/** `bound`: what every line tells. pino would write a field again that a line has, too. */
+/** `bound` holds the fields of every line. pino would write a field twice if a line has it too. */
 function wrap(logger: PinoLogger, bound: LogFields = {}): Logger {
   return {
     debug: (message, fields) => logger.debug(lineFields(bound, fields), message),
