@@ -1,5 +1,5 @@
-// The store on LMDB alone, one transaction per commit: format version 1, and what the log is
-// measured against.
+// A store on LMDB alone, with one transaction per commit. It writes format version 1, and is the
+// baseline of the log's benchmarks.
 import type {
   ScanOptions,
   Store,

@@ -11,7 +11,7 @@ import { ENGINE_LIMITS } from "../engine-parts.ts";
 import type { OpenOutcome } from "../open.ts";
 import { openEngine } from "../open.ts";
 
-/** What survives a crash. */
+/** The in-memory disk and checkpoint, which survive a simulated crash. */
 export interface MemoryBackend {
   readonly disk: MemoryDisk;
   readonly checkpoint: MemoryCheckpoint;
@@ -30,13 +30,13 @@ export function memoryBackend(): MemoryBackend {
   return { disk: new MemoryDisk(power), checkpoint: new MemoryCheckpoint(power) };
 }
 
-/** What a power failure leaves of it. */
+/** Returns the backend as a power failure would leave it. */
 export function crashed(backend: MemoryBackend, rng: Rng): MemoryBackend {
   const power = new Power();
   return { disk: backend.disk.crash(rng, power), checkpoint: backend.checkpoint.crash(power) };
 }
 
-/** Opens what is on the disk; see {@link openEngine}. */
+/** Opens an engine on an in-memory backend; see {@link openEngine}. */
 export function openMemoryEngine(
   backend: MemoryBackend,
   options: MemoryEngineOptions,

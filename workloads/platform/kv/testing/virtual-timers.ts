@@ -18,7 +18,7 @@ export class VirtualTimers implements Timers {
     };
   };
 
-  /** Lets so much time pass; runs what is due, in order. */
+  /** Advances the time by `ms`, and runs the due timers in order. */
   async pass(ms: number): Promise<void> {
     const untilMs = this.#nowMs + ms;
     for (;;) {
