@@ -1,6 +1,6 @@
 // The API server as a workload sees it from inside its pod: single requests with the service
-// account's token. No caches and no watches: what needs them is a controller and lives in the
-// control plane.
+// account's token. No caches and no watches: code that needs them is a controller and belongs in
+// the control plane.
 import { readFile } from "node:fs/promises";
 import { request } from "node:https";
 
@@ -18,7 +18,7 @@ export type KubeErrorCode = "KUBE_AWAY" | "KUBE_REFUSED";
 export class KubeError extends PlatformError {
   override readonly name = "KubeError";
   override readonly code: KubeErrorCode;
-  /** Of HTTP; 0 without an answer. */
+  /** The HTTP status; 0 if there was no answer. */
   readonly status: number;
 
   constructor(code: KubeErrorCode, message: string, status = 0, cause?: unknown) {
@@ -37,7 +37,7 @@ export interface KubeRequest {
   readonly body?: unknown;
 }
 
-/** Asks; answers the parsed body. Rejects with {@link KubeError}. */
+/** Sends a request and resolves with the parsed body. Rejects with {@link KubeError}. */
 export type KubeClient = (request: KubeRequest) => Promise<unknown>;
 
 /** The client of this pod, whose token and CA are in `folder`; undefined outside of a cluster. */
