@@ -1,5 +1,4 @@
-// Public face: what the Linux kernel offers and Node does not, for programs that serve block
-// devices.
+// Public face: Linux kernel features that Node lacks, for programs that serve block devices.
 export { blockingCall, setPoolThreads } from "./blocking-calls.ts";
 export { mountFuse, openFuse, openFuseAbort, openServedFile, readFuse } from "./fuse-device.ts";
 export { KernelError } from "./libc.ts";

@@ -78,8 +78,8 @@ export function must(what: string, call: KernelCall, ...args: readonly Argument[
 }
 
 /**
- * Calls in the thread pool: for what waits for a file system that this very process may serve.
- * A call that a signal interrupts is repeated. Rejects with {@link KernelError}.
+ * Runs a call in the thread pool, as needed if it waits for a file system that this very process
+ * may serve. A call that a signal interrupts is repeated. Rejects with {@link KernelError}.
  */
 export async function mustLater(
   what: string,

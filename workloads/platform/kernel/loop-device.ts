@@ -19,16 +19,16 @@ const FLAG_DIRECT_IO = 16;
 const CONFIG_BYTES = 304;
 const FLAGS_AT = 8 + 52;
 const NAME_AT = 8 + 56;
-/** Of the name that the kernel keeps, its closing zero not counted. */
+/** Maximum length of the name that the kernel keeps, without its terminating zero. */
 export const LOOP_NAME_BYTES_MAX = 63;
-/** Between asking for a free device and taking it another program may be faster. */
+/** Attaching is retried, because another program may take the free device first. */
 const ATTEMPTS = 16;
 const SECTOR_BYTES = 512;
 const STATUS_BYTES = 232;
 
 /**
- * Attaches an open file under a name of at most {@link LOOP_NAME_BYTES_MAX} bytes; answers the path
- * of the block device. The file may be closed then. Throws KernelError.
+ * Attaches an open file under a name of at most {@link LOOP_NAME_BYTES_MAX} bytes, and returns the
+ * path of the block device. The file may be closed then. Throws KernelError.
  */
 export async function attachLoop(
   file: number,
@@ -87,7 +87,7 @@ export async function deviceBytes(path: string): Promise<number> {
   return Number(size.readBigUInt64LE());
 }
 
-/** Writes back what the kernel has cached of a block device. */
+/** Writes a block device's data back from the kernel's cache. */
 export async function syncDevice(path: string): Promise<void> {
   await withDevice(path, (fd) => mustLater(`sync ${path}`, "fsync", fd));
 }

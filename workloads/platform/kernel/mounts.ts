@@ -5,10 +5,10 @@ import { open } from "node:fs/promises";
 import { blockingCall } from "./blocking-calls.ts";
 import { KernelError, mustLater } from "./libc.ts";
 
-/** What a mount may be limited to. */
+/** The options of a mount. */
 export interface MountOptions {
   readonly readOnly?: boolean;
-  /** Of mount(2), besides. */
+  /** Additional flags of mount(2). */
   readonly flags?: number;
   /** For the file system, as `-o` takes them, such as `discard,nouuid`. */
   readonly data?: string;

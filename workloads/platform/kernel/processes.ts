@@ -1,5 +1,5 @@
-// What one process may take from another, and how the kernel treats a process that its own file
-// systems depend on.
+// Takes descriptors from another process, and sets how the kernel treats a process that its own
+// file systems depend on.
 import { closeSync, readFileSync } from "node:fs";
 
 import { callNow, must } from "./libc.ts";

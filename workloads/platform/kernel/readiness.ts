@@ -1,5 +1,5 @@
-// Tells when a descriptor that is neither a socket nor a pipe has something to read. The event loop
-// itself polls it, so this works even when every thread of the pool is busy.
+// Reports when a descriptor that is neither a socket nor a pipe is readable. The event loop itself
+// polls it, so this works even when every thread of the pool is busy.
 import koffi from "koffi";
 
 interface Watched {
@@ -15,8 +15,8 @@ export class Readiness {
   readonly #watched = new Map<number, Watched>();
 
   /**
-   * Calls `onReadable` in every turn of the event loop in which `fd` has something to read, and
-   * when it has failed. A caller that cannot read now must {@link pause}. The caller keeps `fd`.
+   * Calls `onReadable` in every turn of the event loop in which `fd` is readable, and when it has
+   * failed. A caller that cannot read now must {@link pause}. The caller keeps `fd`.
    */
   watch(fd: number, onReadable: () => void): void {
     const notify = (): void => {

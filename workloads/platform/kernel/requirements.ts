@@ -26,7 +26,7 @@ export function isLinuxAtLeast(major: number, minor: number, release = kernelRel
   return hasMajor > major || (hasMajor === major && hasMinor >= minor);
 }
 
-/** Rejects with KERNEL_UNSUPPORTED, naming what is missing, unless volumes work on this kernel. */
+/** Rejects with KERNEL_UNSUPPORTED, naming the missing feature, if volumes cannot work here. */
 export async function checkKernel(
   release: string = kernelRelease(),
   features: readonly KernelFeature[] = FEATURES,
