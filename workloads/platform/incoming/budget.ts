@@ -1,11 +1,11 @@
-// A budget of memory that clients fill. A full budget never refuses the newcomer, because stalled
-// clients could then lock everybody out. It sheds the claims that have cost most for nothing: the
-// bytes that their connection holds, times the time since their last progress.
+// A budget of memory that clients fill. A full budget never refuses a new claim, because stalled
+// clients could then lock out all others. It sheds the most wasteful claims instead, ranked by the
+// bytes that their connection holds times the time since their last progress.
 
 /** `stalled`: the claim has missed its deadline. `full`: its memory is needed for others. */
 export type ShedReason = "stalled" | "full";
 
-/** What the claims of one connection hold together. */
+/** The total memory of one connection's claims. */
 export interface Share {
   bytes: number;
 }
@@ -82,7 +82,7 @@ export class Budget {
   bytesMax: number;
   /** A claim has made progress when it has received this much. */
   readonly progressBytes: number;
-  /** Those that are held; each adds and deletes itself. */
+  /** The claims that hold memory. Each adds and deletes itself. */
   readonly claims = new Set<Claim>();
   #bytes = 0;
   #isShedding = false;

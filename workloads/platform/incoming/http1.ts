@@ -75,7 +75,7 @@ export interface HttpLimits {
   readonly isOpen: boolean;
   /** The events on which the server takes requests; by default "request". */
   readonly events?: readonly string[];
-  /** By default those of the process. */
+  /** Defaults to the limits of the process. */
   readonly limits?: IncomingLimits;
 }
 

@@ -34,7 +34,7 @@ export class Inbound {
   readonly #bodies: Budget;
   readonly #bodyShare: Share = { bytes: 0 };
   readonly #claim: Claim;
-  /** Of the socket, at the last update. */
+  /** The socket's count of bytes read at the last update. */
   #bytesRead = 0;
   /** Set by `forget`, and never reset. */
   #isForgotten = false;
@@ -46,7 +46,7 @@ export class Inbound {
     this.#bodies = bodies;
     this.occupant = { isBusy: false, keptBytes: 0, shed: () => this.close() };
     this.#claim = new Claim(connections, { bytes: 0 }, () => {
-      // It may have become busy since the last update.
+      // The connection may have become busy since the last update.
       if (this.occupant.isBusy && this.occupant.keptBytes === 0) return;
       this.onShed();
       this.occupant.shed();
@@ -71,7 +71,7 @@ export class Inbound {
     return new Claim(this.#bodies, { bytes: 0 }, onShed);
   }
 
-  /** Counts what the connection holds now. Every sweep calls it, and a server after a burst. */
+  /** Recounts the connection's memory. Every sweep calls it, and a server after a burst. */
   update(): void {
     if (this.#isForgotten) return;
     const { isBusy, keptBytes } = this.occupant;

@@ -1,4 +1,4 @@
-// Public face of the limits on what clients can make a process hold before they are authenticated.
+// Public face of the limits on the memory that unauthenticated clients can make a process hold.
 export type { Claim, ShedReason } from "./budget.ts";
 export { ConnectionLimit } from "./connection-limit.ts";
 export { Http1Occupant, limitHttpServer } from "./http1.ts";

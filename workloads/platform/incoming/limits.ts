@@ -25,7 +25,7 @@ function memoryLimitBytes(): number | undefined {
   return limit > 0 && limit < totalmem() ? limit : undefined;
 }
 
-/** A sixth of the container's memory limit. Garbage about doubles what the budgets hold. */
+/** A sixth of the container's memory limit. Garbage about doubles the budgets' real memory. */
 function defaultBodyBytes(): number {
   const limit = memoryLimitBytes();
   return limit === undefined ? BODY_BYTES_WITHOUT_LIMIT : Math.floor(limit / 6);
