@@ -16,12 +16,12 @@ export class Http2Connections {
   readonly #streamsMax: number;
   #isClosing = false;
 
-  /** `streamsMax`: what each client may have open at once. */
+  /** `streamsMax` is the number of streams that each client may have open at once. */
   constructor(streamsMax: number) {
     this.#streamsMax = streamsMax;
   }
 
-  /** Those that are open. */
+  /** The open connections. */
   get all(): Iterable<Reader> {
     return this.#transports;
   }

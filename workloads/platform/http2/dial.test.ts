@@ -17,7 +17,7 @@ it("looks up a relay once for a burst of connections", () => {
   const way = { kind: "relayed", relay: "relay.test:8444", serverName: "p1.member", caBundle: "" };
   const folder = { trust: () => ({ wayTo: () => way }), current: () => ({}) };
   const tls = { folder: folder as unknown as TlsFolder, serverIdentity: "spiffe://far/member" };
-  // It never answers, so nothing connects.
+  // The mocked lookup never answers, so no socket connects.
   const lookup = jest.spyOn(dns, "lookup").mockReturnValue(undefined);
   try {
     const sockets = ["a:1", "b:1", "c:1"].map((address) => dial({ address, tls }));

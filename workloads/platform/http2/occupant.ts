@@ -37,7 +37,7 @@ export class Http2Occupant implements Occupant {
     }
   }
 
-  /** Called after the connection has processed so many bytes. */
+  /** Called after the connection has processed this many bytes. */
   received(bytes: number): void {
     const { unfinishedBytes } = this.#transport.connection;
     if (unfinishedBytes === undefined) this.#frames.release();

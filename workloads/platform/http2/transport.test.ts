@@ -23,7 +23,7 @@ afterEach(() => {
   jest.useRealTimers();
 });
 
-/** What was written gets to the other side, and its answer back. */
+/** Waits until written bytes have reached the other side and its answer has come back. */
 async function settle(): Promise<void> {
   for (let turn = 0; turn < 20; turn += 1) {
     await new Promise((resolve) => setImmediate(resolve));
@@ -130,7 +130,7 @@ it("reads what has come while this process did not run before it judges a peer",
     onClose: (why) => ends.push(why),
   });
   await pass(20);
-  // It is there, and is handed over once the timers have run.
+  // The input is pending, and is delivered after the timers have run.
   setImmediate(() => far.write("PRI"));
   await pass(1);
   expect(ends).toEqual([]);

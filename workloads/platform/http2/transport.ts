@@ -16,11 +16,11 @@ export type TransportOptions =
     }
   | {
       readonly role: "client";
-      /** The server has said how many streams it takes. */
+      /** Called when the server has announced its limit of concurrent streams. */
       readonly onSettings?: () => void;
-      /** Something came, whatever it was. */
+      /** Called for any input from the peer. */
       readonly onHeard?: () => void;
-      /** Its users collect what they say; else what is said in one event-loop turn is collected. */
+      /** Set if the users batch their own output. Otherwise it is batched per event loop turn. */
       readonly isBatched?: boolean;
       readonly onClose?: (problem: string | undefined) => void;
     };
@@ -29,14 +29,16 @@ const STREAM_WINDOW_BYTES = 1024 * 1024;
 const WINDOW_BYTES = 8 * 1024 * 1024;
 /** Bytes that the socket has not sent before data waits in its stream instead. */
 const CONGESTED_BYTES = 1024 * 1024;
-/** How often it is looked whether the peer has said anything; also the kernel's first question. */
+/**
+ * The interval of the checks for input from the peer, and the delay of the first TCP keep-alive.
+ */
 const LOOK_MS = 15_000;
 /**
- * A peer that was silent at so many looks is asked. Later than the kernel has asked ten times: it
- * stops to while something of ours is under way.
+ * A peer that was silent at this many checks gets a PING. That is after the kernel's ten keep-alive
+ * probes, which it suspends while our data is in flight.
  */
 const SILENT_LOOKS = 2;
-/** A peer that was asked and silent at so many looks is given up: after five minutes. */
+/** A pinged peer that is silent at this many checks, five minutes, is disconnected. */
 const SILENT_LOOKS_MAX = 20;
 /**
  * grpc-go ends a connection, and the calls on it, at the fourth PING without a message of its own
@@ -45,10 +47,10 @@ const SILENT_LOOKS_MAX = 20;
 const PINGS_MAX = 2;
 /**
  * A live client that reads none of its pending data is disconnected after this many periods, five
- * minutes: a client that processes what it reads may be slow.
+ * minutes. The limit is generous because a client may process its input slowly.
  */
 const STALLS_MAX = 20;
-/** Time for a peer to close its half, once all was said. */
+/** How long a peer has to close its half of the socket after the connection has ended. */
 const LINGER_MS = 1_000;
 
 /** A listener that ignores the rest of a stream. */
@@ -59,10 +61,10 @@ export const NO_ONE: StreamListener = {
 };
 
 /**
- * Drives an HTTP/2 connection over a socket: what is said at once is one write, a peer that does
- * not read holds up its own data alone, and one that is silent is asked. Silence is no proof of an
- * end: a program that computes or pauses a download neither reads nor answers. The kernel of a host
- * that is there answers for it meanwhile, and finds one that is gone within half a minute.
+ * Drives an HTTP/2 connection over a socket. Output is batched into single writes, a peer that does
+ * not read holds up only its own data, and a silent peer gets a PING. Silence does not prove a
+ * failure: a program that computes or pauses a download neither reads nor answers. TCP keep-alive
+ * tells the two apart, and finds a dead host within half a minute.
  */
 export class Http2Transport {
   readonly connection: Connection;
@@ -78,7 +80,7 @@ export class Http2Transport {
   #isFlushing = false;
   #isHeard = true;
   #isAsked = false;
-  /** Looks since the peer has said anything. */
+  /** The number of checks since the last input from the peer. */
   #silentLooks = 0;
   #problem: string | undefined;
 
@@ -86,7 +88,7 @@ export class Http2Transport {
   constructor(socket: Duplex, options: TransportOptions) {
     this.#socket = socket;
     this.#isClient = options.role === "client";
-    // A server answers in one callback what came in one piece, or what was written in one go.
+    // A server's output is already batched: it answers one chunk of input in one callback.
     this.#isBatched = options.role === "server" || options.isBatched === true;
     this.#onClose = options.onClose ?? (() => undefined);
     this.connection = new Connection({
@@ -115,7 +117,7 @@ export class Http2Transport {
     socket.on("error", (error) => (this.#problem ??= error.message));
     socket.on("end", () => socket.end());
     socket.on("close", () => this.#closed());
-    // What has arrived while this process did not run is read first.
+    // First read the input that has arrived while this process was stalled.
     this.#watch = setInterval(() => setImmediate(() => this.#listen()), LOOK_MS);
     this.#watch.unref();
   }
@@ -130,17 +132,17 @@ export class Http2Transport {
     return this.#problem;
   }
 
-  /** The peer owes an answer to a question: whatever has time is better said to another one. */
+  /** Whether the reply to a PING is overdue, so that new calls should use another connection. */
   get isDoubtful(): boolean {
     return this.#isAsked && !this.#isHeard && this.#silentLooks > SILENT_LOOKS;
   }
 
-  /** Sends what is to be sent, then closes; what is in flight fails. */
+  /** Sends the pending output, then closes. Streams in flight fail. */
   close(): void {
     this.#end("the connection was closed");
   }
 
-  /** Cuts the connection; what is in flight fails. */
+  /** Closes the socket at once. Streams in flight fail. */
   destroy(problem?: string): void {
     this.#problem ??= problem;
     this.#socket.destroy();

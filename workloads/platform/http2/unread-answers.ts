@@ -21,9 +21,9 @@ export interface UnreadOptions {
 const LOOK_MS = 250;
 
 /**
- * Answers that clients do not read wait in memory. Each connection alone may hold what an honest
- * client asks for at once; what all of them hold together is bounded here. The connection that
- * holds most is closed first, which frees the most memory.
+ * Bounds the total memory of answers that clients have not read. A single connection may buffer as
+ * much as an honest client requests at once. When the total is exceeded, the connection that holds
+ * the most is closed first.
  */
 export class UnreadAnswers {
   readonly #readers: () => Iterable<Reader>;
@@ -42,7 +42,7 @@ export class UnreadAnswers {
     this.#looks.unref();
   }
 
-  /** Cuts connections until what is left is within the bound. */
+  /** Closes connections until the remaining ones are within the bound. */
   look(): void {
     let bytes = 0;
     const waiting: { readonly reader: Reader; readonly unsentBytes: number }[] = [];
