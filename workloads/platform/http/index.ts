@@ -18,7 +18,7 @@ import { limitHttpServer } from "../incoming/index.ts";
 /** Far more than the probes, scrapers and operators that connect. */
 const CONNECTIONS_MAX = 1_000;
 
-/** What the port answers. A check answers undefined when well, else the reason. */
+/** The options of the health port. A check returns undefined if it passes, else the reason. */
 export interface HealthServerOptions {
   readonly listen: { readonly host: string; readonly port: number };
   readonly registry: Registry;
@@ -27,9 +27,9 @@ export interface HealthServerOptions {
   readonly live?: () => string | undefined;
   /** Does it serve its ports? Absent = as `live`. */
   readonly ready?: () => string | undefined;
-  /** Of a program that calls functions. */
+  /** Set by a program that calls functions, to report their use. */
   readonly functionUse?: UseReporter;
-  /** Of a gateway; answers undefined until it has a routing table. */
+  /** Set by a gateway. Returns undefined until it has a routing table. */
   readonly rules?: () => RulesReport | undefined;
 }
 
@@ -39,7 +39,7 @@ export interface HealthServer {
   close(): Promise<void>;
 }
 
-/** What a page answers. */
+/** The response of a page. */
 export interface Page {
   readonly status: number;
   readonly type: string;
@@ -116,7 +116,7 @@ export function startHealthServer(options: HealthServerOptions): Promise<HealthS
   });
 }
 
-/** What Prometheus reads. */
+/** The metrics page that Prometheus scrapes. */
 export async function metricsPage(registry: Registry): Promise<Page> {
   return { status: 200, type: registry.contentType, body: await registry.metrics() };
 }
