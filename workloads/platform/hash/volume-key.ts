@@ -7,7 +7,7 @@ export function volumeKeyOf(clusterKey: Uint8Array, volume: string): Uint8Array 
   return createHmac("sha256", clusterKey).update(`rawstor-volume/1 ${volume}`).digest();
 }
 
-/** What one side shows of the key, as hex: both nonces are in it, so that it serves once. */
+/** One side's proof of the key, as hex. It covers both nonces, so that it cannot be replayed. */
 export function volumeProof(
   key: Uint8Array,
   side: "client" | "target",
