@@ -14,7 +14,7 @@ export interface BreakerSettings {
   readonly windowMs: number;
   /** Share of them that were not answered, in percent. */
   readonly failedPercent: number;
-  /** Until the next call is let through. */
+  /** How long the breaker stays open before it lets the next call through. */
   readonly openMs: number;
 }
 

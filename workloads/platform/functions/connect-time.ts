@@ -2,7 +2,7 @@
 // neither made nor refused, and stays with that pod as long as it is tried; a new one goes to
 // another pod.
 
-/** Of the first; each gets twice the time of the one before, for the way may be slow. */
+/** The timeout of the first attempt. It doubles with each retry, since the network may be slow. */
 export const CONNECT_MS = 1_500;
-/** Of any. */
+/** The upper limit of the timeout of any attempt. */
 export const CONNECT_MS_MAX = 20_000;

@@ -1,10 +1,10 @@
-// What a call of a function that did not end well is called.
+// Maps a failed function call to a status and reason.
 import { fieldOf } from "#workloads/core/net/http2/index.ts";
 
 import type { CallEnd } from "../grpc/index.ts";
 import { GrpcFailure, REASON_TRAILER, status, statusName } from "../grpc/index.ts";
 
-/** Codes that transports make up, too; all others were said by the function itself. */
+/** Codes that a transport can produce too. All others come from the function itself. */
 const TRANSPORT_CODES: ReadonlySet<number> = new Set([
   status.UNAVAILABLE,
   status.DEADLINE_EXCEEDED,

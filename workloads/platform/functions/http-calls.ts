@@ -37,7 +37,7 @@ const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 export class HttpCalls {
   readonly #ageMaxMs: number;
   readonly #lookup: LookupFunction;
-  /** By confinement, so that no call reuses a connection that only another one was allowed. */
+  /** Agents by confinement, so that no call reuses a connection that only another was allowed. */
   readonly #agents = new Map<string, Agents>();
   #retireAtMs = 0;
 
@@ -47,7 +47,7 @@ export class HttpCalls {
     this.#lookup = lookup;
   }
 
-  /** Starts a call; answers how to cancel it. `done` hears of the end once. */
+  /** Starts a call and returns a function that cancels it. `done` is called once at its end. */
   call(call: HttpFunctionCall, done: Done): () => void {
     const running = new HttpCall(call, done);
     running.start(this.#current(call.confinement));
@@ -92,7 +92,7 @@ class HttpCall {
   readonly #done: Done;
   #request: ClientRequest | undefined;
   #timer: NodeJS.Timeout | undefined;
-  /** The function may have heard of the call. */
+  /** Set once the request may have reached the function. */
   #maybeSent = false;
   #hasEnded = false;
 
@@ -131,7 +131,7 @@ class HttpCall {
       this.#listen(request);
       request.on("socket", (socket) => {
         if (!socket.connecting) return;
-        // Nothing has left yet.
+        // The request has not been sent yet, so it is safe to connect again.
         const again = setTimeout(() => {
           if (this.#hasEnded) return;
           this.#request = undefined;

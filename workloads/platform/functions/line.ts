@@ -20,9 +20,9 @@ export class Line {
   }
 
   /**
-   * Calls `begin` once fewer than `max` calls run, at once if that is so; what it is given ends the
-   * call, and may be called again. Returns what gives the place up while it waits, and does nothing
-   * after that; undefined if too many wait.
+   * Calls `begin` as soon as fewer than `max` calls run, and passes it an idempotent function that
+   * ends the call. Returns a function that leaves the queue, which does nothing once the call has
+   * begun; undefined if the queue is full.
    */
   take(max: number, begin: (end: () => void) => void): (() => void) | undefined {
     const waiting = { max, begin: () => begin(this.#place()) };

@@ -1,8 +1,8 @@
 // Calls of functions at their Service. Kubernetes balances connections, not calls, so each URL gets
 // up to one connection per concurrent call; fast calls share a few, which batches their writes.
-// Connections live for a bounded time: new replicas get load within that time, and no call is
-// ever cut for it. No retries: only the caller knows what is safe to repeat, and is told
-// whether the call may have left. Only a call that waits for a first pod is sent again here.
+// Connections live for a bounded time: new replicas get load within that time, and no call is ever
+// cut for it. No retries: only the caller knows which calls are safe to repeat, and it learns
+// whether the call may have been sent. Only a call that waits for a first pod is sent again here.
 import type { LookupFunction } from "node:net";
 
 import { OprcFunction } from "#api/gen/oprc-invoke_pb.ts";
@@ -29,7 +29,7 @@ import { WaitingRoom } from "./waiting-room.ts";
 export interface FunctionCall {
   /** http://host:port; with the protocol Http any path, and https, too. */
   readonly url: string;
-  /** What it speaks: "Http" is one POST for each call; all else is gRPC. */
+  /** The function's protocol: "Http" for one POST per call, and gRPC otherwise. */
   readonly protocol?: string;
   /** Where the call may connect; undefined: anywhere. */
   readonly confinement?: Confinement | undefined;
@@ -40,7 +40,7 @@ export interface FunctionCall {
   readonly timeoutMs: number;
   /** Handed on as they are. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** Of the connections to this URL; others than the pool's own. */
+  /** Limits on the connections to this URL, which override those of the pool. */
   readonly limits?: Partial<FunctionPoolLimits> | undefined;
   /** Calls of this URL at the same time; more wait for their turn. 0 or unset: no limit. */
   readonly concurrencyMax?: number;
@@ -49,9 +49,10 @@ export interface FunctionCall {
 }
 
 /**
- * Hears of the end, once unless the call was cancelled: the encoded oprc.InvocationResponse, or the
- * function's own status with the reason FUNCTION_STATUS, or FUNCTION_UNAVAILABLE, FUNCTION_URL,
- * FUNCTION_BUSY, OVERLOADED, DEADLINE_EXCEEDED, CANCELLED. `maybeSent`: the function may have run.
+ * Called once at the end of a call, unless it was cancelled. The result is the encoded
+ * oprc.InvocationResponse, the function's own status with the reason FUNCTION_STATUS, or one of
+ * FUNCTION_UNAVAILABLE, FUNCTION_URL, FUNCTION_BUSY, OVERLOADED, DEADLINE_EXCEEDED and CANCELLED.
+ * `maybeSent` means that the function may have run.
  */
 export type FunctionDone = (result: Uint8Array | GrpcFailure, maybeSent: boolean) => void;
 
@@ -84,7 +85,7 @@ interface Upstream {
   /** Why its confinement allows no call, as far as that is known without a lookup. */
   readonly refusal: GrpcFailure | undefined;
   readonly breaker: Breaker;
-  /** Of calls with a limit of their own. */
+  /** The queue of calls that have their own concurrency limit. */
   readonly line: Line;
   limits: FunctionPoolLimits;
   places: Place[];
@@ -161,7 +162,7 @@ export class FunctionPool {
     return this.#upstreams.get(upstreamName({ url, protocol }))?.isRunner === true;
   }
 
-  /** Starts a call; answers how to cancel it. */
+  /** Starts a call and returns a function that cancels it. */
   call(call: FunctionCall, done: FunctionDone): () => void {
     const { route } = call;
     const confined = call.confinement && this.#upstream(call);

@@ -2,7 +2,7 @@
 import type { LookupFunction, Socket } from "node:net";
 import { connect } from "node:net";
 
-/** Between two attempts. */
+/** The pause between two connection attempts. */
 export const PROBE_PAUSE_MS = 100;
 /** A Service without pods may drop an attempt instead of refusing it. DNS time does not count. */
 const ATTEMPT_MS = 1_000;
