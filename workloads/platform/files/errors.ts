@@ -4,7 +4,7 @@ import { errorMessage, PlatformError } from "#api/base/index.ts";
 /** FILES_IO: the system refused, see the message. FILES_NO_SPACE: the disk is full. */
 export type FilesErrorCode = "FILES_IO" | "FILES_NO_SPACE" | "FILES_UNSUPPORTED";
 
-/** A file operation failed. Never retried: what is on the disk is unknown after it. */
+/** A file operation failed. It is never retried, because the state on disk is unknown. */
 export class FilesError extends PlatformError {
   override readonly name = "FilesError";
   override readonly code: FilesErrorCode;

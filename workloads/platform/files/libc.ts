@@ -1,6 +1,6 @@
 // The few system calls that Node does not offer, through koffi: flock, fallocate, preadv2, madvise
-// and lseek. Bound at first use. Only flock exists on macOS, too; system.ts decides what is called
-// where.
+// and lseek. Bound at first use. Only flock exists on macOS, too; system.ts decides which calls
+// each system gets.
 import { readFileSync, realpathSync } from "node:fs";
 
 import koffi from "koffi";
@@ -110,7 +110,7 @@ export function nextData(fd: number, position: number): number {
 const iov = Buffer.alloc(16);
 
 /**
- * Reads what the page cache holds, never waiting for the disk: the number of bytes read from
+ * Reads from the page cache only, never waiting for the disk. Returns the number of bytes read from
  * `position` on (short at the end of the file or of the cached part), or undefined if nothing is
  * cached or the file system cannot tell. Costs 1.5 us; `buffer` must be writable memory.
  */

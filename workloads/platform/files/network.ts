@@ -1,5 +1,5 @@
-// Which file systems are another machine's. What is mapped of them may be out of date, their locks
-// may hold on one machine alone, and their syncs may promise less.
+// Detects network file systems. Their mapped pages may be stale, their locks may hold on one
+// machine only, and their syncs may guarantee less.
 import { readFileSync, statSync } from "node:fs";
 
 /** Names in /proc/self/mountinfo. 9p is left out: gVisor shows a node's own disks as that. */

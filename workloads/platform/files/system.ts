@@ -1,5 +1,6 @@
-// What differs between Linux, where the servers run, and macOS and Windows, where `oaas dev` runs a
-// store. There the lock is kept, but space is not reserved and the optimizations are left out.
+// Hides the differences between Linux, where the servers run, and macOS and Windows, where `oaas
+// dev` runs a store. There the lock is kept, but space is not reserved and the optimizations are
+// left out.
 import { fstatSync, ftruncateSync } from "node:fs";
 
 import koffi from "koffi";
