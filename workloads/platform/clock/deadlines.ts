@@ -1,13 +1,13 @@
-/** What ends at its time unless it is over before. */
+/** An operation with a deadline, which expires unless it is removed before. */
 export abstract class Timed {
-  /** On the clock of `performance.now()`. */
+  /** The deadline, on the clock of `performance.now()`. */
   abstract readonly endsAtMs: number;
-  /** Its list, or -1, and its neighbours there; for {@link Deadlines} alone. */
+  /** The item's slot in the wheel, or -1, and its neighbours. Only {@link Deadlines} uses them. */
   slot = -1;
   after: Timed | undefined;
   before: Timed | undefined;
 
-  /** Its time has come; it has been forgotten. Must not throw. */
+  /** Called at the deadline, after the item was removed from the wheel. Must not throw. */
   abstract expire(): void;
 }
 
@@ -17,9 +17,9 @@ const STEP_MS = 10;
 const SLOTS = 1024;
 
 /**
- * Ends what takes too long. Of thousands of calls a second nearly none does, and a timer of Node's
- * for each costs more than a place in a hashed timing wheel: a list for each step of time, which
- * come round again and again (G. Varghese and T. Lauck, SOSP 1987, scheme 6).
+ * Expires operations at their deadlines. Few of thousands of calls a second ever time out, and a
+ * Node timer for each would cost more than an entry in a hashed timing wheel: a ring of lists, one
+ * per step of time (G. Varghese and T. Lauck, SOSP 1987, scheme 6).
  *
  * Like a timer, it keeps the process alive while a deadline is pending.
  */
@@ -46,7 +46,7 @@ export class Deadlines {
     this.#count += 1;
   }
 
-  /** It is over, or never was here. */
+  /** Removes an item. Does nothing if it is not in the wheel. */
   delete(item: Timed): void {
     const { slot, before, after } = item;
     if (slot < 0) return;
@@ -60,7 +60,7 @@ export class Deadlines {
   }
 
   #sweep(): void {
-    // Not with the last item: most are followed by others soon.
+    // Stop the timer here and not when the last item is removed, since more usually follow soon.
     if (this.#count === 0) {
       clearInterval(this.#sweeper);
       this.#sweeper = undefined;

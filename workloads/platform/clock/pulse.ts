@@ -1,5 +1,5 @@
-// How long a peer has given no sign of life. What it says while this process does not get to run is
-// heard only afterwards, so a long stall of our own counts as a short silence.
+// Measures how long a peer has been silent. Input that arrives while this process is stalled is
+// read only afterwards, so a long stall of our own counts as a short silence.
 
 const TICK_MS = 50;
 /** More than a loaded loop takes for a turn, and less than a peer has to answer. */
@@ -14,13 +14,13 @@ export class Pulse {
   #stopped = false;
 
   /**
-   * `judge` is told several times a second for how long nothing was heard, and how many turns of
-   * the loop there were to hear something.
+   * `judge` is called several times a second with the length of the silence, and the number of
+   * event loop turns in which input could have been read.
    */
   constructor(judge: (quietMs: number, turns: number) => void) {
     this.#timer = setInterval(() => {
       this.#count();
-      // Timers run before the sockets are read: what has arrived is heard first.
+      // Timers run before sockets are read, so let pending input be processed first.
       setImmediate(() => {
         if (!this.#stopped) judge(this.#quietMs, this.#turns);
       });
@@ -28,7 +28,7 @@ export class Pulse {
     this.#timer.unref();
   }
 
-  /** Something came from the peer, whatever it was. */
+  /** Records any input from the peer, which ends the silence. */
   heard(): void {
     this.#quietMs = 0;
     this.#turns = 0;
