@@ -1,6 +1,6 @@
 // Memory that things which wait may take together.
 
-/** Counts what is held; nothing is held beyond `bytesMax`. */
+/** A memory budget, which grants at most `bytesMax` at a time. */
 export class ByteBudget {
   readonly #bytesMax: number;
   #bytes = 0;
@@ -9,7 +9,7 @@ export class ByteBudget {
     this.#bytesMax = bytesMax;
   }
 
-  /** Answers what gives the bytes back, once however often it is called; undefined: no room. */
+  /** Reserves bytes and returns an idempotent release function; undefined if they do not fit. */
   take(bytes: number): (() => void) | undefined {
     if (this.#bytes + bytes > this.#bytesMax) return undefined;
     this.#bytes += bytes;

@@ -14,7 +14,7 @@ interface Entry {
 
 /** Lends buffers. A buffer that does not come back is left to the garbage collector. */
 export class BufferPool {
-  /** By capacity. */
+  /** The free buffers, by capacity. */
   readonly #free = new Map<number, Entry[]>();
   readonly #entries = new WeakMap<ArrayBufferLike, Entry>();
   #freeBytes = 0;

@@ -16,11 +16,11 @@ export function compacted(piece: Uint8Array): Uint8Array {
 }
 
 /**
- * Puts pieces together. One piece stays the view that it is. Of several nothing is kept but their
- * bytes: a peer that sends them one by one costs no more memory than another.
+ * Concatenates pieces. A single piece stays a view. Several are copied into one buffer, so that a
+ * peer that sends tiny pieces costs no extra memory.
  */
 export class Gathering {
-  /** What there is so far are the first `#size` bytes of it. */
+  /** The buffer, whose first `#size` bytes are in use. */
   #bytes: Buffer = NO_BYTES;
   #size = 0;
 

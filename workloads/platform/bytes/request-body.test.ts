@@ -3,7 +3,7 @@ import { describe, expect, it } from "@jest/globals";
 import type { BodyResult } from "./request-body.ts";
 import { RequestBody } from "./request-body.ts";
 
-/** Asks for the body and then sends it; what was told, a body as its text. */
+/** Requests the body, then sends it, and returns the results with a body as text. */
 function read(pieces: readonly string[], bytesMax: number, declared?: number): readonly string[] {
   const told: string[] = [];
   const body = new RequestBody(declared);

@@ -1,4 +1,4 @@
-// The body of one request over HTTP, whatever version it came in.
+// The body of one HTTP request, independent of the HTTP version.
 import type { Claim, Inbound, ShedReason } from "../incoming/index.ts";
 import { compacted, Gathering } from "./gathering.ts";
 
@@ -14,7 +14,7 @@ export type BodyResult =
  * unrequested body is dropped, or it could grow without bound.
  */
 export class RequestBody {
-  /** What its sender says it has; undefined = nothing was said. */
+  /** The length that the sender has declared; undefined if it declared none. */
   readonly #declaredBytes: number | undefined;
   readonly #bytes = new Gathering();
   readonly #inbound: Inbound | undefined;
