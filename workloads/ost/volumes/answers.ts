@@ -8,7 +8,7 @@ import {
 
 import { OstError } from "../errors.ts";
 
-/** What goes back; `hash` is that of the payload where it is known already. */
+/** The answer to a request. `hash` is that of the payload, if it is already known. */
 export interface Answer {
   readonly result: number;
   readonly payload?: Uint8Array;

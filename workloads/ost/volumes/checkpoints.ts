@@ -1,7 +1,8 @@
-// The checkpoints of one replica, which make the cost of a resync follow what has changed. A client
-// takes a checkpoint on all current replicas, which are then identical outside their dirty regions.
-// From then on each of them can list every region that was dirty at any time since. Two replicas
-// that have the same checkpoint therefore differ only in the regions that one of them lists.
+// The checkpoints of one replica, which make the cost of a resync depend on the amount of change. A
+// client takes a checkpoint on all current replicas, which are then identical outside their dirty
+// regions. From then on each of them can list every region that was dirty at any time since. Two
+// replicas that have the same checkpoint therefore differ only in the regions that one of them
+// lists.
 //
 // A region is added to each checkpoint's bitmap, durably, before its dirty mark is cleared. The
 // file `recent/<id>` (continuity.ts) holds the last two checkpoints, since a replica can fail while
@@ -37,7 +38,7 @@ export interface CheckpointParts {
   readonly disk: Pick<DiskContext, "assertWritable" | "continuity" | "failedSyncs" | "noteFailure">;
 }
 
-/** Methods that change something run one at a time, and throw FilesError. */
+/** The checkpoints of one replica. Changes run one at a time, and throw FilesError. */
 export class Checkpoints {
   readonly #parts: CheckpointParts;
   readonly #path: string;

@@ -1,4 +1,4 @@
-// What each command of the volume protocol means, after the client has proved its key.
+// Executes the commands of the volume protocol, after the client has proved its key.
 import { randomInt } from "node:crypto";
 
 import type { FillToken, VolumeCommand, VolumeRequest } from "#workloads/core/rawstor/ost/index.ts";

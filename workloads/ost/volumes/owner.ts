@@ -1,6 +1,7 @@
-// Whose an object is. An object of a volume has a file in `marks` beside its bytes: a page of JSON
-// that names the volume, then the marks of dirty regions (dirty.ts). It is made before the object
-// and removed after it, so that no object of a volume is ever taken for one that all may read.
+// Records the owner of an object. An object of a volume has a file in `marks` beside its bytes: a
+// page of JSON that names the volume, then the marks of dirty regions (dirty.ts). It is made before
+// the object and removed after it, so that no object of a volume is ever taken for one that all may
+// read.
 import { open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 

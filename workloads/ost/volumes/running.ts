@@ -15,7 +15,7 @@ export class Running {
     }
   }
 
-  /** Nothing is under way when it resolves. */
+  /** Resolves when no operation is running. */
   async ended(): Promise<void> {
     while (this.#count > 0) await new Promise<void>((resolve) => this.#waiting.push(resolve));
   }

@@ -1,4 +1,4 @@
-// Small JSON documents with a checksum, so that damage is told from content.
+// Small JSON documents with a checksum, so that damage is detected.
 import { xxh3 } from "#workloads/platform/hash/index.ts";
 
 /** One line: the fields, and the XXH3 of their JSON text as hex. */

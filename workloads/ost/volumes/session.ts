@@ -40,7 +40,7 @@ import type { KeyRing } from "./keys.ts";
 import type { Running } from "./running.ts";
 import type { WriteGrant, WriteGrants } from "./write-grants.ts";
 
-/** A connection and what serves it. */
+/** A connection and the components that serve it. */
 export interface VolumeSessionOptions {
   readonly socket: Socket;
   /** Has the socket until the client has proved its key. */
@@ -116,7 +116,7 @@ export class VolumeSession {
     return this.#decoder.rest;
   }
 
-  /** Takes what the peer has sent. The memory of `chunk` may be reused afterwards. */
+  /** Processes input from the peer. The memory of `chunk` may be reused afterwards. */
   receive(chunk: Uint8Array): void {
     if (this.#ending) return;
     this.#stall.heard();

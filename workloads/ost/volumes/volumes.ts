@@ -1,4 +1,4 @@
-// The volumes of one target: their fences and their objects. What a client may ask for stands in
+// The volumes of one target: their fences and their objects. The protocol is described in
 // workloads/core/rawstor/ost/README.md.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -48,9 +48,9 @@ export interface VolumesOptions {
   readonly state: DiskState;
 }
 
-/** Records in one answer to VOLUMES: far below what a payload may have. */
+/** Maximum records in one answer to VOLUMES, which keeps it far below the payload limit. */
 const VOLUMES_PER_PAGE = 100;
-/** Room for one record of up to 64 KiB, and for what a file system reserves to create a file. */
+/** Room for one record of up to 64 KiB, and for the file system's reserve for a new file. */
 const RECORD_SPARE = { sizeBytes: 768 << 10, keptBytes: 0 };
 
 /** A client of one volume; the zero id is the administrator's. */
@@ -65,7 +65,7 @@ export class Volumes {
   readonly #folder: string;
   readonly #spare: Spare;
   readonly #gates = new Map<VolumeId, VolumeGate>();
-  /** Their epoch cannot be read: nothing is served until their objects are released. */
+  /** Volumes whose epoch is unreadable. They are not served until their objects are released. */
   readonly #damaged = new Set<VolumeId>();
 
   private constructor(options: VolumesOptions) {
@@ -93,7 +93,7 @@ export class Volumes {
     return this.#options.layers;
   }
 
-  /** What the target says of itself. */
+  /** The identity and features that the target reports to a new connection. */
   async hello(): Promise<TargetHello> {
     const { disk, state } = this.#options;
     const { cluster, target } = disk.superblock;
