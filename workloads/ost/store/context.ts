@@ -1,4 +1,4 @@
-// What the objects of one disk share.
+// The state and services that all objects of one disk share.
 import type { LRUCache } from "lru-cache";
 
 import type { PlatformError } from "#api/base/index.ts";
@@ -11,7 +11,7 @@ import type { ReadProbe } from "../disk/read-blocks.ts";
 import type { Damage } from "../scrub/damage.ts";
 import type { WriteGuard } from "../disk/write-guard.ts";
 
-/** Something with an open file that can do without it for a while. */
+/** An owner of an open file that can be closed while it is idle. */
 export interface Closable {
   /** False if it needs the file just now. */
   close(): boolean;
@@ -22,16 +22,16 @@ export interface DiskContext extends ReadProbe {
   readonly intents: Intents;
   readonly continuity: Continuity;
   readonly deferredLog: DeferredLog;
-  /** Checksum pages by group: what is in memory is also in the page cache, and is the truth. */
+  /** Cached checksum pages by group. They are authoritative, and equal to the page cache. */
   readonly sums: LRUCache<GroupKey, BigUint64Array>;
-  /** For what is read; the session gives it back. */
+  /** Buffers for reads. The session returns them to the pool. */
   readonly buffers: BufferPool;
   readonly damage: Damage;
   /** Syncs that have failed since the disk was formatted. */
   readonly failedSyncs: number;
   /** Monotonic. */
   nowMs(): number;
-  /** Throws OST_FAILED once a sync has failed: what is on the disk is unknown since. */
+  /** Throws OST_FAILED once a sync has failed, because the state on disk is then unknown. */
   assertWritable(): void;
   /** Present if the disk is overcommitted. Every write of new blocks must ask it first. */
   readonly guard?: WriteGuard | undefined;
@@ -39,9 +39,9 @@ export interface DiskContext extends ReadProbe {
   inDoubt(group: GroupKey): boolean;
   /** A sync failed; the disk takes no more writes. */
   fail(what: string, cause: unknown): void;
-  /** Reports in the status an error of the disk that no client is told of. */
+  /** Reports in the status a disk error that no client receives. */
   noteFailure(cause: unknown): void;
-  /** A block is not what was written. */
+  /** Reports a block whose content differs from the written one. */
   damaged(error: PlatformError): void;
   /** Resolves when some announced groups have been taken back. */
   makeRoom(): Promise<void>;

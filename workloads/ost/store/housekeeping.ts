@@ -1,5 +1,5 @@
-// What the objects of one disk share, and the work that goes on beside requests: groups that were
-// not written for a while are synced and taken back, files that are idle are closed.
+// The shared state of one disk's objects, and their background work: groups that were not written
+// for a while are synced and taken back, files that are idle are closed.
 import { LRUCache } from "lru-cache";
 
 import type { Logger, PlatformError } from "#api/base/index.ts";

@@ -37,7 +37,7 @@ import {
 } from "../disk/layout.ts";
 import { isReadFromCache, readBlocks, readBlocksSync, writeEntries } from "../disk/read-blocks.ts";
 
-/** What an object is, and where. */
+/** The identity and location of an object. */
 export interface ObjectIdentity {
   readonly id: ObjectId;
   /** Unique among all objects of this run of the process. */
@@ -89,7 +89,7 @@ export class ObjectBytes {
     return syncData(this.#open());
   }
 
-  /** Closes the file; it is opened again when something needs it. */
+  /** Closes the file. It is reopened on the next access. */
   close(): void {
     if (this.#fd !== undefined) closeSync(this.#fd);
     this.#fd = undefined;
@@ -188,8 +188,9 @@ export class ObjectBytes {
   }
 
   /**
-   * XXH3 of what was just read, in the same turn, if that is one whole block: its checksum has been
-   * compared with the bytes, so the bytes need not be hashed again for the wire.
+   * The XXH3 of the bytes just read in this turn, if they are one whole block. The block is
+   * verified: its checksum has been compared with the bytes, so the bytes need not be hashed again
+   * for the wire.
    */
   blockHash(segments: readonly Segment[]): bigint | undefined {
     const [segment] = segments;
@@ -232,7 +233,7 @@ export class ObjectBytes {
     await this.#readData(offset, into);
   }
 
-  /** Undefined if the partly covered blocks can be read without waiting, else what to wait for. */
+  /** Loads the partly covered blocks into the page cache. Undefined if they are already there. */
   warm(segments: readonly Segment[]): Promise<void> | undefined {
     if (segments.every(isWholeBlocks)) return undefined;
     const cold = edgesOf(segments).filter(
@@ -302,7 +303,7 @@ export class ObjectBytes {
     }
   }
 
-  /** An upper bound of what a write allocates: a block of zeros has the checksum of a hole. */
+  /** An upper bound of the bytes that a write allocates. A block of zeros counts as a hole. */
   #newBytes(segments: readonly Segment[]): number {
     let blocks = 0;
     for (const segment of segments) {
@@ -410,7 +411,7 @@ export class ObjectBytes {
     this.#disk.damage.changed(this.#object.id, offset / BLOCK_BYTES, count);
   }
 
-  /** What a file system without holes gets instead; blocks that are zero already stay untouched. */
+  /** Writes zeros where the file system cannot punch holes. Blocks that are zero stay untouched. */
   #writeZeros(group: number, first: number, count: number): void {
     const sums = this.#sums(group);
     for (let index = first; index < first + count; index++) {
@@ -441,7 +442,7 @@ export class ObjectBytes {
     const page = (await this.#readSums(group)) ?? (await this.#substituteSums(group));
     const unreadable = await this.#readData(group * GROUP_BYTES, data);
     const sealed = this.#reseal(group * GROUP_BYTES, data, page, unreadable);
-    // Even if all match: what the crashed process wrote may be in the page cache only.
+    // Count a change even if all match: the crashed process's writes may be only in the page cache.
     this.#changeCount += 1;
     if (sealed === 0) return 0;
     writeFullySync(this.#open(), new Uint8Array(page.buffer), sumsPosition(group));

@@ -26,7 +26,7 @@ export interface FoundObject {
   readonly sizeBytes?: number;
 }
 
-/** All objects in the folder, and removal of what interrupted ALLOCATEs left. */
+/** Lists all objects in the folder, and removes the leftovers of interrupted ALLOCATEs. */
 export async function* readObjectFiles(
   folder: string,
   logger: Logger,
@@ -83,8 +83,8 @@ export async function createObjectFile(
 }
 
 /**
- * Makes an object larger, durably; what is new is zeros. A crash leaves the old size or the new
- * one: the header's fields lie within one sector.
+ * Durably enlarges an object with zeros. A crash leaves the old size or the new one, because the
+ * header's fields lie within one sector.
  */
 export async function growObjectFile(
   folder: string,
@@ -105,7 +105,7 @@ export async function growObjectFile(
   }
 }
 
-/** Removes an object's file, and what an interrupted ALLOCATE of it left, if there. */
+/** Removes an object's file and any leftover of an interrupted ALLOCATE, if they exist. */
 export async function removeObjectFile(folder: string, id: ObjectId): Promise<void> {
   try {
     await rm(join(folder, id), { force: true });

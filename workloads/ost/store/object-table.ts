@@ -31,7 +31,7 @@ type Entry =
   /** Being made or removed: its id is taken, it cannot be opened. */
   | { readonly kind: "reserved" };
 
-/** Folders of object files and of their owners, and what all objects share. */
+/** The folders of object files and of their owners, and the disk's shared context. */
 export interface TableOptions {
   readonly folder: string;
   readonly marksFolder: string;
@@ -59,7 +59,7 @@ export class ObjectTable {
     this.#directorySync = new GroupSync(() => syncDirectory(options.folder));
   }
 
-  /** Reads the index of the disk; `damaged` hears of objects whose header is not readable. */
+  /** Reads the index of the disk, and calls `damaged` for each object with an unreadable header. */
   static async load(
     options: TableOptions,
     damaged: (message: string) => void,
@@ -84,7 +84,7 @@ export class ObjectTable {
     return table;
   }
 
-  /** Objects there, and on their way in or out. */
+  /** The number of objects, including those that are being created or removed. */
   get size(): number {
     return this.#entries.size;
   }

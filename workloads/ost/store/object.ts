@@ -1,7 +1,7 @@
-// One Rawstor object of a target: when its bytes may be read and changed. What may wait for the
-// disk (announcing a group, fetching cold pages, fdatasync) happens before or after a change, which
-// itself happens within one turn (object-bytes.ts); after it has waited, an operation looks at
-// everything afresh.
+// One Rawstor object of a target, which orders the reads and changes of its bytes. A change itself
+// takes one turn (object-bytes.ts). Steps that may wait for the disk (announcing a group, fetching
+// cold pages, fdatasync) come before or after it, and an operation rechecks all its conditions
+// after every wait.
 //
 // Order of a write: group announced and old blocks kept for snapshots, both durably -> checksums
 // and data to the page cache -> for a sync write, one fdatasync of the file, shared with all others
@@ -26,7 +26,7 @@ import type { DirtyRegions } from "../volumes/dirty.ts";
 import type { Owner } from "../volumes/owner.ts";
 import { FillTracker } from "../volumes/fill-tracker.ts";
 
-/** What an object of a volume has beside its bytes. */
+/** The additional state of an object that belongs to a volume. */
 export interface Owned {
   readonly owner: Owner;
   readonly marks: DirtyRegions;
@@ -35,11 +35,11 @@ export interface Owned {
 
 /** Keeps the blocks that snapshots need before an object changes them. */
 export interface ChangeGuard {
-  /** Undefined if the segments may be changed in this very turn, else what to wait for. */
+  /** Returns a promise to wait for, or undefined if the segments may be changed in this turn. */
   prepare(segments: readonly Segment[]): Promise<void> | undefined;
 }
 
-/** What a change is; it decides what has to be durable before it. */
+/** The kind of a change, which decides which records must be durable before it. */
 type Change = "write" | "discard" | "fill";
 
 /** Bytes read, and their XXH3. */
@@ -108,8 +108,8 @@ export class StoredObject {
   }
 
   /**
-   * Bytes from `offset` on: fewer than asked at the end of the object, none past it. Throws
-   * OST_CHECKSUM if a block is not what was written.
+   * Reads from `offset` up to at most the end of the object. Throws OST_CHECKSUM if a block is
+   * damaged.
    */
   read(offset: number, lengthBytes: number): ReadBytes | Promise<ReadBytes> {
     this.#assertThere();
@@ -213,7 +213,7 @@ export class StoredObject {
     return this.#disk.damage.blocksOf(this.id, first);
   }
 
-  /** From now on `fill` keeps what is written. Ends a fill that was going on. */
+  /** Starts a fill, which will not overwrite later writes. Ends any earlier fill. */
   startFill(token: FillToken): void {
     this.#assertThere();
     this.#fillTracker = new FillTracker(token, this.sizeBytes);
@@ -260,14 +260,14 @@ export class StoredObject {
     this.close();
   }
 
-  /** Closes the file if nothing needs it, and says so; it is opened again when something does. */
+  /** Closes the file if it is idle, and returns whether it did. The next access reopens it. */
   close(): boolean {
     const idle = this.#users === 0 && (!this.unsynced || this.#released);
     if (idle) this.#bytes.close();
     return idle;
   }
 
-  /** Counted before it is written: what a failed write leaves is not a copier's to mend. */
+  /** Tracks the range before writing, so that a fill never overwrites even a failed write. */
   #put(segments: readonly Segment[], payload: Uint8Array, hash: bigint | undefined): void {
     this.#fillTracker?.add(segments[0]?.offset ?? 0, payload.byteLength);
     this.#bytes.write(segments, payload, hash);
@@ -436,7 +436,7 @@ export class StoredObject {
     return { payload, hash: xxh3Direct(payload) };
   }
 
-  /** Undefined if the segments can be changed in this very turn, else what to wait for. */
+  /** Returns a promise to wait for, or undefined if the segments can be changed in this turn. */
   #prepare(segments: readonly Segment[], change: Change): Promise<void> | undefined {
     const isMarked = change !== "fill" || this.owned?.checkpoints.isEmpty === false;
     const groups = this.#prepareGroups(segments, isMarked);

@@ -24,9 +24,9 @@ const SECTOR_BYTES = 512;
 /** The space of all layers of a disk. */
 export interface LayerSpace {
   readonly count: number;
-  /** What their files take now. */
+  /** The bytes that the layers' files take now. */
   readonly storedBytes: number;
-  /** What their files may take in addition. */
+  /** The bytes by which the layers' files may still grow. */
   readonly promisedBytes: number;
 }
 

@@ -1,6 +1,6 @@
-// The store of one target: what clients of the published protocol ask for, what is left to do after
-// a crash, and the state of the disk. Which objects there are is the business of object-table.ts,
-// their bytes that of object.ts, volumes that of volumes/volumes.ts.
+// The store of one target: the operations of the published protocol, recovery after a crash, and
+// the state of the disk. object-table.ts tracks the objects, object.ts their bytes, and
+// volumes/volumes.ts the volumes.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 
@@ -148,12 +148,14 @@ export class OstStore {
     return this.#parts.allocationGate;
   }
 
-  /** What clients of the volume protocol are served. */
+  /** The operations of the volume protocol. */
   get volumes(): Volumes {
     return this.#parts.volumes;
   }
 
-  /** Seals what a crash may have torn, then serves writes; a suspect disk stays as found. */
+  /**
+   * Seals the blocks that a crash may have torn, then serves writes. A suspect disk is unchanged.
+   */
   async recover(left: ReadonlyMap<number, GroupName>): Promise<void> {
     const { table, intents, state, keeping, layers } = this.#parts;
     if (state.state !== "Failed") await layers.recover();
@@ -233,7 +235,7 @@ export class OstStore {
       ...(count === 0 ? {} : { layers: { count, storedBytes, reservedBytes: promisedBytes } }),
       availableBytes: keeping.guard?.availableBytes(space) ?? space.availableBytes,
       freeBytes: await budget.reportedFreeBytes(),
-      // Of one moment: no object is on its way that is not counted.
+      // Read without an await in between, so that every object being created is counted.
       objects: table.size,
       ...(allocationGate.closedFor === undefined ? {} : { closedFor: allocationGate.closedFor }),
       lastErrors: state.errors,
@@ -247,7 +249,7 @@ export class OstStore {
     return this.#parts.state.problem();
   }
 
-  /** What is to be known of a target that serves: its disk is full. */
+  /** A warning about a target that still serves: its disk is full. */
   notice(): string | undefined {
     return this.#parts.state.fullNotice;
   }
@@ -360,7 +362,7 @@ export class OstStore {
     return payload(encodeListPage(page));
   }
 
-  /** Remembers what a request met, if it was the disk. */
+  /** Records the failure of a request if the disk caused it. */
   noteFailure(cause: unknown): void {
     this.#parts.state.noteFailure(cause);
   }
