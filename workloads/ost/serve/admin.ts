@@ -29,7 +29,7 @@ const RELOAD_MS = 5_000;
 const HANDSHAKE_MS = 5_000;
 const MIN_VERSION = "TLSv1.3";
 
-/** Where to listen, and what to change. */
+/** The address of the admin server, and the parts of the target that it controls. */
 export interface AdminOptions extends Pick<HealthOptions, "allocationGate" | "logger"> {
   readonly listen: OstEndpoint;
   readonly tlsDir: string;

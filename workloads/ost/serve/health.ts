@@ -18,7 +18,7 @@ export interface HealthOptions {
   readonly logger: Logger;
   /** Undefined when connections and writes are taken, else why not. */
   readonly notReady: () => string | undefined;
-  /** What to add to the answer of a target that is ready. */
+  /** Returns a notice to add to the answer of a ready target, if any. */
   readonly notice: () => string | undefined;
   /** Undefined before the disk is open. */
   readonly status: () => Promise<OstStatus | undefined>;
@@ -28,7 +28,7 @@ export interface HealthOptions {
   readonly adminPort?: number | undefined;
 }
 
-/** Listens; throws what the system says if it cannot. */
+/** Starts the health server. Throws the system's error if it cannot listen. */
 export function startHealth(options: HealthOptions): Promise<HealthServer> {
   const { listen, logger: log } = options;
   return servePages({ listen, log }, (request) => pageOf(options, request));

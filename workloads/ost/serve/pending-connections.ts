@@ -4,7 +4,7 @@
 
 /** How long a connection may stay pending. Clients need one or two round trips. */
 export const PENDING_MS = 10_000;
-/** What a pending connection may make a target hold of its requests. HELLO and AUTH are smaller. */
+/** Maximum request bytes buffered for a pending connection. HELLO and AUTH are smaller. */
 export const PENDING_BYTES_MAX = 8192;
 
 /** The part of a socket that is used here. */

@@ -21,7 +21,7 @@ import { Running } from "../volumes/running.ts";
 import { VolumeSession } from "../volumes/session.ts";
 import { WriteGrants } from "../volumes/write-grants.ts";
 
-/** What to serve, and where. */
+/** The store to serve, the address and the limits. */
 export interface ServerOptions {
   readonly listen: OstEndpoint;
   readonly store: OstStore;
@@ -66,7 +66,7 @@ export class OstServer {
     }, 1000).unref();
   }
 
-  /** Listens. Throws what the system says if it cannot. */
+  /** Starts the server. Throws the system's error if it cannot listen. */
   static async listen(options: ServerOptions): Promise<OstServer> {
     const server = new OstServer(options);
     await new Promise<void>((resolve, reject) => {

@@ -36,7 +36,7 @@ import { StallWatch } from "./stall-watch.ts";
 import type { OstStore } from "../store/store.ts";
 import type { Running } from "../volumes/running.ts";
 
-/** A connection and what serves it. */
+/** A connection and the components that serve it. */
 export interface SessionOptions {
   readonly socket: Socket;
   /** Has the socket until the client opens an object, except while the store works for it. */
@@ -54,7 +54,7 @@ export interface SessionOptions {
   readonly answered: () => void;
 }
 
-/** What to do when a payload has left: it may be lent again, unless the write was cut off. */
+/** A write callback that returns the payload to the pool, unless the write was cut off. */
 export function giveBack(buffers: BufferPool, payload: Uint8Array): (error?: Error | null) => void {
   return (error) => {
     if (error === undefined || error === null) buffers.give(payload);
@@ -86,8 +86,8 @@ export class Session {
   }
 
   /**
-   * Takes no more requests; ends the connection once everything started is answered. What still
-   * comes in is read and dropped: a paused socket would not see the peer's end.
+   * Takes no more requests, and ends the connection once the running ones are answered. Further
+   * input is read and dropped, because a paused socket would not notice the peer's close.
    */
   end(): void {
     this.#ending = true;
@@ -100,7 +100,7 @@ export class Session {
     return this.#decoder.rest;
   }
 
-  /** Takes what the peer has sent. */
+  /** Processes a chunk of input from the peer. */
   receive(chunk: Uint8Array): void {
     if (this.#ending) return;
     const { frames, reject } = this.#decoder.push(chunk);
@@ -139,7 +139,7 @@ export class Session {
       socket.end(encodeHandshakeRefusal(this.#decoder.refusedCid));
       return;
     }
-    // As upstream: no answer. What was asked before in good form is not answered either.
+    // Close without an answer, as upstream does, even to earlier well-formed requests.
     logger.warn("connection is not Rawstor's protocol", { reject });
     socket.destroy();
   }
