@@ -83,7 +83,7 @@ export class Damage {
     return this.#objects.get(id)?.blocks.has(block) ?? false;
   }
 
-  /** Everything, for the record on the disk. */
+  /** All damaged objects, for the record on the disk. */
   get all(): readonly DamagedObject[] {
     return [...this.#objects].map(([id, { since, blocks }]) => ({
       id,
@@ -111,7 +111,7 @@ export class Damage {
     return fresh;
   }
 
-  /** These blocks are being written or discarded. */
+  /** Notes that these blocks are being written or discarded. */
   changed(id: ObjectId, first: number, count: number): void {
     const reading = this.#reading?.range.id === id ? this.#reading : undefined;
     if (reading === undefined && this.#count === 0) return;

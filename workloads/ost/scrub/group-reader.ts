@@ -34,7 +34,7 @@ export function groupBuffer(): Uint8Array {
   return alignedBuffer(SUMS_BYTES + GROUP_BYTES);
 }
 
-/** At least so many bytes. Direct reads need aligned memory, which only WebAssembly provides. */
+/** Allocates an aligned buffer for direct reads. Only WebAssembly provides aligned memory. */
 export function alignedBuffer(lengthBytes: number): Uint8Array {
   const pages = Math.ceil(lengthBytes / WASM_PAGE_BYTES);
   return new Uint8Array(new WebAssembly.Memory({ initial: pages, maximum: pages }).buffer);

@@ -19,7 +19,7 @@ import { damagedIn, groupBuffer, withFile } from "./group-reader.ts";
 import type { ScrubPosition, ScrubRecord } from "./record.ts";
 import { writeScrubRecord } from "./record.ts";
 
-/** A disk that was never scrubbed is left alone for so long after the start. */
+/** The delay after the start before a disk's first scrub. */
 const FIRST_MS = 3_600_000;
 /** A crash loses the progress of at most this time. */
 const SAVE_MS = 60_000;
@@ -31,7 +31,7 @@ export interface ScrubSettings {
   readonly bytesPerSecond: number;
 }
 
-/** What the scrub works on. */
+/** The dependencies of the scrubber. */
 export interface ScrubParts {
   readonly settings: ScrubSettings;
   readonly dataDir: string;
