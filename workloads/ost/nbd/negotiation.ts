@@ -36,7 +36,7 @@ export interface Applicant {
   readonly clientName?: string | undefined;
 }
 
-/** What the handshake needs. */
+/** The dependencies of the handshake. */
 export interface NegotiationOptions {
   /** Pre-shared keys by user name. */
   readonly keys: ReadonlyMap<string, Uint8Array>;

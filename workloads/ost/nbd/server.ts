@@ -19,7 +19,7 @@ import { ConnectionEnded } from "./socket-reader.ts";
 import { Transmission } from "./transmission.ts";
 import { clientIdOf, lossRefusalOf, Writers } from "./writers.ts";
 
-/** What to serve, and to whom. */
+/** The export to serve, its address and its clients. */
 export interface NbdServerOptions {
   readonly listen: { readonly host: string; readonly port: number };
   /** Stays the caller's. */
@@ -79,7 +79,7 @@ export class NbdServer {
     });
   }
 
-  /** Throws what the system says if it cannot listen. */
+  /** Starts the server. Throws the system's error if it cannot listen. */
   static async start(options: NbdServerOptions): Promise<NbdServer> {
     const started = new NbdServer(options);
     const server = started.#server;

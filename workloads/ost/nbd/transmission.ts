@@ -21,7 +21,7 @@ const RUNNING_MAX = 64;
 const RUNNING_BYTES_MAX = 16 << 20;
 const ZEROS = new Uint8Array(1 << 20);
 
-/** What a connection is served with. */
+/** The dependencies of a connection in the transmission phase. */
 export interface TransmissionParts {
   readonly device: RemoteDevice;
   readonly info: NbdExportInfo;

@@ -37,7 +37,7 @@ export class Writers {
   readonly #record: ExportRecord;
   readonly #requiresName: boolean;
   readonly #log: Logger;
-  /** The newest list, which may be on its way to the map. Only a loss makes the map's newer. */
+  /** The newest list, possibly not yet in the map. The map's is newer only after a loss. */
   #clients: readonly ExportClient[] = [];
   #revision = -1;
   /** Resolves when `#clients` is stored. */
