@@ -32,7 +32,7 @@ const COPY_AHEAD_BLOCKS = 64;
 /** The spans whose index pages one request reads at a time. Older clients ask for 512 at once. */
 const INDEX_READS_MAX = 16;
 
-/** What a chain needs of its disk. */
+/** The disk's services that a chain needs. */
 export interface ChainContext {
   readonly disk: DiskContext;
   /** Throws OST_FAILED if the disk is suspect, since the journal may then not be applied. */
@@ -68,7 +68,9 @@ export class Chain implements ChangeGuard {
     this.#context = context;
   }
 
-  /** Undefined if the live object may change these segments in this turn, else what to wait for. */
+  /**
+   * Returns a promise to wait for, or undefined if the live object may change these segments now.
+   */
   prepare(segments: readonly Segment[]): Promise<void> | undefined {
     if (this.locks.exclusiveEnded !== undefined) return this.locks.exclusiveEnded;
     const keepers = keepersOf(this.layers, this.layers.length);

@@ -1,4 +1,4 @@
-// What each layer command of the volume protocol means, after the client has proved its key.
+// Executes the layer commands of the volume protocol, after the client has proved its key.
 import type { VolumeCommand, VolumeId, VolumeRequest } from "#workloads/core/rawstor/ost/index.ts";
 import {
   CHECKSUMS_RANGE_BYTES_MAX,

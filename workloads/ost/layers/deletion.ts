@@ -20,7 +20,7 @@ import type { Spare } from "./spare.ts";
 const BATCH_BLOCKS = 256;
 const RETRY_MS = 1_000;
 
-/** What deletions work on. */
+/** The dependencies of layer deletions. */
 export interface DeletionParts {
   readonly chains: () => Iterable<Chain>;
   /** Durably takes a layer out of its chain, and resolves with the path that is left to remove. */

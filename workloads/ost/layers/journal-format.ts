@@ -89,7 +89,7 @@ export function encodeHalf(records: readonly JournalRecord[]): Buffer {
   return Buffer.concat([page, ...encoded]);
 }
 
-/** What a half holds. */
+/** The header and records of one half of the journal. */
 export interface HalfContent extends HalfHeader {
   readonly records: readonly JournalRecord[];
   /** False if the records end at one that is known to have been durable. */

@@ -1,4 +1,4 @@
-// Reads what the last run left in the journal, and decides which layers may have lost records.
+// Reads the journal of the last run, and decides which layers may have lost records.
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
 import { FilesError, readFully } from "#workloads/platform/files/index.ts";
 
@@ -9,7 +9,7 @@ import { mayName } from "./journal-roster.ts";
 /** The unit in which a disk fails to read, and in which a write replaces a bad sector. */
 export const PAGE_BYTES = HALF_HEADER_BYTES;
 
-/** What a start has to replay. */
+/** The journal's content that must be replayed at a start. */
 export interface Recovered {
   /** Oldest first. */
   readonly records: readonly JournalRecord[];

@@ -99,8 +99,8 @@ export class Journal {
   }
 
   /**
-   * Replays what the last run left, and empties the journal. `replay` must make the records durable
-   * in their layers, and durably refuse the layers that may lack some.
+   * Replays the records of the last run, and empties the journal. `replay` must make the records
+   * durable in their layers, and durably refuse the layers that may lack some.
    */
   static async open(
     path: string,

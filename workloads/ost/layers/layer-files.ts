@@ -24,7 +24,7 @@ const TEMPORARY = ".tmp";
 /** A layer passes through its states in this order. */
 const STATES = ["filling", "complete", "deleting"];
 
-/** Whose layer a file is. */
+/** Identifies the layer that a file belongs to. */
 export interface LayerPlace {
   readonly object: ObjectId;
   /** Drawn when the file is made. It names the layer in the journal and in the list of damage. */
@@ -32,7 +32,7 @@ export interface LayerPlace {
   readonly path: string;
 }
 
-/** What a layer's file says about itself. */
+/** The metadata stored in a layer's file. */
 export interface LayerMetadata {
   readonly header: LayerHeader;
   readonly groups: GroupBitmap;
@@ -49,7 +49,7 @@ export interface FoundLayer {
   readonly metadata: LayerMetadata | undefined;
 }
 
-/** Reads all layer files, and removes what interrupted creations and deletions left. */
+/** Reads all layer files, and removes the leftovers of interrupted creations and deletions. */
 export async function readLayerFiles(
   folder: string,
   logger: Logger,

@@ -19,7 +19,7 @@ export const SECTOR_BYTES = 512;
 const BITS_BYTES = SECTOR_BYTES - 8;
 const SECTOR_GROUPS = BITS_BYTES * 8;
 
-/** What the header says. */
+/** The fields of a layer's header. */
 export interface LayerHeader extends ChainLayer {
   /** Orders layers with the same sequence: the one that was created later has the higher one. */
   readonly serial: number;

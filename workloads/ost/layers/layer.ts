@@ -46,7 +46,7 @@ import { bytesOf, groupOf, hashesOf, runsOf } from "./spans.ts";
 const RECORD_BLOCKS_MAX = 64;
 const noData = new Uint8Array(0);
 
-/** What all layers of a disk share. */
+/** The services that all layers of a disk share. */
 export interface LayerContext {
   readonly disk: DiskContext;
   /** Index pages by group. A page in memory equals the one in the page cache. */
@@ -237,7 +237,7 @@ export class Layer implements ChainLayer, Journaled {
     this.#context.disk.damage.changed(this.id, span.first, span.count);
   }
 
-  /** After a crash: repeats all that `put` did for a record. */
+  /** Repeats the effects of `put` for a record, after a crash. */
   async replay(record: JournalRecord): Promise<void> {
     this.#ensurePage(groupOf(record.span));
     this.#writeData(record.span, record.data);
@@ -308,7 +308,7 @@ export class Layer implements ChainLayer, Journaled {
     });
   }
 
-  /** Closes the file if nothing needs it, and says so. It is opened again when something does. */
+  /** Closes the file if it is idle, and returns whether it did. The next access reopens it. */
   close(): boolean {
     if (this.#users > 0 || (this.#isChanged && !this.#isRemoved)) return false;
     if (this.#fd !== undefined) closeSync(this.#fd);

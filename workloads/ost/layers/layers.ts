@@ -119,7 +119,7 @@ export class Layers {
     return this.#byHandle.values();
   }
 
-  /** How many layers there are, the space that they take, and what they may still take. */
+  /** The number of layers, the space that they take, and the space still promised to them. */
   get space(): LayerSpace {
     const space = { count: this.#byHandle.size, storedBytes: 0, promisedBytes: this.#comingBytes };
     for (const { chain, layer } of this.all) {
@@ -129,7 +129,7 @@ export class Layers {
     return space;
   }
 
-  /** Makes durable what the last run left, and replays its journal. A failure marks the disk. */
+  /** Makes the last run's data durable, and replays its journal. A failure marks the disk. */
   async recover(): Promise<void> {
     const { table, state } = this.#options;
     if (!existsSync(this.#folder)) return;

@@ -26,7 +26,7 @@ function writableBytesOf(chain: Chain, sizeBytes: number): number {
   return allocatedBytes(chain.live.path) + groupCount(sizeBytes) * SUMS_BYTES;
 }
 
-/** What a new layer at `index` reserves, and how much of that is not promised already. */
+/** The space that a new layer at `index` reserves, and how much of it is not promised already. */
 export function reservationOf(
   chain: Chain,
   wanted: NewLayer,
@@ -46,7 +46,7 @@ export function reservationOf(
   return { reservedBytes, moreBytes: reservedBytes - lapsedBytes };
 }
 
-/** Gives back what the newest layer has reserved beyond the most that it can still receive. */
+/** Releases the part of the newest layer's reservation that it can no longer use. */
 export async function trimReservation(chain: Chain): Promise<void> {
   const newest = newestOf(chain);
   if (newest?.state !== "complete" || chain.layers.at(-1) !== newest) return;
@@ -54,7 +54,10 @@ export async function trimReservation(chain: Chain): Promise<void> {
   if (reservedBytes < newest.header.reservedBytes) await newest.update({ reservedBytes });
 }
 
-/** Before the newest layer is deleted: its older neighbour will take its blocks and its writes. */
+/**
+ * Passes the newest layer's reservation to its older neighbour, which inherits its blocks and
+ * writes when it is deleted.
+ */
 export async function bequeathReservation(chain: Chain, layer: Layer): Promise<void> {
   const keepers = keepersOf(chain.layers, chain.layers.indexOf(layer));
   const heir = keepers.at(-1);
