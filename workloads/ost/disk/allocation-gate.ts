@@ -62,8 +62,8 @@ export class AllocationGate {
   }
 
   /**
-   * Takes new objects again, unless it is closed for another holder: then false. So an order that
-   * was on its way for long opens nothing that was closed since. Rejects with FilesError.
+   * Accepts new objects again. Returns false if the gate is closed for another holder, so that a
+   * delayed order cannot undo a later closing. Rejects with FilesError.
    */
   open(holder: string): Promise<boolean> {
     return this.#changes.run(async () => {

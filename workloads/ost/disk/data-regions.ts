@@ -1,5 +1,5 @@
 // Finds the groups of an object or a layer that may hold data, without reading them. A rebuild
-// skips the others, so comparing a sparse volume costs what it holds and not what it could hold.
+// skips the others, so the cost of comparing a sparse volume follows its data and not its size.
 import type { DataRegions } from "#workloads/core/rawstor/ost/index.ts";
 import { nextData } from "#workloads/platform/files/index.ts";
 

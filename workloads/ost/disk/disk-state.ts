@@ -60,7 +60,7 @@ export class DiskState {
     if (this.#state !== "Failed") this.#state = to;
   }
 
-  /** Throws OST_FAILED once a sync has failed: what is on the disk is unknown since. */
+  /** Throws OST_FAILED once a sync has failed, because the state on disk is then unknown. */
   assertWritable(): void {
     if (this.#state === "Failed") throw new OstError("OST_FAILED", "a sync failed earlier");
   }
@@ -75,7 +75,7 @@ export class DiskState {
     this.#suspicion.mark(reason);
   }
 
-  /** Remembers what a request met, if it was the disk. */
+  /** Records the failure of a request if the disk caused it. */
   noteFailure(cause: unknown): void {
     // After a failed sync everything fails for that one reason, which is remembered already.
     if (!(cause instanceof FilesError) || this.#state === "Failed") return;
@@ -99,7 +99,7 @@ export class DiskState {
     this.#logger.info("the disk has room again", { availableBytes });
   }
 
-  /** What a disk says that is full and serves on; undefined if it has room. */
+  /** The notice of a disk that is full but still serves; undefined if it has room. */
   get fullNotice(): string | undefined {
     return this.#fullSince;
   }

@@ -18,7 +18,7 @@ export interface RunningRead {
 /** The reads of one object that wait for the disk, and the blocks at which they have failed. */
 export class FailedReads {
   readonly #running = new Set<RunningRead>();
-  /** By offset. Created at the first failure, and never reset. */
+  /** The failed blocks, by offset. Created at the first failure, and never reset. */
   #blocks: LRUCache<number, true> | undefined;
 
   /** Notes changes of the range until `end` is called. */

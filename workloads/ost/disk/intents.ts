@@ -79,8 +79,8 @@ export class Intents {
   }
 
   /**
-   * Opens the table and says what the last run left announced: `left` is to be sealed, then
-   * forgotten with `forget`. Until then its slots are not used.
+   * Opens the table and returns the groups that the last run left announced. The caller must seal
+   * `left` and then call `forget`; until then those slots are not used.
    */
   static async open(
     path: string,
@@ -120,7 +120,7 @@ export class Intents {
 
   /**
    * Announces groups of one object; they may be written once it resolves (ask `mayWrite`). False at
-   * once if the table is full: take something back first. Rejects if the sync fails.
+   * once if the table is full: withdraw some groups first. Rejects if the sync fails.
    */
   announce(
     object: { readonly id: ObjectId; readonly handle: number },

@@ -45,7 +45,7 @@ export const FORMAT_VERSION_VOLUMES = 2;
  */
 export const FORMAT_VERSION_LAYERS = 3;
 
-/** What one checksum covers. */
+/** The size of the block that one checksum covers. */
 export const BLOCK_BYTES = 4096;
 /** Checksums in one page. */
 export const GROUP_BLOCKS = 512;

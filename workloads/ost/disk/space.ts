@@ -1,4 +1,4 @@
-// Measures the size and free space of a target's file system. space-budget.ts decides what fits.
+// Measures the size and free space of a target's file system, for space-budget.ts.
 import { statfsSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 

@@ -30,11 +30,13 @@ export interface Superblock {
   readonly incarnation: string;
 }
 
-/** Which disk, and what it may and must be. */
+/** The disk to open, its format policy and its expected identity. */
 export interface DiskRequest {
   readonly dataDir: string;
   readonly format: OstFormatPolicy;
-  /** What the superblock must say; absent = anything, and drawn at format. */
+  /**
+   * The ids that the superblock must have. If absent, any is accepted, and formatting draws one.
+   */
   readonly cluster?: string;
   readonly target?: string;
 }
@@ -66,7 +68,7 @@ export const LAYERS = "layers";
 export const OBJECTS = "objects";
 /** A running target writes these even after its disk was emptied. Formatting removes them. */
 const LEFT_OVERS = ["failed-syncs", "scrub"].flatMap((name) => [name, `${name}.tmp`]);
-/** What a blank file system has, and what an interrupted format leaves. */
+/** The names found on a blank file system or after an interrupted format. */
 const blankNames = new Set(["lost+found", LOCK, INTENTS, `${SUPERBLOCK}.tmp`, OBJECTS]);
 
 function refuse(reason: OstRefusal, message: string, cause?: unknown): never {

@@ -21,7 +21,7 @@ const SUSPECT = "SUSPECT";
 const COUNT = "failed-syncs";
 const DEFERRING = "one less for a program that applies recent/deferred\n";
 
-/** What earlier runs and this one know of failed syncs of one disk. */
+/** Tracks the failed syncs of one disk, from earlier runs and from this one. */
 export class Suspicion {
   readonly #dataDir: string;
   readonly #logger: Logger;
