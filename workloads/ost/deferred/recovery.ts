@@ -1,4 +1,4 @@
-// What the start and the end of a target do with deferred writes.
+// Handles deferred writes when a target starts and stops.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import { FilesError } from "#workloads/platform/files/index.ts";

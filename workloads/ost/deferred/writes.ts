@@ -14,7 +14,7 @@ interface Queue {
   applying: Promise<void> | undefined;
 }
 
-/** What {@link DeferredWrites} needs from its object. */
+/** The operations that {@link DeferredWrites} needs from its object. */
 export interface DeferredParts {
   /** Applies a write and clears it in the log. After a rejection it is called again. */
   readonly apply: (write: LoggedWrite) => Promise<void>;
