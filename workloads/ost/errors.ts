@@ -1,4 +1,4 @@
-// Failures of the target, and what the wire says about them.
+// The errors of the target, and their codes on the wire.
 import type { OstRefusal } from "#api/workload/rawstor/ost.ts";
 import { PlatformError } from "#api/base/index.ts";
 import { errno } from "#workloads/core/rawstor/ost/index.ts";
@@ -17,13 +17,13 @@ export class DiskRefusedError extends PlatformError {
 }
 
 /**
- * OST_CHECKSUM: a block cannot be read or is not what was written. OST_FAILED: an earlier sync
- * failed, so that what is on the disk is unknown. OST_RELEASED: the object is gone. OST_DAMAGED:
- * the object's header cannot be read. OST_NO_ROOM: the disk's capacity is promised to other
- * objects. OST_FENCED: another epoch of the volume is installed. OST_EXISTS: it is there and is
- * another's. OST_INVALID: the request makes no sense. OST_FILL_ENDED: what was written since is not
- * known. OST_DENIED: the key or the session is not the right one. OST_TOO_LARGE: no object is that
- * large. OST_CLOSED: the target takes no new objects.
+ * OST_CHECKSUM: a block is unreadable or damaged. OST_FAILED: an earlier sync failed, so the state
+ * on disk is unknown. OST_RELEASED: the object is gone. OST_DAMAGED: the object's header cannot be
+ * read. OST_NO_ROOM: the disk's capacity is promised to other objects. OST_FENCED: another epoch of
+ * the volume is installed. OST_EXISTS: the object exists and has another owner. OST_INVALID: the
+ * request is invalid. OST_FILL_ENDED: the writes since the fill began are no longer tracked.
+ * OST_DENIED: the key or the session is wrong. OST_TOO_LARGE: the size exceeds the limit of an
+ * object. OST_CLOSED: the target takes no new objects.
  */
 export type OstErrorCode =
   | "OST_CHECKSUM"

@@ -17,7 +17,7 @@ import { DiskRefusedError } from "./errors.ts";
 import { parseCommandLine } from "./options.ts";
 import { startOst } from "./ost.ts";
 
-/** Kubernetes shows what is written there as the container's termination message. */
+/** Kubernetes shows this file's content as the container's termination message. */
 const TERMINATION_LOG = "/dev/termination-log";
 
 const inPod = process.env["KUBERNETES_SERVICE_HOST"] !== undefined;

@@ -1,12 +1,12 @@
-// What one target counts. Counters that move with every request are plain numbers, read when
-// Prometheus asks.
+// The metrics of one target. Counters that change with every request are plain numbers, which are
+// read at each scrape.
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 
 import type { OstStatus } from "#api/workload/rawstor/ost.ts";
 import type { CommandName, VolumeCommand } from "#workloads/core/rawstor/ost/index.ts";
 import { commandNumbers, volumeCommands } from "#workloads/core/rawstor/ost/index.ts";
 
-/** What the store can tell at any time. */
+/** The current values that the store supplies for the gauges. */
 export interface StoreGauges {
   readonly objects: number;
   readonly usedBytes: number;

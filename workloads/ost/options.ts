@@ -9,7 +9,7 @@ import {
   settingsOfEnv,
 } from "#api/workload/rawstor/ost.ts";
 
-/** What to do with a command line. */
+/** The result of parsing a command line: run, or exit with this output. */
 export type CommandLine =
   | { readonly kind: "run"; readonly config: OstConfig }
   | { readonly kind: "exit"; readonly code: number; readonly out: string; readonly error: string };

@@ -24,13 +24,13 @@ const READ_BACKLOG_BYTES_MAX = 128 << 20;
 export interface RunningOst {
   /** Port of the Rawstor protocol, also if 0 was asked for. */
   readonly port: number;
-  /** Answers what was started, flushes, marks the disk clean, lets it go. */
+  /** Finishes the running requests, flushes, marks the disk clean and releases it. */
   close(): Promise<void>;
 }
 
 /**
  * Opens the disk and serves it. Health is served first, so that a long recovery is seen as not
- * ready and not as dead. Throws DiskRefusedError, or what the system says about a port.
+ * ready and not as dead. Throws DiskRefusedError, or the system's error if a port cannot be bound.
  */
 export async function startOst(config: OstConfig, logger: Logger): Promise<RunningOst> {
   const metrics = new OstMetrics();
