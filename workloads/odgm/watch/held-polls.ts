@@ -1,7 +1,7 @@
 // The long polls that the leader of one partition holds (docs/design/watches.md).
 //
 // A shard reports a write when it is decided, which may be before it is durable. The report only
-// marks the object. Its polls are answered from what readers see once the write has settled.
+// marks the object. Its polls are answered from the readable state once the write has settled.
 import type { CancelTimer } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
@@ -14,7 +14,7 @@ import type { Timers } from "../base/timers.ts";
 import type { Shard } from "../shards/shard.ts";
 import type { ChangeListener, ShardSlots } from "../shards/slots.ts";
 
-/** Nothing reports a lost leadership or a closed shard, so both are looked for this often. */
+/** No event reports a lost leadership or a closed shard, so both are polled this often. */
 export const LOOK_MS = 250;
 
 /** An object as readers see it. */
@@ -33,7 +33,7 @@ export interface HeldPoll {
   fail(failure: GrpcFailure): void;
 }
 
-/** Whether this member still serves what it did. Each method throws the refusal otherwise. */
+/** Checks that this member still serves a partition or object, and otherwise throws a refusal. */
 export interface Placement {
   checkPartition(): void;
   checkObject(id: string): void;
@@ -66,7 +66,7 @@ export class HeldPolls implements ChangeListener {
       this.#stopLooking = this.#timers.every(LOOK_MS, () => this.#look());
     }
     this.#polls.set(poll.id, (this.#polls.get(poll.id) ?? new Set()).add(poll));
-    // A write that was decided before this moment may still be on its way to the disk.
+    // A write that was decided before this moment may not be durable yet.
     this.objectWritten(poll.id);
   }
 

@@ -38,7 +38,7 @@ interface Partition {
   readonly shard: BasicShard | RaftShard;
   readonly time: Time;
   pass(ms: number): Promise<void>;
-  /** From now on no write becomes durable. Returns what ends that, where it can end. */
+  /** Stops writes from becoming durable. Returns a function that resumes them, where possible. */
   stall(): () => void;
 }
 

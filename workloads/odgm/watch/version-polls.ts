@@ -39,7 +39,7 @@ class OpenPoll implements Responder {
     return this.#open.has(this);
   }
 
-  /** Sets what frees the poll's resources when it ends. */
+  /** Sets the function that frees the poll's resources when it ends. */
   onEnd(release: Cancel): void {
     this.#release = release;
   }
