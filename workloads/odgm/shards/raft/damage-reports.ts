@@ -1,5 +1,5 @@
-// Reads of a Raft group's state from outside the group. A value that has rotted here need not stay
-// so: the group is told of it, and learns its state anew from the other members.
+// Reads a Raft group's state from outside the group. A damaged value is reported to the group,
+// which then refetches its state from the other members.
 import { errorMessage } from "#api/base/index.ts";
 import { isDamage } from "#workloads/core/grid/store/index.ts";
 

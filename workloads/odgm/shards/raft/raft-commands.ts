@@ -1,5 +1,5 @@
-// What a Raft partition logs, and what comes of it, as bytes. Written by one release and applied by
-// others: a form once released keeps its number.
+// Encodes the commands that a Raft partition logs, and their outcomes. One release writes them and
+// others apply them, so a released form keeps its number.
 //
 //   command  | kind u8 | ... |
 //   outcome  | kind u8 | ... |    also what a session or key remembers
@@ -34,7 +34,7 @@ import type { PurgeBatch } from "../purge.ts";
 import { encodePurge, readPurge } from "./purge-command.ts";
 import { encodeTerms, readTerms } from "./write-terms.ts";
 
-/** A write and what goes with it. */
+/** A write with its identity and options. */
 export interface WriteCommand {
   readonly kind: "write";
   readonly write: ObjectWrite;
@@ -55,7 +55,7 @@ export interface LoggedProposal extends InvocationProposal {
   readonly fence?: LeaseFence | undefined;
 }
 
-/** What is proposed. */
+/** A command that is proposed to a partition. */
 export type PartitionCommand =
   | WriteCommand
   | ({ readonly kind: "invocation" } & LoggedProposal)
@@ -70,23 +70,23 @@ export type PartitionCommand =
   | { readonly kind: "store-keys" }
   /** Tombstones and tokens are replaced by floors, and expired keys are removed. */
   | { readonly kind: "purge"; readonly batch: PurgeBatch }
-  /** Time goes on, and some of what has ended is cleared up after. */
+  /** Advances the partition's time, and removes up to `limit` expired objects. */
   | { readonly kind: "expire"; readonly limit: number };
 
-/** What became of a command. */
+/** The outcome of a command. */
 export type PartitionOutcome =
   | { readonly kind: "done"; readonly version: number; readonly repeated: boolean }
   | { readonly kind: "version-mismatch"; readonly expected: number; readonly actual: number }
   | { readonly kind: "crdt-merge" | "entry-missing" | "condition-failed"; readonly key: string }
   | { readonly kind: "token"; readonly token: ExclusiveToken }
-  /** Nothing was done: the slot of the object was given to this partition. */
+  /** Not executed, because the object's slot has moved to `partition`. */
   | { readonly kind: "moved"; readonly partition: number }
-  /** Nothing was done: the slot of the object is still on its way here. */
+  /** Not executed, because the object's slot is still arriving here. */
   | { readonly kind: "moving" }
   | { readonly kind: "move"; readonly outcome: MoveOutcome }
   | { readonly kind: "invocation"; readonly outcome: InvocationOutcome }
   | { readonly kind: "expired" }
-  /** Nothing was done; see {@link RequestOutcome}. */
+  /** Not executed; {@link RequestOutcome} explains the reasons. */
   | {
       readonly kind:
         "session-expired" | "request-settled" | "key-reused" | "window-full" | "token-stale";
@@ -96,9 +96,9 @@ export type PartitionOutcome =
 export const PURGE_LEVEL = 12;
 
 /**
- * The feature level of a group from which a command of this kind may be proposed: a member of a
- * release that cannot read it must never find it in its log. What these commands leave in the state
- * comes by snapshots, which a member below the group's level does not take either.
+ * The feature level from which each kind of command may be proposed, so that a release that cannot
+ * read it never finds it in its log. Its effects on the state are safe too, because a member below
+ * the group's level takes no snapshots.
  */
 export const COMMAND_LEVELS: Readonly<Record<PartitionCommand["kind"], number>> = {
   write: 1,

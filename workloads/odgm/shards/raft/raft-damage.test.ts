@@ -1,5 +1,4 @@
-// A value that no client asks for has rotted at rest, and the leader meets it itself, while it looks
-// what is to be done.
+// The leader's background work meets a damaged value that no client reads.
 import { describe, expect, it } from "@jest/globals";
 
 import { assert, utf8Encode } from "#api/base/index.ts";
@@ -26,11 +25,11 @@ const RULES = rulesText("things", {
   ],
 });
 
-/** What the keys of records that say when to look at an object begin with. */
+/** The key prefix of the expiry index records. */
 const DUE = keyText(dueKey(GROUP, 0, "").subarray(0, 6));
 const isDue = (key: Uint8Array): boolean => keyText(key).startsWith(DUE);
 
-/** Three members with one partition, and what goes on by itself there. */
+/** Three members with one partition and its background work. */
 class Town {
   readonly grid = new TestGrid(seededRng(1));
   readonly shards = new Map<MemberId, RaftShard>();
@@ -77,7 +76,7 @@ class Town {
     });
   }
 
-  /** Writes an object, and lets everybody have it. */
+  /** Writes an object, and waits until every replica has it. */
   async write(id: string, terms: WriteTerms = {}): Promise<MemberId> {
     const { time } = this.grid;
     const isLed = (): boolean => {
@@ -136,7 +135,7 @@ describe("a leader that meets damage by itself", () => {
     const [next, last] = ABC.filter((id) => id !== first);
     assert(next !== undefined && last !== undefined, "there are three");
     town.damage(next, isWaitingEvent);
-    // Whoever leads next reads what waits.
+    // The next leader will read the waiting event.
     for (const id of [first, last]) town.grid.members.get(id)?.host.resign(3_000);
     await town.grid.time.until(() => town.leader() === next, "it leads");
     town.isAway = false;

@@ -1,5 +1,5 @@
-// By which rules the writes of a Raft partition are judged: three members under one virtual clock,
-// whose leaders change.
+// Tests which trigger rules apply to the writes of a Raft partition, on three members under one
+// virtual clock with changing leaders.
 import { create, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 
@@ -71,7 +71,7 @@ class Town {
     this.shards.set(id, shard);
   }
 
-  /** Everybody has learned of a generation with these rules. */
+  /** Sets these trigger rules on every member, as a new generation does. */
   setRules(rules: string): void {
     for (const { events } of this.shards.values()) events.setRules(rules);
   }
@@ -91,7 +91,7 @@ class Town {
     return shard;
   }
 
-  /** The same, once everybody knows that events are understood by all. */
+  /** Returns the leader, once every member knows the feature level that events need. */
   async settled(): Promise<RaftShard> {
     const shards = [...this.shards.values()];
     const isSo = (): boolean => shards.every((shard) => shard.view().level === LEVEL);
@@ -287,10 +287,10 @@ describe("a write to a Raft partition", () => {
   });
 });
 
-/** A leader whose log takes what the test says. */
+/** A leader whose proposals have the outcomes that the test chooses. */
 class ScriptedLog {
   term = 1;
-  /** What was proposed has these outcomes; the test tells them. */
+  /** The callbacks of the proposals, which the test calls with their outcomes. */
   readonly proposed: ((outcome: CommandOutcome) => void)[] = [];
   readonly events: RaftEvents;
 
@@ -311,7 +311,7 @@ class ScriptedLog {
     this.events.setRules(callsOf("hear"));
   }
 
-  /** Proposes a write; what it answers fills with the outcome. */
+  /** Proposes a write, and returns a list that receives its outcome. */
   write(): CommandOutcome[] {
     const told: CommandOutcome[] = [];
     this.events.propose([new Uint8Array(1)], 0, (outcome) => told.push(outcome));
@@ -324,7 +324,7 @@ describe("rules of events", () => {
     const log = new ScriptedLog();
     log.write();
     expect(log.proposed).toHaveLength(1);
-    // It was deposed and leads again: what it logged then may be gone, and nobody has told it.
+    // The leader was deposed and re-elected unnoticed, so its earlier entries may be gone.
     log.term = 3;
     log.write();
     expect(log.proposed).toHaveLength(2);

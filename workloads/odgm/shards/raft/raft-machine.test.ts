@@ -1,5 +1,5 @@
-// The state machine of a Raft partition: what it does once, what it remembers, and that a replica
-// which restarts or learns its state anew goes on as the others do.
+// Tests the state machine of a Raft partition: exactly-once execution, stored results, and that a
+// restarted or refetched replica behaves like the others.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -47,7 +47,7 @@ class Replica {
       : decodeOutcome(answer);
   }
 
-  /** As after a restart: all it has is what it wrote and sealed. */
+  /** Simulates a restart: the machine keeps only its written records and sealed counters. */
   restart(): void {
     const sealed = this.machine.seal();
     this.machine = new RaftMachine(SETTINGS);
@@ -127,7 +127,7 @@ describe("a write", () => {
     const mismatch = write(set("a", "1", { expectedVersion: 9 }), { identity });
     expect(replica.do(mismatch).kind).toBe("version-mismatch");
     replica.restart();
-    // It was decided then; that it could be done now does not count.
+    // The stored outcome is repeated, although the write would succeed now.
     expect(replica.do(write(set("a", "1"), { identity })).kind).toBe("version-mismatch");
     const other = write(set("a", "1"), { identity: { ...identity, fingerprint: "g" } });
     expect(replica.do(other).kind).toBe("key-reused");

@@ -71,7 +71,7 @@ interface WriteMoment extends Pick<GroupCommand, "index" | "timeMs"> {
 export class RaftMachine implements GroupMachine {
   /** Which slots are here. */
   readonly moves: SlotMoves;
-  /** Hears of what is written while slots are copied away. */
+  /** Notified of all writes while slots are copied away. */
   watcher: SlotWatcher | undefined;
   /** See `ShardInvocations.onQueued`. */
   onQueued: ((key: Uint8Array) => void) | undefined;
@@ -213,7 +213,7 @@ export class RaftMachine implements GroupMachine {
     this.storedKeys = new StoredKeys(this.sessions, this.keyTtlMs);
   }
 
-  /** Before sessions and keys are asked: what they know of the object has gone with its slot. */
+  /** Refuses objects whose slot is elsewhere. Runs first, as sessions and keys move with slots. */
   private elsewhere(id: string): PartitionOutcome | undefined {
     const mark = this.moves.markOf(id);
     switch (mark.kind) {
@@ -315,7 +315,7 @@ export class RaftMachine implements GroupMachine {
     return { kind: "done", version: plan.version, repeated: false };
   }
 
-  /** What an exclusive call has written is there with its end, or not at all. */
+  /** Applies an invocation command. The writes of an exclusive call are atomic with its end. */
   private invocation(
     asked: LoggedProposal,
     { index, term, timeMs }: GroupCommand,

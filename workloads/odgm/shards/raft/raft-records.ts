@@ -1,6 +1,6 @@
-// What a Raft partition keeps beside its objects: sessions with their answers, requests with keys
-// of their own, and the newest token of exclusive calls. Records with the empty id, so they come
-// before all objects; the kinds 0 to 3 belong to workloads/core/grid/store.
+// The records that a Raft partition keeps in addition to its objects: sessions with their answers,
+// requests with idempotency keys, and the newest token of exclusive calls. They have the empty id,
+// so they sort before all objects. The kinds 0 to 3 belong to workloads/core/grid/store.
 //
 //   4 session   | settled below varint | last used varint |
 //   5 answer    | session | u64 BE sequence |  ->  outcome
@@ -108,7 +108,7 @@ export interface SealedCounters {
   readonly storesKeys: boolean;
 }
 
-/** Encodes the counters as varints. Of the last three, trailing zeros are left out. */
+/** Encodes the counters as varints. The last three are omitted if they are trailing zeros. */
 export function encodeSealed(counters: SealedCounters): Uint8Array {
   const { timeMs, tokenFloor, storesKeys } = counters;
   const writer = new ByteWriter();
@@ -131,7 +131,7 @@ export function decodeSealed(bytes: Uint8Array): SealedCounters {
 /** See `ShardSlots.earlyKinds`. */
 export const EARLY_KINDS: readonly number[] = [KEY, TOKEN];
 
-/** With which slot a record of the partition itself moves. */
+/** Maps each of the partition's own records to the slot that it moves with. */
 export const slotOfRecord: RecordSlots = (key, value) => {
   switch (key[HEAD - 1]) {
     case SESSION:

@@ -1,4 +1,4 @@
-// Why a Raft partition did not do what it was asked.
+// The errors with which a Raft partition refuses a request.
 import { assertNever } from "#api/base/index.ts";
 import type { Reason } from "#api/workload/reasons.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
@@ -72,7 +72,7 @@ export function refusalOf(kind: keyof typeof REASONS): GrpcFailure {
   return refuse(reason, message);
 }
 
-/** The refusal of something that needs a higher feature level. */
+/** The refusal of an operation that needs a higher feature level. */
 export function notUpgraded(partition: number, what: string): GrpcFailure {
   return refuse(
     "SHARD_NOT_READY",

@@ -1,4 +1,4 @@
-// What a generation says about its Raft shards, and how one is opened in the host of its member.
+// Derives the settings of Raft shards from a generation, and opens their groups in the host.
 import type { Hasher } from "#api/base/index.ts";
 import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
@@ -23,14 +23,14 @@ export const RAFT_OPTIONS = {
   logBytesMax: "logBytesMax",
 } as const;
 
-/** What a generation says about one partition. */
+/** The settings that a generation gives one partition. */
 export interface RaftPartition extends RaftShardSettings {
   readonly founders: readonly MemberId[];
   readonly logEntriesMax: number;
   readonly logBytesMax: number;
 }
 
-/** Of a checked generation. `alone` is the one member of a program without others. */
+/** Derives settings from a validated generation. `alone` is a standalone program's only member. */
 export function raftSettings(
   spec: CollectionSpec,
   partition: number,

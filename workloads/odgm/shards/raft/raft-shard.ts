@@ -61,7 +61,7 @@ import { notUpgraded, refusalOf, refusalOfCommand } from "./raft-refusals.ts";
 import { RaftSweep } from "./raft-sweep.ts";
 import { StartFence } from "./start-fence.ts";
 
-/** What the class and the operator say about it. */
+/** The shard's settings from its class and the operator. */
 export interface RaftShardSettings {
   readonly wanted: WantedGroup;
   /** Reads trust the leader's clock, within its lease. */
@@ -71,14 +71,14 @@ export interface RaftShardSettings {
   readonly hasFunctions?: boolean;
 }
 
-/** What a shard is made of. */
+/** The dependencies and identity of a shard. */
 export interface RaftShardOptions {
   readonly partition: number;
   readonly number: number;
   readonly self: MemberId;
   /** Names the history of the partition, the same on all replicas. */
   readonly history: string;
-  /** Its name before a conversion from Basic, which session tokens may still carry. */
+  /** The shard's history name before a conversion from Basic. Session tokens may still carry it. */
   readonly basicHistory?: string | undefined;
   readonly settings: RaftShardSettings;
   readonly timers: Scheduler;
@@ -100,7 +100,7 @@ interface Behind {
 export class RaftShard implements Shard {
   readonly partition: number;
   readonly number: number;
-  /** There are no pulls. */
+  /** Always 0, because this lag is measured only for the pulls of Mst shards. */
   readonly lagMs = 0;
   readonly checksConditions = true;
   private readonly options: RaftShardOptions;
@@ -220,7 +220,7 @@ export class RaftShard implements Shard {
         this.slotWatcher = watcher;
         machine.watcher = withListener(watcher, this.listener);
       },
-      // What was applied can be read.
+      // Applied changes are readable at once.
       whenSettled: (done) => done(),
     };
   }
@@ -285,7 +285,7 @@ export class RaftShard implements Shard {
       done(unfit);
       return;
     }
-    // A bound on the age of what is read is kept by reading what is newest.
+    // A staleness bound is met by a linearizable read.
     const isStrong = wish.strong || wish.boundMs !== undefined;
     const after = isStrong ? (): void => this.readNewest(done) : (): void => done(undefined);
     this.whenSeen(wish, (failure) => {
@@ -410,8 +410,7 @@ export class RaftShard implements Shard {
   ): WriteOutcome {
     switch (outcome.kind) {
       case "done": {
-        // The state is that after this very write; of a repeated one, whatever has come of it
-        // since.
+        // This is the state right after the write, or for a repeated write the current state.
         const object = asked.view ? readMerged(this.source, asked.id) : undefined;
         return { ...outcome, object };
       }
@@ -519,7 +518,7 @@ export class RaftShard implements Shard {
     throw refuse("UNSUPPORTED", "Raft messages must be sent to the Raft host");
   }
 
-  /** Deletes what is here; see {@link Group.remove}. */
+  /** Deletes the local replica; see {@link Group.remove}. */
   remove(): void {
     this.failBehind();
     this.group.remove();

@@ -1,4 +1,4 @@
-// What a leader proposes by itself, on three replicas in virtual time.
+// Tests the commands that a leader proposes by itself, on three replicas in virtual time.
 import { expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
