@@ -57,7 +57,7 @@ interface WrittenRecord {
 /** The shard, as far as its invocations need it. */
 export interface BasicInvocationHost {
   readonly gate: WriteGate;
-  /** With the next commit, as one operation. */
+  /** Adds the writes to the next commit, as one atomic operation. */
   add(writes: readonly WrittenRecord[]): void;
   readonly committer: Pick<Committer, "expectWrite" | "whenDurable">;
   readonly partition: number;
@@ -70,7 +70,7 @@ export interface BasicInvocationHost {
   ): void;
   /** The records with the newest state of the object; undefined if that state is durable. */
   unsyncedState(object: string): RecordReader | undefined;
-  /** Why what belongs to this object or id is not served here. */
+  /** Why this object or invocation id is not served here; undefined if it is. */
   refusalAt(place: string): GrpcFailure | undefined;
   isStale(object: string, token: ExclusiveToken): boolean;
   /** Carries the write out, with the next commit. */
@@ -84,8 +84,8 @@ export interface BasicInvocationHost {
 }
 
 /**
- * The invocations of a Basic shard: decided against the newest records, durable or not, and told
- * when they are durable.
+ * The invocations of a Basic shard. Commands are decided against the newest records, durable or
+ * not, and answered when they are durable.
  */
 export class BasicInvocations implements ShardInvocations {
   readonly reader: RecordReader;

@@ -5,7 +5,7 @@ import type { GrpcFailure } from "#workloads/platform/index.ts";
 import type { Committer } from "../../storage/committer.ts";
 import type { ObjectLease, WhenCertain } from "../invocations.ts";
 
-/** What a lease is made of. */
+/** The parts from which a lease is built. */
 export interface BasicLeaseParts extends Pick<ObjectLease, "isProposed" | "reader" | "token"> {
   readonly committer: Pick<Committer, "expectWrite" | "whenDurable">;
   /** Why the run could not commit any more. */
@@ -22,7 +22,7 @@ export class BasicLease implements ObjectLease {
   readonly reader: RecordReader;
   readonly release: () => void;
   readonly #parts: BasicLeaseParts;
-  /** Those that wait for the predecessors' sync; undefined once it is done. */
+  /** Callbacks that wait for the predecessors' sync; undefined once it is done. */
   #waiters: WhenCertain[] | undefined;
 
   constructor(parts: BasicLeaseParts) {

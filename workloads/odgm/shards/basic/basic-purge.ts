@@ -15,7 +15,7 @@ export interface BasicPurgeHost {
   appliedIndex(): number;
   /** Whether the object has a write that the store does not show yet. */
   isPending(id: string): boolean;
-  /** With the next commit, as one operation. */
+  /** Adds the writes to the next commit, as one atomic operation. */
   add(writes: readonly Omit<StoreWrite, "index">[]): void;
 }
 
@@ -28,7 +28,7 @@ export function basicPurge(host: BasicPurgeHost): Purge {
     appliedIndex: () => host.appliedIndex(),
     pass: () => tombstoneBatches(slots.reader),
     run: ({ tombstones }, done) => {
-      // A move also raises the floor, so each must read what the other has stored.
+      // A move also raises the floor, so serialize with moves to read the floor that they stored.
       callFormat.pass(true, () => slots.serialize(() => commit(host, tombstones), done), done);
     },
   });

@@ -1,5 +1,5 @@
-// What a Basic shard keeps beside its objects: its counters in the store, and in memory what is on
-// its way there.
+// A Basic shard's state other than its objects: its stored counters, and its pending writes in
+// memory.
 import type {
   ObjectChange,
   ObjectReader,
@@ -22,7 +22,7 @@ const NOTHING = new Uint8Array(0);
 /** An object that was written and is not durable yet. */
 export interface PendingObject {
   record: ObjectRecord | undefined;
-  /** Its entries that are not durable yet, in the order of their batches. */
+  /** The object's entries that are not durable yet, in the order of their batches. */
   entries: Map<string, PendingEntry> | undefined;
   event: { readonly value: Uint8Array | undefined } | undefined;
   lastBatch: number;
@@ -34,7 +34,7 @@ interface PendingEntry {
   readonly batch: number;
 }
 
-/** One of which nothing is remembered yet. */
+/** Creates an empty record of an object's pending changes. */
 export function newPending(batch: number): PendingObject {
   return { record: undefined, entries: undefined, event: undefined, lastBatch: batch };
 }
@@ -42,7 +42,7 @@ export function newPending(batch: number): PendingObject {
 /** A change of one record. */
 export type RecordChange = Exclude<ObjectChange, { kind: "clear" }>;
 
-/** The same changes, with one for each entry that a "clear" removes. */
+/** Expands each "clear" among the changes into one change per removed entry. */
 export function recordChanges(
   changes: readonly ObjectChange[],
   reader: ObjectReader,
@@ -89,7 +89,7 @@ export function* changesOf(id: string, pending: PendingObject | undefined): Iter
   if (pending?.event !== undefined) yield { kind: "event", id, value: pending.event.value };
 }
 
-/** What the record of the shard holds. */
+/** The counters that the shard's own record holds. */
 export interface Counters {
   readonly index: number;
   readonly objects: number;
@@ -106,7 +106,7 @@ export function encodeCounters({ index, objects, term, usesCallFormat }: Counter
   return writer.finish();
 }
 
-/** What the record of the shard says; zeros if there is none. */
+/** Reads the shard's counters; zeros if it has no record. */
 export function readCounters(store: Store, shard: number): Counters {
   let index = 0;
   let objects = 0;

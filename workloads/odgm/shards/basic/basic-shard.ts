@@ -1,5 +1,5 @@
 // A Basic shard: one partition with one replica. Writes are planned one after the other against the
-// newest state, durable or not, and answered when their batch is; reads see what is durable.
+// newest state, durable or not, and answered when their batch is; reads see only durable data.
 import { assert, joined } from "#api/base/index.ts";
 import type { ConversionState } from "#api/gen/oaas-admin_pb.ts";
 import type { ExclusiveToken, SessionMark } from "#workloads/core/grid/call-metadata/index.ts";
@@ -73,7 +73,7 @@ import { WriteGate } from "./write-gate.ts";
 
 type PlannedWrite = Extract<WritePlan, { kind: "planned" }>;
 
-/** What a Basic shard needs of the conversion to Raft that runs while it serves. */
+/** The interface to the conversion to Raft that runs while a Basic shard serves. */
 export interface ShardConverter {
   /** Called with all writes before they are committed. Must not throw. */
   noteWrites(writes: readonly StoreWrite[]): void;
@@ -91,9 +91,9 @@ export class BasicShard implements Shard, CommitMember {
   readonly #pending = new Map<string, PendingObject>();
   readonly #sealed = new Map<number, { readonly index: number; readonly objects: number }>();
   readonly #source: ObjectSource;
-  /** What is in the store ... */
+  /** Reads the durable state in the store. */
   readonly #durable: ObjectReader;
-  /** ... and what will be. */
+  /** Reads the newest state, including pending writes. */
   readonly #reader: ObjectReader;
   readonly #incarnation: string;
   readonly #idempotency: IdempotencyRecords;
@@ -128,7 +128,7 @@ export class BasicShard implements Shard, CommitMember {
   constructor(options: {
     readonly partition: number;
     readonly number: number;
-    /** Of the store: with another one the history of the partition is another. */
+    /** The store's incarnation. A new store starts a new history of the partition. */
     readonly incarnation: string;
     readonly store: Store;
     readonly committer: Committer;
@@ -250,7 +250,7 @@ export class BasicShard implements Shard, CommitMember {
     return this.#tokens.newest;
   }
 
-  /** There is one copy: what was answered is here, or it is in no copy at all. */
+  /** There is only one copy, so an acknowledged write is either here or lost. */
   whenReadable(wish: ReadWish, done: (failure: GrpcFailure | undefined) => void): void {
     const lost = wish.marks.some(
       ({ incarnation, index }) => incarnation !== this.#incarnation || index > this.#durableIndex,
@@ -340,7 +340,7 @@ export class BasicShard implements Shard, CommitMember {
       done({ kind: "refused", failure: refuse("UNSUPPORTED", "Raft shards keep sessions") });
       return;
     }
-    // Before the key is asked: what is known of the object has gone with its slot.
+    // Check the slot before the idempotency key, whose record has moved with the slot.
     const failure = this.gate.refusal ?? refusalOfMark(this.slots.markOf(write.id), this.partition);
     if (failure !== undefined) {
       done({ kind: "refused", failure });
@@ -476,7 +476,7 @@ export class BasicShard implements Shard, CommitMember {
     this.#committer.add(this, writes, { sync });
   }
 
-  /** With its next commit. Tokens that are given out from now on are later than the source's. */
+  /** Counts arrived objects with the next commit, and makes new tokens later than the source's. */
   #arrived(objects: number, term: number): void {
     this.#objects += objects;
     if (term <= this.#term) return;
@@ -484,7 +484,7 @@ export class BasicShard implements Shard, CommitMember {
     this.#tokens = new ExclusiveTokens(term + 1);
   }
 
-  /** What is planned is carried out with the next commit. */
+  /** Plans a write, and adds its changes to the next commit. */
   #plan(write: ObjectWrite, depth: number): WritePlan {
     const plan = planWrite(this.#reader, write, this.#source.nowMs);
     if (plan.kind === "planned") this.#accept(write, plan, depth);

@@ -35,12 +35,12 @@ import type { WriteGate } from "./write-gate.ts";
 
 /** The shard, as far as its slots need it. */
 export interface BasicSlotHost {
-  /** With the next commit, as one operation. */
+  /** Adds the writes to the next commit, as one atomic operation. */
   add(writes: readonly Omit<StoreWrite, "index">[]): void;
   whenDurable(done: () => void): void;
   /** The last term in which tokens were given out. */
   tokenTerm(): number;
-  /** So many objects more are served, and tokens have this term at least. Before {@link add}. */
+  /** Counts arrived objects and raises the token term to `term`. Call it before {@link add}. */
   arrived(objects: number, term: number): void;
   readonly gate: Pick<WriteGate, "refusal">;
   readonly events: Pick<LocalEvents, "noteImported" | "onMoveCommand">;
@@ -50,11 +50,11 @@ export interface BasicSlotHost {
 }
 
 /**
- * The slots of a Basic shard: commands of moves run one after the other, each durable before the
- * next one begins, so that each reads in the store what the ones before have done.
+ * The slots of a Basic shard. Move commands run one at a time, each durable before the next begins,
+ * so that each finds the effects of the earlier ones in the store.
  */
 export class BasicSlots implements ShardSlots {
-  /** There is one replica. */
+  /** Always true, because there is no other replica that might not read the commands. */
   readonly mayMove = true;
   readonly earlyKinds = [RECORD_KIND.remembered];
   readonly reader: RecordReader;
@@ -62,7 +62,7 @@ export class BasicSlots implements ShardSlots {
   readonly #host: BasicSlotHost;
   readonly #moves: SlotMoves;
   readonly #queue: (() => void)[] = [];
-  /** What the command that runs has changed. */
+  /** The writes of the running command. */
   #staged: Omit<StoreWrite, "index">[] = [];
 
   constructor(reader: RecordReader, host: BasicSlotHost) {
@@ -160,7 +160,7 @@ export class BasicSlots implements ShardSlots {
         const value = newest.get(name);
         return value === undefined ? undefined : { value, index: 0 };
       },
-      // No command looks in a range for what it has changed itself.
+      // Scans may skip staged writes, because no command scans a range that it has changed.
       scan: (range, order) => reader.scan(range, order),
       set: (key, value) => {
         newest.set(byteText(key), value);

@@ -1,6 +1,6 @@
-// Tokens of exclusive calls, as one shard gives them out and checks them. A token is (term,
-// sequence): the term grows with every life of the shard that gives out tokens, the sequence within
-// it, so that what a call of an earlier life still writes is known to be old.
+// Issues and checks the tokens of exclusive calls on one shard. A token is (term, sequence). The
+// term grows with every restart of the shard that issues tokens, and the sequence within a term, so
+// that late writes of a call from before a restart are recognised as stale.
 import type { ExclusiveToken } from "#workloads/core/grid/call-metadata/index.ts";
 import { isOlderToken } from "#workloads/core/grid/call-metadata/index.ts";
 
