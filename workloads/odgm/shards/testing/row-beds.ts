@@ -25,7 +25,7 @@ import { encodeCommand } from "../raft/raft-commands.ts";
 import { RaftMachine } from "../raft/raft-machine.ts";
 import type { ObjectView } from "../shard.ts";
 
-/** What went to and from a store. */
+/** The records and bytes that were read from or written to a store. */
 export interface Traffic {
   records: number;
   bytes: number;
@@ -97,7 +97,7 @@ export async function raftBed({ predicts = true } = {}): Promise<RaftBed> {
   machine.load(state, new Uint8Array(0));
   const ignore = (): void => undefined;
   const applier = new Applier({
-    // Of a replica's parts, applying needs only the state.
+    // The applier uses only the state of a replica's storage.
     storage: { state } as ReplicaStorage,
     requests: { applied: ignore, entryApplied: ignore } as unknown as Requests,
     machine: predicts ? machine : { apply: machine.apply.bind(machine), seal, load: ignore },
