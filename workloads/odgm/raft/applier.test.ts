@@ -33,7 +33,7 @@ function testApplier() {
     flush: (): void => void (state.flushes += 1),
   };
   const replica: ApplierReplica = {
-    // Of what a replica holds, applying needs the state alone.
+    // The applier uses only the state of a replica's storage.
     storage: { state } as unknown as ReplicaStorage,
     requests: requests(),
     machine: {

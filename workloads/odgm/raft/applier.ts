@@ -27,9 +27,9 @@ export interface ApplierReplica {
 }
 
 /**
- * Entries on their way into the state, some at a time, so that neither the writes that others wait
- * for nor their messages stand behind a long queue; the digests by which replicas compare theirs;
- * and the end of entries that the state on disk has made needless.
+ * Applies committed entries to the state in slices, so that a long queue delays neither other
+ * writes nor messages. It also takes the digests that replicas compare, and compacts the log behind
+ * the durable state.
  */
 export class Applier {
   private readonly replica: ApplierReplica;
@@ -41,13 +41,13 @@ export class Applier {
     this.replica = replica;
   }
 
-  /** The core was ended: what it was told of the log is forgotten. */
+  /** Forgets the queue and the last compaction, because the core has been closed. */
   reset(): void {
     this.compactedTo = 0;
     this.drop();
   }
 
-  /** What waits goes nowhere: another state takes the place of this one. */
+  /** Drops the waiting entries, because another state replaces this one. */
   drop(): void {
     this.waiting = [];
     this.next = 0;
@@ -67,7 +67,7 @@ export class Applier {
   /**
    * Applies entries in order until none is left or `isOver` says so after one, and notifies their
    * proposers. An entry that removes many records takes several calls. Throws STORE_DAMAGED if the
-   * state cannot be read, and what the machine throws: the state is of no use then.
+   * state cannot be read, and any error of the machine; the state is unusable after either.
    */
   apply(isOver: () => boolean): void {
     for (
@@ -87,7 +87,7 @@ export class Applier {
     this.replica.step({ kind: "applied", index: state.applied });
   }
 
-  /** Reads a part of what the commands will remove. False: the entry waits for another turn. */
+  /** Reads a part of the records that the commands will remove. False if it needs another turn. */
   private prepare({ commands, timeMs }: Commands): boolean {
     const { machine, storage } = this.replica;
     const { state } = storage;
@@ -120,9 +120,9 @@ export class Applier {
   }
 
   /**
-   * Cuts the log behind what is on disk as state: soon as far as every member has it, because then
-   * most entries are gone before the store moves them to where they would rest; and when it has
-   * become long, even if a member still needs it.
+   * Compacts the log behind the durable state. Entries that every member has are removed early,
+   * before the store moves them to its checkpoint. A long log is compacted even if a member still
+   * needs it.
    */
   compactIfDue(): void {
     const { settings, storage } = this.replica;
@@ -143,7 +143,7 @@ export class Applier {
     if (count <= logEntriesMax && log.bytes <= logBytesMax) return;
     const kept = Math.min(logEntriesMax, logBytesMax / Math.max(1, perEntry)) * KEPT_SHARE;
     const index = Math.min(state.durableIndex, log.lastIndex() - Math.floor(kept));
-    // What was cut shows in the log when that is durable.
+    // A compaction shows in the log only once it is durable, so do not repeat a recent one.
     if (index <= Math.max(first, this.compactedTo + kept / 2)) return;
     this.compact(index);
   }

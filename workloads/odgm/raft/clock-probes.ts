@@ -15,7 +15,7 @@ const START_WAIT_MS = 10_000;
 /** A peer reads its clock at most half a round trip from the middle of that round trip. */
 const ROUND_TRIP_MS_MAX = 2 * SAMPLE_ERROR_MS;
 
-/** What waits for the check of a member's clock: removals, stored calls and events, and calls. */
+/** The state of a member's clock check, which removals, calls and events wait for. */
 export type ClockCheck = Pick<ClockProbes, "isDoubted" | "isAwaited" | "isImminent">;
 
 type ProbeWorld = Pick<GroupWorld, "clock" | "links" | "log" | "otherMembers">;

@@ -14,7 +14,7 @@ const VERSION = 1;
 const HEAD_BYTES = 20;
 const COMMAND_BYTES = 192;
 
-/** What an entry holds. */
+/** The content of one log entry: a time and a batch of commands. */
 export interface CommandBatch {
   readonly timeMs: number;
   readonly commands: readonly Uint8Array[];

@@ -17,14 +17,14 @@ const [A, B, C] = ABC;
 const RUNS = 60;
 const ELECTION_MS = DEFAULT_SETTINGS.electionTicks * DEFAULT_SETTINGS.tickMs;
 
-/** Milliseconds from the leader's end until another one has committed something of its term. */
+/** Milliseconds from the leader's failure until a successor has committed an entry of its term. */
 async function vacancy(seed: number, delays: GridDelays): Promise<number> {
   const rng = seededRng(seed);
   const grid = new TestGrid(rng, undefined, delays);
   const { time } = grid;
   const groups = new Map<MemberId, Group>();
   for (const id of ABC) {
-    // Their ticks are not in step.
+    // Start the members at random offsets, so that their ticks are not in step.
     await time.pass(Math.floor(rng.next() * DEFAULT_SETTINGS.tickMs));
     const { host } = grid.start(id);
     const wanted = { generation: 1n, members: ABC };

@@ -1,4 +1,4 @@
-// Who counts as there: one case per rule.
+// Tests when a peer counts as reachable, with one case per rule.
 import { expect, it } from "@jest/globals";
 
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
@@ -47,7 +47,7 @@ it("one who does not answer twice in a row is down at once; once is a reason to 
   seen.recordReceived(PEER, NOTE, 100);
   expect(seen.recordLost(PEER, 120, 130)).toBe(true);
   expect(seen.check(140, 0).down).toEqual([]);
-  // Said before it was known that something is wrong: that says no more.
+  // This message was sent before the first loss was noticed, so its loss proves no more.
   expect(seen.recordLost(PEER, 125, 141)).toBe(false);
   expect(seen.check(150, 0).down).toEqual([]);
   expect(seen.recordLost(PEER, 131, 151)).toBe(false);

@@ -1,6 +1,6 @@
-// What the hosts of two members say to each other, as bytes. Every message has an answer, which
-// says no more than that it arrived (and, of a snapshot's parts, whether they were taken), and
-// carries what members must know of each other.
+// Encodes the messages between the hosts of two members. Every message has an answer, which only
+// confirms its arrival (and for a part of a snapshot, whether it was accepted). Both carry a note
+// with the sender's status.
 //
 //   message  | version u8 | kind u8 | note u8 | body |
 //   answer   | version u8 | note u8 | taken u8 |
@@ -32,9 +32,9 @@ const RESIGNED = 1;
 const FULL = 2;
 const OVERFULL = 4;
 
-/** What a member says of itself with everything it says. */
+/** The status that a member reports about itself in every message. */
 export interface PeerNote {
-  /** It takes no leadership now. */
+  /** Set while the member refuses leadership. */
   readonly isResigned: boolean;
   readonly disk: DiskRoom;
 }
@@ -59,7 +59,7 @@ export type HostMessage =
   | { readonly kind: "ping" }
   /** Asks for the system clock. A member without a reading, or an earlier release, refuses it. */
   | { readonly kind: "clock" }
-  /** I hear of no leader. Has the group, which you lead, let go of me? "Taken" means yes. */
+  /** Asks a leader whether its group has removed the sender. "Taken" means yes. */
   | { readonly kind: "removed"; readonly group: GroupId }
   /** Every member has the log up to there; from the leader. Earlier releases do not take it. */
   | { readonly kind: "held"; readonly group: GroupId; readonly index: LogIndex }
@@ -162,7 +162,7 @@ function noteByte({ isResigned, disk }: PeerNote): number {
   return (isResigned ? RESIGNED : 0) | full;
 }
 
-/** What a later release says beside these is left alone. */
+/** Decodes a note, and ignores the bits that a later release may add. */
 function readNote(reader: ByteReader): PeerNote {
   const bits = reader.byte();
   const disk = (bits & OVERFULL) > 0 ? "overfull" : (bits & FULL) > 0 ? "full" : "room";

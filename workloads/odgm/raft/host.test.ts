@@ -314,7 +314,7 @@ describe("the members of a group", () => {
       town.group(C).remove();
       await town.grid.time.until(() => disk.values.size === 2, "hard state and base are left");
       expect(town.grid.members.get(C)?.host.holds(GROUP)).toBe(false);
-      // It comes back as one that has everything to learn.
+      // The member returns with an empty state.
       const again = { generation: 3n, members: ABC };
       for (const id of [A, B]) town.group(id).setWanted(again);
       town.kill(C);
@@ -374,7 +374,7 @@ describe("damage", () => {
     town.kill(C);
     const { disk } = town.grid.members.get(C) ?? {};
     disk?.damage(logKey(GROUP, last));
-    // Its state on disk is older than the entry that is lost.
+    // The member's state on disk is older than the lost entry.
     for (let at = 0; at < 3; at += 1) await town.set(`x${at}=${at}`);
     const group = town.open(C);
     expect(group.view().standing).toBe("rebuilding");
@@ -484,10 +484,10 @@ it("a state that differs from the leader's is rebuilt", async () => {
   for (let at = 0; at < 10; at += 1) await town.set(`n${at}=${at}`);
   const machine = town.machines.get(C);
   assert(machine !== undefined, "it is open");
-  // Something forgets a command here.
+  // Simulate a bug that skips a command on this replica.
   machine.count -= 1;
   for (let at = 0; at < 60; at += 1) await town.set(`k=${at}`);
-  // At the start, when it was given up, and when the snapshot was there.
+  // The machine loads at the start, when its state is discarded, and after the snapshot.
   await town.grid.time.until(() => machine.loads === 3, "learned anew");
   expect(town.machines.get(B)?.loads).toBe(1);
   await town.everywhere("k", "59");

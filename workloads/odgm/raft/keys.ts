@@ -53,7 +53,7 @@ export function baseKey(group: GroupId): Uint8Array {
   return ownKey(group, BASE, 0);
 }
 
-/** Everything of a state with this prefix, its own record first; two ranges, the log is between. */
+/** The two key ranges of a state, its own record first. The log lies between them. */
 export function stateRanges(number: number): readonly [StoreRange, StoreRange] {
   const log = ownKey(number, LOG, 0);
   const rest = ownKey(number, BASE + 1, 0);
@@ -63,7 +63,7 @@ export function stateRanges(number: number): readonly [StoreRange, StoreRange] {
   ];
 }
 
-/** A copy, whatever `bytes` is: the `slice` of a Buffer is none. */
+/** Always copies, unlike the `slice` of a Buffer. */
 export function copyOf(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   return new Uint8Array(bytes);
 }

@@ -14,7 +14,7 @@ const ALL = [SELF, ...OTHERS];
 
 type Input = Parameters<RaftNode["step"]>[1];
 
-/** A replica of which the test says what it knows. */
+/** A replica whose view the test controls. */
 class TestReplica implements LeadershipReplica {
   readonly log = silentLogger;
   isLeading = false;
@@ -61,7 +61,7 @@ class TestReplica implements LeadershipReplica {
   }
 
   changed(): void {
-    // Nobody looks.
+    // No test checks this.
   }
 }
 
@@ -107,7 +107,7 @@ describe("an election", () => {
       const { replica, leading: member } = leading(["b", SELF, "c"] as MemberId[]);
       replica.leader = leader as MemberId;
       member.roleChanged();
-      // It is lost: what it was still counts.
+      // The leader is lost, but its former status still counts.
       replica.leader = undefined;
       member.roleChanged();
       expect(replica.steps).toHaveLength(1);

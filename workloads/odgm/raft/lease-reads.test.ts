@@ -1,4 +1,4 @@
-// Reads that the leader's lease grants, and what becomes of them when the process stood still.
+// Tests reads under the leader's lease, including after a stall of the process.
 import { describe, expect, it } from "@jest/globals";
 
 import { assert } from "#api/base/index.ts";
@@ -30,7 +30,7 @@ async function leaderWithLease(): Promise<{ readonly grid: TestGrid; readonly gr
   return { grid, group };
 }
 
-/** All outcomes of a read, with what its lease says at that moment. */
+/** Collects all outcomes of a read, each with whether its lease still holds. */
 function readBy(group: Group): readonly (readonly [ReadReady["kind"], boolean | undefined])[] {
   const told: (readonly [ReadReady["kind"], boolean | undefined])[] = [];
   group.read("lease", (ready) => {
@@ -51,7 +51,7 @@ describe("a read by lease", () => {
   it("asks a majority if the process stood still until the lease was over", async () => {
     const { grid, group } = await leaderWithLease();
     const told = readBy(group);
-    // Its turn comes before the tick that would see how late it is.
+    // The read runs before the tick that would detect the stall.
     grid.time.nowMs += 900;
     await grid.time.step();
     expect(told).toEqual([]);

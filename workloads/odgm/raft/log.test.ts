@@ -11,7 +11,7 @@ import { TestDisk } from "./testing/grid.ts";
 
 const GROUP = 3 as GroupId;
 
-/** A disk with the log of a group that has so many entries. */
+/** A disk that holds a group's log with `count` entries. */
 function diskWith(count: number): TestDisk {
   const disk = new TestDisk();
   const base = foundingBase(makeConfiguration(["a", "b", "c"] as MemberId[]));

@@ -1,4 +1,4 @@
-// A member that goes back to a release which cannot read what its group has logged since.
+// A member is downgraded to a release that cannot read the newer entries of its group.
 import { describe, expect, it } from "@jest/globals";
 
 import { utf8Encode } from "#api/base/index.ts";

@@ -1,5 +1,5 @@
-// What the driver of Raft groups asks of the world. The program gives it timers, links and its
-// store; a simulation gives it its own.
+// The dependencies of the driver of Raft groups. The program supplies real timers, links and its
+// store, and a simulation supplies its own.
 import type { Clock, Hasher, Logger, Rng, Rope } from "#api/base/index.ts";
 import type { MemberId } from "#workloads/core/grid/raft/index.ts";
 import type { Store, StoreWrite } from "#workloads/core/grid/store/index.ts";
@@ -24,9 +24,9 @@ export interface GroupLinks {
   isRemote?(member: MemberId): boolean;
 }
 
-/** What takes part in a commit; see {@link GroupCommitter}. */
+/** A participant in group commits; see {@link GroupCommitter}. */
 export interface GroupCommitMember {
-  /** Its own records, asked for once just before its batch is committed. */
+  /** Returns the member's own records. Called once, just before its batch is committed. */
   sealBatch(batch: number): readonly StoreWrite[];
   /**
    * The batch is durable, or can be read if no sync was requested. Called before the waiters of the
@@ -35,13 +35,13 @@ export interface GroupCommitMember {
   batchDurable(batch: number): void;
 }
 
-/** The group commit of the store: what is added in one turn becomes durable together. */
+/** The group commit of the store. The writes of one turn become durable together. */
 export interface GroupCommitter {
   /** The number of the batch that the next write joins. */
   readonly openBatch: number;
   /**
-   * Writes that stay together; later writes of a key replace earlier ones. With `sync: false` they
-   * need not wait for the disk: after a crash such writes are there as a prefix of what was added.
+   * Adds writes that stay together; later writes of a key replace earlier ones. With `sync: false`
+   * they need not wait for the disk, and a crash keeps a prefix of them.
    */
   add(
     member: GroupCommitMember,
@@ -52,11 +52,11 @@ export interface GroupCommitter {
   whenDurable(callback: () => void): void;
 }
 
-/** Counts what happens, for metrics. */
+/** Receives the events of the groups for the metrics. */
 export interface GroupObserver {
-  /** So many commands were proposed by this member in one entry. */
+  /** Called when this member proposes an entry with this many commands and bytes. */
   proposed(commands: number, bytes: number): void;
-  /** A command of this member was applied so long after it was asked for. */
+  /** Called with the time from a local command's request to its application. */
   commandApplied(milliseconds: number): void;
   /** A group here knows another leader than before, or none. */
   leaderChanged(): void;
@@ -68,7 +68,7 @@ export interface GroupObserver {
 
 /** In which portions a snapshot is read and sent while commands go on being applied. */
 export interface SnapshotPortions {
-  /** A message is full with so many bytes. */
+  /** The size at which a message is full. */
   readonly messageBytes: number;
   /** Records that are read in one turn. */
   readonly turnRecords: number;
@@ -93,6 +93,6 @@ export interface GroupWorld {
   readonly hasher: Hasher;
   readonly log: Logger;
   readonly observer: GroupObserver;
-  /** Those of the program if not given. */
+  /** Defaults to the portions that the program uses. */
   readonly portions?: SnapshotPortions;
 }

@@ -1,4 +1,4 @@
-// A replica of a Raft group as the operator hears of it.
+// The status of a Raft replica as it is reported to the operator.
 import { create } from "@bufbuild/protobuf";
 
 import type { RaftStatus } from "#api/gen/oaas-admin_pb.ts";

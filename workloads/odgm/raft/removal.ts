@@ -8,7 +8,7 @@ import type { GroupReader } from "./group.ts";
 import { keyAfter, keyText } from "./keys.ts";
 import { StateDigest } from "./state-digest.ts";
 
-/** What one step may still read. Shared by all ranges of an entry. */
+/** The records and bytes that one step may still read. All ranges of an entry share it. */
 export interface ReadBudget {
   records: number;
   bytes: number;
@@ -29,7 +29,7 @@ export class Removal {
   readonly #keys = new Map<string, Uint8Array>();
   /** Set by `noteWrite` when it adds a key at the end of `#keys`. */
   #hasNewKeys = false;
-  /** What `read` has not read yet; undefined once it has reached the end. */
+  /** The part of the range that is still unread; undefined once `read` has reached its end. */
   #rest: StoreRange | undefined;
 
   constructor(source: GroupReader, range: StoreRange, hasher: Hasher) {

@@ -5,8 +5,8 @@ import { GroupLog } from "./log.ts";
 import type { GroupCommitter } from "./ports.ts";
 
 /**
- * What is left of replicas that were removed just now. Until the removal is durable the store
- * still shows their log and state, and no new replica may begin with those.
+ * Tracks replicas whose removal is not durable yet. Until it is, the store still shows their log
+ * and state, which a new replica must not start from.
  *
  * One per host.
  */
@@ -21,7 +21,7 @@ export class RemovedLogs {
     this.world = world;
   }
 
-  /** The replica's end was handed to the commit; `left` is what it has promised, and no more. */
+  /** Notes a removal that was added to the commit. `left` holds only the replica's promises. */
   add(group: GroupId, left: FoundLog): void {
     this.gone.set(group, left);
     this.world.committer.whenDurable(() => {
@@ -34,7 +34,7 @@ export class RemovedLogs {
     return !this.gone.has(group) && GroupLog.exists(this.world.store, group);
   }
 
-  /** What a replica that is opened now begins with; undefined: nothing was ever held. */
+  /** The log with which a newly opened replica starts; undefined if the group was never here. */
   take(group: GroupId): FoundLog | undefined {
     const left = this.gone.get(group);
     this.gone.delete(group);

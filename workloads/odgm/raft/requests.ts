@@ -32,7 +32,7 @@ interface Queued extends Waiter {
 
 interface Waiting {
   readonly term: Term;
-  /** Undefined once it was told. */
+  /** An item becomes undefined once its waiter has been notified. */
   readonly waiters: (Waiter | undefined)[];
 }
 
@@ -42,7 +42,7 @@ export interface Proposal {
   readonly data: Uint8Array;
 }
 
-/** What requests need of the world. */
+/** The dependencies of the request queue. */
 export interface RequestsWorld {
   readonly clock: Clock;
   readonly log: Logger;
@@ -51,8 +51,8 @@ export interface RequestsWorld {
 }
 
 /**
- * What was asked of one replica and has no outcome yet: commands before they are proposed, while
- * they wait to be committed, and when leadership is lost meanwhile; and reads.
+ * The pending requests of one replica: reads, and commands that are queued, await their commit, or
+ * were in flight when leadership was lost.
  */
 export class Requests {
   private readonly world: RequestsWorld;
@@ -73,7 +73,7 @@ export class Requests {
     this.queue.push({ data, bytes: ropeBytes(data), done, askedAtMs });
   }
 
-  /** Everything that was added, in order, as few proposals as possible. */
+  /** Takes all queued commands, in order, as the fewest possible proposals. */
   take(): readonly Proposal[] {
     const { queue } = this;
     this.queue = [];
@@ -117,7 +117,7 @@ export class Requests {
     return id;
   }
 
-  /** What became of a proposal. */
+  /** Handles the outcome of a proposal. */
   proposed(outcome: ProposalOutcome): void {
     const waiters = this.proposals.get(outcome.id);
     assert(waiters !== undefined, "a proposal has one outcome");
@@ -141,7 +141,7 @@ export class Requests {
     }
   }
 
-  /** What became of a read. */
+  /** Handles the outcome of a read. */
   answered(outcome: ReadOutcome): void {
     const done = this.reads.get(outcome.id);
     if (done === undefined) return;
@@ -209,7 +209,7 @@ export class Requests {
     }
   }
 
-  /** Nothing of it will get another outcome. */
+  /** Ends all pending requests, which get no further outcome. */
   end(reason: "closed" | "failed" | "not-leader"): void {
     const refused = { kind: "refused", reason, leader: undefined } as const;
     const commands = this.queue.splice(0);

@@ -1,5 +1,5 @@
-// Several chunks of a snapshot on their way at once. One chunk per round trip would use a sixth of
-// a 10 Mbit/s link at 100 ms, and one per sync of the receiver would fall behind busy writers.
+// Keeps several chunks of a snapshot in flight. One chunk per round trip would use a sixth of a 10
+// Mbit/s link at 100 ms, and one per sync of the receiver would fall behind busy writers.
 //
 // The window grows by a message's weight with each quick reply and shrinks by it with each slow
 // reply. It thus fills the link, and overshoots by at most a factor of two: a reply stays well

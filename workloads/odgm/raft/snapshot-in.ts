@@ -1,6 +1,6 @@
-// A snapshot of another member on its way in: its records go under the prefix that the state does
-// not have, and when everything is there and has the digest that it should have, the core may take
-// it over with one record.
+// Receives a snapshot from another member. Its records are written under the prefix that the
+// current state does not use. Once all have arrived and the digest matches, the core can switch to
+// them by writing one record.
 import type { Logger } from "#api/base/index.ts";
 import type { GroupId, SnapshotHandle } from "#workloads/core/grid/raft/index.ts";
 import { shardKey } from "#workloads/core/grid/store/index.ts";
@@ -19,7 +19,7 @@ interface Arriving {
   readonly snapshot: string;
   readonly number: number;
   readonly place: StatePlace;
-  /** Undefined until what was there before is gone. */
+  /** Undefined until the old records under the prefix have been removed. */
   state: GroupState | undefined;
   isWhole: boolean;
   bytes: number;
@@ -59,7 +59,7 @@ export class SnapshotReceiver {
 
   private begin(replica: Replica, snapshot: string, done: (isTaken: boolean) => void): void {
     if (replica.isRestoring || this.arriving.get(replica.id)?.isWhole === true) {
-      // It is being taken over; what follows is in the log.
+      // A snapshot is already being installed, and the log will supply the later entries.
       done(false);
       return;
     }
@@ -141,7 +141,7 @@ export class SnapshotReceiver {
     if (this.arriving.get(group)?.snapshot === handle) this.drop(group);
   }
 
-  /** Forgets what arrives for this group. */
+  /** Abandons the snapshot that is arriving for this group. */
   drop(group: GroupId): void {
     const arriving = this.arriving.get(group);
     if (arriving === undefined) return;

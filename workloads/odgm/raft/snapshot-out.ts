@@ -1,7 +1,7 @@
-// A snapshot on its way to another member, while commands go on being applied. The records are read
-// slice by slice, each as it is just then; what changes is sent again in between; and at the
-// end, in one turn, what has changed last and the state's own record, which says after which entry
-// the whole is the state. So no reader is ever held open, and nothing waits for it.
+// Sends a snapshot to another member while commands continue to be applied. The records are read
+// slice by slice at their current value, and changed ones are resent in between. A final turn sends
+// the last changes and the state's own record, which names the entry that the snapshot corresponds
+// to. So no read transaction stays open, and no write waits for the snapshot.
 import type { Rope } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import type {
@@ -28,7 +28,7 @@ const PORTIONS: SnapshotPortions = {
   turnRecords: 1_000,
   lastKeys: 500,
 };
-/** Rounds after what had changed behind the reader before the last turn comes in any case. */
+/** Maximum rounds of resending changed records before the final turn is forced. */
 const ROUNDS_MAX = 20;
 /**
  * The scan pauses for a round when this many times `lastKeys` keys have changed, so that their
@@ -47,14 +47,14 @@ const REMOTE_CHUNKS_MAX = 32;
 /** Within a cluster: 512 KiB for each sync of the receiver, or 50 MB/s at 10 ms per sync. */
 const LOCAL_CHUNKS_MAX = 8;
 
-/** What a sender needs of its host. */
+/** The services that a sender needs from its host. */
 export interface SenderHost {
   readonly self: MemberId;
   readonly world: Pick<GroupWorld, "store" | "rng" | "observer" | "portions" | "links" | "clock">;
   /** True if the other side took it. */
   sendAndWait(to: MemberId, message: HostMessage): Promise<boolean>;
   replica(group: GroupId): Replica | undefined;
-  /** What became of a snapshot; exactly once for each that was started. */
+  /** Reports the outcome of a snapshot, exactly once for each that was started. */
   sent(
     group: GroupId,
     report: { readonly to: MemberId; readonly index: LogIndex; readonly delivered: boolean },
@@ -198,7 +198,7 @@ export class SnapshotSender {
     );
   }
 
-  /** Everything that the state holds, but for its own record, in parts of one message each. */
+  /** Yields all records of the state except its own record, one message at a time. */
   private *records(number: number): Iterable<readonly SnapshotItem[]> {
     for (const range of stateRanges(number)) {
       let start: Uint8Array | undefined = range.start;
@@ -252,7 +252,7 @@ export class SnapshotSender {
     if (items.length > 0) yield items;
   }
 
-  /** Everything here is read in one turn and belongs together. */
+  /** Reads the last changes and the state's record in one turn, so that they are consistent. */
   private lastTurn(
     replica: Replica,
     request: SnapshotRequest,
@@ -264,7 +264,7 @@ export class SnapshotSender {
     readonly index: LogIndex;
   } {
     const state = replica.appliedState;
-    // A commit may be visible before its callback has run: what it changed is among these.
+    // A commit may be visible before its callback has run, so include its keys too.
     const keys = new Set([...rest.changed, ...state.unsettledKeys()]);
     let record = state.storedRecord();
     let parts = [...this.valuesOf(keys, state.number)];

@@ -12,14 +12,14 @@ import type { GroupCommitMember, GroupCommitter } from "./ports.ts";
 import { Removal, stepBudget } from "./removal.ts";
 import { StateDigest } from "./state-digest.ts";
 
-/** What the state's own record says. */
+/** The content of the state's own record. */
 export interface StateRecord {
   /** The state is that after this entry. */
   readonly applied: LogIndex;
   /** Bytes of keys and values. */
   readonly bytes: number;
   readonly digest: bigint;
-  /** What the machine keeps with it. */
+  /** The data that the state machine stores with the record. */
   readonly sealed: Uint8Array;
 }
 
@@ -47,7 +47,7 @@ interface Pending {
   readonly batch: number;
 }
 
-/** What a state is made of. */
+/** The dependencies and initial settings of a state. */
 export interface StateOptions {
   readonly number: number;
   readonly store: Pick<Store, "get" | "scan">;
@@ -55,15 +55,15 @@ export interface StateOptions {
   readonly hasher: Hasher;
   /** See {@link GroupMachine.seal}; undefined: the record is written elsewhere. */
   readonly seal: (() => Uint8Array) | undefined;
-  /** What the store holds must not be used. */
+  /** Set if the data in the store must not be used. */
   readonly isVoid: boolean;
 }
 
 /**
- * The applied state of one group: what the store holds, and over it what was applied and cannot be
- * read there yet. Its own record says up to which entry it is complete; it is written with every
- * commit that holds any of the state, so that store and record never contradict each other. None of
- * it waits for the disk: it can be made again from the log, of which nothing is removed before.
+ * The applied state of one group: the stored records, overlaid by applied changes that are not
+ * readable in the store yet. Its own record names the last entry included, and is written with
+ * every commit of the state, so that the two never disagree. These commits are not synced, because
+ * the state can be rebuilt from the log, which is only compacted behind it.
  */
 export class GroupState implements GroupWriter, GroupCommitMember {
   readonly number: number;
@@ -72,22 +72,22 @@ export class GroupState implements GroupWriter, GroupCommitMember {
   private readonly batches = new Map<number, string[]>();
   private readonly sealedAt = new Map<number, LogIndex>();
   private writes: StoreWrite[] = [];
-  /** What this entry has read last: what is set has nearly always been read just before. */
+  /** The values that this entry has read last, since a write nearly always follows a read. */
   private readonly reads = new Map<string, StoreValue | undefined>();
   /** Bytes that `reads` may still take beyond READS_MAX. Set by `begin`, and to 0 by `flush`. */
   private readRoom = 0;
   private readonly sum: StateDigest;
-  /** What the next entry is expected to clear. Set by `expectRemovals`, taken over by `begin`. */
+  /** Ranges that the next entry is expected to clear. Set by `expectRemovals`, taken by `begin`. */
   private expected: readonly Removal[] = NO_REMOVALS;
   /** Whether `prepareSome` has read all of `expected`. */
   private isPrepared = false;
-  /** The same for the entry that is being applied. `set` keeps them current, `flush` drops them. */
+  /** Ranges that the current entry may clear. `set` keeps them current, and `flush` drops them. */
   private removals: readonly Removal[] = NO_REMOVALS;
   private index: LogIndex;
   private unsealed = 0;
-  /** Everything up to here is in the store, and on the disk before anything that is added now. */
+  /** The last index whose changes are in the store, and reach the disk before any new write. */
   durableIndex: LogIndex;
-  /** Hears of the keys of each batch as it becomes durable. */
+  /** Called with the keys of each batch as it becomes durable. */
   follower: ((keys: readonly string[]) => void) | undefined;
 
   constructor(options: StateOptions) {
@@ -238,9 +238,7 @@ export class GroupState implements GroupWriter, GroupCommitMember {
     this.writes.push({ key, value, index });
   }
 
-  /**
-   * Gives what was set to the commit that is open. To be called in the turn in which it was set.
-   */
+  /** Adds the staged writes to the open commit. Must be called in the turn that made them. */
   flush(): void {
     this.readRoom = 0;
     if (this.reads.size > READS_MAX) this.reads.clear();

@@ -9,7 +9,7 @@ export interface HostStats {
   readonly groups: number;
   readonly awake: number;
   readonly leading: number;
-  /** Those that lead although another member could. */
+  /** The number of groups that this member leads although another member could. */
   readonly holding: number;
   /** Bytes sent to other members and not answered. */
   readonly queueBytes: number;
@@ -17,7 +17,7 @@ export interface HostStats {
   readonly applyLag: number;
 }
 
-/** As of now. */
+/** Computes the current statistics of a host. */
 export function statsOf(
   replicas: Iterable<Pick<Replica, "applyLag" | "hasOtherVoters" | "isLeading">>,
   host: {

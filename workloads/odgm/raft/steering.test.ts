@@ -1,4 +1,4 @@
-// What a leader does next: one case per rule.
+// Tests a leader's next steering step, with one case per rule.
 import { describe, expect, it } from "@jest/globals";
 
 import type { Configuration, MemberId } from "#workloads/core/grid/raft/index.ts";

@@ -3,7 +3,7 @@ import { isJoint } from "#workloads/core/grid/raft/index.ts";
 
 import type { GroupView } from "./group.ts";
 
-/** What the leader knows of others beside the view of its group. */
+/** The leader's knowledge of other members, in addition to the view of its group. */
 export interface OtherMembers {
   /** Members that take no leadership now. */
   isResigned(member: MemberId): boolean;
@@ -13,11 +13,11 @@ export interface OtherMembers {
   isOnProbation(member: MemberId): boolean;
 }
 
-/** What to do next. */
+/** The leader's next step. */
 export type Step =
   | { readonly kind: "change"; readonly change: ConfigChange }
   | { readonly kind: "transfer"; readonly target: MemberId }
-  /** Something is on its way; look again later. */
+  /** An earlier step is still in progress, so check again later. */
   | { readonly kind: "wait"; readonly why: string }
   /** The group is as wanted, except that its preferred leader is on probation. */
   | { readonly kind: "probation" }
@@ -35,9 +35,9 @@ export function isReached(config: GroupView["config"], wanted: readonly MemberId
 }
 
 /**
- * What the leader of a group does next to bring it to its wanted members: learners for those that
- * are missing, then one change that makes them voters and lets go of the others, then the wanted
- * leader. One step at a time, each safe by itself; a pure function of what the leader sees.
+ * The leader's next step towards the wanted members. It adds the missing ones as learners, then
+ * makes them voters and removes the others in one change, and then transfers leadership to the
+ * wanted leader. Each step is safe by itself, and is a pure function of the leader's view.
  *
  * `wanted` is not empty.
  */

@@ -35,7 +35,7 @@ export class Sweeper {
     if (known === undefined) this.works.push(work);
     if (this.isRunning) return;
     this.isRunning = true;
-    // What is on its way there is part of it.
+    // Wait for the pending writes, which must be swept too.
     this.world.committer.whenDurable(() => this.next());
   }
 

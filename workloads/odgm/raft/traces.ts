@@ -1,4 +1,4 @@
-// What the core tells of a group, as lines of the log.
+// Writes the trace events of a group's core to the log.
 import type { Logger } from "#api/base/index.ts";
 import { assertNever } from "#api/base/index.ts";
 import type { Trace } from "#workloads/core/grid/raft/index.ts";

@@ -6,7 +6,7 @@ import type { GroupMemberView, GroupStanding, GroupView, WantedGroup } from "./g
 import type { GroupState } from "./state.ts";
 import { isReached } from "./steering.ts";
 
-/** What a view is made of. */
+/** The facts about a replica from which its view is computed. */
 export interface ReplicaFacts {
   readonly self: MemberId;
   /** Undefined while the core does not run. */

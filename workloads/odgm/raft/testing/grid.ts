@@ -30,7 +30,7 @@ interface Event {
   readonly run: () => void;
 }
 
-/** Time that passes when it is told to. */
+/** A virtual clock that advances only on request. */
 export class VirtualTime {
   nowMs = 0;
   private events: Event[] = [];
@@ -45,7 +45,7 @@ export class VirtualTime {
     };
   }
 
-  /** Runs the next event and what it resolves. */
+  /** Runs the next event and the promise callbacks that it triggers. */
   async step(): Promise<void> {
     const next = this.events.reduce<Event | undefined>((best, event) => {
       if (best === undefined || event.atMs < best.atMs) return event;
@@ -55,11 +55,11 @@ export class VirtualTime {
     this.events = this.events.filter((event) => event !== next);
     this.nowMs = Math.max(this.nowMs, next.atMs);
     next.run();
-    // Promises of what was run; none waits for anything but events.
+    // Let the event's promises settle. They depend only on other events.
     for (let turn = 0; turn < 8; turn += 1) await Promise.resolve();
   }
 
-  /** Lets time pass until this holds; fails after so many milliseconds. */
+  /** Advances the time until the condition holds. Fails after `withinMs`. */
   async until(isSo: () => boolean, what: string, withinMs = 20_000): Promise<void> {
     const endMs = this.nowMs + withinMs;
     while (!isSo()) {
@@ -77,7 +77,7 @@ export class VirtualTime {
   }
 }
 
-/** What one disk holds. Reads are of what is durable. */
+/** The content of one disk. Reads return only durable data. */
 export class TestDisk {
   readonly values = new Map<string, StoreValue>();
   private readonly damaged = new Set<string>();
@@ -215,8 +215,8 @@ function testHash(data: Uint8Array): bigint {
 
 /**
  * Several members in one process under one virtual clock: links that take a millisecond and can be
- * cut, disks that take a millisecond and keep what was committed over a restart. What happens is
- * decided by the seed and the test.
+ * cut, disks that take a millisecond and keep committed data over a restart. The seed and the test
+ * determine the run.
  */
 export class TestGrid {
   readonly time = new VirtualTime();
@@ -225,7 +225,7 @@ export class TestGrid {
   private readonly rng: Rng;
   private readonly log: Logger;
   private readonly delays: GridDelays;
-  /** Bytes of each message are told, so that a test can see what was sent. */
+  /** Called with the bytes of each message, so that a test can inspect the traffic. */
   onMessage: ((from: MemberId, to: MemberId, payload: Uint8Array) => void) | undefined;
 
   /** How far the system clocks are ahead. A member that starts with an entry guards its clock. */
@@ -257,7 +257,7 @@ export class TestGrid {
     return member;
   }
 
-  /** Nothing goes between this member and the others, or does again. */
+  /** Cuts or restores all links between this member and the others. */
   isolate(id: MemberId, isCut: boolean): void {
     for (const other of this.members.keys()) {
       for (const pair of [`${id}>${other}`, `${other}>${id}`]) {
@@ -328,7 +328,7 @@ export class TestGrid {
           time.at(linkMs, () => {
             if (!peer.isAlive || !isOpen(self, to)) return;
             this.onMessage?.(self, to, payload);
-            // As a link hands it in: a part of something larger.
+            // Deliver a view into a larger buffer, as a real link does.
             peer.host.receive(
               self,
               Buffer.concat([Buffer.alloc(3), payload]).subarray(3),

@@ -1,4 +1,4 @@
-// A state in memory for tests of machines: what was set can be read at once.
+// An in-memory state for tests of state machines. Writes are readable at once.
 import type {
   ScanOrder,
   StoreItem,
