@@ -16,7 +16,7 @@ import type { Member } from "../member/member.ts";
 import { isProtected } from "../meta/protection.ts";
 import type { Membership } from "./membership.ts";
 
-/** What a member shows to others, and which identities it admits. */
+/** A member's own certificate, and the identities that it admits. */
 export interface MemberTls {
   readonly folder: TlsFolder;
   readonly adminIdentity: string;

@@ -1,4 +1,4 @@
-// `odgm compact`: makes the file of a stopped member as small as what it holds.
+// `odgm compact`: shrinks the store file of a stopped member to the size of its data.
 import { existsSync } from "node:fs";
 
 import type { Logger } from "#api/base/index.ts";
@@ -27,7 +27,7 @@ export async function compact(folder: string, log: Logger): Promise<CompactRepor
   }
 }
 
-/** What a person reads. */
+/** Formats the report for the user. */
 export function compactText(folder: string, report: CompactReport): string {
   const { bytesBefore, bytesAfter, records, damaged } = report;
   const sizes = `${sizeText(bytesBefore)} -> ${sizeText(bytesAfter)}`;

@@ -1,4 +1,4 @@
-// What the program counts, under Prometheus' naming rules.
+// The metrics of the program, named by Prometheus' rules.
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom-client";
 
 import { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -15,9 +15,9 @@ import { CallMetrics } from "./call-metrics.ts";
 
 /** How far replicas of a partition are apart; neither for a partition without other replicas. */
 export interface ShardLag {
-  /** At the leader of a Raft group: entries that the replica lacks which is farthest behind. */
+  /** On the leader of a Raft group: the entries that the most lagging replica lacks. */
   readonly lagEntries?: number;
-  /** Mst: since this replica heard from the others. */
+  /** For Mst: the time since this replica last synchronized with the others. */
   readonly lagSeconds?: number;
 }
 
@@ -32,7 +32,7 @@ export interface MetricsSource {
   readonly generation: bigint;
   readonly full: boolean;
   readonly clockSkewMs: number;
-  /** Of the Raft groups here. */
+  /** The statistics of the local Raft groups. */
   readonly groups: HostStats | undefined;
 }
 
@@ -46,7 +46,7 @@ const SECONDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5
 export class OdgmMetrics implements CommitObserver, GroupObserver {
   readonly registry = new Registry();
   readonly storedCalls = new CallMetrics(this.registry);
-  /** By method and code. */
+  /** Counts of calls, by method and status code. */
   readonly #calls: LazyMap<Method, LazyMap<number, Count>>;
   readonly #commitSeconds: Histogram;
   readonly #commitWrites: Counter;

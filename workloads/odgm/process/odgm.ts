@@ -49,7 +49,7 @@ import { closeServers, startHealth, startServers } from "./servers.ts";
 import { observeSites } from "./site-metrics.ts";
 import { parseCollections, warnOfOptions } from "./standalone.ts";
 
-/** What the program needs from the process it runs in. */
+/** The configuration and process resources that the program needs. */
 export interface OdgmOptions {
   readonly config: OdgmConfig;
   readonly log: Logger;
@@ -76,8 +76,8 @@ export interface RunningOdgm {
     readonly health: number | undefined;
   };
   /**
-   * Standalone: serves this collection from now on, instead of what it was under its name; the
-   * number of its generation does not matter. Throws the refusal.
+   * In standalone mode, replaces the collection of this name, regardless of its generation number.
+   * Throws if it is refused.
    */
   readonly serve: (wanted: CollectionSpec) => Promise<void>;
   /** The current generation of each collection. */
@@ -93,7 +93,7 @@ export interface RunningOdgm {
 /** Time that calls get to end once no new ones are taken. */
 const DRAIN_MS = 5000;
 
-/** Starts everything or throws; then nothing is left running but what the process' end clears. */
+/** Starts the program. If it throws, the process must exit to release the started parts. */
 export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
   const { config, log, cleanupTime = systemTime } = options;
   for (const name of config.notServed) log.warn("setting without effect", { name });
@@ -155,7 +155,7 @@ export async function startOdgm(options: OdgmOptions): Promise<RunningOdgm> {
       { name: "leadership", run: () => member.handOver() },
       { name: "events", run: () => events.close() },
       { name: "listeners", run: () => closeServers(servers, DRAIN_MS) },
-      // Not before the links: while others take this member for there, publications are left to it.
+      // Close Zenoh after the links: while peers see this member, they leave publications to it.
       { name: "zenoh", run: () => zenoh?.close(DRAIN_MS) },
       { name: "functions", run: () => functions.close() },
       { name: "gateway", run: () => gatewayData?.close() },

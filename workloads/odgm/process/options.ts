@@ -9,7 +9,7 @@ import type { OdgmConfig } from "#api/workload/oaas/programs/odgm.ts";
 import { ODGM_ENV, ODGM_ENV_NOT_SERVED, parseOdgmEnv } from "#api/workload/oaas/programs/odgm.ts";
 import { errorMessage } from "#api/base/index.ts";
 
-/** What to do with a command line. */
+/** The result of parsing a command line. */
 export type CommandLine =
   | { readonly kind: "run"; readonly config: OdgmConfig }
   /** Make the file of a stopped member smaller. */

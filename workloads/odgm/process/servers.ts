@@ -35,7 +35,7 @@ import type { OdgmMetrics } from "./metrics.ts";
 /** Answers that clients do not read: no more memory than that, for they share it with the data. */
 const UNREAD_BYTES_MAX = 128 * 1024 * 1024;
 
-/** What the servers are told of the program. */
+/** The parts of the program that the servers need. */
 interface ServerOptions {
   readonly config: OdgmConfig;
   readonly log: Logger;
@@ -147,7 +147,7 @@ export function startHealth(
   });
 }
 
-/** Takes no new calls, and gives those that run so long to end. */
+/** Refuses new calls, and gives the running ones `drainMs` to finish. */
 export async function closeServers({ grpc, link, admin }: Servers, drainMs: number): Promise<void> {
   const closings = [grpc, link, admin].flatMap((server) => (server === undefined ? [] : [server]));
   await Promise.all(closings.map((server) => server.close(drainMs)));

@@ -1,5 +1,5 @@
 // ODGM_COLLECTION: upstream's JSON list of CreateCollectionRequest, as the collections of a program
-// without an operator. What cannot be honoured is refused by name, except for options.
+// without an operator. Unsupported fields are refused by name, except for options.
 import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
@@ -17,7 +17,7 @@ import { PARTITIONS_MAX } from "#workloads/core/grid/meta/index.ts";
 import type { FixedNode, PlacedCollection } from "../meta/fixed-layout.ts";
 import { spreadReplicas } from "../meta/fixed-layout.ts";
 
-/** The JSON is not what it should be; the message names the path. */
+/** The JSON is invalid. The message names the path of the problem. */
 export class CollectionsError extends PlatformError {
   override readonly name = "CollectionsError";
   override readonly code = "ODGM_COLLECTIONS";
@@ -67,7 +67,7 @@ export function parseCollections(text: string): readonly CollectionSpec[] {
         create(PartitionAssignmentSchema, {
           partition,
           members: [1n],
-          // The store of the program, whatever its incarnation will be.
+          // A placeholder for this program's store, whose incarnation is not known yet.
           founders: content.shardType === "Raft" ? ["alone"] : [],
         }),
       ),
