@@ -1,5 +1,5 @@
-// The mover that ships, between partitions that ship, on three members under one virtual clock:
-// slots move while they are written to, and whoever leads either end is killed in the middle.
+// Tests the real mover between real partitions, on three members under one virtual clock. Slots
+// move while they are written to, and the leader of either side is killed during the move.
 import { create, fromBinary } from "@bufbuild/protobuf";
 import { describe, expect, it } from "@jest/globals";
 
@@ -49,13 +49,13 @@ const moves = slotSet(SLOTS);
 const IDS = Array.from({ length: 24 }, (_, at) => `object-${at}`);
 const MOVE = 7n;
 const LINK_MS = 1;
-/** Between two looks at what is to be handed out. */
+/** The interval at which the outbox is polled. */
 const POLL_MS = 100;
-/** Between two writes. */
+/** The pause between two writes. */
 const THINK_MS = 15;
 const OPTIONS = { mayGrow: true, view: false } as const;
 
-/** What the operator says: partition 1 takes the lower half over from partition 0. */
+/** The operator's generation, in which partition 1 takes the lower half from partition 0. */
 function specOf(state: SlotMoveState | undefined, generation: bigint): CollectionSpec {
   return create(CollectionSpecSchema, {
     collection: "things",
@@ -85,7 +85,7 @@ class Listener {
   /** By object: the orders of its events as they came, each once, and which partitions called. */
   readonly heard = new Map<string, { readonly orders: number[]; readonly from: Set<number> }>();
 
-  /** Hands out what the shard has, as long as its process lives. */
+  /** Delivers the shard's events for as long as its process lives. */
   follow({ events, partition }: RaftShard, time: Time): void {
     events.setRules(RULES);
     const dispatcher = new Dispatcher({
@@ -123,7 +123,9 @@ class Town {
   readonly running = new Map<MemberId, Running>();
   readonly listener = new Listener();
   spec = specOf(undefined, 1n);
-  /** Hears of each command before a partition runs it. The command is lost if this is false. */
+  /**
+   * Called with each command before a partition runs it. If it returns false, the command is lost.
+   */
   lets: (command: MoveCommand) => boolean = () => true;
   /** False while the target's disk is full. */
   mayGrow = true;
@@ -269,7 +271,7 @@ class Town {
   }
 }
 
-/** Writes one object after the other, wherever it is served, and knows what was acknowledged. */
+/** Writes objects in turn, wherever they are served, and records the acknowledged writes. */
 class Writer {
   readonly acknowledged = new Map<string, number>();
   private readonly town: Town;
@@ -305,7 +307,7 @@ class Writer {
     const again = once(() => this.ask(id, identity, moves(slotOf(xxh3, id)) ? 1 - at : at));
     const stop = time.at(400, again);
     const shard = this.town.shard(at);
-    // As collection.ts does: a partition made for slots of others serves what has come only.
+    // As in collection.ts, a new partition serves only the slots that have arrived.
     const isServed = at === 0 || shard?.slots.markOf(id).kind === "owned";
     if (shard === undefined || !isServed) {
       time.at(20, again);

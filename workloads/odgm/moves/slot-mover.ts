@@ -267,7 +267,7 @@ class MoveAttempt {
     await this.#sendPart([]);
     if (this.#isTargetServing && isCutOver) return;
     const isMirrored = slots.mirroring() === "on" && !this.#isTargetServing;
-    // Only the earlier attempt knew what the target lacks, so this one copies everything again.
+    // Only the earlier attempt knew which records the target lacks, so copy everything again.
     if (isCutOver && isMirrored) await this.#reopen();
     if (isMirrored) await this.#sweepTarget();
     const copy = new SlotCopy(xxh3, slotSet(this.#move.slots), {
