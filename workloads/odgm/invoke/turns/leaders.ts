@@ -78,7 +78,7 @@ const NOTHING = new Uint8Array(0);
 
 /** Asks and answers the questions of one member. */
 export class Leaders {
-  /** Of this member's classes; empty without certificates. */
+  /** The namespace of this member's classes; empty without certificates. */
   readonly namespace: string;
   readonly #host: LeadersHost;
   readonly #topics = new Map<string, (asked: AskedLeader, respond: Responder) => void>();

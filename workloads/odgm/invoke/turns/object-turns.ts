@@ -49,7 +49,7 @@ interface Claim {
   readonly request: TurnRequest;
   /** The room that it takes while it waits; undefined for a stored call. */
   readonly room: keyof typeof WAITING_MAX | undefined;
-  /** On the monotonic clock; infinite without a deadline. */
+  /** The claim's deadline on the monotonic clock; infinite if it has none. */
   readonly leavesAtMs: number;
   /** How often it has given way and was queued again. */
   restarts: number;

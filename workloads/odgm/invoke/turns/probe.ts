@@ -23,7 +23,7 @@ const TURNS_MAX = 16_384;
 /** The turn that is probed. */
 export interface Probed {
   readonly turn: { readonly self: Parent; readonly isOver: boolean };
-  /** Its waiters at this moment. */
+  /** Returns the current waiters. */
   readonly waiters: () => readonly Waiter[];
   /** Refuses one of them. */
   readonly refuse: (victim: CycleVictim) => void;

@@ -1,4 +1,4 @@
-// What a call says when it asks for a turn.
+// The request with which a call asks for a turn.
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import type { GrpcFailure } from "#workloads/platform/index.ts";
 
@@ -22,7 +22,7 @@ export interface Holder {
 
 /** A call that needs its object to itself. */
 export interface TurnRequest {
-  /** With the chain of the call; see `chained`. */
+  /** The call's headers, including its chain; see `chained`. */
   readonly headers: DataCall["headers"];
   readonly fn: Pick<CollectionFunction, "name" | "concurrency" | "durable">;
   /** The id of a remembered call. Each of its callers must be registered with `Turns.attach`. */

@@ -28,7 +28,7 @@ export class Turns {
   /** Stops the periodic check. Running and waiting calls continue. */
   readonly close: CancelTimer;
   readonly #host: TurnsHost;
-  /** By `lockNameOf`. An object has an entry while a call runs on it or waits for it. */
+  /** Turns by `lockNameOf`. An object has an entry while a call runs on it or waits for it. */
   readonly #objects = new Map<string, ObjectTurns>();
   /** The nested callers of each object with a running turn, by the id of that turn. */
   readonly #byTurn = new Map<string, NestedCallers>();
