@@ -17,7 +17,7 @@ import type { DataCall } from "../../base/call.ts";
 /** Response header of a durable target that has stored an ordered send, which must be repeated. */
 export const UNFINISHED_HEADER = "x-oprc-unfinished";
 
-/** What the queue tells the attempt of a send or an alarm. */
+/** The data that the queue passes to the attempt of a send or an alarm. */
 export interface Sending {
   readonly delivery: Delivery;
   /** The value of the owner header. */

@@ -18,7 +18,7 @@ const TIMEOUT_MS = 5_000;
 const ANSWERS = ["pending", "dead", "finished"] as const;
 
 /**
- * What is known of an owner. An `unreachable` one may answer later. An `unknown` one cannot be
+ * The known state of an owner. An `unreachable` one may answer later. An `unknown` one cannot be
  * asked from here: its class is gone, or the way to it leads through an older release.
  */
 export type OwnerState = (typeof ANSWERS)[number] | "unreachable" | "unknown";

@@ -21,7 +21,7 @@ const ORPHAN_MS = 45 * 24 * 3_600_000;
 type Receipt = ReturnType<typeof dueReceipts>[number];
 
 /**
- * Makes an owned call take effect once, whatever the clocks say. Its result is deleted only after
+ * Makes an owned call take effect once, regardless of the clocks. Its result is deleted only after
  * its owner has finished, and without a result it runs only while its owner is pending. So a late
  * duplicate meets either the result or a finished owner.
  */
