@@ -31,7 +31,7 @@ export interface DueCall extends ListedInvocation, Standing {
   isRunning: boolean;
 }
 
-/** What the backlogs of one member share. */
+/** The services that the backlogs of one member share. */
 export interface BacklogHost {
   readonly time: Time;
   readonly guard: DamageGuard;
@@ -44,7 +44,7 @@ export interface BacklogHost {
 
 interface Pause {
   readonly id: string;
-  /** On the monotonic clock. */
+  /** The end of the pause, on the monotonic clock. */
   readonly untilMs: number;
   readonly cancel: CancelTimer;
 }
@@ -54,7 +54,7 @@ export class Backlog {
   readonly at: LedPartition;
   readonly indexes: readonly [ordinary: DueIndex, durable: DueIndex];
   readonly #host: BacklogHost;
-  /** By name. A name is here or in `#pauses`, never in both. */
+  /** The due calls, by name. A name is here or in `#pauses`, never in both. */
   readonly #calls = new Map<string, DueCall>();
   /** The calls that wait after a failed attempt. A new leader retries them at once. */
   readonly #pauses = new Map<string, Pause>();

@@ -9,7 +9,7 @@ export const BUDGET_BYTES = 256 * 1024 * 1024;
 
 /** The part of the budget for each kind of attempt. */
 const SHARES = {
-  /** An alarm on its way to its object. */
+  /** The share for alarms that are being delivered to their objects. */
   alarm: 1 / 16,
   /** A durable call that an alarm has stored. It takes a place of `durable` while one is free. */
   timed: 1 / 32,
@@ -26,7 +26,7 @@ const WINDOW_MIN = 64;
 /** An attempt that lasts longer narrows the window. */
 const QUICK_MS = 2_000;
 
-/** What an attempt is charged to. */
+/** The share of the budget that an attempt is charged to. */
 export type AttemptKind = keyof typeof SHARES;
 
 /** Gives a place back. Further calls do nothing. */

@@ -1,4 +1,4 @@
-// What the scheduler knows of a stored call that is due.
+// The scheduler's view of a stored call that is due.
 import type { Invocation, ListedInvocation } from "#workloads/core/grid/invocations/index.ts";
 import {
   holderOf,

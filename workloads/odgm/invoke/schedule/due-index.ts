@@ -48,7 +48,7 @@ export class DueIndex {
     this.#offer = offer;
   }
 
-  /** When `read` has something to do. */
+  /** The time at which `read` next has work. */
   get nextDueMs(): number {
     return this.#refills.size > 0 || this.#written.length > 0 ? 0 : this.#nextDueMs;
   }

@@ -24,7 +24,7 @@ const HELD_MAX = 1_024;
 /** Index entries in the future that are looked at in one poll, for all partitions together. */
 const AHEAD_MAX = 1_024;
 
-/** What an attempt reports to the scheduler. */
+/** The events that an attempt reports to the scheduler. */
 export interface AttemptEvents {
   /** See `Sending.mayAwait`. */
   readonly mayAwait: () => boolean;
@@ -70,7 +70,7 @@ export class Scheduler {
     this.#shared = { ...host, lanes: new Map(), wake: () => this.wake() };
   }
 
-  /** Starts what is due at the end of the current event-loop turn. */
+  /** Schedules the due calls to start at the end of the current event-loop turn. */
   wake(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -111,7 +111,7 @@ export class Scheduler {
     return invocations && this.#backlogs.get(invocations);
   }
 
-  /** Starts what is due, and arranges the next turn. */
+  /** Starts the due calls, and arranges the next turn. */
   turn(): void {
     const { guard, time } = this.#host;
     this.#followLeadership();
