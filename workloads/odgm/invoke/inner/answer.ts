@@ -43,7 +43,7 @@ export function parsePayload(payload: Uint8Array, parse: Parse = JSON.parse): un
   throw refuse("INVALID_REQUEST", "the payload is not JSON");
 }
 
-/** What a function has answered: JSON as its value, other text as text. */
+/** Decodes a function's answer: JSON as its value, and other text as a string. */
 export function resultOf(payload: Uint8Array, parse: Parse = JSON.parse): unknown {
   return payload.byteLength === 0 ? null : jsonOrText(payload, parse).value;
 }

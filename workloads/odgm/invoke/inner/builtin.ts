@@ -78,7 +78,7 @@ export function runBuiltin(host: InnerHost, job: InnerJob, done: CallEnded): () 
   }
 }
 
-/** The same one if the call is made again. */
+/** A new id. It is derived from the invocation id if there is one, so that a retry repeats it. */
 function newId({ call }: InnerJob): string {
   const id = call.headers[INVOCATION_HEADER];
   if (id === undefined) return crypto.randomUUID();
@@ -108,7 +108,7 @@ function objectJson({ collection }: InnerHost, cls: string, response: Uint8Array
   const types = entryTypes(collection(cls).spec);
   const { obj } = fromBinary(ObjectResponseSchema, response);
   const entries = Object.entries(obj?.entries ?? {})
-    // Of a document of the library only the library can tell.
+    // Skip CRDT documents, which only their library can read.
     .filter(([, { type }]) => type === ValType.BYTE)
     .map(([key, { data }]) => [key, jsonOfEntry(types.get(key), data, parseExactJson)]);
   return Object.fromEntries(entries);

@@ -11,8 +11,8 @@ import { OutputCall } from "./output.ts";
 import { send } from "./send.ts";
 
 /**
- * Functions that no workload serves: this member carries them out by itself, as if it had called
- * one. What they do to objects goes through its own calls, wherever the objects are.
+ * Runs the functions that no workload serves. This member executes them itself, as if it had called
+ * a workload. They access objects through the member's own calls, wherever those are.
  */
 export class InnerFunctions {
   readonly #host: InnerHost;
@@ -21,7 +21,7 @@ export class InnerFunctions {
     this.#host = host;
   }
 
-  /** Runs the function; returns what gives it up. `done` is called once, in this turn or later. */
+  /** Runs the function and returns a cancel function. Calls `done` once, possibly synchronously. */
   call(job: Job, done: CallEnded): () => void {
     try {
       // A request without an object is one of these, too.

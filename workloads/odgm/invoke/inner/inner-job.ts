@@ -1,4 +1,4 @@
-// What functions get that members carry out by themselves.
+// The inputs of the functions that members execute themselves.
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { DataService } from "#api/gen/oprc-data_pb.ts";
@@ -17,7 +17,7 @@ import type { ServedCollection } from "../../member/collection.ts";
 import type { Job } from "../function-call.ts";
 import { principalIn, withPrincipal } from "../../meta/principals.ts";
 
-/** What they run on. */
+/** The member's services that these functions use. */
 export interface InnerHost {
   readonly collection: (cls: string) => ServedCollection;
   /** The current spec of a class. Unlike `collection`, it never throws. */

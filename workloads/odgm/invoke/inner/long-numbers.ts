@@ -20,7 +20,7 @@ export function textsWithLongNumbers(payload: Uint8Array): ReadonlyMap<string, s
     else if (char === "," || char === "}") {
       const key = JSON.parse(json.slice(start, colon)) as string;
       const text = json.slice(colon + 1, at).trim();
-      // Of a repeated key the last value counts.
+      // If a key is repeated, its last value wins.
       if (LONG_NUMBER.test(text) && !text.startsWith('"')) texts.set(key, text);
       else texts.delete(key);
       start = at + 1;

@@ -39,7 +39,7 @@ import { entryTypes } from "./entry-types.ts";
 import type { InnerHost, InnerJob } from "./inner-job.ts";
 import { callerHeaders } from "./inner-job.ts";
 
-/** Option of the request under which a run keeps what it began with. */
+/** The request option in which a run stores the definition that it started with. */
 const RUN_OPTION = "oaas-macro-run";
 /** Most bytes of it: with the request it is one command of a log. */
 const RUN_BYTES_MAX = 384 * 1024;
@@ -47,7 +47,7 @@ const RUN_BYTES_MAX = 384 * 1024;
 const DEPTH_MAX = 16;
 const BACKOFF = { baseMs: 100, maxMs: 2_000 };
 
-/** What a run keeps. */
+/** The state that a durable run stores with its request. */
 interface DurableRun {
   readonly macro: Macro;
   /** Entries of the object when the run was accepted, if the flow looks at them. */
@@ -202,7 +202,7 @@ class MacroRun {
         stopTimer: () => undefined,
       };
       if (stepMs !== undefined) {
-        // What is called runs on for its own time, so that a repetition finds the result.
+        // Do not cancel the called function, so that a retry can find its result.
         const message = `DEADLINE_EXCEEDED: no answer within ${stepMs} ms`;
         const late = (): void => this.#ended(attempt, { ok: false, message });
         attempt.stopTimer = this.#host.time.timers.schedule(stepMs, late);
@@ -213,7 +213,7 @@ class MacroRun {
     else this.#host.time.timers.schedule(call.delayMs, begin);
   }
 
-  /** Calls until it is known what has come of it: under one key it happens once. */
+  /** Retries the call until its outcome is known. Its key ensures that it runs only once. */
   #try(attempt: StepAttempt, retries: number): void {
     if (this.#isOver || attempt.isOver) return;
     const { call, untilMs } = attempt;

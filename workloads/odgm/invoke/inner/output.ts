@@ -60,7 +60,7 @@ export class OutputCall {
     this.#endsAtMs = this.#nowMs + Math.min(job.call.timeoutMs, job.timeLimitMs);
   }
 
-  /** Calls the function through `run`, and returns what cancels the call. */
+  /** Calls the function through `run`, and returns a function that cancels the call. */
   start(run: (ended: CallEnded) => () => void): () => void {
     const cancel = run((result, fate) => {
       const hasFailed =

@@ -35,7 +35,7 @@ const PASSING_REASONS: ReadonlySet<string> = new Set([
   "WRONG_PARTITION",
 ]);
 
-/** Calls the target, of whatever class, until it acknowledges; see ../sends/acknowledgements.ts. */
+/** Calls the target, in any class, until it acknowledges; see ../sends/acknowledgements.ts. */
 export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => void {
   const { routes, log } = host;
   let call = invocationOf(host, job);
@@ -81,7 +81,7 @@ export function send(host: InnerHost, job: InnerJob, done: CallEnded): () => voi
   return () => undefined;
 }
 
-/** A target of an older release ignores owner and origin, and acknowledges what it has stored. */
+/** Builds the call. An older target ignores owner and origin, and acknowledges on storing it. */
 function invocationOf(host: InnerHost, job: InnerJob): OwnInvocation {
   const { request, call, sending } = job;
   const { clsId: cls, partitionId: partition, objectId, fnId: fn, payload } = request;
