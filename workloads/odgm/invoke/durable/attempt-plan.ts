@@ -1,4 +1,5 @@
-// Decides what follows a failed attempt of a durable call, from its record and the runner's report.
+// Decides the next step after a failed attempt of a durable call, from its record and the runner's
+// report.
 import type { Rng } from "#api/base/index.ts";
 import type { AttemptReport } from "#api/workload/oaas/calls/attempts.ts";
 import { parseAttemptReport } from "#api/workload/oaas/calls/attempts.ts";
@@ -8,7 +9,7 @@ import { planRetry } from "#workloads/core/grid/invocations/index.ts";
 /** The pause after a failure that does not count is at most the call's age, or this. */
 const YOUNG_MS = 200;
 
-/** What has failed an attempt. */
+/** The cause of an attempt's failure. */
 export type Blame =
   /** The function ran. Counts towards `attempts` and the day of retries. */
   | "function"

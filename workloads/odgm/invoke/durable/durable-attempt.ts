@@ -55,7 +55,7 @@ export class DurableAttempt implements RunningAttempt {
   readonly polls = new Set<() => void>();
   readonly #begun: BegunAttempt;
   readonly #durable: DurableOrigin;
-  /** Those that wait for the end of a cancellation; undefined until `cancel` is called. */
+  /** Callbacks that wait for the end of a cancellation; undefined until `cancel` is called. */
   #cancellers: (() => void)[] | undefined;
   /** Both are set by `start` when it calls the function. */
   #stage: Stage | undefined;

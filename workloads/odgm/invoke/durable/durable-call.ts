@@ -1,4 +1,4 @@
-// A call on the leader of its partition, and what all ways to run it have in common.
+// A call on the leader of its partition, and the code that all ways of running it share.
 import type { Logger } from "#api/base/index.ts";
 import type { CollectionFunction } from "#api/gen/oaas-admin_pb.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";

@@ -266,7 +266,7 @@ function notStored({ id }: DurableCall): GrpcFailure {
   return new GrpcFailure(status.DEADLINE_EXCEEDED, "DEADLINE_EXCEEDED", text);
 }
 
-/** Not NO_LEADER, which would invite a caller without a key to make a second call. */
+/** Reports OUTCOME_UNKNOWN, since NO_LEADER would invite a caller without a key to call again. */
 function continuesElsewhere({ id }: DurableCall): GrpcFailure {
   return refuse("OUTCOME_UNKNOWN", `invocation "${keyOfId(id)}" may continue on another member`);
 }

@@ -42,7 +42,7 @@ export class DurableRun implements Run {
   #leave: (() => void) | undefined;
   /** True from `start` or from giving way until the turn begins. */
   #isWaiting = false;
-  /** Those of the latest attempt. All are undefined for a function that is not exclusive. */
+  /** The latest attempt's turn, lease and token. Undefined unless the function is exclusive. */
   #turn: Turn | undefined;
   #lease: ObjectLease | undefined;
   #token: ExclusiveToken | undefined;

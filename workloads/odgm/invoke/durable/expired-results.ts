@@ -9,7 +9,7 @@ import { hasHere } from "../../shards/slots.ts";
 import type { DamageGuard } from "../../storage/damage-guard.ts";
 import { POLL_MS } from "../schedule/scheduler.ts";
 
-/** The least time between two extra sweeps of a member, whatever the number of its partitions. */
+/** The least time between two extra sweeps of a member, for any number of partitions. */
 const PAUSE_MS = 5;
 /** The names that are tried as the place of a sweep: several for each slot. */
 const PLACES_MAX = 32_768;

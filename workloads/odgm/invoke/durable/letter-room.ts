@@ -45,7 +45,7 @@ interface Tally {
 
 /** The letters that are never displaced. Each pass sets it, and `mustStayPending` adds to it. */
 const tallies = new WeakMap<Letters["shard"], Tally>();
-/** By letter, from the last pass. Decoding 16 MiB in every pass would stall the member. */
+/** Cached per letter from the last pass. Decoding 16 MiB in every pass would stall the member. */
 const displaceability = new WeakMap<Letters["shard"], ReadonlyMap<string, boolean>>();
 
 /** Whether the partition has no room for another letter. Room that is freed counts after a pass. */

@@ -1,4 +1,4 @@
-// What the caller of a durable function is told when the final result does not come. The leader
+// The answer to the caller of a durable function when the final result does not come. The leader
 // always reports a failure, and the member that received the call translates it for its caller. So
 // a member that does not know durable functions cannot pass an unfinished call off as a success.
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";

@@ -199,7 +199,7 @@ function commitResult(
 ): void {
   const { host, call, stored, finish } = begun;
   const { invocations, id, object } = call;
-  // A method that fails changes nothing. Any other function keeps what it has written.
+  // A method that fails changes nothing. Any other function keeps its writes.
   const isDiscarded = begun.exclusive?.isLeased === true && isFault(result);
   const effects = isDiscarded ? undefined : effectsOf(call, stage);
   const proposal = { command: endCommand(begun, result), effects };

@@ -40,7 +40,7 @@ const EXPIRY = 17;
 
 type OnOutcome = (outcome: InvocationOutcome) => void;
 
-/** A shard with its records, which counts what is read. */
+/** A shard that holds records and counts its reads. */
 class Partition {
   readonly number = 0;
   readonly partition = 0;

@@ -29,7 +29,7 @@ const SEND_BUILTIN = create(CollectionFunctionSchema, {
 /**
  * Builds the call for a queued invocation from the current class definition. Throws
  * FUNCTION_DISABLED while the function is disabled, which leaves the invocation queued. A durable
- * call gets that failure as its `refusal`, and stays durable whatever the definition says.
+ * call gets that failure as its `refusal`, and stays durable regardless of the definition.
  */
 export function prepareQueued(
   host: Pick<CallingHost, "callers">,

@@ -31,7 +31,7 @@ const WALL_TIME = {
  */
 const BARRIER_VERSION = Number.MAX_SAFE_INTEGER;
 
-/** What a call may write. */
+/** The limits on a call's staged writes. */
 export interface StagingLimits {
   readonly bytesMax: number;
   /** False while the disk accepts only deletes. Absent if the call may write regardless. */

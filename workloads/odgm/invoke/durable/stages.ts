@@ -17,12 +17,14 @@ export interface RunningAttempt {
   readonly id: string;
   /** Counts from 1. */
   readonly number: number;
-  /** Whether its function is a method, whose runner hears of a cancellation and reports back. */
+  /**
+   * Whether the function is a method, whose runner is notified of a cancellation and reports back.
+   */
   readonly isCancellable: boolean;
   readonly isCancelled: boolean;
   /** Called when the call is being cancelled or the function has ended. Each removes itself. */
   readonly polls: Set<() => void>;
-  /** What it waits for. Each report of its runner replaces it. */
+  /** The steps that the attempt waits for. Each report of its runner replaces them. */
   open?: readonly OpenStep[] | undefined;
   /** Tells the runner to abort. Once its running steps have ended, the call ends as cancelled. */
   cancel(done: () => void): void;
@@ -37,7 +39,7 @@ interface StagingCall {
   readonly object: string | undefined;
 }
 
-/** What a running function reaches with its staged token. */
+/** The state that a running function accesses with its staged token. */
 export interface Stage {
   readonly token: ExclusiveToken;
   /** The token as the function gets it. */
@@ -56,9 +58,7 @@ export interface Stage {
 /** The stages of the exclusive calls that run on this member. */
 export class Stages {
   readonly #mayGrow: () => boolean;
-  /**
-   * By class and object. After a move within this member, the run at the target takes the entry.
-   */
+  /** Stages by class and object. After a move within this member, the target's run takes over. */
   readonly #open = new Map<string, Stage>();
 
   constructor(member: Pick<Member, "mayGrow">) {
