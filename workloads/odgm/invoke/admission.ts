@@ -25,7 +25,7 @@ export function isKeptOut(at: TurnPlace, { admittedBy }: Turn): boolean {
   return holder !== undefined && holder.id !== admittedBy;
 }
 
-/** Queues a call for its turn; see `Turns.take`. What `begin` throws goes to `refuse`. */
+/** Queues a call for its turn; see `Turns.take`. An exception of `begin` goes to `refuse`. */
 export function takeTurn(
   turns: Turns,
   call: TurnPlace & Pick<TurnRequest, "fn" | "headers" | "id">,

@@ -78,7 +78,7 @@ export function checkCallable(
   if (!runsElsewhere && !hasWorkload(fn)) throw refuse("NO_FUNCTION", `${name} has no workload`);
 }
 
-/** Throws INVALID_REQUEST if the request could do more than what the gateway has authorized. */
+/** Throws INVALID_REQUEST if the request could do more than the gateway has authorized. */
 export function checkProtectedRequest(fn: CollectionFunction, call: DataCall, object = ""): void {
   // Built-in functions, macros and HTTP functions would act on an object that no rule has seen.
   if (call.method === Method.INVOKE_FN && object !== "") {

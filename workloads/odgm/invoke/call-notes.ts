@@ -1,5 +1,5 @@
-// What a run of an ordinary method leaves for the next run of the same call, such as a refusal on
-// which it has acted. Runners read and write notes through oaas.Steps.
+// Notes that a run of an ordinary method leaves for the next run of the same call, such as a
+// refusal on which it has acted. Runners read and write notes through oaas.Steps.
 //
 // The call itself may have no record, so each note of a keyed call is stored as the result of a key
 // of its own. It expires, moves and is backed up like the result of the call.
@@ -35,7 +35,7 @@ export class CallNotes {
     this.#head = head;
   }
 
-  /** What the next run is told. */
+  /** Tells the next run whether notes exist. */
   get term(): AttemptTerms["notes"] {
     return this.list().length === 0 ? "none" : "some";
   }

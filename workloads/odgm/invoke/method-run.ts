@@ -59,7 +59,7 @@ export function runUnkeyed(host: DurableHost, call: LedCall, respond: Responder)
   };
 }
 
-/** What one run of the method works with. */
+/** The turn, lease and stage of one run of the method. */
 interface Running {
   readonly turn: Turn;
   readonly lease: ObjectLease;
@@ -89,7 +89,7 @@ export class MethodRun implements Run {
   #leave: (() => void) | undefined;
   /** True from `start` or from giving way until the turn begins. */
   #isWaiting = false;
-  /** Those of the latest run. `#release` ends them. */
+  /** The turn and lease of the latest run. `#release` ends them. */
   #turn: Turn | undefined;
   #lease: ObjectLease | undefined;
   #runs = 0;

@@ -15,7 +15,7 @@ export class Pipeline {
   readonly #fn: CollectionFunction;
   /** Set when the barrier is passed or was not needed, and never reset. */
   #isConfirmed: boolean;
-  /** What the runner has said of its latest run. `confirm` resets it, since more may follow. */
+  /** The runner's report on its latest run. `confirm` resets it, since effects may follow. */
   #isFreeOfEffects = false;
 
   constructor(lease: ObjectLease, fn: CollectionFunction) {

@@ -34,7 +34,7 @@ export function replicaFor(unplaced: Unplaced): Owner {
   return fn.disabled ? runnerAmong(unplaced, replicasOf(collection.spec, partition)) : owner;
 }
 
-/** Those of `members` whose site runs the function. Throws FUNCTION_DISABLED if there are none. */
+/** The `members` whose site runs the function. Throws FUNCTION_DISABLED if there are none. */
 export function runnerAmong(
   { call, collection, fn, partition }: Unplaced,
   members: readonly CollectionMember[],

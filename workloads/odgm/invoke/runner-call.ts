@@ -28,7 +28,7 @@ import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { Pipeline } from "./pipeline.ts";
 
-/** What a call of a runner needs of its member. */
+/** The member's services that a call of a runner needs. */
 export interface RunnerHost {
   readonly functions: Pick<FunctionPool, "call">;
   /** Submits a request to this member's data service. Never throws. */
@@ -75,7 +75,7 @@ export class RunnerCallAttempt {
     this.#request = invocationWithNumber(sent.request);
   }
 
-  /** Begins the attempt, and returns what cancels it. */
+  /** Begins the attempt, and returns a function that cancels it. */
   start(): () => void {
     if (this.#pipeline?.waitsFirst === true) this.#whenConfirmed(() => this.#read());
     else this.#read();
@@ -182,7 +182,7 @@ export class RunnerCallAttempt {
     this.#host.functions.call(report, () => undefined);
   }
 
-  /** Makes a request of the data service as the function. `done` hears of it at most once. */
+  /** Makes a request of the data service as the function. Calls `done` at most once. */
   #ask(
     asked: Pick<DataCall, "method" | "request" | "timeoutMs">,
     done: (result: Uint8Array | GrpcFailure) => void,

@@ -1,7 +1,7 @@
-// What only one replica of a partition does, the first that is reachable: it calls standby
-// functions, where replicas of the function's active group come first, and carries out what all
-// replicas hear. Replicas are asked when it matters: so a member that has just started knows the
-// answer as well as any other.
+// Finds the first reachable replica of a partition, for work that only one may do: calling standby
+// functions, for which the function's active group comes first, and handling messages that all
+// replicas receive. The replicas are asked on demand, so a member that has just started gets the
+// same answer as any other.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { CollectionFunction, CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
@@ -13,7 +13,7 @@ import { replicasOf } from "../meta/replicas.ts";
 /** A replica that does not answer within this time counts as unavailable. */
 const ANSWER_MS = 500;
 
-/** Of what the first one is sought. */
+/** The function and partition whose first reachable replica is sought. */
 interface StandingBy {
   readonly fn: Pick<CollectionFunction, "activeGroup"> & { readonly name?: string };
   readonly partition: number;
