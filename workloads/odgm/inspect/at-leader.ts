@@ -1,4 +1,5 @@
-// Takes a request to the leader of a partition, which alone knows what runs and why it has failed.
+// Forwards a request to the leader of a partition, which alone knows the running calls and why they
+// have failed.
 import { NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
 import { EMPTY_RESPONSE } from "#workloads/core/grid/store/index.ts";
 import { withPartition } from "#workloads/core/net/rest/index.ts";

@@ -91,7 +91,7 @@ export function placeOfAddress({ source, key, object }: CallAddress): string | u
   return source === SOURCES.keyed || source === SOURCES.finished ? key.toString() : undefined;
 }
 
-/** The same for a record. */
+/** The object or invocation id that decides a record's slot; undefined if it has none. */
 export function placeOf(found: Listed): string | undefined {
   if ("stored" in found) return found.kind === "event" ? found.stored.event.object : undefined;
   if (found.call.object !== "") return found.call.object;

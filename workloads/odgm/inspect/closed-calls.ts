@@ -10,7 +10,7 @@ import { isProtected } from "../meta/protection.ts";
 import type { Inquiry } from "./at-leader.ts";
 import type { Listed } from "./call-ids.ts";
 
-/** What one caller may do. It knows only the functions of the classes that this member serves. */
+/** Checks one caller's access. It knows only the functions of the classes that are served here. */
 export class ClosedCalls {
   readonly #inquiry: Inquiry;
   /** False with rules, and without certificates, where callers cannot be identified. */

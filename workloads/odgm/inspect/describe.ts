@@ -1,4 +1,4 @@
-// Turns a record, and what the leader knows of its attempts, into an oaas.StoredCall.
+// Converts a record and the leader's knowledge of its attempts to an oaas.StoredCall.
 import { create, fromBinary } from "@bufbuild/protobuf";
 
 import { cutUtf8 } from "#api/base/index.ts";
@@ -34,7 +34,7 @@ import type { LedPartition } from "./partition.ts";
 const ARGUMENT_BYTES_MAX = 16_384;
 const LISTED_MESSAGE_BYTES_MAX = 1_024;
 
-/** What is called. */
+/** The kind and target of a call. */
 interface Subject {
   readonly kind: CallKind;
   readonly fnId: string;
@@ -76,7 +76,7 @@ export function detailOf(at: LedPartition, found: Listed): StoredCall {
   return call;
 }
 
-/** Those of the last attempt count until the running one has reported its own. */
+/** The open steps. Those of the last attempt count until the running one reports its own. */
 function openStepsOf(at: LedPartition, found: Listed): readonly OpenStep[] {
   if (found.kind !== "pending" && found.kind !== "letter") return [];
   const { durable, object, lastError } = found.kind === "letter" ? found.dead.call : found.call;

@@ -33,7 +33,7 @@ export interface PartitionPage {
   next: Position | undefined;
 }
 
-/** What is asked of a partition. */
+/** The query for one page of a partition's calls. */
 export interface PageQuery {
   readonly filter: CallFilter;
   readonly from: Position;

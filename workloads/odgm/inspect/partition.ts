@@ -1,4 +1,4 @@
-// What the code of this folder sees of a member and of a partition that the member leads.
+// The interfaces through which this folder uses a member and a partition that it leads.
 import type { Logger } from "#api/base/index.ts";
 
 import type { Time } from "../base/timers.ts";
