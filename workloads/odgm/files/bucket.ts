@@ -22,7 +22,7 @@ export interface GroupedFolder extends BlobFolder {
   groups(start: string): AsyncIterable<string>;
 }
 
-/** Where the folder is, and what ends its requests early. */
+/** The location and keys of the folder, and the signal that aborts its requests. */
 export interface FolderPlace {
   readonly store: FileStore;
   readonly prefix: string;

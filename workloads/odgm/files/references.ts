@@ -16,7 +16,7 @@ import { blobNamesIn } from "#api/workload/oaas/classes/files.ts";
 
 import type { Scan } from "./unused-blobs.ts";
 
-/** What is scanned. */
+/** The class whose objects are scanned for references. */
 export interface ScannedClass {
   readonly cls: string;
   /** The partitions to list; only 0 for a Hashed class, whose listing covers all. */
@@ -81,7 +81,7 @@ async function* namesIn(
   { cls: clsId, closedKeys, read }: ScannedClass,
   place: Place,
 ): AsyncGenerator<string> {
-  // A listing leaves out what its caller may not read, but a read of one entry is refused.
+  // A listing silently omits forbidden entries, but a read of one entry is refused.
   for (const key of closedKeys) {
     const request = create(SingleKeyRequestSchema, { clsId, ...place, key });
     await read(Method.GET_VALUE, toBinary(SingleKeyRequestSchema, request));

@@ -7,7 +7,7 @@ import { S3_ENV, S3_SESSION_TOKEN_ENV } from "#api/workload/oaas/programs/backup
 
 import { refuse } from "../base/errors.ts";
 
-/** What signs a request. */
+/** The credentials that sign a request. */
 export interface AccessKeys {
   readonly accessKeyId: string;
   readonly secretAccessKey: string;

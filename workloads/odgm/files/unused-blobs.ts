@@ -24,14 +24,14 @@ export interface Scan {
   readonly isUsed: (name: string) => boolean;
 }
 
-/** Whose blobs are cleared away, and how long after their mark. */
+/** The owner of the blobs to remove, and how long after their mark they are removed. */
 export interface Retention {
   /** The owner part of their names. The blobs of other collections are never touched. */
   readonly owner: string;
   readonly keptMs: number;
 }
 
-/** What one pass has done. */
+/** The number of blobs that one pass has marked and deleted. */
 export interface Cleared {
   marked: number;
   deleted: number;
@@ -44,8 +44,8 @@ const PAUSE_MS_MAX = 3 * 86_400_000;
 const MARK = /^(.+)\.unused1-(\d{1,12})$/;
 
 /**
- * One pass over the folder; it can be repeated at any point. Throws what the folder throws, and
- * also if another collection shares the folder.
+ * One pass over the folder; it can be repeated at any point. Passes on the folder's errors, and
+ * also throws if another collection shares the folder.
  */
 export async function clearUnused(
   folder: BlobFolder,

@@ -13,7 +13,7 @@ export interface BucketRequest {
   /** Empty for the bucket itself. */
   readonly key: string;
   readonly query?: Readonly<Record<string, string>>;
-  /** They are signed, so the request must have them. */
+  /** These headers are signed, so the request must include them. */
   readonly headers: Readonly<Record<string, string>>;
   readonly nowMs: number;
 }
