@@ -21,7 +21,7 @@ export class ClassTimers {
     this.#events = events;
   }
 
-  /** Looks what is due. */
+  /** Fires the timers that are due. */
   poll(spec: CollectionSpec, { timers }: Pick<ClassEvents, "timers">, nowMs: number): void {
     if (this.#running > 0 || (timers.length === 0 && this.#looked === spec)) return;
     this.#looked = spec;
@@ -41,7 +41,7 @@ export class ClassTimers {
     for (const name of known.keys()) this.#run({ kind: "no-timer", name });
   }
 
-  /** What fails is due again at the next look. */
+  /** Runs a command. A timer whose command fails is due again at the next poll. */
   #run(command: OutboxCommand): void {
     this.#running += 1;
     this.#events.run(command, () => {

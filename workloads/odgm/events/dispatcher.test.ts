@@ -45,7 +45,7 @@ class Lone {
   dead = 0;
   answerMs = 1;
   isServing = true;
-  /** What the function answers for this object. */
+  /** The function's verdict for this object. */
   verdictOf: (object: string) => Verdict = () => "taken";
   readonly events: LocalEvents;
   private index = 0;

@@ -18,12 +18,12 @@ import { callError, isTracing, startSpan } from "#workloads/platform/tracing/ind
 import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 
-/** What is called, and how it is recognised. */
+/** The target of a call that the member makes itself, and its idempotency key. */
 export interface OwnInvocation {
   readonly cls: string;
-  /** Of a Hashed class 0: found by the object. */
+  /** 0 for a Hashed class, whose partition follows from the object. */
   readonly partition: number;
-  /** undefined: a function of the class. */
+  /** Undefined for a function of the class itself. */
   readonly object: string | undefined;
   readonly fn: string;
   readonly options: Readonly<Record<string, string>>;
