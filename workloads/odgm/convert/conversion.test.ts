@@ -1,5 +1,5 @@
-// A conversion on the real engine in memory: what the records are afterwards, also after a power
-// failure, and what blocks it. Calls are tested in
+// Tests a conversion on the real engine in memory: the resulting records, also after a power
+// failure, and its obstacles. Calls are tested in
 // test/conformance/odgm/replication/conversion*.test.ts.
 import { setImmediate as nextTurn } from "node:timers/promises";
 

@@ -23,7 +23,7 @@ export interface FoundedPartition {
 /** The running conversions of one collection on this member. */
 export class Conversions {
   readonly #host: ConversionHost;
-  /** By shard number. `basicShardOf` adds an entry and removes it when the group leads. */
+  /** Conversions by shard number. `basicShardOf` adds one and removes it when the group leads. */
   readonly #running = new Map<number, Conversion>();
 
   constructor(host: ConversionHost) {

@@ -11,7 +11,7 @@ import { SLICE_RECORDS, slices } from "./records.ts";
 /** This many written keys make the scan catch up with them before it goes on. */
 const WRITTEN_MAX = 10_000;
 
-/** What a {@link LiveDigest} needs beside the records. */
+/** The dependencies of a {@link LiveDigest} other than the records. */
 export interface LiveDigestOptions {
   readonly hasher: Hasher;
   /** Resolves once all writes that were noted before the call can be read. */
@@ -24,8 +24,8 @@ export interface LiveDigestOptions {
  * key order. A record that is written meanwhile is left out, or taken out again, and `catchUp` adds
  * its new value. So neither memory nor the pause depends on the size of the partition.
  *
- * It must hear of every write, and the scan must not begin before all earlier writes are readable.
- * Basic's idempotency records are left out, because none remains in the end.
+ * It must be notified of every write, and the scan must not begin before all earlier writes are
+ * readable. Basic's idempotency records are left out, because none remains in the end.
  */
 export class LiveDigest {
   readonly #records: PartitionRecords;

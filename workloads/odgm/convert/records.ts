@@ -56,7 +56,7 @@ export interface PartitionRecords {
   readonly nextTurn: () => Promise<void>;
 }
 
-/** What the founding commit needs beside the records. */
+/** The inputs of the founding commit other than the records. */
 export interface Founding {
   readonly founder: MemberId;
   /** The digest of all records but the partition's own. `foundGroup` adds the tokens to it. */
