@@ -1,4 +1,4 @@
-// A call of the data plane, the same whatever it came over.
+// A call of the data plane, independent of the protocol that it arrived over.
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
 import type { PlacedMark, ReadDemand } from "#workloads/core/grid/call-metadata/index.ts";
 import { NO_DEMAND } from "#workloads/core/grid/call-metadata/index.ts";
@@ -10,16 +10,16 @@ export interface DataCall extends CallExtras {
   readonly request: Uint8Array;
   /** Milliseconds that the caller still waits. */
   readonly timeoutMs: number;
-  /** It came from a member: answer or refuse. */
+  /** Set if another member has forwarded the call, so it must not be forwarded again. */
   readonly forwarded: boolean;
-  /** It came over the link, where only members and gateways are admitted. */
+  /** Set if the call came over the link, which admits only members and gateways. */
   readonly isFromMember: boolean;
   readonly headers: Readonly<Record<string, string>>;
   /** This member makes it by itself. */
   readonly isOwn?: boolean;
   /** A call of a durable function is answered once it is stored; others are not affected. */
   readonly isAsyncIfDurable?: boolean | undefined;
-  /** Asked before each retry. False: a move or a restore has taken away the cause of the call. */
+  /** Checked before each retry. False if a move or a restore has removed the call's cause. */
   readonly isWanted?: (() => boolean) | undefined;
   /** Marks of the caller's session, of any partition; counts beside the demand's own. */
   readonly session?: readonly PlacedMark[] | undefined;
@@ -28,7 +28,7 @@ export interface DataCall extends CallExtras {
 /** Cancels a call; undefined = there is nothing to cancel. */
 export type Cancel = (() => void) | undefined;
 
-/** What the read must see, with the marks of this partition out of the caller's session. */
+/** The read's demand, with this partition's marks from the caller's session. */
 export function demandHere(call: DataCall, cls: string, partition: number): ReadDemand {
   const { demand = NO_DEMAND, session } = call;
   if (session === undefined) return demand;

@@ -1,4 +1,4 @@
-// What can go wrong in odgm, as gRPC callers see it: one reason per cause, one status per reason
+// The errors of odgm, as gRPC callers see it: one reason per cause, one status per reason
 // (api/workload/reasons.ts).
 import { errorMessage } from "#api/base/index.ts";
 import type { Reason } from "#api/workload/reasons.ts";

@@ -11,7 +11,7 @@ import { systemClock } from "#workloads/platform/clock/index.ts";
 const HOLD_FACTOR = 60;
 /** and for a day at most. */
 const HOLD_MS_MAX = 86_400_000;
-/** The clock then runs this much faster or slower: a jump would end what was stored meanwhile. */
+/** The rate at which the clock is corrected. A jump would expire data stored meanwhile. */
 const SLEW_RATE = 0.1;
 /** A peer's reading is discarded at this age. */
 const SAMPLE_AGE_MS = 10_000;

@@ -1,4 +1,4 @@
-// What every request is checked for, whatever it asks for.
+// The checks that apply to every request.
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { parseId } from "#api/workload/oaas/classes/object-ids.ts";
 

@@ -1,5 +1,5 @@
-// By what a write that comes again is recognised: the identity of the call, checked, with the
-// fingerprint of what it does.
+// Builds the identity by which a repeated write is recognised: the call's validated identity and
+// the fingerprint of the write.
 import { fromBinary } from "@bufbuild/protobuf";
 
 import { errorMessage, utf8Encode } from "#api/base/index.ts";
