@@ -1,5 +1,5 @@
-// A partition as it is at one moment, for a backup: the store copies the range to a file of its
-// own, and what is sent is read from there. So nothing waits for the reader, however slow it is.
+// Exports a partition as of one moment, for a backup. The store copies the range to a separate
+// file, and the export is read from there, so that a slow reader holds up no writes.
 import { setTimeout as delay } from "node:timers/promises";
 
 import { create } from "@bufbuild/protobuf";

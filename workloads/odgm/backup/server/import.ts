@@ -1,7 +1,6 @@
-// A backup on its way into a partition. They come as slots do that another
-// partition gives away: in counted parts, each logged by the group, and nothing of them is served
-// until the last one is there. So a restore that was cut short is begun anew, and readers never see
-// half of it.
+// Imports a backup into a partition. Its records arrive like those of a slot move: in counted
+// parts, each logged by the group, and none is served until the last part has arrived. So an
+// interrupted restore starts over, and readers never see half of it.
 import { setImmediate as nextTurn } from "node:timers/promises";
 
 import { create } from "@bufbuild/protobuf";
@@ -282,7 +281,7 @@ class Target {
     return refuseAt(this.#place, "GENERATION_CONFLICT", "another attempt of the restore has begun");
   }
 
-  /** Of a collection whose callers choose partitions, any object may be here. */
+  /** The partition's slots; all slots if the collection's callers choose partitions. */
   #spans(): readonly SlotSpan[] {
     return this.#collection.slotSpans?.[this.#shard.partition] ?? ALL_SLOTS;
   }

@@ -11,9 +11,9 @@ export const NOTHING_SENT: Sent = { count: 0, checksum: 0 };
 
 /**
  * Remembers which objects the attempts of one restore have written to an Mst replica, so that a
- * later attempt does not overwrite what clients have changed since. Every attempt sends the objects
- * in the same order, so a count stands for all completed parts, and only the ids of an unfinished
- * part are kept.
+ * later attempt does not overwrite the changes that clients have made since. Every attempt sends
+ * the objects in the same order, so a count stands for all completed parts, and only the ids of an
+ * unfinished part are kept.
  */
 export class RestoredObjects {
   /** The furthest point up to which an attempt has written every object. */

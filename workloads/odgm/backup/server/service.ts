@@ -1,4 +1,4 @@
-// oaas.Backup: what backup and restore programs ask of this member.
+// oaas.Backup: the service that backup and restore programs call on this member.
 import { create } from "@bufbuild/protobuf";
 
 import {
