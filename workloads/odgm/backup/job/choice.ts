@@ -1,5 +1,5 @@
-// Which backup a restore takes, and which of its collections goes where. What is unclear is
-// refused, because a wrong guess would restore other data and report success.
+// Chooses the backup for a restore, and maps its collections to their targets. An ambiguous choice
+// is refused, because a wrong guess would restore other data and report success.
 import type { JobRefusal } from "#api/workload/oaas/programs/backup.ts";
 import type { BackupCollection, BackupManifest } from "#workloads/core/grid/backup/index.ts";
 import {
@@ -14,7 +14,7 @@ import {
 import type { Folders } from "./folders.ts";
 import type { Members } from "./members.ts";
 
-/** A restore that must not be retried: a later attempt could do what the user did not ask for. */
+/** A restore that must not be retried, because a later attempt might act against the request. */
 export class RefusedError extends Error {
   override readonly name = "RefusedError";
   readonly refusal: JobRefusal;
@@ -28,7 +28,7 @@ export class RefusedError extends Error {
 /** A collection that is restored. */
 export type Wanted = Pick<Members, "name" | "collection" | "environment">;
 
-/** What a restore asks for. */
+/** The backup and collections that a restore requests. */
 export interface Wish {
   /** The target, for messages. */
   readonly place: string;
@@ -123,7 +123,7 @@ function candidatesOf(backups: readonly BackupManifest[], wish: Wish): readonly 
   );
 }
 
-/** By class, because the name of a package's collection differs from namespace to namespace. */
+/** Matches by class, because a package's collection has a different name in each namespace. */
 function matchesOf({ collections }: BackupManifest, wanted: Wanted): readonly BackupCollection[] {
   const ofClass = collections.filter(({ collection }) => collection === wanted.collection);
   const named = (one: BackupCollection): boolean => one.name === wanted.name;

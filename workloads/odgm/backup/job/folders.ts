@@ -21,7 +21,7 @@ import { isHeld } from "./holds.ts";
 import type { BackupStore } from "./store.ts";
 import { textChunks } from "./store.ts";
 
-/** What the folders of a target hold. */
+/** The backups found in the folders of a target. */
 export interface Folders {
   readonly backups: readonly BackupManifest[];
   /** Folders whose manifest is damaged or of a newer format. */
@@ -38,7 +38,7 @@ export interface FolderUser {
   readonly log: Logger;
 }
 
-/** A folder without a manifest is removed after so long. Until then its run may be at work. */
+/** A folder without a manifest is removed after this long. Until then its run may be active. */
 const UNFINISHED_MS = 7 * 24 * 3_600_000;
 const RESERVE_ATTEMPTS = 20;
 
@@ -81,8 +81,8 @@ export async function reserveFolder({ store, owner, nowMs, log }: FolderUser): P
 }
 
 /**
- * Removes the oldest backups of the history of `newest` beyond `keep`, and what failed runs of the
- * same OdgmBackup left. Returns a warning if the target refuses.
+ * Removes the oldest backups of the history of `newest` beyond `keep`, and the leftovers of failed
+ * runs of the same OdgmBackup. Returns a warning if the target refuses.
  */
 export async function prune(
   user: FolderUser,

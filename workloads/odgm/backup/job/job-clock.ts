@@ -7,7 +7,7 @@ import { AHEAD_MS_MAX } from "#workloads/core/grid/invocations/index.ts";
 import type { Members } from "./members.ts";
 import type { BackupStore } from "./store.ts";
 
-/** What the choice of a time needs. */
+/** The parts of a run that choosing its clock needs. */
 export interface TimedRun {
   readonly store: Pick<BackupStore, "folders">;
   readonly collections: readonly Pick<Members, "nowMs">[];
@@ -17,7 +17,7 @@ export interface TimedRun {
 }
 
 /**
- * The clock of a backup. Of two times that disagree it takes the earlier, which prunes less, unless
+ * The clock of a backup. If two clocks disagree it takes the earlier, which prunes less, unless
  * only the later is after the newest folder of the target.
  */
 export async function backupClock(run: TimedRun): Promise<() => number> {

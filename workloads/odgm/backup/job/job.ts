@@ -1,5 +1,5 @@
-// The programs `odgm backup` and `odgm restore`: what the operator's Jobs run. How a run went is
-// written where the kubelet reads it.
+// The programs `odgm backup` and `odgm restore`, which the operator's Jobs run. The result of a run
+// is written to the file that the kubelet reads.
 import { writeFileSync } from "node:fs";
 
 import type { Logger } from "#api/base/index.ts";
@@ -24,7 +24,7 @@ import { credentialsOf } from "./s3-client.ts";
 import { S3Store } from "./s3-store.ts";
 import type { BackupStore } from "./store.ts";
 
-/** What a run needs of the process. */
+/** The job and the process resources that a run needs. */
 export interface JobOptions {
   readonly job: BackupJob;
   readonly version: string;

@@ -33,7 +33,7 @@ export class Members {
   readonly #leaders = new Map<number, string>();
   /** URI SAN by address, for the members of other sites. Filled by `lead`. */
   readonly #otherSites = new Map<string, string>();
-  /** Those of them whose last call got no answer. */
+  /** The members whose last call got no answer. */
   readonly #silent = new Set<string>();
 
   constructor(job: JobCollection, tls: TlsFolder | undefined, log: Logger) {

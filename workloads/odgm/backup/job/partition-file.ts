@@ -19,15 +19,15 @@ import type { BackupStore } from "./store.ts";
 /** Fast: most of the time goes to the disk and the network. */
 const GZIP_LEVEL = 3;
 
-/** What is known of a file when it has been written. */
+/** The manifest fields that result from writing a file. */
 export type WrittenFile = Omit<BackupFile, "partition" | "path" | "at">;
 
-/** A file whose content is not what its manifest says, or a stream that ended too early. */
+/** A file whose content does not match its manifest, or a stream that ended too early. */
 export class DamagedBackupError extends Error {
   override readonly name = "DamagedBackupError";
 }
 
-/** Writes the parts, reads the file again, and answers what it is known by. */
+/** Writes the parts, reads the file back, and returns its description for the manifest. */
 export async function writePartition(
   store: BackupStore,
   path: string,

@@ -29,11 +29,11 @@ interface Partition {
   parts: number;
   gathered: Piece[];
   bytes: number;
-  /** The part that is on its way. */
+  /** Resolves when the part in flight has been sent. */
   sending: Promise<void>;
 }
 
-/** What it is made of. */
+/** The options of a restore target. */
 export interface RestoreTargetOptions {
   readonly members: Members;
   readonly spec: CollectionSpec;
@@ -66,7 +66,7 @@ export class RestoreTarget {
       });
   }
 
-  /** Throws what {@link begin} would be refused for, without changing anything. */
+  /** Throws if {@link begin} would be refused, without changing anything. */
   async check(): Promise<void> {
     const { members, spec, replace, withCalls, withDurableCalls, withCallFormat } = this.#options;
     const outdated = `collection ${members.name}: upgrade its data pods first`;
@@ -141,7 +141,7 @@ export class RestoreTarget {
     }
   }
 
-  /** Parts go one after the other; while one is on its way, the next is gathered. */
+  /** Sends the gathered records. One part is in flight at a time, while the next is gathered. */
   async #flush(partition: Partition): Promise<void> {
     const { gathered } = partition;
     await partition.sending;
@@ -149,7 +149,7 @@ export class RestoreTarget {
     partition.gathered = [];
     partition.bytes = 0;
     const sending = this.#send(partition, gathered, false);
-    // It is awaited before the next one.
+    // A failure is not lost: the promise is awaited before the next part is sent.
     sending.catch(() => undefined);
     partition.sending = sending;
   }

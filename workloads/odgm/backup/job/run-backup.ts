@@ -26,7 +26,7 @@ import type { Members } from "./members.ts";
 import { writePartition } from "./partition-file.ts";
 import { textChunks } from "./store.ts";
 
-/** What a run needs. */
+/** The inputs of a backup run. */
 export interface BackupRun extends FolderUser {
   readonly collections: readonly Members[];
   readonly keep: number;
@@ -76,7 +76,7 @@ export function lacksCalls(collections: readonly BackupCollection[]): boolean {
   return collections.some(({ files }) => files.some((file) => file.callRecords === undefined));
 }
 
-/** What a run tells about the backup that it has made or restored. */
+/** The job's report about the backup that it has made or restored. */
 export function reportOf(manifest: BackupManifest): JobReport & { readonly kind: "done" } {
   const { id, startedAt, history } = manifest;
   const recorded = history === undefined ? {} : { history: history.name };

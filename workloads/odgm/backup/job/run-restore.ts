@@ -27,7 +27,7 @@ import { RestoreTarget } from "./restore-target.ts";
 import { lacksCalls, reportOf } from "./run-backup.ts";
 import type { BackupStore } from "./store.ts";
 
-/** What a run needs; see `BackupJob`. */
+/** The inputs of a restore run; see `BackupJob`. */
 export interface RestoreRun {
   readonly store: BackupStore;
   readonly collections: readonly Members[];
@@ -62,7 +62,7 @@ export async function runRestore(run: RestoreRun): Promise<JobReport & { readonl
     await release(run, manifest.id);
     return report;
   } catch (cause: unknown) {
-    // After any other error the next attempt needs the backup.
+    // Release the backup only after a refusal. After other errors the next attempt needs it.
     if (cause instanceof RefusedError) await release(run, manifest.id);
     throw cause;
   }
@@ -153,7 +153,7 @@ async function beginAll(steps: readonly Step[]): Promise<void> {
   }
 }
 
-/** Why the collection cannot take what is in the backup; undefined: it can. */
+/** Why the backup cannot be restored into the collection; undefined if it can. */
 export function mismatchOf(
   backup: Pick<BackupCollection, "shardType" | "partitioning" | "partitions">,
   spec: Pick<CollectionSpec, "shardType" | "partitioning" | "partitions">,

@@ -72,7 +72,7 @@ export class S3Store implements BackupStore {
     const { Body: body } = await this.#told(
       async () => await this.#client.send(new GetObjectCommand(this.#at(path))),
     );
-    // One that ends early is found by its checksum.
+    // A body that ends early is detected by its checksum.
     if (body !== undefined) yield* body as Readable;
   }
 
@@ -120,7 +120,7 @@ export class S3Store implements BackupStore {
     );
   }
 
-  /** Errors say where they happened, and what the server answered. */
+  /** Runs a request, and adds its location and the server's answer to any error. */
   async #told<T>(run: () => Promise<T>): Promise<T> {
     try {
       return await run();
