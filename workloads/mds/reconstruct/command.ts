@@ -6,7 +6,7 @@ import { inStoringOrder, wholeIdOf } from "./plan.ts";
 import { findVolumes, ReconstructError, storeMap } from "./reconstruct.ts";
 import { volumeTable } from "./table.ts";
 
-/** Its flags, with those of the program. */
+/** The flags of the command, including the program's own. */
 export interface ReconstructFlags {
   readonly keyFile: string;
   readonly kubeconfig?: string;

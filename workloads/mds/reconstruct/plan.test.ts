@@ -1,4 +1,4 @@
-// Which maps follow from what targets have stored.
+// Tests which maps are rebuilt from the records on the targets.
 import { expect, it } from "@jest/globals";
 
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";

@@ -1,5 +1,5 @@
-// Maps made again from what targets have stored with their volumes. Pure. The newest epoch that any
-// target knows is the truth; a map that is as new takes only a newer wrapped key.
+// Rebuilds maps from the records that targets store with their volumes. Pure. The newest epoch on
+// any target is authoritative; an equally new map only adopts a newer wrapped key.
 import type {
   CopyState,
   MapAttachment,
@@ -18,7 +18,7 @@ import { storedAttachment } from "#workloads/rawstor/volume/stored-attachment.ts
 import type { StoredFields } from "./stored-fields.ts";
 import { storedFieldsOf } from "./stored-fields.ts";
 
-/** What one target has. */
+/** The volume records of one target. */
 export interface TargetRecords {
   readonly target: string;
   readonly address: string;
@@ -31,14 +31,14 @@ export interface TargetRecords {
  */
 export type FoundMap = NewerMap & StoredFields & { readonly attachment?: MapAttachment };
 
-/** What happens to the map of one volume. */
+/** The planned action for the map of one volume. */
 export type MapStep =
   | { readonly kind: "create"; readonly spec: RawstorMapSpec }
   | { readonly kind: "correct"; readonly newer: FoundMap }
   | { readonly kind: "keep"; readonly why: string }
   /** The volume has no map and gets none. */
   | { readonly kind: "skip"; readonly why: string }
-  /** A person has to do something first. */
+  /** An administrator must intervene first. */
   | { readonly kind: "refuse"; readonly why: string };
 
 /** One volume that targets have, or one stripe of it. */
@@ -50,7 +50,7 @@ export interface FoundVolume {
   readonly step: MapStep;
 }
 
-/** What a target stored beside the epoch, as far as it is well-formed. */
+/** The well-formed fields that a target has stored in addition to the epoch. */
 interface Stored {
   readonly sizeBytes: number;
   readonly policy?: MapPolicy;

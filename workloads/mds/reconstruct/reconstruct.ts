@@ -19,13 +19,13 @@ import { parseAddress } from "#workloads/rawstor/volume/open-volume.ts";
 import type { FoundVolume, TargetRecords } from "./plan.ts";
 import { planMaps } from "./plan.ts";
 
-/** Not all that is needed is there; the message names what is missing. */
+/** Reconstruction lacks a required input, which the message names. */
 export class ReconstructError extends PlatformError {
   override readonly name = "ReconstructError";
   override readonly code = "RECONSTRUCT_REFUSED";
 }
 
-/** What to look at. */
+/** The cluster and the targets from which maps are reconstructed. */
 export interface ReconstructOptions {
   readonly cluster: KubeConfig;
   readonly keyFile: string;
@@ -46,7 +46,7 @@ export async function findVolumes(options: ReconstructOptions): Promise<readonly
   const answers = await Promise.allSettled(targets.map((one) => recordsOf(one, key)));
   const failed = answers.flatMap((one) => (one.status === "rejected" ? [one.reason] : []));
   if (failed.length > 0) {
-    // One that is silent may be the only one that knows the newest epoch of a volume.
+    // A silent target may be the only one that knows the newest epoch of a volume.
     const why = failed.map(errorMessage).join("; ");
     throw new ReconstructError(`${why}. Bring it back, or give --without if it is lost for good`);
   }

@@ -1,5 +1,5 @@
-// What a target's record of a volume says beyond size and copies: the stripe, the wrapped key, the
-// snapshots and the source of an incomplete clone. Pure.
+// Parses the fields of a target's volume record beyond size and copies: the stripe, the wrapped
+// key, the snapshots and the source of an incomplete clone. Pure.
 import type { MapSnapshot, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import type { VolumeMapDocument, VolumeRecord } from "#workloads/core/rawstor/ost/index.ts";
 import { isRecord } from "#workloads/core/rawstor/ost/index.ts";

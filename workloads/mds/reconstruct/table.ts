@@ -1,4 +1,4 @@
-// What a person reads before and after maps are made again.
+// The report that is printed before and after maps are reconstructed.
 import type { FoundMap, FoundVolume } from "./plan.ts";
 
 const HEAD = ["VOLUME", "WAS", "BYTES", "EPOCH", "HAS", "COPIES", "MAP"];
@@ -27,7 +27,7 @@ export function volumeTable(volumes: readonly FoundVolume[]): string {
   return lines.map((line) => line.trimEnd()).join("\n");
 }
 
-/** What the map has besides its copies. */
+/** Describes the map's stripe, snapshots, encryption and source. */
 function partsOf({ stripe, snapshots = [], encryption, source }: FoundMap): string {
   const byState = Map.groupBy(snapshots, ({ state }) => state.toLowerCase());
   const parts = [
