@@ -1,6 +1,6 @@
 // Brings the key of one volume to the present passphrase: first in its map, then on its targets.
-// Every step starts from what the map and the targets hold, so any instance can continue after a
-// crash at any point.
+// Every step starts from the stored state of the map and the targets, so any instance can continue
+// after a crash at any point.
 import type {
   MapCopy,
   MapEncryption,
@@ -26,7 +26,7 @@ export interface KeyChangeParts {
   readonly optionsOf: (id: string) => RedundantVolumeOptions;
 }
 
-/** What a copy's target stores of the map; undefined if it does not answer. */
+/** The map that a copy's target stores; `document` is undefined if it does not answer. */
 interface Stored {
   readonly copy: MapCopy;
   readonly document: VolumeMapDocument | undefined;
@@ -48,8 +48,8 @@ export class KeyChange {
   }
 
   /**
-   * Takes the next step, and returns what the volume waits for. Returns undefined only if no step
-   * was needed: neither the map nor a target holds a key under another passphrase.
+   * Takes the next step, and returns why the volume is still waiting. Returns undefined only if no
+   * step was needed: neither the map nor a target holds a key under another passphrase.
    */
   async advance({ metadata: { name: id = "" }, spec }: RawstorMap): Promise<string | undefined> {
     const { encryption, source, lease, epoch } = spec;

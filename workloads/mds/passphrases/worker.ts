@@ -42,7 +42,7 @@ type Report = { readonly done: boolean; readonly message: string };
 /** Works on requests from {@link start} to {@link stop}. */
 export class PassphraseWorker {
   readonly #parts: PassphraseParts;
-  /** By the ids of the map and of its request. */
+  /** The pending changes, by the ids of the map and of its request. */
   #pending = new Map<string, Pending>();
   #running = 0;
   #timer: NodeJS.Timeout | undefined;
