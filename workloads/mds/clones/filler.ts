@@ -124,8 +124,8 @@ export class CloneFiller implements Clones {
 
   /**
    * Whether a copy knows that the clone was complete. Its map was then restored from a backup, and
-   * filling it again would overwrite what its users have written. Throws unless the targets prove
-   * one or the other.
+   * filling it again would overwrite its users' writes. Throws unless the targets prove one or the
+   * other.
    */
   async #wasFilled(id: string, spec: RawstorMapSpec): Promise<boolean> {
     const inquiry = this.#inquiryOf(id);

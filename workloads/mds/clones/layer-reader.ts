@@ -29,7 +29,7 @@ interface Session {
  */
 export class LayerReader {
   readonly #options: LayerReaderOptions;
-  /** By address. `#sessionAt` adds an entry, and `#drop` removes it after a failure. */
+  /** Sessions by address. `#sessionAt` adds an entry, and `#drop` removes it after a failure. */
   readonly #sessions = new Map<string, Promise<Session>>();
   /** The target that answered last. It is asked first, so a dead target delays few requests. */
   #preferred: string | undefined;
