@@ -9,11 +9,11 @@ import { notAdmitted, TokenReviews } from "./token-reviews.ts";
 
 /** A caller with a valid token. */
 export type Caller =
-  /** It may make every call. */
+  /** The caller may make every call. */
   | { readonly reach: "all" }
-  /** It may use the volumes of one namespace. */
+  /** The caller may use the volumes of one namespace. */
   | { readonly reach: "namespace"; readonly user: string; readonly namespace: string }
-  /** It may use a volume whose map names it as the account of the export. */
+  /** The caller may use a volume whose map names it as the account of the export. */
   | { readonly reach: "export"; readonly user: string };
 
 /** Identifies the caller. Throws GrpcFailure if its token is missing, invalid or not reviewed. */

@@ -58,7 +58,7 @@ it("ends the lease of a client on a lost node once, and no other", async () => {
   await nodes.check(NOW_MS);
   expect(maps.get("gone")?.spec.lease).toBeUndefined();
   expect(maps.get("well")?.spec.lease?.holder).toBe("client-well");
-  // It runs all the same, and takes its lease again.
+  // The client is still running, and takes its lease again.
   await store.change("gone", { kind: "open", holder: "client-gone", node: "gone" });
   await nodes.check(NOW_MS);
   expect(maps.get("gone")?.spec.lease?.holder).toBe("client-gone");

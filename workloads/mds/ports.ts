@@ -37,6 +37,6 @@ export interface Clones {
   dueInMs(map: RawstorMap, nowMs: number): number;
   /** Copies until the clone is complete, is deleted or is taken over. Throws why it is blocked. */
   run(map: RawstorMap): Promise<void>;
-  /** Drops what is remembered about a volume that needs no filling. */
+  /** Drops the state of a volume that needs no filling. */
   forget(volumeId: string): void;
 }

@@ -48,7 +48,7 @@ export interface MdsConfig {
   readonly node: string;
   /** ServiceAccounts that may use all volumes, as NAMESPACE/NAME. */
   readonly admit: readonly string[];
-  /** Those that may use only the volumes of their namespace. Without either list, all may call. */
+  /** Callers that may use only their namespace's volumes. Without either list, all may call. */
   readonly admitOwnNamespace?: readonly string[];
 }
 

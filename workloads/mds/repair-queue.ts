@@ -97,7 +97,7 @@ export class RepairQueue {
     return { rank: isBlocked ? BLOCKED_RANK : this.#urgencyOf(map), weight };
   }
 
-  /** Drops what is known of a volume that is in use, deleted, or needs no repair. */
+  /** Drops the state of a volume that is in use, deleted, or needs no repair. */
   forget(id: string): void {
     this.#unchangedSince.delete(id);
     this.#waitingSinceMs.delete(id);

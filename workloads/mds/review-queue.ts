@@ -15,7 +15,7 @@ interface Waiting {
 /** Runs reviews within {@link reviewLimits}. */
 export class ReviewQueue {
   readonly #bucket = new TokenBucket();
-  /** By address, in the order of their turns. No list is empty. */
+  /** The waiting reviews by address, in the order of their turns. No list is empty. */
   readonly #queues = new Map<string, Waiting[]>();
   #waiting = 0;
   #running = 0;

@@ -36,7 +36,7 @@ import {
   targetMessage,
 } from "./messages.ts";
 
-/** What the service answers with. */
+/** The dependencies of the service. */
 export interface MdsParts {
   readonly maps: MapStore;
   /** Absent: every caller is admitted. */

@@ -43,7 +43,7 @@ export interface SnapshotWorkerParts {
   readonly log: Logger;
 }
 
-/** What is known of a volume with snapshot work. It is replaced when the work changes. */
+/** The state of a volume with snapshot work. It is replaced when the work changes. */
 interface Waiting {
   /** The ids and states of the snapshots to take or delete. */
   readonly work: string;

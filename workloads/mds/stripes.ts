@@ -1,5 +1,5 @@
-// What mds does for the stripes of a volume beyond treating each as a volume of its own. Stripe 0
-// is made last and released last, and its revocations and detaches are applied to the others.
+// Coordinates the stripes of a volume, each of which mds otherwise treats as its own volume. Stripe
+// 0 is made last and released last, and its revocations and detaches are applied to the others.
 import type { RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
 import type { StripeChange } from "#api/workload/rawstor/volume/stripe-handover.ts";
 import { stripeChangeOf } from "#api/workload/rawstor/volume/stripe-handover.ts";

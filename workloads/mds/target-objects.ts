@@ -68,8 +68,9 @@ export function targetObjects(keyOf: (volumeId: string) => Uint8Array): TargetOb
 }
 
 /**
- * What a target stores with epoch 1, so that a volume that was never opened can be reconstructed. A
- * retry must send the same document, so it has only fields that are fixed when the map is created.
+ * The document that a target stores with epoch 1, so that a volume that was never opened can be
+ * reconstructed. A retry must send the same document, so it has only fields that are fixed when the
+ * map is created.
  */
 function firstDocumentOf(spec: RawstorMapSpec): VolumeMapDocument {
   const { stripe, encryption, source } = spec;

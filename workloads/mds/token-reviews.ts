@@ -27,7 +27,7 @@ export function notAdmitted(message: string): GrpcFailure {
 export class TokenReviews {
   readonly #api: AuthenticationV1Api;
   readonly #queue = new ReviewQueue();
-  /** By the token's digest. Calls with the same token share a review that has not ended. */
+  /** Users by the token's digest. Calls with the same token share a running review. */
   readonly #users = new LRUCache<string, Promise<string>>({ max: KNOWN_MAX, ttl: KNOWN_MS });
 
   constructor(config: KubeConfig) {

@@ -1,5 +1,5 @@
-// Compares a map with what the targets have stored of its volume. A map that was restored from a
-// backup of etcd can be older, and work that follows it would overwrite or delete newer data.
+// Compares a map with the targets' records of its volume. A map that was restored from a backup of
+// etcd can be older, and work that follows it would overwrite or delete newer data.
 //
 // A new epoch is installed on a replica that was in the map before it. So if every current replica
 // still has the volume and no replica has a newer epoch, the map is the newest. Otherwise the

@@ -1,4 +1,4 @@
-// The worker over maps in memory: what it makes and releases, and what it says when it cannot.
+// Tests the worker on maps in memory: creating and releasing objects, and reporting failures.
 import { expect, it, jest } from "@jest/globals";
 
 import type { CopyState, MapWork, OstTarget, RawstorMap } from "#api/rawstor/v1alpha1/index.ts";
@@ -181,12 +181,12 @@ it.each([
   expect(outcome).toBe(want);
 });
 
-/** What differs from a cached map with a retired copy on "a" and a current copy on "b". */
+/** The differences from a cached map with a retired copy on "a" and a current copy on "b". */
 interface RetiredCopy {
   /** The states of "a" and "b" in the stored map. */
   readonly stored?: readonly [CopyState, CopyState];
   readonly retiredEpoch?: number;
-  /** What the target "b" answers; 0 if it has no record of the volume. */
+  /** The answer of the target "b"; 0 if it has no record of the volume. */
   readonly currentEpoch?: number | Error;
 }
 
