@@ -40,7 +40,7 @@ interface Seat {
   readonly feedKey: string;
   readonly feed: Feed;
   readonly identity: string;
-  /** Whose share it counts against: that of the caller who opened it. */
+  /** The caller who opened the watch, and against whose share it counts. */
   readonly holder: string;
 }
 
@@ -85,7 +85,7 @@ export class WatchHub {
     return this.#objects.size;
   }
 
-  /** Starts a watch, or refuses it through `client`. Returns what to call when the client goes. */
+  /** Starts a watch, or refuses it through `client`. Call the result when the client leaves. */
   open(request: WatchRequest, client: WatchClient): () => void {
     const { call } = request;
     const { calls } = this.#host;

@@ -1,4 +1,4 @@
-// What the answer of a watched method means for its streams, and the server-sent events that say it
+// Converts the answer of a watched method to an outcome for its streams, with its server-sent event
 // (https://html.spec.whatwg.org/multipage/server-sent-events.html).
 import { hash } from "node:crypto";
 
@@ -19,14 +19,14 @@ import type { Failure } from "./parts.ts";
 export interface Result {
   readonly kind: "result";
   readonly event: Uint8Array;
-  /** Equal for equal results, whatever version they were computed from. */
+  /** Equal for equal results, regardless of the version that they were computed from. */
   readonly digest: string;
 }
 
 /** How one run of the method has ended. */
 export interface RunOutcome {
   readonly answer: Result | Failure;
-  /** The version of the object that the run has read; undefined if it has not said. */
+  /** The version of the object that the run has read; undefined if it reported none. */
   readonly version: number | undefined;
   readonly isShareable: boolean;
   /** The failure may end by itself, so open streams stay open. */
@@ -53,14 +53,14 @@ export function mayPass(fault: CallFault): boolean {
   return retryAfterSeconds !== undefined || outcomeOfFault(fault) === "system_error";
 }
 
-/** Of a run that the method has not answered. */
+/** The outcome of a run that failed before the method answered. */
 export function outcomeOfFailedRun(fault: CallFault): RunOutcome {
   // The routing table lags behind a slot move. A wrong partition in the path fails the next check.
   const isPassing = mayPass(fault) || fault.reason === "WRONG_PARTITION";
   return { ...failedRun(restFromCall(fault)), isPassing };
 }
 
-/** Of a run that the method has answered with this oprc.InvocationResponse. */
+/** The outcome of a run that the method answered with this oprc.InvocationResponse. */
 export function outcomeOfAnsweredRun(bytes: Uint8Array): RunOutcome {
   try {
     return outcomeOf(fromBinary(InvocationResponseSchema, bytes));
@@ -70,7 +70,7 @@ export function outcomeOfAnsweredRun(bytes: Uint8Array): RunOutcome {
   }
 }
 
-/** What a stream of changes gets in place of a run's outcome. */
+/** The outcome for a stream of changes, which reports a version instead of running a method. */
 export function outcomeOfVersion(version: number, stamp: string): RunOutcome {
   const event = Buffer.from(`event: change\ndata: ${JSON.stringify({ version })}\n\n`);
   const answer: Result = { kind: "result", event, digest: stamp };

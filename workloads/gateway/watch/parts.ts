@@ -1,4 +1,4 @@
-// What the parts of the watch hub share: their ports, and the limits of the hub.
+// The interfaces and limits that the parts of the watch hub share.
 import type { Clock, Scheduler } from "#api/base/index.ts";
 import type { InvocationResponse } from "#api/gen/oprc-invoke_pb.ts";
 import type { RestFault } from "#workloads/core/net/rest/index.ts";
@@ -17,7 +17,7 @@ export interface Failure {
 
 /** A watch that the guard has admitted. */
 export interface WatchRequest {
-  /** What the guard was asked. It is asked again while the stream is open. */
+  /** The request as the guard admitted it. It is checked again while the stream is open. */
   readonly head: CallHead;
   /** The call of the method or the read of the object, with the guard's pass. */
   readonly call: GatewayCall;
@@ -36,7 +36,7 @@ export interface WatchClient {
 /** Why a stream has ended, as the label `reason` says it. */
 export type EndReason = "client" | "error" | "unread" | "shutdown";
 
-/** Counts what the hub does. */
+/** Receives the hub's events for the metrics. */
 export interface WatchObserver {
   sent(): void;
   ended(reason: EndReason): void;
@@ -45,7 +45,7 @@ export interface WatchObserver {
   polled(result: "changed" | "unchanged" | "failed"): void;
 }
 
-/** What the hub works with. */
+/** The dependencies of the hub. */
 export interface WatchHost {
   readonly calls: Dispatcher;
   readonly clock: Clock;

@@ -17,7 +17,7 @@ import type { Watcher } from "./watcher.ts";
 export const RUN_SPACING_MS = 100;
 /** Runs at a time while results are not shareable. */
 export const RUNS_MAX = 16;
-/** After a passing fault, or a run that has not read the leader's version. */
+/** The backoff after a transient fault, or a run that has not read the leader's version. */
 const RETRY = { baseMs: 100, maxMs: 5_000 };
 
 interface Audience {

@@ -45,7 +45,7 @@ export interface Feed {
 
 /** Polls from its creation until `close`. */
 export class WatchedObject {
-  /** By a digest of the request. The hub adds and removes them. */
+  /** The object's feeds, by a digest of their request. The hub adds and removes them. */
   readonly feeds = new Map<string, Feed>();
   readonly #host: WatchHost;
   readonly #address: ObjectAddress;

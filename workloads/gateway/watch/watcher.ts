@@ -24,11 +24,11 @@ const RECHECK_AGAIN_MS = 1_000;
 
 const LATE = failureOf(restFault(504, "TIMEOUT", "no first result in time"));
 
-/** What a watcher asks of the hub. */
+/** The operations that a watcher needs from the hub. */
 export interface WatcherOwner {
-  /** It needs a run that starts from now on. */
+  /** Requests a run for the watcher that starts no earlier than now. */
   want(watcher: Watcher): void;
-  /** Its pass may name another caller now. */
+  /** Reports that the watcher was readmitted, so its pass may name another caller. */
   readmitted(watcher: Watcher): void;
   ended(watcher: Watcher): void;
 }
@@ -99,7 +99,7 @@ export class Watcher {
     return isReady;
   }
 
-  /** Sends the outcome of a run, unless the client already has it or something newer. */
+  /** Sends the outcome of a run, unless the client already has it or a newer one. */
   offer({ answer, version, isPassing }: RunOutcome, leader: LeaderVersions): void {
     if (this.#isEnded || (isPassing && this.isOpen)) return;
     this.#seenVersion ??= leader.before;

@@ -1,4 +1,4 @@
-// The request of a watch and what its client receives, without a connection.
+// The request of a watch and the events that its client receives, without a connection.
 import type { BodyResult } from "#workloads/platform/bytes/index.ts";
 
 import type { Exchange, ResponseStream } from "../../serve/exchange.ts";
