@@ -16,7 +16,7 @@ const FIXED_BYTES = 2 + 32;
 const SERVER_NAME_EXTENSION = 0;
 const HOST_NAME = 0;
 
-/** What the first bytes of a connection say. */
+/** The result of parsing the first bytes of a connection. */
 export type Hello =
   | { readonly kind: "incomplete" }
   | { readonly kind: "malformed" | "oversized" | "nameless" }

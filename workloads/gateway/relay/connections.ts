@@ -27,7 +27,7 @@ export interface RelayLimits {
   readonly helloMs: number;
 }
 
-/** Hears what the relay does. */
+/** Receives the relay's events for the metrics. */
 export interface RelayWatch {
   passed(): void;
   refused(reason: Refusal): void;

@@ -5,7 +5,7 @@ import { addMeasured } from "#workloads/platform/metrics/index.ts";
 import type { Refusal, RelayConnections, RelayWatch } from "./connections.ts";
 import { REFUSALS } from "./connections.ts";
 
-/** What the relay exports. No label holds anything that a client has sent. */
+/** The relay's metrics. No label holds data that a client has sent. */
 export class RelayMetrics implements RelayWatch {
   readonly registry = new Registry();
   readonly #passed: Counter;

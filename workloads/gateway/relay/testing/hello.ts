@@ -2,7 +2,7 @@
 import { Duplex } from "node:stream";
 import { connect } from "node:tls";
 
-/** What Node's TLS client sends first. */
+/** Captures the ClientHello that Node's TLS client sends. */
 export function helloOf(servername: string): Promise<Buffer> {
   return new Promise((resolve) => {
     const write = (bytes: Buffer): void => {
