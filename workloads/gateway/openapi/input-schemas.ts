@@ -14,7 +14,7 @@ import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 import type { DispatcherOptions } from "../calls/options.ts";
 import type { ClassRoute, FunctionTarget } from "../routing/class-route.ts";
 
-/** What the schemas are fetched with. */
+/** The dependencies for fetching the schemas. */
 export interface InputSchemasOptions extends Pick<DispatcherOptions, "credentialOf" | "log"> {
   readonly functions: Pick<DispatcherOptions["functions"], "call">;
 }
@@ -28,7 +28,7 @@ const FETCH_MS = 10_000;
 const KEPT_MS = 300_000;
 const FAILURE_KEPT_MS = 2_000;
 const CACHE_BYTES_MAX = 16 * 1024 * 1024;
-/** What the cache counts for an entry and for each of its inputs, beyond their text. */
+/** The overhead that the cache counts for an entry and for each of its inputs. */
 const OVERHEAD_BYTES = 256;
 /** Leaves room for names and problems beside the schemas. */
 const ANSWER_BYTES_MAX = INPUT_SCHEMA_BYTES_MAX.class + 32 * REPORT_BYTES_MAX;
