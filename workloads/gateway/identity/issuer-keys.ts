@@ -22,7 +22,7 @@ export interface KeySource extends ProviderAddress {
   readonly jwksJson: string;
 }
 
-/** What {@link IssuerKeys} needs from its surroundings. */
+/** The dependencies of {@link IssuerKeys}. */
 export interface IssuerKeysOptions {
   readonly clock: Clock;
   readonly scheduler: Scheduler;

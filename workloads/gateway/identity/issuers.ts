@@ -90,7 +90,7 @@ export class Issuers {
   }
 }
 
-/** Everything that decides where the keys of an issuer come from. */
+/** A string of all settings that decide where the keys of an issuer come from. */
 function sourceOf(spec: IssuerSpec): string {
   const { url, discoveryUrl, caBundle, proxyUrl, proxyFromEnvironment, jwksJson } = spec;
   return JSON.stringify([url, discoveryUrl, caBundle, proxyUrl, proxyFromEnvironment, jwksJson]);
