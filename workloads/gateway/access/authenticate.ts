@@ -22,7 +22,7 @@ import type { ClassPolicy } from "./policy.ts";
 export interface Identity {
   /** `inside`: a class of the same package and namespace. `class`: any other class. */
   readonly kind: "inside" | "class" | "verified" | "anonymous";
-  /** Of an inside call, the original caller. undefined: anonymous. */
+  /** The caller, or for an inside call the original caller. Undefined if it is anonymous. */
   readonly principal: Principal | undefined;
   /** The principal as the value of its header. */
   readonly header: string;
@@ -30,7 +30,7 @@ export interface Identity {
   readonly expiresAtMs?: number;
 }
 
-/** What a request presents. */
+/** The credentials that a request presents. */
 export interface Presented {
   /** The class that `x-oprc-caller` names; undefined without that header. */
   readonly caller: Caller | undefined;

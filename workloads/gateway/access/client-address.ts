@@ -60,8 +60,9 @@ export class TrustedProxies {
 }
 
 /**
- * What counts as one client: an IPv4 address, or the /64 network of an IPv6 address, because one
- * host can use every address of that network. `address` is a result of `clientOf`.
+ * The address range that counts as one client: an IPv4 address, or the /64 network of an IPv6
+ * address, because one host can use every address of that network. `address` is a result of
+ * `clientOf`.
  */
 export function networkOf(address: string): string {
   if (!address.includes(":")) return address;

@@ -23,7 +23,7 @@ import { RateLimits } from "./rate-limits.ts";
 import type { ClassView } from "./visibility.ts";
 import { viewOf } from "./visibility.ts";
 
-/** What a client wants of a class. */
+/** The operation that a client requests on a class. */
 export interface Intent {
   readonly method: Method;
   /** As the request names it; empty if it names none. */
@@ -36,7 +36,7 @@ export interface Intent {
   readonly isRecheck?: boolean;
 }
 
-/** What a request presents, and where it comes from. */
+/** The credentials and the source address of a request. */
 export interface Origin extends Presented {
   /** The IP address of the connection's other end; empty if it is unknown. */
   readonly peerAddress: string;
@@ -48,7 +48,7 @@ export type Admission =
 
 type Refusal = Extract<Admission, { kind: "refused" }>;
 
-/** What the guard works with. */
+/** The dependencies of the guard. */
 export interface GuardOptions {
   readonly log: Logger;
   /** Without one, only API keys and classes are identified. */
@@ -57,7 +57,7 @@ export interface GuardOptions {
   readonly authenticate?: typeof authenticate;
   /** Without them, X-Forwarded-For is ignored. */
   readonly proxies?: TrustedProxies;
-  /** Told of every refusal. */
+  /** Called for every refusal. */
   readonly onRefusal?: (policy: ClassPolicy, reason: Reason) => void;
 }
 
@@ -113,8 +113,8 @@ export class Guard {
   }
 
   /**
-   * Decides what the reader of a package's OpenAPI document sees of its classes. Refuses a reader
-   * who may see none. The rate limit and the audit log count the document as one call.
+   * Decides which parts of a package's classes the reader of its OpenAPI document may see. Refuses
+   * a reader who may see none. The rate limit and the audit log count the document as one call.
    */
   async admitReader(
     classes: readonly [ClassRoute, ...ClassRoute[]],

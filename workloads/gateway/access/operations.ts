@@ -51,7 +51,7 @@ export const METHOD_RULES: Readonly<Record<Method, RuleName>> = {
   [Method.LIST_STEPS]: "never",
 };
 
-/** What a route or gRPC method does; `public` ones are answered by the gateway itself. */
+/** The operation of a route or gRPC method. The gateway answers `public` ones itself. */
 export type Operation = Method | "public";
 
 const REST_OPERATIONS: Readonly<
@@ -60,7 +60,7 @@ const REST_OPERATIONS: Readonly<
   health: { get: "public" },
   ready: { get: "public" },
   openapi: { get: "public" },
-  // It has no single class, so `Guard.admitReader` decides on it.
+  // This route has no single class, so `Guard.admitReader` decides on it.
   "package-openapi": { get: Method.UNSPECIFIED },
   "list-objects": { get: Method.LIST_OBJECTS },
   object: { get: Method.GET, put: Method.SET, delete: Method.DELETE },

@@ -1,6 +1,6 @@
-// What an outside caller of a protected class is answered: its own invocation id instead of the
-// stored one, no state that it may not read, and no text of a system error, which can hold stack
-// traces and addresses. The audit log gets that text.
+// Filters the answers to an outside caller of a protected class. It gets its own invocation id
+// instead of the stored one, no state that it may not read, and no text of a system error, which
+// can hold stack traces and addresses. The audit log gets that text.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { errorMessage, joined } from "#api/base/index.ts";
@@ -28,7 +28,7 @@ export interface AnsweredCall
   readonly ids: { readonly known: string; readonly stored: string } | undefined;
 }
 
-/** `invocation_id` in oprc.InvocationResponse. Of several occurrences the last counts. */
+/** The field `invocation_id` of oprc.InvocationResponse. Its last occurrence wins. */
 const INVOCATION_ID = 4;
 const NOTHING = new Uint8Array(0);
 const HIDDEN = "the call has failed; the gateway's log has the details";
@@ -46,7 +46,7 @@ const OWN_STATUSES: ReadonlySet<number | undefined> = new Set([
 export function shownMessage(fault: CallFault, call: AuditedCall, audit: Audit): string {
   const { reason, message } = fault;
   if (SHOWN_REASONS.has(reason) || outcomeOfFault(fault) !== "system_error") return message;
-  // This text names only the class and what it lacks.
+  // This message names only the class and the feature that it lacks.
   if (reason === "UNSUPPORTED" && isInspection(call.method)) return message;
   const isLate = reason === "DEADLINE_EXCEEDED";
   if (isLate && message.startsWith(lateMessagePrefix(call.object))) return message;
@@ -54,7 +54,7 @@ export function shownMessage(fault: CallFault, call: AuditedCall, audit: Audit):
   return replacementOf(message);
 }
 
-/** What replaces the text of a system error: the limit that it mentions, and nothing around it. */
+/** The text shown for a system error: the limit that it mentions, or else a generic message. */
 function replacementOf(message: string): string {
   return LIMITS.find((limit) => message.includes(limit)) ?? HIDDEN;
 }

@@ -1,5 +1,5 @@
-// Runs an admitted outside call of a protected class: its request confined to what the rule saw,
-// its answers filtered, and a stream no longer than the caller's token is valid.
+// Runs an admitted outside call of a protected class. The request is reduced to the fields that the
+// rule checked, the answers are filtered, and a stream ends when the caller's token expires.
 import { assert } from "#api/base/index.ts";
 import type { CallFault } from "#workloads/core/net/rest/index.ts";
 import { GrpcCode, TIMEOUT_MS_MAX } from "#workloads/core/net/rest/index.ts";

@@ -1,5 +1,6 @@
-// Reduces an admitted outside call to what its rule saw. Protobuf decoders disagree about repeated
-// and malformed fields, and some headers and options are instructions between our own programs.
+// Reduces an admitted outside call to the fields that its rule checked. Protobuf decoders disagree
+// about repeated and malformed fields, and some headers and options are instructions between our
+// own programs.
 import { hash } from "node:crypto";
 
 import { create, toBinary } from "@bufbuild/protobuf";

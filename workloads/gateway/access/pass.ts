@@ -7,7 +7,7 @@ import { GrpcCode } from "#workloads/core/net/rest/index.ts";
 import type { RuleName } from "./operations.ts";
 import type { ClassPolicy } from "./policy.ts";
 
-/** What the rule saw of an outside call. Exactly this reaches the member or function. */
+/** The fields of an outside call that the rule checked. Only they reach the member or function. */
 export interface OutsideCall {
   /** Empty for an anonymous caller. */
   readonly callerId: string;
@@ -18,7 +18,7 @@ export interface OutsideCall {
   readonly rule: RuleName;
   /** In its stored form; empty if the call has no object. */
   readonly object: string;
-  /** With the default function filled in; empty for raw state. */
+  /** The function name, with the default filled in; empty for access to raw state. */
   readonly fn: string;
   /** False if the answer must not contain the object's state. */
   readonly maySeeState: boolean;

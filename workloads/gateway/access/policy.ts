@@ -1,4 +1,4 @@
-// What the guard needs to know of a class, compiled once from its entry in the routing table.
+// A class's access policy for the guard, compiled once from its entry in the routing table.
 import type { ClsRouting, Protection } from "#api/gen/oprc-route_pb.ts";
 import { namespaceOfMember } from "#api/workload/oaas/classes/class-address.ts";
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
@@ -26,7 +26,7 @@ export interface ClassRules {
   readonly write: RuleCheck;
   /** The rules that replace `call`, by function name. */
   readonly functions: ReadonlyMap<string, RuleCheck>;
-  /** Those of the rules above that read `object.id`. */
+  /** The subset of the rules above that read `object.id`. */
   readonly perObject: ReadonlySet<RuleCheck>;
   /** Holders of the package's API keys, by the SHA-256 of the key in hexadecimal. */
   readonly apiKeys: ReadonlyMap<string, KeyHolder>;
@@ -51,13 +51,13 @@ export interface ClassPolicy {
   readonly objectIds: ObjectIds;
   /** Name of the function that answers calls which name none; empty if there is none. */
   readonly defaultFunction: string;
-  /** undefined: the class is open. */
+  /** The access rules; undefined if the class is open. */
   readonly rules: ClassRules | undefined;
-  /** undefined: no limit. */
+  /** The rate limit; undefined if there is none. */
   readonly rateLimit: Rate | undefined;
 }
 
-/** The facts of a class that decide what its rules see of a call. */
+/** The facts of a class that determine the inputs of its rules. */
 type Subject = Omit<ClassPolicy, "rules" | "rateLimit">;
 
 /** Compiles the policy of an entry. An invalid rule refuses every call. */
