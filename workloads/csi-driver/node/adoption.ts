@@ -31,7 +31,7 @@ export interface Lost {
   readonly reason: string;
 }
 
-/** What an adoption needs. */
+/** The dependencies of an adoption. */
 export interface AdoptionParts {
   readonly keeper: KeeperClient;
   readonly open: OpenVolume;
@@ -69,7 +69,7 @@ export async function adopt(held: Held, parts: AdoptionParts): Promise<Served | 
     reason = `the restarted driver cannot resume the volume: ${errorMessage(cause)}`;
   }
   settings.log.error("cannot take over", { path, reason });
-  // With the last descriptor the file system ends.
+  // Closing the last descriptor ends the FUSE file system.
   if (fuse !== undefined) closeSync(fuse);
   try {
     await keeper.drop(name);

@@ -25,7 +25,7 @@ const MARKER = Buffer.from("csi.rawstor.io is formatting this volume\n");
 /** Both mkfs programs clear up to 128 KiB at the end of a device. */
 const MARKER_BEFORE_END = 256 << 10;
 
-/** What a device of `sizeBytes` holds. Rejects if a part of it cannot be read. */
+/** Determines the content of a device of `sizeBytes`. Rejects if a part cannot be read. */
 export async function probe(device: string, sizeBytes: number): Promise<Content> {
   const known = fileSystemOf(await firstBytes(device));
   if (known !== undefined) return known === "unfinished" ? "blank" : known;

@@ -3,9 +3,9 @@
 import { whileMarked } from "./device-content.ts";
 import { FileSystemError, run } from "./programs.ts";
 
-/** What can be asked for. */
+/** The supported file systems. */
 export const FILE_SYSTEMS = ["ext4", "xfs"] as const;
-/** One of them. */
+/** One of {@link FILE_SYSTEMS}. */
 export type FileSystem = (typeof FILE_SYSTEMS)[number];
 
 /** mkfs.xfs refuses smaller devices. */
@@ -39,7 +39,7 @@ export async function format(device: string, sizeBytes: number, type: FileSystem
   await whileMarked(device, sizeBytes, () => run(`mkfs.${type}`, ["-q", ...options, device]));
 }
 
-/** Repairs what a crash may leave. Rejects if a person has to look at it. */
+/** Repairs the damage that a crash may leave. Rejects if manual repair is needed. */
 export async function checkFileSystem(device: string, type: FileSystem): Promise<void> {
   // Mounting XFS replays its log, which is all that is done without a person.
   if (type === "ext4") await run("e2fsck", ["-p", device], [0, 1]);

@@ -65,7 +65,7 @@ async function fileSystemFailure(
   } catch (cause: unknown) {
     const { code } = cause as NodeJS.ErrnoException;
     if (code === "EIO") return SHUT_DOWN;
-    // It was unmounted meanwhile.
+    // ENOENT means that the volume was unmounted meanwhile.
     if (code !== "ENOENT") throw cause;
   }
   return undefined;

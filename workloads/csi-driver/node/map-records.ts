@@ -1,5 +1,6 @@
 // Keeps the maps true to this node: releases attachments that have no device here, and records
-// failed mounts. What mds does not take now is tried again, so no working mount depends on it.
+// failed mounts. An update that mds does not accept now is retried, so no working mount depends on
+// it.
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { Logger } from "#api/base/index.ts";

@@ -1,21 +1,20 @@
-// What is mounted where, from the kernel's table. Nothing here touches a file system, which could
-// hang.
+// Reads the kernel's mount table. No mounted file system is accessed, because that could hang.
 import { readFile } from "node:fs/promises";
 
 /** A mount point. */
 export interface MountPoint {
   readonly path: string;
   readonly type: string;
-  /** What was mounted, such as /dev/loop0. */
+  /** The mounted source, such as /dev/loop0. */
   readonly source: string;
-  /** What of it is seen here: / or, of a bound file, its path there. */
+  /** The path within the source that is mounted here: "/", or the path of a bound file. */
   readonly root: string;
   readonly isReadOnly: boolean;
-  /** It was mounted for writing, and its file system has turned read-only or shut down. */
+  /** Set if it was mounted for writing, and its file system has turned read-only or shut down. */
   readonly hasStopped: boolean;
 }
 
-/** What ext4 shows among the options of its superblock after an error. */
+/** The superblock options that ext4 shows after an error. */
 const STOPPED = new Set(["ro", "emergency_ro", "shutdown"]);
 
 /** The topmost mount at a path, if there is one. */

@@ -50,7 +50,7 @@ export async function mountVolume(
   });
 }
 
-/** Unmounts the staging path, if it is mounted; this writes back what the kernel has cached. */
+/** Unmounts the staging path if it is mounted, which writes back the kernel's cached data. */
 export async function unmountVolume(
   attachment: Attachment | undefined,
   target: string,

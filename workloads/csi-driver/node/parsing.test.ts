@@ -1,4 +1,4 @@
-// What the node's half reads: devices, the kernel's mount table, mount options.
+// Tests the node service's parsers of devices, the kernel's mount table and mount options.
 import { describe, expect, it } from "@jest/globals";
 
 import { fileSystemOf } from "./device-content.ts";

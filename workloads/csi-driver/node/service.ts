@@ -1,5 +1,5 @@
 // The Node service of CSI: from a volume to a mounted file system or a block device in a pod. Calls
-// may be repeated at any point; each looks at what is there and does the rest.
+// may be repeated at any point; each inspects the current state and does only the missing steps.
 import { mkdir, rm, rmdir, stat, statfs, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 
@@ -46,7 +46,7 @@ import type { Staging } from "./staging.ts";
 import { stage, unstage } from "./staging.ts";
 import type { NodeVolumes } from "./volumes.ts";
 
-/** What the service needs. */
+/** The dependencies of the Node service. */
 export interface NodeServiceOptions {
   /** Kubernetes' name of this node. */
   readonly nodeName: string;
@@ -63,7 +63,7 @@ const CAPABILITIES = [
   Capability.SINGLE_NODE_MULTI_WRITER,
 ];
 
-/** The handlers of what is served. */
+/** Builds the handlers of the supported Node methods. */
 export function nodeService(options: NodeServiceOptions): Partial<ServiceHandlers<typeof Node>> {
   const { volumes, serial, nodeName } = options;
   return {
@@ -205,7 +205,7 @@ async function stats(
   });
 }
 
-/** Of the mount at `path`; with an empty path, of the worst mount on this node. */
+/** The health of the mount at `path`; for an empty path, of the worst mount on this node. */
 async function healthAt(
   volumes: NodeVolumes,
   volumeId: string,

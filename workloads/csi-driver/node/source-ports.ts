@@ -1,4 +1,4 @@
-// What the volumes of a node need of the storage: their data, and their attachments at mds.
+// The storage interfaces that a node's volumes need: their data, and their attachments at mds.
 import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import type {
   BlockDevice,
@@ -7,7 +7,7 @@ import type {
   VolumeKeys,
 } from "#workloads/rawstor/index.ts";
 
-/** Of a volume, as CSI has it. */
+/** The CSI context of a volume. */
 export type VolumeContext = Readonly<Record<string, string>>;
 
 /** The data of a volume. An object on a single target has no attachment. */
@@ -22,7 +22,7 @@ export type OpenVolume = (
   context: VolumeContext,
   attach: AttachRequest,
   keys?: VolumeKeys,
-  /** Writes back what the kernel has cached of the volume, before each snapshot. */
+  /** Called before each snapshot to write back the volume's data from the kernel's cache. */
   beforeSnapshot?: () => Promise<void>,
 ) => Promise<VolumeDevice | undefined>;
 

@@ -21,7 +21,7 @@ const KEY_ADVICE =
   "The PersistentVolume must name it as nodeStageSecretRef. If it does, delete the claim's pods " +
   "on this node, so that the kubelet stages the volume again";
 
-/** What to stage, and where. */
+/** A request to stage a volume at a path. */
 export interface Staging {
   readonly volumeId: string;
   readonly context: VolumeContext;

@@ -9,7 +9,7 @@ import { readMounts } from "./mount-table.ts";
 import { unstage } from "./staging.ts";
 import type { NodeVolumes } from "./volumes.ts";
 
-/** What the watch needs. */
+/** The dependencies and settings of the watch for unused volumes. */
 export interface UnusedOptions {
   readonly volumes: NodeVolumes;
   /** The queue of the CSI calls. */

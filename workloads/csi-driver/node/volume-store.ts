@@ -1,5 +1,5 @@
-// What a driver must know of this node's volumes after the keeper has let them go: where they are
-// staged, why they have failed, and which pods still have a failed mount. One JSON file.
+// The state of this node's volumes that a driver needs after the keeper has released them: where
+// they are staged, why they have failed, and which pods still have a failed mount. One JSON file.
 import { readFile, rename, writeFile } from "node:fs/promises";
 
 import type { Logger } from "#api/base/index.ts";

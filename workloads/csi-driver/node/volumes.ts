@@ -38,14 +38,14 @@ import {
 import { isDoneWithin } from "./within.ts";
 import { writeBackUnused } from "./write-back.ts";
 
-/** What the volumes of a node need. */
+/** The dependencies and settings of a node's volumes. */
 export interface NodeVolumesOptions {
   readonly keeper: KeeperClient;
   readonly open: OpenVolume;
   /** Absent: there is no mds. */
   readonly attachments?: Attachments | undefined;
   readonly log: Logger;
-  /** Where the next driver finds what the keeper does not hold. Absent: nowhere. */
+  /** The file in which the next driver finds the state that the keeper does not hold, if any. */
   readonly storeFile?: string;
   /** Least time that the map shows a failure, for the operator's Event. Default: five seconds. */
   readonly shownMs?: number;
@@ -53,11 +53,11 @@ export interface NodeVolumesOptions {
   readonly patienceMs?: number;
   /** How often failures and attachments are compared with the maps. Default: five seconds. */
   readonly lookMs?: number;
-  /** How often the keeper is given what it lacks. Default: 20 seconds. */
+  /** How often the keeper is sent the volumes that it lacks. Default: 20 seconds. */
   readonly keeperMs?: number;
 }
 
-/** The keeper hears of us this often, and gets back what a new one lacks. */
+/** The interval of the driver's contact with the keeper, which also refills a restarted keeper. */
 const KEEPER_MS = 20_000;
 const RETRY_MS = 1000;
 const KEEPER_START_MS = 120_000;
@@ -109,8 +109,8 @@ export class NodeVolumes {
   }
 
   /**
-   * Begins to adopt what the keeper holds, and resolves when it knows what that is. It waits for
-   * the keeper for a while, because both start at the same time on a new node.
+   * Begins to adopt the volumes that the keeper holds, and resolves once it has their list. It
+   * waits a while for the keeper, because both start at the same time on a new node.
    */
   async restore(): Promise<void> {
     const kept = await this.#firstList(performance.now() + KEEPER_START_MS);
@@ -127,7 +127,7 @@ export class NodeVolumes {
     for (const held of kept) {
       this.#volumes.set(held.volumeId, { kind: "adopting", held, done: this.#adopt(held) });
     }
-    // Not earlier: until now, every attachment of the node would look unused.
+    // Start checking only now, or every attachment of the node would have looked unused.
     this.#timers.push(setInterval(() => void this.#look(), this.#options.lookMs ?? 5000).unref());
     void this.#look();
   }
@@ -269,7 +269,7 @@ export class NodeVolumes {
         await known.attachment.detach();
       }
       if (known !== undefined && failure !== undefined) {
-        // Its reports go to whichever attachment this node has, also after a failed attach.
+        // Drop the number, so that reports go to this node's attachment even after a failed attach.
         const { attachmentNumber: _, ...held } = known.held;
         await this.#lose(held, failure);
         if ((await this.deadMounts(volumeId)).length > 0) return;
@@ -334,7 +334,7 @@ export class NodeVolumes {
       if (failure !== undefined) await this.#options.keeper.hold({ ...held, failure });
       return;
     }
-    // Before the close, which can take long: without it an older kernel's volume fails.
+    // Update the keeper before the slow close, or the volume would fail on an older kernel.
     await this.#options.keeper.hold({ ...held, isIdle: true, failure: deviceFailure(served) });
     await isDoneWithin(LEAVE_STEP_MS, device.close());
   }
@@ -448,7 +448,7 @@ export class NodeVolumes {
   }
 }
 
-/** What the kernel calls the loop device. */
+/** The kernel's name for the volume's loop device. */
 function nameOf(volumeId: string): string {
   if (volumeId.length <= LOOP_NAME_BYTES_MAX) return volumeId;
   return createHash("sha256").update(volumeId).digest("hex").slice(0, LOOP_NAME_BYTES_MAX);

@@ -1,4 +1,4 @@
-// Brings what the kernel has cached of a volume to its copies. A sync or an unmount cannot be
+// Writes a volume's data from the kernel's cache back to its copies. A sync or an unmount cannot be
 // interrupted, so both start only after the copies have answered.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
