@@ -17,7 +17,7 @@ export class KeeperClient {
     this.#socket = socket;
   }
 
-  /** Everything that it holds. */
+  /** Lists all volumes that the keeper holds. */
   async list(): Promise<readonly Held[]> {
     return JSON.parse(await this.#ask("GET", HELD_PATH)) as readonly Held[];
   }
@@ -27,7 +27,7 @@ export class KeeperClient {
     await this.#changes.run(held.name, () => this.#ask("PUT", HELD_PATH, JSON.stringify(held)));
   }
 
-  /** It closes its copy. */
+  /** Makes the keeper close its copy of the volume's descriptor. */
   async drop(name: string): Promise<void> {
     const path = `${HELD_PATH}?name=${encodeURIComponent(name)}`;
     await this.#changes.run(name, () => this.#ask("DELETE", path));

@@ -1,4 +1,4 @@
-// What the keeper and the driver say to each other: JSON over HTTP on a Unix socket of the node.
+// The protocol between the keeper and the driver: JSON over HTTP on a Unix socket of the node.
 //
 // | request | answer |
 // |---|---|
@@ -8,7 +8,7 @@
 
 /** A descriptor of /dev/fuse that carries a volume. */
 export interface Held {
-  /** What the kernel calls the loop device. */
+  /** The kernel's name of the loop device. */
   readonly name: string;
   /** Process that has the descriptor, and its number there. */
   readonly pid: number;
@@ -16,13 +16,13 @@ export interface Held {
   /** The block device, such as /dev/loop0. */
   readonly path: string;
   readonly volumeId: string;
-  /** Of the volume, as CSI has it: where its data is. */
+  /** The volume's CSI context, which says where its data is. */
   readonly context: Readonly<Record<string, string>>;
-  /** Of the volume's attachment in its map. Absent: it has none, or an older driver staged it. */
+  /** The number of the attachment in the volume's map. Absent if none, or from an older driver. */
   readonly attachmentNumber?: number;
   /**
-   * Of an encrypted volume, so that the next driver needs no Secret. Keepers of all releases hold
-   * it in memory like any other field. It must never reach a log or a disk.
+   * The key of an encrypted volume, so that the next driver needs no Secret. Keepers of all
+   * releases hold it in memory like any other field. It must never reach a log or a disk.
    */
   readonly dataKey?: string | undefined;
   /** The process had answered every request when it let the volume go. */

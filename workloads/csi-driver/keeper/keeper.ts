@@ -16,7 +16,7 @@ import { HELD_BYTES_MAX, HELD_PATH, parseHeld } from "./held.ts";
 export interface KeeperOptions {
   /** Path of the Unix socket; one that is left over is replaced. */
   readonly socket: string;
-  /** Without a word from the driver for so long, every volume is let go. */
+  /** If the driver is silent for this long, the keeper releases every volume. */
   readonly absenceMs: number;
   readonly log: Logger;
 }
@@ -27,7 +27,7 @@ export interface RunningKeeper {
   close(): Promise<void>;
 }
 
-/** Starts to answer. Throws what the system says if it cannot listen. */
+/** Starts the keeper's server. Throws the system's error if it cannot listen. */
 export async function startKeeper(options: KeeperOptions): Promise<RunningKeeper> {
   const held = new Map<string, Held>();
   const letGo = (name: string): void => {
