@@ -27,7 +27,7 @@ import { FuseServer, resendRequests } from "./fuse-server.ts";
 import type { RequestMemory } from "./request-memory.ts";
 import { withoutSpawns } from "./spawn-gate.ts";
 
-/** What every attachment of a process shares. */
+/** The resources that all attachments of a process share. */
 export interface AttachmentOptions {
   readonly readiness: Readiness;
   readonly log: Logger;
@@ -35,7 +35,7 @@ export interface AttachmentOptions {
   readonly requestMs?: number | undefined;
   /** Called once, when a request fails in a way that ends the device. */
   readonly onFailure?: ((reason: string) => void) | undefined;
-  /** By default that of the process. */
+  /** Defaults to the request memory of the process. */
   readonly memory?: RequestMemory | undefined;
 }
 
@@ -44,9 +44,9 @@ const END_MS = 5000;
 
 /** A volume that programs of this node can use. */
 export class Attachment {
-  /** Of the block device, such as /dev/loop0. */
+  /** The path of the block device, such as /dev/loop0. */
   readonly path: string;
-  /** What the kernel calls it. */
+  /** The kernel's name of the loop device. */
   readonly name: string;
   /** The descriptor of /dev/fuse that carries it. */
   readonly fuse: number;
@@ -74,8 +74,8 @@ export class Attachment {
   }
 
   /**
-   * Makes a block device of `device`, which is this attachment's from now on; `name` is what the
-   * kernel calls it. Throws KernelError.
+   * Creates a block device that the kernel knows as `name`, and takes ownership of `device`. Throws
+   * KernelError.
    */
   static async create(
     device: BlockDevice & { readonly sectorBytes?: number },
@@ -177,10 +177,7 @@ export class Attachment {
     return this.#server.stop();
   }
 
-  /**
-   * Ends the block device. Nothing may be mounted on it any more; whatever still uses it gets
-   * errors.
-   */
+  /** Removes the block device, which must be unmounted. Any remaining users get errors. */
   async detach(): Promise<void> {
     await this.guarded(() => detachLoop(this.path, this.name));
     let timer: NodeJS.Timeout | undefined;

@@ -29,7 +29,7 @@ import { OPERATION_NAMES, RequestSlots } from "./request-slots.ts";
 const RUNNING_MAX = 64;
 const memoryOfProcess = new RequestMemory();
 
-/** What a server needs. */
+/** The dependencies of a FUSE server. */
 export interface FuseServerOptions {
   /** From openFuse; stays the caller's. */
   readonly fuse: number;
@@ -81,7 +81,7 @@ export class FuseServer {
     this.#pump();
   }
 
-  /** What the kernel can do; known once the file has been opened here. */
+  /** The kernel's FUSE features, which are known once the file has been opened here. */
   get features(): KernelFeatures | undefined {
     return this.#features;
   }

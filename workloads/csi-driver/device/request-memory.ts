@@ -5,7 +5,7 @@ import { REQUEST_BYTES_MAX, TRANSFER_BYTES_MAX } from "#workloads/core/rawstor/f
 import { payloads } from "#workloads/rawstor/index.ts";
 
 const SHARED_BYTES = 128 << 20;
-/** What a volume may always use, so that stalled volumes do not stall the others. */
+/** The memory that a volume may always use, so that stalled volumes do not stall the others. */
 const OWN_BYTES = 2 << 20;
 
 /** Bounds the payloads of running requests to `sharedBytes` plus 3 MiB for each volume. */
@@ -18,7 +18,9 @@ export class RequestMemory {
     this.#sharedBytes = sharedBytes;
   }
 
-  /** Takes the next request. The request after it overwrites whatever was not kept. */
+  /**
+   * The buffer for the next request. The request after it overwrites all data that was not kept.
+   */
   get readBuffer(): RequestBuffer {
     if (this.#readBuffer !== undefined) return this.#readBuffer;
     const { buffer, byteOffset } = payloads.take(REQUEST_BYTES_MAX);

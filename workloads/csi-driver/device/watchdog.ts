@@ -39,7 +39,7 @@ interface Operation extends Guarded {
   deadChecks: number;
 }
 
-/** Starts to listen; the result stops it. Throws what the system says if it cannot listen. */
+/** Starts the watchdog and returns a function that stops it. Throws if it cannot listen. */
 export async function startWatchdog(socket: string, log: Logger): Promise<() => void> {
   const operations = new Set<Operation>();
   const server = createServer((connection) => serve(connection, operations, log));
@@ -134,7 +134,7 @@ export class WatchdogClient {
 
   /** Tells the watchdog to leave the volumes of earlier drivers alone. */
   async started(): Promise<void> {
-    // On a new node the keeper may not be there yet, and then it knows of no earlier driver.
+    // On a new node the keeper may not have started, and then it knows of no earlier driver.
     if (existsSync(this.#socket)) (await this.#send(STARTED))?.end();
   }
 
@@ -148,7 +148,7 @@ export class WatchdogClient {
     return new Promise((resolve) => {
       const connection = connect(this.#socket).setTimeout(this.#answerMs);
       connection.on("timeout", () => {
-        // It stays open: a slow watchdog would take its end for a crash and abort the volume.
+        // Keep the connection open: a slow watchdog would take its end for a crash and abort.
         this.#log.warn("the watchdog does not answer");
         resolve(connection.setTimeout(0));
       });
