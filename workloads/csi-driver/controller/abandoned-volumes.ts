@@ -29,7 +29,7 @@ export interface UnboundVolume {
   readonly epoch: number;
 }
 
-/** What one sweep works on. */
+/** The inputs of one sweep. */
 export interface VolumeSweep {
   /** Listed before `claims`, so that a claim that is missing has been deleted. */
   readonly volumes: readonly ProvisionedVolume[];

@@ -26,7 +26,7 @@ const STAGE_SECRET = "csi.storage.k8s.io/node-stage-secret";
 /** The provisioner uses this Secret for every call that has none of its own. */
 const DEFAULT_SECRET = "csi.storage.k8s.io/secret";
 
-/** What the parameters ask for. */
+/** The access settings that a StorageClass's parameters request. */
 export interface ClassAccess {
   readonly isEncrypted: boolean;
   readonly qos?: VolumeQos;

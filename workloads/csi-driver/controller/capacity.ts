@@ -1,4 +1,4 @@
-// How much room there is for new volumes, by what targets say of themselves.
+// Computes the room for new volumes from the status that targets report.
 import type { FailureDomain, OstTarget, RawstorMapSpec } from "#api/rawstor/v1alpha1/index.ts";
 import { chunkSizeBytes, effectiveOstTarget } from "#api/rawstor/v1alpha1/index.ts";
 import type { StripePolicy } from "#api/workload/rawstor/volume/stripe-capacity.ts";
@@ -14,11 +14,11 @@ import { STRIPE_BYTES_MAX, stripeBytesOf } from "#api/workload/rawstor/volume/vo
 import type { ClassPolicy } from "./parameters.ts";
 import { sizeText } from "./quantity.ts";
 
-/** Of a class that does not say it. */
+/** The defaults for a StorageClass that does not set these parameters. */
 const COPIES = 2;
 const DOMAIN: FailureDomain = "Host";
 
-/** Of the volumes of one StorageClass. */
+/** The room for the volumes of one StorageClass. */
 export interface VolumeRoom {
   /** For all of them together. */
   readonly totalBytes: number;
@@ -64,8 +64,8 @@ function missingStripeRoom(
 const DOMAINS_MAX = 8;
 
 /**
- * Which failure domain is short of what for a volume of this size; undefined if there is room.
- * Where rooms are listed, the largest come first.
+ * Describes the room that the failure domains lack for a volume of this size; undefined if there is
+ * room. Where rooms are listed, the largest come first.
  */
 export function missingRoom(
   policy: ClassPolicy,

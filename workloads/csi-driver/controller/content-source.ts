@@ -22,7 +22,7 @@ import type { ContentSource, WantedVolume } from "./volumes.ts";
 const FIELD = "volume_content_source";
 const MIB = 1 << 20;
 
-/** What a new RawstorVolume starts with. */
+/** The size and source of a new RawstorVolume. */
 export interface Content {
   readonly sizeBytes: number;
   readonly source?: VolumeSource;
@@ -44,7 +44,7 @@ export async function prepareContent(
     : await fromVolume(kube, source.id, wanted, namespace);
 }
 
-/** Rejects with ALREADY_EXISTS unless the RawstorVolume is what the call asks for. */
+/** Rejects with ALREADY_EXISTS unless the RawstorVolume matches the request. */
 export async function assertAsWanted(
   kube: KubeClient,
   { metadata, spec }: RawstorVolume,

@@ -1,5 +1,6 @@
-// Regularly removes what the sidecars leave behind when claims and snapshots are deleted before
-// they are ready. Every replica of the controller sweeps; all steps are harmless to repeat.
+// Regularly removes the objects that the sidecars leave behind when claims and snapshots are
+// deleted before they are ready. Every replica of the controller sweeps; all steps are harmless to
+// repeat.
 import type { Logger } from "#api/base/index.ts";
 import { errorMessage } from "#api/base/index.ts";
 import type { KubeClient } from "#workloads/platform/kube/index.ts";

@@ -29,7 +29,7 @@ export interface Located {
   /** The RawstorVolume that the id names if it is of this map, else the map's owner. */
   readonly volume: Stored<RawstorVolume> | undefined;
   readonly map: Stored<RawstorMap> | undefined;
-  /** What its PersistentVolume is mounted as; undefined for a raw block volume, or without one. */
+  /** The file system of its PersistentVolume; undefined for a raw block volume or without one. */
   readonly fileSystem: string | undefined;
 }
 

@@ -37,10 +37,10 @@ import type { KnownSnapshot, SnapshotFilter, Snapshots, WantedSnapshot } from ".
 const POLL_MS = 250;
 /** The snapshotter asks again after its own timeout, which is longer. */
 const TAKEN_MS = 60_000;
-/** What an entry can hold; CSI also allows other characters. */
+/** The names that a map entry can hold. CSI also allows other characters. */
 const ENTRY_NAME = /^[ -~]{1,128}$/;
 
-/** What the calls of one process share. */
+/** The state that the calls of one process share. */
 interface Calls {
   readonly kube: KubeClient;
   readonly refusals: RoomRefusals;

@@ -1,5 +1,5 @@
 // Identifiers for the names that CSI callers choose. A repeated call has the same name, and so
-// finds what the first call made.
+// finds the object that the first call made.
 import { createHash } from "node:crypto";
 
 const OBJECT_NAME = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;

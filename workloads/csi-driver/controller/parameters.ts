@@ -16,7 +16,7 @@ export const CLAIM_NAME = "csi.storage.k8s.io/pvc/name";
 const METADATA = "csi.storage.k8s.io/";
 const DOMAINS: readonly FailureDomain[] = ["Target", "Host", "Rack", "Zone"];
 
-/** What the parameters ask for. */
+/** The placement policy that a StorageClass's parameters request. */
 export interface ClassPolicy extends ClassLayout {
   readonly copies?: number;
   readonly failureDomain?: FailureDomain;

@@ -12,7 +12,7 @@ import { parseAccess } from "./access-parameters.ts";
 import { nameUuidOf } from "./names.ts";
 import type { KnownVolume, Volumes, WantedVolume } from "./volumes.ts";
 
-/** The caller tries again, so that a target that is away is told soon. */
+/** Few retries, since the caller retries too and an absent target should be reported soon. */
 const RETRY = { attempts: 3, delayMinMs: 50, delayMaxMs: 500 };
 
 /** Volumes of the targets that parameters and volume ids name; lists those that it has seen. */
@@ -110,7 +110,7 @@ function failureOf(cause: RawstorError): GrpcFailure {
   return new GrpcFailure(code, cause.code, cause.message, { cause });
 }
 
-/** The same name is always the same object. */
+/** Derives the object id from the name, so that a name always means the same object. */
 function idOf(name: string): ObjectId {
   const id = parseObjectId(nameUuidOf(name));
   if (id === undefined) throw new Error("a hash is an id");

@@ -36,10 +36,10 @@ const GROWN_MS = 100_000;
 /** For a discarded RawstorVolume to disappear. */
 const GONE_MS = 30_000;
 
-/** What the calls of one process share. */
+/** The state that the calls of one process share. */
 interface Calls {
   readonly kube: KubeClient;
-  /** Of clones whose temporary snapshot had no room. */
+  /** Recent refusals of clones whose temporary snapshot had no room. */
   readonly refusals: RoomRefusals;
 }
 
@@ -228,7 +228,7 @@ function assertNotStalled(volumeId: string, { metadata, status: seen }: RawstorV
 
 type Read = () => Promise<RawstorVolume | undefined>;
 
-/** Reads the volume until `lack` tells of nothing; rejects with what it told last. */
+/** Polls the volume until `lack` reports no problem. On timeout, rejects with the last one. */
 async function waitFor(
   volumeId: string,
   read: Read,

@@ -50,7 +50,7 @@ async function removeOnce(kube: KubeClient, volumeId: string): Promise<void> {
   const named = volume?.metadata;
   const isByHand = named !== undefined && !isClaimVolume(named) && handleOf(named) === volumeId;
   if (isByHand && volume?.spec.deletionPolicy !== "Delete") {
-    // Its own deletionPolicy decides.
+    // The RawstorVolume's own deletionPolicy decides whether its data is deleted.
     await orMissing(kube({ method: "DELETE", path: volumePath(named) }));
     return;
   }

@@ -48,7 +48,7 @@ function capabilitiesOf({ canGrow, snapshots }: Volumes): readonly Capability[] 
   ];
 }
 
-/** The handlers of what is served. */
+/** Builds the handlers of the supported Controller methods. */
 export function controllerService(
   volumes: Volumes,
   serial: KeyedSerialQueue,

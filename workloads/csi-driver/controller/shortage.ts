@@ -138,7 +138,7 @@ async function record(
   try {
     await kube({ method: "POST", path: `/api/v1/namespaces/${namespace}/events`, body });
   } catch (cause: unknown) {
-    // It was told before, and is told again when the API server has forgotten it.
+    // A conflict means that the event exists. It is recreated once the API server drops it.
     if (!(cause instanceof KubeError && cause.status === 409)) throw cause;
   }
 }

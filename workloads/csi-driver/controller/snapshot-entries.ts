@@ -16,7 +16,7 @@ import { invalid, notNow, unavailable } from "../refusals.ts";
 import type { Stored } from "./kube-objects.ts";
 import { failureOf, GROUP, listAll, mapPath, orMissing } from "./kube-objects.ts";
 
-/** Of a change that other writers of the map keep overtaking. */
+/** Maximum attempts of a change that keeps conflicting with other writers of the map. */
 const ATTEMPTS_MAX = 20;
 const AGAIN_MS = 50;
 

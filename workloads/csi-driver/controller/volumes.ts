@@ -1,5 +1,5 @@
-// What the Controller service asks of whatever keeps volumes: RawstorVolumes of the cluster, or
-// objects of one published target.
+// The interface between the Controller service and its backend: the RawstorVolumes of the cluster,
+// or the objects of one published target.
 import type { VolumeRoom } from "./capacity.ts";
 
 /** A volume as CSI knows it. */
@@ -20,11 +20,11 @@ export interface WantedVolume {
   readonly parameters: Readonly<Record<string, string>>;
   /** Absent: it starts blank. */
   readonly source?: ContentSource | undefined;
-  /** What a copy of `source` will be mounted as. Absent: it is a raw block volume. */
+  /** The file system with which a copy of `source` is mounted; absent for a raw block volume. */
   readonly fileSystem?: string | undefined;
 }
 
-/** What a new volume is a copy of, by its id in CSI. */
+/** The snapshot or volume that a new volume is copied from, by its CSI id. */
 export interface ContentSource {
   readonly kind: "snapshot" | "volume";
   readonly id: string;
@@ -34,7 +34,7 @@ export interface ContentSource {
 export interface KnownSnapshot {
   readonly snapshotId: string;
   readonly volumeId: string;
-  /** Of the volume at that moment. */
+  /** The size of the volume when the snapshot was taken. */
   readonly sizeBytes: number;
   readonly createdAt: Date;
   /** False if its data has been lost. */
@@ -76,7 +76,7 @@ export interface Volumes {
   get(volumeId: string): Promise<KnownVolume | undefined>;
   /** Makes it at least this large, and returns its size. */
   grow(volumeId: string, sizeBytes: number): Promise<number>;
-  /** All that this driver made, in a fixed order. */
+  /** Lists all volumes that this driver has created, in a fixed order. */
   list(): Promise<readonly KnownVolume[]>;
   /** The room for new volumes of these parameters. */
   capacity(parameters: Readonly<Record<string, string>>): Promise<VolumeRoom>;
