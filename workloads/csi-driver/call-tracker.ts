@@ -8,7 +8,7 @@ type Handler = (request: never, context: never) => Promise<unknown>;
 export class CallTracker {
   readonly #running = new Set<Promise<unknown>>();
 
-  /** The same handlers, with their calls counted. */
+  /** Wraps the handlers so that their calls are counted. */
   track<H extends Readonly<Record<string, Handler | undefined>>>(handlers: H): H {
     const tracked: Record<string, Handler> = {};
     for (const [name, handler] of Object.entries(handlers)) {

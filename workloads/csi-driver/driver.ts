@@ -31,22 +31,22 @@ import { mdsOfCluster, openSource } from "./source.ts";
 const CALLS_END_MS = 5000;
 /** How long a node's driver goes on serving its volumes for mounts and unmounts that still run. */
 const MOUNTS_END_MS = 15_000;
-/** With less time left, a sync is not begun: one that does not end fails its volume. */
+/** No sync is started with less time left, because an unfinished one fails its volume. */
 const WRITE_BACK_MIN_MS = 5000;
 const ABORTED_END_MS = 2000;
 
-/** What to serve, and where. */
+/** The services that the driver offers, and its sockets. */
 export interface DriverOptions {
   readonly mode: "controller" | "node" | "all";
   readonly socket: string;
   readonly keeperSocket: string;
   readonly node: string;
-  /** The kubelet's folder for sockets of plugins. Absent: it is told by another program. */
+  /** The kubelet's folder for plugin sockets. If absent, another program registers the driver. */
   readonly registry?: string | undefined;
-  /** A volume that no pod has had for so long is unstaged. */
+  /** A volume that no pod has used for this long is unstaged. */
   readonly unusedSeconds: number;
   readonly log: Logger;
-  /** Of the process: names the API server. */
+  /** The environment of the process, which names the API server. */
   readonly env: Readonly<Record<string, string | undefined>>;
 }
 
@@ -120,7 +120,7 @@ async function serve(
         volumes && isDoneWithin(MOUNTS_END_MS, volumes.snapshotSyncs.stop()),
         stopUnstaging && isDoneWithin(MOUNTS_END_MS, stopUnstaging()),
       ]);
-      // Not beside the calls: an open sync would make their unmount fail.
+      // Write back only after the calls have ended: an open sync would make their unmount fail.
       const leftMs = untilMs - performance.now();
       if (leftMs >= WRITE_BACK_MIN_MS) await volumes?.writeBack(leftMs);
       const aborted = abortGuarded(log);

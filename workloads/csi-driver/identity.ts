@@ -13,7 +13,7 @@ import {
 import { CSI_DRIVER_NAME } from "#api/workload/rawstor/csi.ts";
 import type { ServiceHandlers } from "#workloads/platform/grpc/index.ts";
 
-/** Of the driver's answers; the image's tag tells which build it is. */
+/** The version that the driver reports. The image's tag identifies the build. */
 
 /** The handlers. `isReady`: calls can be served. */
 export function identityService(isReady: () => boolean): ServiceHandlers<typeof Identity> {

@@ -6,15 +6,15 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { ANY_HOST } from "#api/base/index.ts";
 import { CSI_ABSENCE_SECONDS, CSI_DRIVER_NAME, csiPaths } from "#api/workload/rawstor/csi.ts";
 
-/** What the program does. */
+/** The modes in which the program can run. */
 export const MODES = ["controller", "node", "all", "keeper"] as const;
-/** One of them. */
+/** One of {@link MODES}. */
 export type Mode = (typeof MODES)[number];
 
-/** Everything that it can be told. */
+/** The command-line options of the driver. */
 export interface CsiOptions {
   readonly mode: Mode;
-  /** Of the Unix socket where CSI is answered. */
+  /** The path of the Unix socket on which CSI is served. */
   readonly socket: string;
   readonly keeperSocket: string;
   readonly node: string;

@@ -1,21 +1,21 @@
-// Failures of CSI calls in the words of the specification, and what every call checks.
+// The failures of CSI calls, with the codes of the specification, and checks that all calls share.
 import type { VolumeCapability } from "#api/gen/csi_pb.ts";
 import { VolumeCapability_AccessMode_Mode as Mode } from "#api/gen/csi_pb.ts";
 import type { FileSystem } from "./node/file-system.ts";
 import { FILE_SYSTEMS } from "./node/file-system.ts";
 import { GrpcFailure, status } from "#workloads/platform/grpc/index.ts";
 
-/** A request lacks something or has something impossible; names the field. */
+/** The failure for a missing or invalid field, which the message names. */
 export function invalid(message: string): GrpcFailure {
   return new GrpcFailure(status.INVALID_ARGUMENT, "INVALID", message);
 }
 
-/** There is no such volume, node or path. */
+/** The failure for an unknown volume, node or path. */
 export function notFound(message: string): GrpcFailure {
   return new GrpcFailure(status.NOT_FOUND, "NOT_FOUND", message);
 }
 
-/** Something else has to change first. */
+/** The failure for a call whose precondition does not hold yet. */
 export function notNow(message: string): GrpcFailure {
   return new GrpcFailure(status.FAILED_PRECONDITION, "NOT_NOW", message);
 }
@@ -36,7 +36,7 @@ export const DEFAULT_FILE_SYSTEM: FileSystem = "ext4";
 
 /** How a volume is to be used. */
 export type Usage = {
-  /** By one pod only (ReadWriteOncePod). */
+  /** Whether only one pod may use the volume (ReadWriteOncePod). */
   readonly isExclusive: boolean;
 } & (
   | { readonly kind: "block" }
@@ -50,7 +50,7 @@ const MODES: readonly Mode[] = [
   Mode.SINGLE_NODE_MULTI_WRITER,
 ];
 
-/** What a capability asks for, or why it cannot be. */
+/** The usage that a capability requests, or a message if it is not supported. */
 export function usageOf(capability: VolumeCapability | undefined): Usage | string {
   const mode = capability?.accessMode?.mode;
   if (mode === undefined || mode === Mode.UNKNOWN) return "access_mode is missing";

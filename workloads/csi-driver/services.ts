@@ -8,7 +8,7 @@ import { addService, GrpcFailure, status } from "#workloads/platform/grpc/index.
 
 type AnyHandler = (request: unknown, context: unknown) => Promise<unknown>;
 
-/** Adds `service`; `onFailure` hears of every call that fails. */
+/** Adds `service`, and calls `onFailure` for every call that fails. */
 export function addPart<S extends DescService>(
   services: GrpcServices,
   service: S,
@@ -17,7 +17,7 @@ export function addPart<S extends DescService>(
 ): void {
   const all = service.methods.map((method): readonly [string, AnyHandler] => {
     const { localName, name } = method;
-    // The mapped type says what each one is; the loop over descriptors cannot.
+    // The mapped type gives each handler's type, but a loop over descriptors loses it.
     const served = handlers[localName as keyof ServiceHandlers<S>] as AnyHandler | undefined;
     if (served === undefined) return [localName, () => Promise.reject(unimplemented(name))];
     const told: AnyHandler = async (request, context) => {

@@ -1,4 +1,4 @@
-// Where the data of a volume is, from what CSI carries of it.
+// Determines where a volume's data is from its CSI id and context.
 import { MDS_ADDRESS, MDS_TLS_FOLDER, MDS_TOKEN_FILE } from "#api/workload/rawstor/mds.ts";
 import type { AttachRequest } from "#api/workload/rawstor/volume/volume-attachment.ts";
 import type { ObjectId } from "#workloads/core/rawstor/ost/index.ts";
