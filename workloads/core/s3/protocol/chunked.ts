@@ -17,7 +17,7 @@ const UNSIGNED_SIZE = /^([0-9a-fA-F]{1,16})\r\n$/;
 const TRAILER_SIGNATURE = "x-amz-trailer-signature";
 const LINE_FEED = 0x0a;
 
-/** What the request's headers say about its body. */
+/** The properties of the body that the request's headers declare. */
 export interface ChunkedOptions {
   /** `x-amz-decoded-content-length`; the chunks must add up to it. */
   readonly decodedBytes: number;

@@ -3,7 +3,7 @@ import type { Refusal } from "./refusal.ts";
 import { refuse } from "./refusal.ts";
 import type { HeaderMap } from "./target.ts";
 
-/** What conditions compare. The entity tag has no quotes. */
+/** The values that conditions are compared with. The entity tag has no quotes. */
 export interface Validators {
   readonly etag: string;
   readonly modifiedMs: number;

@@ -62,7 +62,7 @@ export function parseDeleteDocument(root: XmlNode): DeleteDocument | Refusal {
   return { quiet: textOf(root, "Quiet")?.toLowerCase() === "true", objects };
 }
 
-/** At least one part, in strictly ascending order. */
+/** Parses the list of parts, which must be non-empty and in strictly ascending order. */
 export function parseCompleteDocument(root: XmlNode): ListedPart[] | Refusal {
   const nodes = root.children.filter(({ name }) => name === "Part");
   if (root.name !== "CompleteMultipartUpload" || nodes.length === 0) {

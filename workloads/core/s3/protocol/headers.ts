@@ -44,7 +44,7 @@ const UNDERSTOOD: ReadonlySet<string> = new Set([
   "x-amz-user-agent",
 ]);
 
-/** Headers that pass only with a value that asks for what the store does anyway. */
+/** Headers that are accepted only with a value that matches the store's fixed behaviour. */
 const ONLY_VALUES: ReadonlyMap<string, readonly string[]> = new Map([
   ["x-amz-acl", ["", "private", "bucket-owner-full-control"]],
   ["x-amz-bucket-object-lock-enabled", ["false", "False"]],
@@ -79,7 +79,7 @@ const EMPTY_CHECKSUMS = [
   "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=",
 ];
 
-/** NotImplemented if a header asks for something that the operation would not do. */
+/** Returns NotImplemented if a header requests a feature that the operation lacks. */
 export function checkHeaders(head: RequestHead, operation: Operation): Refusal | undefined {
   const isRead = head.method === "GET" || head.method === "HEAD";
   for (const [name, value] of head.headers) {

@@ -1,5 +1,5 @@
-// What the headers of a request promise about its body: framing, size and digests. Everything that
-// can be refused without the body is refused here, before the client sends it.
+// Parses the framing, size and digests that a request's headers declare for its body. Everything
+// that can be refused without the body is refused here, before the client sends it.
 import type { ChecksumAlgorithm } from "./checksum.ts";
 import {
   CHECKSUM_ALGORITHMS,
@@ -12,7 +12,7 @@ import { isRefusal, refuse } from "./refusal.ts";
 import { UNSIGNED_PAYLOAD } from "./signature.ts";
 import type { HeaderMap } from "./target.ts";
 
-/** How to read a body, and what it must match. */
+/** The framing of a body, and the size and digests that it must match. */
 export interface Payload {
   readonly framing: "plain" | "signedChunks" | "unsignedChunks";
   /** The size after decoding; absent only for a plain body with Transfer-Encoding: chunked. */
@@ -23,7 +23,7 @@ export interface Payload {
   readonly md5: string | undefined;
   /** The checksum to compute. */
   readonly algorithm: ChecksumAlgorithm | undefined;
-  /** Its value in base64, if a header states it. */
+  /** The checksum in base64, if a header states it. */
   readonly checksum: string | undefined;
   /** The trailer that states its value. */
   readonly trailer: string | undefined;

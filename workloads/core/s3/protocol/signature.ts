@@ -105,9 +105,9 @@ export interface PresignRequest {
   readonly method: string;
   /** Scheme and host as the holder's client sends them, so without a default port. */
   readonly origin: string;
-  /** Not encoded; `/bucket/key` in path style. */
+  /** The unencoded path; `/bucket/key` in path style. */
   readonly path: string;
-  /** Not encoded, such as `response-content-type`. */
+  /** Unencoded query parameters, such as `response-content-type`. */
   readonly query?: Readonly<Record<string, string>>;
   /** Headers that the holder must send with exactly these values, in ASCII. */
   readonly headers?: Readonly<Record<string, string>>;
