@@ -21,7 +21,7 @@ export interface Codec<Entry> {
   readonly decode: (value: Uint8Array) => Entry;
 }
 
-/** A codec that stores what `pack` returns. `kind` names the entry in errors. */
+/** A codec that stores the result of `pack`. `kind` names the entry in errors. */
 export function packedCodec<Entry, Packed>(
   kind: string,
   pack: (entry: Entry) => Packed,

@@ -1,7 +1,7 @@
 // The keys of the index. A letter names the kind of entry, so one scan reads one kind. Objects and
 // uploads lie under their bucket's id, so a bucket whose name is reused shows nothing old.
 
-/** What the keys of each kind start with. */
+/** The key prefix of each kind of entry. */
 export const PREFIX = {
   bucket: "b/",
   gateway: "g/",
@@ -37,7 +37,7 @@ export const bucketKey = (name: string): string => PREFIX.bucket + name;
 export const liveBucketKey = (bucketId: string): string => PREFIX.liveBucket + bucketId;
 /** A bucket's usage. */
 export const usageKey = (bucketId: string): string => PREFIX.usage + bucketId;
-/** What an access key may do. */
+/** The index key of an access key's grants. */
 export const accessKeyKey = (accessKeyId: string): string => PREFIX.accessKey + accessKeyId;
 /** A segment's state. */
 export const segmentKey = (name: string): string => PREFIX.segment + name;

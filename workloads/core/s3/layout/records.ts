@@ -17,13 +17,13 @@ export interface StoredCorsRule {
   readonly maxAgeSeconds?: number;
 }
 
-/** What the owner of a bucket decides. */
+/** The settings that the owner of a bucket chooses. */
 export interface BucketSettings {
   /** The namespace that owns the name. */
   readonly owner: string;
   readonly cors: readonly StoredCorsRule[];
   readonly quotaBytes?: number;
-  /** Objects are removed so many days after their last change. */
+  /** Objects are removed this many days after their last change. */
   readonly expiryDays?: number;
 }
 
@@ -37,14 +37,14 @@ export interface BucketEntry {
   readonly settings: BucketSettings;
 }
 
-/** What a key may do with one bucket. It does not hold for a later bucket of the same name. */
+/** A key's access to one bucket. It does not apply to a later bucket of the same name. */
 export interface StoredGrant {
   readonly bucket: string;
   readonly bucketId: string;
   readonly access: "Read" | "ReadWrite";
 }
 
-/** What an access key may do. */
+/** The owner and the grants of an access key. */
 export interface AccessKeyEntry {
   readonly owner: string;
   readonly grants: readonly StoredGrant[];
@@ -77,19 +77,19 @@ export interface GatewayEntry {
    * segment of this gateway has been given up.
    */
   readonly segments: readonly string[];
-  /** Its last attempt to create a segment found no room, which asks the sweeper for a scan. */
+  /** Set if the gateway last found no room for a segment, which asks the sweeper for a scan. */
   readonly short: boolean;
   /** Why it can take no upload; absent if it can. */
   readonly writeProblem?: string | undefined;
 }
 
-/** What a bucket held during the sweeper's last scan. */
+/** The usage of a bucket during the sweeper's last scan. */
 export interface UsageEntry {
   readonly objects: number;
   readonly bytes: number;
   /** The sizes of the parts of its open uploads. */
   readonly uploadBytes: number;
-  /** When the scan began. For the quota, a gateway adds what it has written since. */
+  /** When the scan began. For the quota, a gateway adds the bytes that it has written since. */
   readonly scannedMs: number;
 }
 
