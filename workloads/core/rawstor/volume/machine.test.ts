@@ -8,7 +8,7 @@ import { startVolume } from "./state.ts";
 const a: MemberView = { target: "a", state: "Current", isLocal: false };
 const b: MemberView = { target: "b", state: "Current", isLocal: true };
 
-/** A volume, and what it answers to each input, such as `send 1 a`. */
+/** A volume's state machine, with its effects for each input as text, such as `send 1 a`. */
 function volume(members: readonly MemberView[] = [a, b], minCopies = 1) {
   const state = startVolume({ members, minCopies }, 0);
   let nowMs = 0;
