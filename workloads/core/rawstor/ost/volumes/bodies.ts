@@ -80,7 +80,7 @@ export function decodeBody(payload: Uint8Array): Readonly<Record<string, unknown
   }
 }
 
-/** HELLO as it must be, else what is wrong with it. */
+/** Parses the body of HELLO. Returns a message if it is invalid. */
 export function parseHello(payload: Uint8Array): HelloBody | string {
   const { version, volume, client, nonce, wantsStopNotice } = decodeBody(payload);
   const id = typeof volume === "string" ? parseObjectId(volume) : undefined;
@@ -98,7 +98,7 @@ export function parseHello(payload: Uint8Array): HelloBody | string {
   return wantsStopNotice === true ? { ...hello, wantsStopNotice } : hello;
 }
 
-/** ALLOCATE, RESIZE, RELEASE or OPEN as it must be, else what is wrong with it. */
+/** Parses the body of ALLOCATE, RESIZE, RELEASE or OPEN. Returns a message if it is invalid. */
 export function parseObjectBody(payload: Uint8Array): ObjectBody | string {
   const { id, sizeBytes = 0 } = decodeBody(payload);
   const object = typeof id === "string" ? parseObjectId(id) : undefined;
@@ -109,7 +109,7 @@ export function parseObjectBody(payload: Uint8Array): ObjectBody | string {
   return { id: object, sizeBytes };
 }
 
-/** CHECKPOINT or CHANGED as it must be, else what is wrong with it. */
+/** Parses the body of CHECKPOINT or CHANGED. Returns a message if it is invalid. */
 export function parseCheckpoint(payload: Uint8Array): { readonly id: string } | string {
   const { id } = decodeBody(payload);
   if (typeof id === "string" && id.length <= CHECKPOINT_ID_BYTES_MAX && /^[!-~]+$/.test(id)) {
@@ -118,7 +118,7 @@ export function parseCheckpoint(payload: Uint8Array): { readonly id: string } | 
   return `id: 1 to ${String(CHECKPOINT_ID_BYTES_MAX)} printable ASCII characters without spaces`;
 }
 
-/** INSTALL as it must be, else what is wrong with it. */
+/** Parses the body of INSTALL. Returns a message if it is invalid. */
 export function parseInstall(payload: Uint8Array): InstallBody | string {
   const { map } = decodeBody(payload);
   if (payload.byteLength > MAP_BYTES_MAX) return `map: above ${String(MAP_BYTES_MAX)} bytes`;

@@ -1,4 +1,4 @@
-/** Of the regions from the requested one up to `end`, only `regions` may hold data. */
+/** Between the requested region and `end`, only those in `regions` may hold data. */
 export interface DataRegions {
   /** Ascending, and few enough that finding them is quick. */
   readonly regions: readonly number[];

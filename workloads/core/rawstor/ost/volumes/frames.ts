@@ -84,7 +84,7 @@ const names = new Map<number, VolumeCommand>(
   Object.entries(volumeCommands).map(([name, number]) => [number, name as VolumeCommand]),
 );
 
-/** What a client asks for; fields that a command does not use are 0. */
+/** A client's request. Fields that its command does not use are 0. */
 export interface VolumeRequest {
   readonly command: VolumeCommand;
   readonly cid: number;
@@ -158,7 +158,7 @@ export function encodeVolumeResponse(response: VolumeResponse): Uint8Array {
 /** Why bytes are not this protocol. */
 export type VolumeReject = "bad-magic" | "unknown-command" | "frame-too-large";
 
-/** What a chunk of bytes completed. After a reject nothing more comes out of the decoder. */
+/** The frames that a chunk of bytes has completed. After a reject the decoder yields no more. */
 export interface DecodedVolumeFrames<Frame> {
   readonly frames: readonly Frame[];
   readonly reject?: VolumeReject;
@@ -259,7 +259,7 @@ class FrameDecoder<Frame extends { readonly payload: Uint8Array }> {
 
 const empty = new Uint8Array(0);
 
-/** What a server reads. */
+/** Decodes the requests that a server receives. */
 export class VolumeRequestDecoder extends FrameDecoder<VolumeRequest> {
   constructor(take = takeNew) {
     const shape: Shape<VolumeRequest> = {
@@ -282,7 +282,7 @@ export class VolumeRequestDecoder extends FrameDecoder<VolumeRequest> {
   }
 }
 
-/** What a client reads. */
+/** Decodes the responses that a client receives. */
 export class VolumeResponseDecoder extends FrameDecoder<VolumeResponse> {
   constructor(take = takeNew) {
     const shape: Shape<VolumeResponse> = {

@@ -1,4 +1,4 @@
-// JSON payloads of the layer commands. Each parser returns the value, or what is wrong with it.
+// JSON payloads of the layer commands. Each parser returns the value or an error message.
 import type { ObjectId } from "../protocol.ts";
 import { parseObjectId } from "../protocol.ts";
 import { decodeBody } from "./bodies.ts";

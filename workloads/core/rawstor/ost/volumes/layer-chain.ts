@@ -3,12 +3,12 @@
 import type { LayerIdentity, LayerState, NewLayer } from "./layer-port.ts";
 import { LAYERS_MAX } from "./layer-port.ts";
 
-/** What the decisions need to know of a layer. */
+/** The fields of a layer that the decisions about its chain need. */
 export interface ChainLayer extends LayerIdentity {
   readonly state: LayerState;
 }
 
-/** What to do about a request to create a layer. */
+/** The decision on a request to create a layer. */
 export type LayerPlan =
   | { readonly kind: "insert"; readonly index: number }
   | { readonly kind: "exists" }

@@ -37,7 +37,7 @@ export const LAYER_NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,62}$/;
  */
 export type LayerState = "filling" | "complete" | "deleting";
 
-/** What identifies a layer. It is the same on all copies. */
+/** The identity of a layer, which is the same on all copies. */
 export interface LayerIdentity {
   /** Matches {@link LAYER_NAME_PATTERN}. A client never uses a name for two different contents. */
   readonly name: string;

@@ -1,5 +1,5 @@
-// What the client library sees of one target that holds a copy of its volume. The contract stands
-// in ../README.md. An implementation over TCP lives in workloads/rawstor; simulations bring theirs.
+// The client library's interface to one target that holds a copy of its volume. ../README.md has
+// the contract. workloads/rawstor implements it over TCP, and simulations have their own.
 import type { Brand } from "#api/base/index.ts";
 
 import type { ObjectId } from "../protocol.ts";
@@ -23,12 +23,12 @@ export interface Incarnation {
   readonly failedSyncs: number;
 }
 
-/** What a target says of itself when a connection opens. */
+/** The identity that a target reports when a connection opens. */
 export interface TargetHello {
   readonly cluster: string;
   readonly target: string;
   readonly incarnation: Incarnation;
-  /** What the target serves beyond the first version of the protocol. Older targets name none. */
+  /** The target's features beyond the first version of the protocol. Older targets name none. */
   readonly features?: readonly string[];
 }
 
@@ -56,7 +56,7 @@ export const RELEASED = "isReleased";
  */
 export const WITH_LAYERS = "withLayers";
 
-/** What a target knows of one volume. */
+/** A target's record of one volume. */
 export interface VolumeRecord {
   readonly volume: VolumeId;
   readonly epoch: number;
@@ -92,7 +92,7 @@ export interface VolumeTarget {
   /** Whether every further call fails. */
   readonly broken: boolean;
   /**
-   * Set once the target has said that it is stopping, which breaks the connection. Becomes
+   * Set once the target has announced that it is stopping, which breaks the connection. Becomes
    * `flushed`, also after `close`, when the target has made every answered change durable.
    */
   readonly stop?: "announced" | "flushed" | undefined;
@@ -149,7 +149,7 @@ export interface TargetObject {
     lengthBytes: number,
     options?: { readonly sync?: boolean },
   ): Promise<void>;
-  /** Everything answered before the call is durable when it resolves. */
+  /** Makes all changes that were answered before the call durable. */
   flush(): Promise<void>;
   /** XXH3 of each block of the range, whose borders are multiples of 4 KiB. */
   checksums(offset: number, lengthBytes: number): Promise<BigUint64Array>;
@@ -184,7 +184,7 @@ export interface TargetObject {
    */
   changedSince(id: string): Promise<readonly number[] | undefined>;
   startFill(): Promise<FillToken>;
-  /** Writes what was not written since `startFill`. Rejects with RAWSTOR_FILL_ENDED. */
+  /** Writes only the ranges not written since `startFill`. Rejects with RAWSTOR_FILL_ENDED. */
   fill(token: FillToken, offset: number, payload: Uint8Array): Promise<void>;
   /** The copy is current: writes are not counted any more. */
   endFill(token: FillToken): Promise<void>;
