@@ -1,7 +1,7 @@
-// One connection as the client sees it: gives out cids, pairs responses with calls whatever their
-// order, checks hashes and deadlines. It knows nothing of retries or of which object is bound; that
-// is the library's work. After `end` the connection is useless and every call has been failed: a
-// timed-out cid could otherwise be answered late and taken for its successor.
+// The client side of one connection. It assigns cids, matches responses to calls in any order, and
+// checks hashes and deadlines. Retries and the bound object are the library's concern. After `end`
+// the connection is unusable and every call has failed, because a late answer to a timed-out cid
+// could be taken for that of its successor.
 import { assert, assertNever } from "#api/base/index.ts";
 import type { Hasher } from "#api/base/index.ts";
 
@@ -13,12 +13,12 @@ export type CallToken = number;
 
 /**
  * Why a call has no response. `timeout`: its deadline passed or another call's did. `checksum`: the
- * bytes of a READ do not match their hash. `protocol`: the peer answered what was not asked.
- * `lost`: the connection ended. `full`: 65,536 calls are running; this one was not sent.
+ * bytes of a READ do not match their hash. `protocol`: the peer sent a response that matches no
+ * call. `lost`: the connection ended. `full`: 65,536 calls are running; this one was not sent.
  */
 export type CallFailure = "timeout" | "checksum" | "protocol" | "lost" | "full";
 
-/** What may happen to a connection. `reject`: the peer sent what is no response. */
+/** An input of a connection. `reject` means that the peer sent a malformed response. */
 export type ClientInput =
   | {
       readonly kind: "call";
@@ -60,7 +60,7 @@ export function startClientSession(hasher: Hasher): ClientState {
   return { hasher, pending: new Map(), nextCid: 0, ended: false };
 }
 
-/** Takes one input and says what follows, in order. `state` is changed in place. */
+/** Processes one input and returns its effects in order. `state` is changed in place. */
 export function stepClient(
   state: ClientState,
   input: ClientInput,

@@ -41,7 +41,7 @@ export function decodeSpec(payload: Uint8Array): number | undefined {
   return payload.byteLength === 8 ? readSize(payload, 0) : undefined;
 }
 
-/** What a target can hold and what its objects promise, both in bytes. */
+/** A target's capacity and the space promised to its objects, both in bytes. */
 export interface LocationInfo {
   readonly usedBytes: number;
   readonly totalBytes: number;

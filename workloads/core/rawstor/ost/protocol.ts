@@ -102,7 +102,7 @@ interface OfObject<Command extends CommandName> extends Basic<Command> {
 }
 
 /**
- * What a client asks for. `hash` of a WRITE is what the client claims, not checked here. Sizes
+ * A client's request. The `hash` of a WRITE is the client's claim and is not checked here. Sizes
  * and limits beyond 2^53-1 are clamped to it.
  */
 export type OstCall =
@@ -152,7 +152,7 @@ export function carriesPayload(command: CommandName): boolean {
 export type RejectReason =
   "bad-magic" | "unknown-command" | "frame-too-large" | "versioned-handshake";
 
-/** What one chunk of bytes completed. After a reject nothing more comes out of the decoder. */
+/** The frames that a chunk of bytes has completed. After a reject the decoder yields no more. */
 export interface Decoded<Frame> {
   readonly frames: readonly Frame[];
   readonly reject?: RejectReason;

@@ -1,7 +1,7 @@
-// One connection as the server sees it. The machine decides what a request means here and now:
-// which object is bound, whether it may run, must wait or is refused; the store executes. READ,
-// WRITE, DISCARD and FLUSH run side by side and are answered as they finish; the commands about
-// objects run alone, so that what follows SET_OBJECT on the wire finds the object bound.
+// The server side of one connection. The machine tracks the bound object and decides whether a
+// request may run, must wait or is refused; the store executes it. READ, WRITE, DISCARD and FLUSH
+// run concurrently and are answered as they finish. The commands about objects run alone, so that
+// requests after SET_OBJECT find the object bound.
 import { assert, assertNever } from "#api/base/index.ts";
 import type { Hasher } from "#api/base/index.ts";
 
@@ -11,7 +11,7 @@ import { errno, PAYLOAD_BYTES_MAX } from "./protocol.ts";
 /** An object as the store knows it while it exists; a new object of the same id has another. */
 export type ObjectHandle = number;
 
-/** What the store is asked to do. Offsets are non-negative, lengths positive, hashes checked. */
+/** An operation for the store. Offsets are non-negative, lengths positive, hashes checked. */
 export type StoreOperation =
   | { readonly kind: "open"; readonly id: ObjectId }
   | {
@@ -56,7 +56,7 @@ export interface StoreOutcome {
 /** Names an operation in flight, unique within the session. */
 export type Ticket = number;
 
-/** What may happen to a session; its end needs no input. */
+/** An input of a session. Its end needs none. */
 export type ServerInput =
   | { readonly kind: "request"; readonly request: OstRequest }
   | { readonly kind: "finished"; readonly ticket: Ticket; readonly outcome: StoreOutcome }
@@ -74,7 +74,7 @@ export type ServerEffect =
   | { readonly kind: "pause" }
   | { readonly kind: "resume" };
 
-/** What one connection may have in flight. */
+/** The limits on one connection's requests in flight. */
 export interface ServerLimits {
   /** Bytes of WRITE payload being executed; a WRITE beyond it is answered -EBUSY
    * unless it is the only one. */
@@ -123,8 +123,8 @@ export function startServerSession(limits: ServerLimits, hasher: Hasher): Server
 }
 
 /**
- * Takes one input and says what follows, in order. `state` is owned by the machine and changed in
- * place. Every request gets exactly one response with its own command and cid.
+ * Processes one input and returns its effects in order. `state` is owned by the machine and changed
+ * in place. Every request gets exactly one response with its own command and cid.
  */
 export function stepServer(
   state: ServerState,
