@@ -33,7 +33,7 @@ const transmissionFlag = {
   multiConnection: 1 << 8,
 } as const;
 
-/** What the server does about an option. */
+/** The server's response to an option. */
 export type OptionStep =
   /** Sends the replies, and awaits the next option. */
   | { readonly kind: "reply"; readonly replies: readonly Uint8Array[] }
@@ -44,7 +44,7 @@ export type OptionStep =
 /** The client asks to use the export: see {@link encodeAdmission} and {@link encodeRefusal}. */
 export interface EnterStep {
   readonly kind: "enter";
-  /** What follows the slash in the export name VOLUME/CLIENT. */
+  /** The part after the slash in the export name VOLUME/CLIENT. */
   readonly clientName?: string;
 }
 

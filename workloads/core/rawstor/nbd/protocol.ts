@@ -27,7 +27,7 @@ export const NBD_PAYLOAD_BYTES_MAX = 32 << 20;
 /** The longest data of an option. An export's name has at most 4,096 bytes. */
 export const NBD_OPTION_BYTES_MAX = 8192;
 
-/** What the server offers. */
+/** The properties of the export that the server offers. */
 export interface NbdExportInfo {
   /** Clients may also ask for the default export, whose name is empty. */
   readonly name: string;

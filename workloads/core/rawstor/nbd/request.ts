@@ -7,7 +7,7 @@ const REPLY_MAGIC = 0x6744_6698;
 const FUA = 1;
 const NO_HOLE = 2;
 
-/** By their numbers. */
+/** The commands in the order of their wire numbers. */
 const COMMANDS = ["read", "write", "disconnect", "flush", "trim", "unknown", "zero"] as const;
 
 /** The head of a request. Only a write is followed by data. */
