@@ -1,5 +1,5 @@
-// Writes replies, and answers by itself what needs no device: the file's attributes and what the
-// two sides can do.
+// Encodes replies, and answers the requests that need no device: the file's attributes and the
+// negotiation of features.
 import type { FuseRequest } from "./protocol.ts";
 import { fuseErrno, REPLY_HEAD_BYTES, TRANSFER_BYTES_MAX } from "./protocol.ts";
 
@@ -25,18 +25,18 @@ const BACKGROUND_MAX = 64;
 const REGULAR_FILE = 0o100600;
 const BLOCK_BYTES = 4096;
 
-/** What is served: one regular file. */
+/** The single regular file that is served. */
 export interface ServedFile {
   readonly sizeBytes: number;
 }
 
-/** What the kernel can do, from its INIT. */
+/** The kernel's features, from its INIT request. */
 export interface KernelFeatures {
   /** Linux 6.9 and newer: open requests are sent again when a server takes over. */
   readonly canResend: boolean;
 }
 
-/** What the kernel said about itself in INIT. */
+/** Extracts the kernel's features from the flags of INIT. */
 export function featuresOf(init: { readonly flags: bigint }): KernelFeatures {
   return { canResend: (init.flags & HAS_RESEND) !== 0n };
 }
@@ -91,7 +91,8 @@ const NOTIFY_STORE = 4;
 const ROOT_NODE = 1n;
 
 /**
- * The reply to what needs no device; undefined for READ, WRITE, sync, zeros, and what is silent.
+ * The reply to a request that needs no device. Undefined for READ, WRITE, sync, zeroing, and
+ * requests that have no reply.
  */
 export function replyAtOnce(request: FuseRequest, file: ServedFile): Uint8Array | undefined {
   switch (request.kind) {

@@ -1,9 +1,9 @@
-// Reads requests. The kernel is trusted to send what its headers say, but a length that does not
-// fit is refused and never read past.
+// Reads requests. The kernel is trusted to follow its headers, but a length that does not fit is
+// refused and never read past.
 import type { FuseRequest } from "./protocol.ts";
 import { fuseErrno, opcodes, REQUEST_HEAD_BYTES } from "./protocol.ts";
 
-/** FALLOC_FL_KEEP_SIZE with PUNCH_HOLE or ZERO_RANGE: what discards and writes of zeros become. */
+/** The modes of discards and zero writes: FALLOC_FL_KEEP_SIZE with PUNCH_HOLE or ZERO_RANGE. */
 const ZEROING_MODES: readonly number[] = [0x03, 0x11];
 const WRITE_HEAD_BYTES = 40;
 
