@@ -39,7 +39,9 @@ export function withLength(batch: Uint8Array): Uint8Array {
 
 type Fragment = Extract<ReadTransport, { kind: "fragment" }>;
 
-/** What a fragment comes to: a whole message, nothing yet, or a message that is too large. */
+/**
+ * The result of adding a fragment: a whole message, an incomplete one, or one that is too large.
+ */
 export type Assembled =
   | { readonly kind: "whole"; readonly bytes: Uint8Array }
   | { readonly kind: "part" }

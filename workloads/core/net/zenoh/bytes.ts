@@ -47,7 +47,7 @@ export class Writer {
     this.bytes(utf8Encode(value));
   }
 
-  /** What was written; the writer must not be used afterwards. */
+  /** Returns the written bytes. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#buffer.subarray(0, this.#length);
   }
@@ -61,11 +61,11 @@ export class Writer {
   }
 }
 
-/** Reads what {@link Writer} and other Zenoh programs write. */
+/** Reads the encoding that {@link Writer} and other Zenoh programs write. */
 export class Reader {
   readonly #buffer: Uint8Array;
   #offset = 0;
-  /** Something did not make sense; everything read since is worthless. */
+  /** Set by the first invalid read. All values read after it are meaningless. */
   failed = false;
 
   constructor(buffer: Uint8Array) {
@@ -136,7 +136,7 @@ const FORM_MASK = 0x60;
 const FORM_INTEGER = 0x20;
 const FORM_BYTES = 0x40;
 
-/** What extensions say, by their id; one without content is 1. */
+/** The values of extensions, by id. An extension without content has the value 1. */
 export type Extensions = ReadonlyMap<number, number | Uint8Array>;
 
 const NO_EXTENSIONS: Extensions = new Map();

@@ -1,13 +1,13 @@
-// What Zenoh nodes say to each other about keys and data, as far as a client needs it: which keys
-// it serves, publications, queries and their replies. Messages have no length before them, so every
-// kind has to be read to its end; what a client has no use for is read over.
-// Source: the crates zenoh-protocol and zenoh-codec 1.10.2, modules `network` and `zenoh`.
+// Zenoh's network messages, as far as a client needs them: declarations of keys, publications,
+// queries and replies. Messages have no length prefix, so every kind must be read to its end, even
+// those that a client ignores. Source: the crates zenoh-protocol and zenoh-codec 1.10.2, modules
+// `network` and `zenoh`.
 import { assertNever } from "#api/base/index.ts";
 
 import type { Extension } from "./bytes.ts";
 import { HAS_EXTENSIONS, Reader, readExtensions, Writer, writeExtensions } from "./bytes.ts";
 
-/** A key expression: what a number stands for, and what comes after that. 0 stands for nothing. */
+/** A key expression: the id of a declared prefix, or 0 for none, followed by a suffix. */
 export interface WireKey {
   readonly scope: number;
   readonly suffix: string;
@@ -15,7 +15,7 @@ export interface WireKey {
   readonly isSenders: boolean;
 }
 
-/** What a node can declare under a number of its own. */
+/** The kinds of entities that a node can declare under an id of its own. */
 export type Declared = "key" | "subscriber" | "queryable";
 
 /** A message that a client sends or understands. */
@@ -25,7 +25,7 @@ export type NetworkMessage =
       readonly what: Declared;
       readonly id: number;
       readonly key: WireKey;
-      /** Of a queryable: it has everything under its key, so one such is enough. */
+      /** For a queryable: it has all data under its key, so one such queryable is enough. */
       readonly isComplete?: boolean;
     }
   | { readonly kind: "undeclare"; readonly what: Declared; readonly id: number }
@@ -46,7 +46,7 @@ export type NetworkMessage =
     }
   | { readonly kind: "reply-final"; readonly id: number };
 
-/** What is read: a message, or one that a client has no use for. */
+/** A decoded message, or `other` for one that a client ignores. */
 export type ReadMessage = NetworkMessage | { readonly kind: "other" };
 
 const Id = {
@@ -312,10 +312,10 @@ function readDeclare(reader: Reader, header: number): ReadMessage {
   return { kind: "declare", what, id, key, ...(isComplete ? { isComplete } : {}) };
 }
 
-/** By the number of the declaration; the fourth kind are liveliness tokens. */
+/** The declared entities in the order of their wire numbers. The fourth is liveliness tokens. */
 const DECLARED: readonly Declared[] = ["key", "subscriber", "queryable"];
 
-/** A peer asks for declarations. What a client declares, its router is told anyway. */
+/** Skips a peer's request for declarations. A client sends its own to the router anyway. */
 function readInterest(reader: Reader, header: number): ReadMessage {
   reader.integer(U32_MAX);
   const isEnd = (header & 0x60) === 0;
@@ -328,7 +328,7 @@ function readInterest(reader: Reader, header: number): ReadMessage {
   return OTHER;
 }
 
-/** Between routers, about their network. */
+/** Skips a management message, which routers exchange about their network. */
 function readOam(reader: Reader, header: number): ReadMessage {
   reader.integer(U16_MAX);
   readExtensions(reader, header);

@@ -30,7 +30,7 @@ const init: Extract<TransportMessage, { kind: "init" }> = {
   marksFragments: true,
 };
 
-/** A session, what it has written and what else it said. */
+/** A session under test, with the messages it has written and its other effects. */
 class Bed {
   readonly said: SessionEffect[] = [];
   readonly written: ReadTransport[] = [];
@@ -44,7 +44,7 @@ class Bed {
     this.#keep(effects);
   }
 
-  /** One that is open. */
+  /** Creates a session that has completed its handshake. */
   static open(answer: Partial<typeof init> = {}): Bed {
     const bed = new Bed();
     bed.hears({ ...init, ...answer });

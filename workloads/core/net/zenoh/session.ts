@@ -1,6 +1,6 @@
-// One connection of a client to a router: handshake, signs of life, messages both ways. Bytes and
-// time go in, what follows comes out. It ends once; to reconnect, the caller opens a new session
-// and declares everything again, because a router forgets a client whose connection has ended.
+// One connection of a client to a router: handshake, keep-alives and messages in both directions.
+// It takes bytes and time, and returns effects. An ended session cannot resume: the caller opens a
+// new one and repeats its declarations, because a router forgets a client that disconnects.
 import { assert, assertNever } from "#api/base/index.ts";
 
 import { Assembly, BatchCutter, withLength } from "./batches.ts";
@@ -10,7 +10,7 @@ import { encodeMessage, readMessage } from "./network.ts";
 import type { ReadTransport, TransportMessage } from "./transport.ts";
 import { BATCH_BYTES_MAX, decodeBatch, encodeTransport, PROTOCOL_VERSION } from "./transport.ts";
 
-/** What a client says of itself. */
+/** The settings that a client announces in its handshake. */
 export interface SessionSettings {
   /** Name of this client in the network, 16 random bytes. */
   readonly node: Uint8Array;
@@ -22,7 +22,7 @@ export interface SessionSettings {
   readonly messageBytesMax: number;
 }
 
-/** What a client sends: what it serves, and replies. Keys are whole key expressions. */
+/** The messages that a client sends: declarations and replies, with full key expressions. */
 export type ClientMessage =
   | {
       readonly kind: "declare";
@@ -39,7 +39,7 @@ export type ClientMessage =
     }
   | { readonly kind: "reply-final"; readonly id: number };
 
-/** What a client hears: publications, and queries to be replied to. */
+/** The events that a client receives: publications, and queries to reply to. */
 export type ClientEvent =
   | { readonly kind: "put"; readonly key: string; readonly payload: Uint8Array }
   | { readonly kind: "delete"; readonly key: string }
@@ -52,16 +52,16 @@ export type ClientEvent =
       readonly timeoutMs: number | undefined;
     };
 
-/** What may happen to a connection. */
+/** An input of a session. */
 export type SessionInput =
   | { readonly kind: "received"; readonly bytes: Uint8Array }
-  /** Not before {@link SessionEffect} `open`. */
+  /** Sends a message. Allowed only after the {@link SessionEffect} `open`. */
   | { readonly kind: "send"; readonly message: ClientMessage }
   /** To be given a few times in every lease. */
   | { readonly kind: "tick" }
   | { readonly kind: "close" };
 
-/** What follows, in order. Nothing follows after `end`: drop the connection. */
+/** An effect of a session. `end` is the last one, after which the caller drops the connection. */
 export type SessionEffect =
   | { readonly kind: "write"; readonly bytes: Uint8Array }
   | { readonly kind: "open" }
@@ -74,7 +74,7 @@ export type SessionEffect =
 export interface SessionState {
   readonly settings: SessionSettings;
   readonly cutter: BatchCutter;
-  /** What numbers of the router stand for. */
+  /** The key expressions that the router has declared, by id. */
   readonly keys: Map<number, string>;
   phase: "init" | "open" | "running" | "ended";
   /** Numbers of frames are taken modulo this. */
@@ -97,7 +97,7 @@ const INVALID = 2;
 /** Room for the header of a fragment. */
 const FRAGMENT_HEAD_BYTES = 8;
 
-/** A connection that has just been made; the effects say what to write first. */
+/** Starts a session on a new connection. The effects contain the first bytes to write. */
 export function startSession(
   settings: SessionSettings,
   nowMs: number,
@@ -131,7 +131,7 @@ export function startSession(
   return { state, effects };
 }
 
-/** Takes one input and says what follows; time is monotonic. `state` is changed in place. */
+/** Processes one input and returns its effects. `nowMs` is monotonic; `state` is mutated. */
 export function stepSession(
   state: SessionState,
   input: SessionInput,
@@ -235,7 +235,7 @@ function receive(
     if (state.phase === "ended") return;
     take(state, effects, { message, nowMs });
   }
-  // What follows a message that cannot be read cannot be found.
+  // Messages have no length prefix, so those after a malformed one cannot be found.
   if (messages === undefined) refuse(state, effects, { why: "a malformed message", nowMs });
 }
 

@@ -1,7 +1,7 @@
-// What carries the messages of network.ts over one connection: the handshake, signs of life, frames
-// with whole messages and fragments of larger ones. On a stream every batch has its length before
-// it, two bytes, lowest first, and holds one or more of these.
-// Source: the crates zenoh-protocol and zenoh-codec 1.10.2, module `transport`.
+// Zenoh's transport messages, which carry those of network.ts over one connection: the handshake,
+// keep-alives, frames of whole messages, and fragments of larger ones. On a stream, each batch
+// holds one or more of these after a two-byte little-endian length. Source: the crates
+// zenoh-protocol and zenoh-codec 1.10.2, module `transport`.
 import { assertNever } from "#api/base/index.ts";
 
 import type { Extension } from "./bytes.ts";
@@ -18,7 +18,7 @@ export const PROTOCOL_VERSION = 9;
 /** Level of the protocol at which fragments are marked; see {@link TransportMessage}. */
 const PATCH = 1;
 
-/** What a node is in its network. */
+/** The role of a node in its network. */
 export type NodeRole = "router" | "peer" | "client";
 
 /** One message of a batch. */
@@ -39,7 +39,7 @@ export type TransportMessage =
     }
   | {
       readonly kind: "open";
-      /** That of the init message that is answered; an answer to this one has none. */
+      /** The cookie from the init reply. The reply to an open message has none. */
       readonly cookie: Uint8Array | undefined;
       /** A peer that is silent for this long counts as gone. */
       readonly leaseMs: number;
@@ -59,13 +59,13 @@ export type TransportMessage =
       readonly isReliable: boolean;
       readonly sequence: number;
       readonly isFirst: boolean;
-      /** The message is given up; forget what came of it. */
+      /** The sender has abandoned the message, so its earlier fragments must be discarded. */
       readonly isDropped: boolean;
       readonly hasMore: boolean;
       readonly payload: Uint8Array;
     };
 
-/** What is read: frames with their messages. */
+/** A decoded transport message. Frames contain their decoded network messages. */
 export type ReadTransport =
   | Exclude<TransportMessage, { kind: "frame" }>
   | {
