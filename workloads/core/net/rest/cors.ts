@@ -24,7 +24,7 @@ const NAMES = /^[!#$%&'*+\-.^_`|~0-9A-Za-z, ]{1,8192}$/;
 
 const NOTHING: Headers = {};
 
-/** What lets the page that has sent a request read this answer; nothing if it may not. */
+/** The headers that let the requesting page read this answer; none if it is not allowed. */
 export function corsHeaders(policy: CorsPolicy, request: HeaderSource, answer: Headers): Headers {
   const allowed = allowedOrigin(policy, request);
   if (allowed === undefined) return NOTHING;
@@ -38,7 +38,7 @@ export function corsHeaders(policy: CorsPolicy, request: HeaderSource, answer: H
   };
 }
 
-/** What a browser is told that asks whether a page may send a request; undefined: it may not. */
+/** The headers of the answer to a preflight request; undefined if the page is not allowed. */
 export function preflightHeaders(policy: CorsPolicy, request: HeaderSource): Headers | undefined {
   const allowed = allowedOrigin(policy, request);
   if (allowed === undefined) return undefined;
@@ -124,7 +124,7 @@ function allowedOrigin(policy: CorsPolicy, request: HeaderSource): Headers | und
   if (!policy.origins.includes(origin)) return undefined;
   return {
     "access-control-allow-origin": origin,
-    // Caches must not give one page what was meant for another.
+    // Caches must not serve one origin's response to another.
     vary: "origin",
     ...(policy.credentials ? { "access-control-allow-credentials": "true" } : {}),
   };

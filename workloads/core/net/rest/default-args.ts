@@ -1,6 +1,6 @@
-// Options that a call may leave out. They are put before the request, not into it: of two entries
-// of a map with one name the last counts in protobuf, so that what the caller says wins and no
-// request is decoded for them.
+// Default values of a call's options. They are prepended to the encoded request. In protobuf the
+// last map entry with a key wins, so the caller's values override them and the request need not be
+// decoded.
 import { create, toBinary } from "@bufbuild/protobuf";
 
 import { InvocationRequestSchema } from "#api/gen/oprc-invoke_pb.ts";

@@ -45,8 +45,8 @@ interface Row {
 }
 
 /**
- * By gRPC code. NOT_FOUND, INVALID_ARGUMENT, DEADLINE_EXCEEDED, UNAVAILABLE and "other" as
- * upstream.
+ * HTTP errors by gRPC code. Those of NOT_FOUND, INVALID_ARGUMENT, DEADLINE_EXCEEDED, UNAVAILABLE
+ * and "other" match upstream.
  */
 const BY_CODE: Readonly<Record<number, Row>> = {
   [GrpcCode.cancelled]: { status: 499, code: "CANCELLED" },
@@ -78,7 +78,7 @@ export function restFromCall(fault: CallFault): RestFault {
   );
 }
 
-/** By machine reason; more precise than the gRPC code and therefore asked first. */
+/** The HTTP error for a reason, which is more precise than the gRPC code and takes precedence. */
 function rowOfReason(reason: string): Row | undefined {
   const row = reasonRow(reason);
   if (row === undefined) return undefined;

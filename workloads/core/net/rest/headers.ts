@@ -1,5 +1,5 @@
-// What crosses from HTTP headers into the options of a function call, and back from the function's
-// headers into the response. Everything else stays outside: a function never sees credentials.
+// Selects the HTTP headers that become options of a function call, and the function's headers that
+// go into the response. All others are dropped, so a function never sees credentials.
 
 import { utf8Decode } from "#api/base/index.ts";
 import { TYPE_NOTE } from "#api/workload/oaas/classes/code.ts";
@@ -17,7 +17,7 @@ export const TIMEOUT_HEADER = "x-oprc-timeout-ms";
 export const INVOCATION_HEADER = "x-oprc-invocation-id";
 /** How far an invocation has got whose caller does not wait: queued, running, done or failed. */
 export const INVOCATION_STATE_HEADER = "x-oprc-invocation-state";
-/** On the acceptance of an invocation that is carried out later: the function that it calls. */
+/** Names the function in the response that accepts an asynchronous invocation. */
 export const FUNCTION_HEADER = "x-oprc-function";
 /** "true" on the answer of a request that had been carried out before under its idempotency key. */
 export const REPEATED_HEADER = "idempotent-replayed";
@@ -26,7 +26,7 @@ export const STATUS_HEADER = "x-oprc-status";
 
 const COPIED = ["accept", "content-type", "traceparent", "tracestate"] as const;
 const HEADER_NAME = /^[a-z0-9!#$%&'*+.^_`|~-]{1,256}$/;
-// Visible ASCII, space and tab: what an HTTP/1.1 header may carry without encoding.
+// Visible ASCII, space and tab, which an HTTP/1.1 header may carry without encoding.
 const HEADER_VALUE = /^[\t\x20-\x7e]{0,8192}$/;
 
 /** Longest wait that a caller may ask for. */
@@ -37,7 +37,7 @@ function single(value: string | readonly string[] | undefined): string | undefin
   return value.join(", ");
 }
 
-/** A value that was read as Latin-1. What is not ASCII is UTF-8, as curl and others send it. */
+/** Reinterprets a value that was read as Latin-1 as UTF-8, which curl and others send. */
 function textOf(value: string): string {
   if (!/[\x80-\xff]/.test(value)) return value;
   return utf8Decode(Uint8Array.from(value, (char) => char.charCodeAt(0))) ?? value;

@@ -1,5 +1,5 @@
-// Functions that speak plain HTTP: a call as the POST that they get, and their response as the
-// answer of any function. What a header cannot hold is percent-encoded there, as in a URL.
+// Functions that speak plain HTTP. Converts a call to a POST request, and the HTTP response to a
+// function's answer. Characters that a header cannot hold are percent-encoded, as in a URL.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
 import { utf8Encode } from "#api/base/index.ts";
@@ -40,7 +40,7 @@ const OF_TRANSPORT: ReadonlySet<string> = new Set([
   "transfer-encoding",
 ]);
 
-/** What is posted to a function. */
+/** The POST request to a function. */
 export interface HttpFunctionRequest {
   readonly headers: Readonly<Record<string, string>>;
   readonly payload: Uint8Array;
@@ -75,11 +75,11 @@ export function httpFunctionRequest(
   return { headers, payload: call.payload };
 }
 
-/** What a function has responded. */
+/** The HTTP response of a function. */
 export interface HttpFunctionResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
-  /** Not compressed any more. */
+  /** The body, already decompressed. */
   readonly body: Uint8Array;
 }
 

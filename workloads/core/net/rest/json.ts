@@ -28,7 +28,7 @@ import {
 
 /** Standard base64 of the platform; the pure layers have none that is fast. */
 export interface Base64 {
-  /** With padding. */
+  /** Encodes bytes as base64 with padding. */
   encode(bytes: Uint8Array): string;
   /** Undefined unless the text is standard base64 with padding. */
   decode(text: string): Uint8Array<ArrayBuffer> | undefined;
@@ -236,7 +236,7 @@ export function readEvent(value: unknown, path: string): ObjectEvent {
   });
 }
 
-/** What `read` makes of a JSON text; `read` and what it calls may reject fields. */
+/** Parses a JSON text and converts it with `read`, which may reject fields. */
 export function decoded<T>(text: string, read: (value: unknown) => T): JsonDecoded<T> {
   let value: unknown;
   try {

@@ -26,7 +26,7 @@ function objectOf(fields: MessageInitShape<typeof ObjDataSchema>): Uint8Array {
   return toBinary(ObjDataSchema, create(ObjDataSchema, fields));
 }
 
-/** The object that is sent on for a JSON text, or what is wrong with the text. */
+/** The object that a JSON text is encoded to, or the message if the text is invalid. */
 function sent(text: string): Uint8Array | string {
   const result = encodeJsonSetRequest(place, text, base64);
   if (result.kind === "invalid") return result.message;
@@ -102,7 +102,7 @@ describe("readObjectResponse", () => {
     expect(() => readObjectResponse(broken)).toThrow("malformed");
     expect(() => renderObject(broken, place, base64)).toThrow("malformed");
     expect(() => withMetadata(broken, place)).toThrow("malformed");
-    // The entry is as long as it says, and what is in it is not.
+    // The entry has its declared length, but the field inside it does not.
     const brokenEntry = Uint8Array.of(34, 2, 18, 9);
     expect(() => renderObject(brokenEntry, place, base64)).toThrow("malformed");
   });

@@ -94,7 +94,7 @@ export function renderObject(object: Uint8Array, place: ObjectPlace, base64: Bas
     if (fields.number === METADATA) {
       metadata = fromBinary(ObjMetaSchema, fields.bytes());
     } else if (fields.number === EVENT) {
-      // Nothing in it is a bigint.
+      // The event holds no bigint, so JSON.stringify cannot throw.
       event = JSON.stringify(eventToJson(fromBinary(ObjectEventSchema, fields.bytes())));
     } else if (fields.number === ENTRIES) {
       entries += (entries === "" ? "" : ",") + renderEntry(fields.message(), base64);

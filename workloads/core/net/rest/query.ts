@@ -138,7 +138,7 @@ function parseFlag(values: ReadonlyMap<string, string>, name: string): Parsed<bo
 /** The content of an object: its version, and a digest where equal versions may differ. */
 export interface EntityTag {
   readonly version: bigint;
-  /** Of 16 bytes. */
+  /** The digest of the content, 16 bytes long. */
   readonly digest?: Uint8Array | undefined;
 }
 
@@ -147,7 +147,7 @@ export function formatEtag({ version, digest }: EntityTag): string {
   return digest === undefined ? `"${version}"` : `"${version}-${hexOf(digest)}"`;
 }
 
-/** What a conditional header asks of the object. */
+/** The condition that a conditional header places on the object. */
 export type Precondition =
   | { readonly kind: "none" }
   /** If-Match: "v" */
@@ -157,7 +157,7 @@ export type Precondition =
 
 const U64_MAX = (1n << 64n) - 1n;
 
-/** What a strong entity tag of ours says; undefined for anything else. */
+/** Parses one of our strong entity tags; undefined for any other text. */
 export function parseEtag(text: string): EntityTag | undefined {
   const match = /^\s*"(\d{1,20})(?:-([0-9a-f]{32}))?"\s*$/.exec(text);
   if (match?.[1] === undefined) return undefined;

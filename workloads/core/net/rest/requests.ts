@@ -27,7 +27,7 @@ export function encodeSetRequest(place: ObjectPlace, object: Uint8Array): Uint8A
   return withTag(request.text(OBJECT_ID, place.object), place.tag).finish();
 }
 
-/** The same with the object that a JSON text says; see `writeJsonObject`. */
+/** Encodes a Set request from the JSON text of an object; see `writeJsonObject`. */
 export function encodeJsonSetRequest(
   place: ObjectPlace,
   text: string,

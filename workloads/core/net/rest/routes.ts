@@ -28,7 +28,7 @@ import type { RestFault } from "./fault.ts";
 import { restFault } from "./fault.ts";
 import { parsePartition } from "./url-text.ts";
 
-/** What is done to the thing that the path names. HEAD is "get". */
+/** The operation on the resource that the path names. HEAD counts as "get". */
 export type RestVerb = "get" | "put" | "delete" | "post";
 
 /** Class and partition as the path names them; no partition in the short paths. */
@@ -148,7 +148,7 @@ function parseVerb(method: string): RestVerb | undefined {
   }
 }
 
-/** The verb if this path has it, else the 405 that names what it has. */
+/** The verb if the path allows it, or else a 405 that lists the allowed methods. */
 function verbOf(
   method: string,
   allow: keyof typeof ALLOWED,
@@ -206,7 +206,7 @@ function matchClassPath({ method, scope, base, rest }: ClassPath): RouteMatch {
   return matchObjectPath({ method, scope, base: `${base}/objects/{oid}`, rest: rest.slice(1) });
 }
 
-/** `rest` begins with what is done: a call, or its result. */
+/** Matches the route of a call or of its result; the first part of `rest` says which. */
 function matchCall({ method, scope, base, rest }: ClassPath, object: string): RouteMatch {
   const [head = "", fn = "", mode, id] = rest;
   const isResult = head === "results";
@@ -273,7 +273,7 @@ interface ObjectShape {
   readonly allow: keyof typeof ALLOWED;
 }
 
-/** What follows the object id, or undefined if that is no path of ours. */
+/** Matches the path segments after the object id; undefined if no route has them. */
 function objectShape(rest: readonly string[]): ObjectShape | undefined {
   const [, part, name] = rest;
   if (rest.length === 1) return { suffix: "", allow: "write" };
@@ -290,7 +290,7 @@ function objectShape(rest: readonly string[]): ObjectShape | undefined {
   return undefined;
 }
 
-/** What follows the class and its partition. */
+/** The path segments that may follow the class and its partition. */
 const HEADS: ReadonlySet<string> = new Set(["objects", "invokes", "results", "calls"]);
 
 /** Matches a method and a path (without its query). */

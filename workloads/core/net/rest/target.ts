@@ -6,7 +6,7 @@ import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { joined, utf8Decode, utf8Encode } from "#api/base/index.ts";
 import { WireReader } from "#workloads/core/net/protobuf/index.ts";
 
-/** What routing needs to know of a request. Absent strings are empty. */
+/** The fields of a request that routing needs. Absent strings are empty. */
 export interface CallTarget {
   readonly cls: string;
   readonly partition: number;
@@ -24,9 +24,9 @@ interface Layout {
 }
 
 const NONE = 0;
-/** Of `fn_id` in both requests of an invocation: field 4, length-delimited. */
+/** The tag of `fn_id` in both invocation requests: field 4, length-delimited. */
 const FN_TAG = (4 << 3) | 2;
-/** Of `status` in the response to one: field 2, a varint. */
+/** The tag of `status` in an invocation response: field 2, a varint. */
 const STATUS_TAG = 2 << 3;
 
 /**
@@ -207,7 +207,7 @@ export function partitionField(method: number, partition: number): Uint8Array {
   return field.subarray(0, putVarint(field, 1, partition));
 }
 
-/** Of 32 bits. */
+/** The longest varint of a 32-bit number. */
 const VARINT_BYTES_MAX = 5;
 
 /** Writes it at `at`; answers where it ends. */

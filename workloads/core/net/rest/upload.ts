@@ -2,7 +2,7 @@
 import { restFault } from "./fault.ts";
 import type { Parsed } from "./query.ts";
 
-/** What the caller is going to upload. */
+/** The caller's description of the file that it will upload. */
 export interface UploadWish {
   readonly size: bigint;
   /** Empty if the caller names none. */
