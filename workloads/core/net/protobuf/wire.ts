@@ -1,6 +1,6 @@
-// Protobuf bytes without messages: what passes through the store is sliced out of requests and
-// copied into responses. Numbers above 2^53 come out inexact but still above 2^53. Source:
-// protobuf.dev/programming-guides/encoding.
+// Reads and writes protobuf fields without building messages. Stored values are sliced out of
+// requests and copied into responses. Numbers above 2^53 come out inexact but still above 2^53.
+// Source: protobuf.dev/programming-guides/encoding.
 import type { Rope } from "#api/base/index.ts";
 import {
   joined,
@@ -25,9 +25,9 @@ const FOUR_BYTES = 5;
  *   return fields.isWhole ? name : undefined;
  */
 export class WireReader {
-  /** Of the field that {@link next} has come to. Only varints and sized fields are shown. */
+  /** The number of the current field. {@link next} stops only at varints and sized fields. */
   number = 0;
-  /** Its value; 0 if it is no varint. */
+  /** The value of the current field; 0 if it is not a varint. */
   varint = 0;
   readonly #bytes: Uint8Array;
   readonly #end: number;
@@ -47,12 +47,12 @@ export class WireReader {
     this.#around = around;
   }
 
-  /** Once {@link next} has said no: whether everything was as it should be. */
+  /** Whether the message was well-formed. Valid once {@link next} has returned false. */
   get isWhole(): boolean {
     return this.#isWhole;
   }
 
-  /** Goes on to the next field; false: there is none, or what comes is no field. */
+  /** Advances to the next field. Returns false at the end or at malformed input. */
   next(): boolean {
     while (this.#isWhole && this.#at < this.#end) {
       const tag = this.#readVarint();
@@ -236,7 +236,7 @@ export class WireWriter {
     return this;
   }
 
-  /** A message as a field; `write` adds its fields, those of `what`, to this very writer. */
+  /** Writes a nested message. `write` adds its fields to this same writer, and is passed `what`. */
   message(number: number, write: (writer: this) => void): this;
   message<What>(number: number, write: (writer: this, what: What) => void, what: What): this;
   message<What>(number: number, write: (writer: this, what?: What) => void, what?: What): this {
@@ -268,13 +268,13 @@ export class WireWriter {
     return joined(this.finishRope());
   }
 
-  /** The same without a copy of large values. */
+  /** Like `finish`, but returns a rope, so that large values are not copied. */
   finishRope(): Rope {
     const written = this.#bytes.subarray(0, this.#length);
     return this.#references?.among(written) ?? [written];
   }
 
-  /** An empty message again, in the same bytes: what `finish` has given is void. */
+  /** Empties the writer and reuses its buffer, which invalidates the result of `finish`. */
   reset(): this {
     this.#length = 0;
     this.#references = undefined;
