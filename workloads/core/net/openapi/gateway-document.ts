@@ -6,7 +6,7 @@ import { PARAMETERS, parameters, pathParameters } from "./parameters.ts";
 import { READ_ERRORS, RESPONSES } from "./responses.ts";
 import { SCHEMAS, TEXT } from "./schemas.ts";
 
-/** The base paths of a class, and what each appends to the ids of its operations. */
+/** The base paths of a class, each with the suffix of its operation ids. */
 const BASES = {
   "/api/class/{cls}": "",
   "/api/class/{cls}/{pid}": "InPartition",
