@@ -22,7 +22,7 @@ function check(steps: readonly Step[], before = ""): void {
     const numbers = Uint8Array.from({ length: table.length / 2 }, (_, at) => 0x80 | (62 + at));
     expect(decoder.decode(numbers)).toEqual({ kind: "fields", fields: table });
   }
-  // There is nothing after the last one.
+  // The index after the last table entry must be invalid.
   const next = 0x80 | (62 + (steps.at(-1)?.table.length ?? 0) / 2);
   expect(decoder.decode(Uint8Array.of(next)).kind).toBe("compression");
 }

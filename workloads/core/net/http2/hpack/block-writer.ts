@@ -44,7 +44,7 @@ export class BlockWriter {
     this.#length = start + text.length;
   }
 
-  /** A copy of what was written, which is the caller's; the writer is empty again. */
+  /** Returns a copy of the written bytes, and empties the writer. */
   take(): Uint8Array<ArrayBuffer> {
     const block = this.#bytes.slice(0, this.#length);
     this.#length = 0;

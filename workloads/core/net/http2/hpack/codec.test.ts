@@ -1,4 +1,4 @@
-// What the decoder refuses and survives, and that it reads back what the encoders write.
+// Tests that the decoder refuses bad input safely, and decodes the output of the encoders.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 

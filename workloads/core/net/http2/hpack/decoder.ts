@@ -8,7 +8,7 @@ import { STATIC_COUNT, STATIC_NAMES, STATIC_VALUES } from "./static-table.ts";
 /** Names and values in turn: [name, value, name, value, ...]; text is latin1. */
 export type FieldList = readonly string[];
 
-/** What the peer was told, and must keep to. */
+/** The limits that we have announced to the peer. */
 export interface DecoderLimits {
   /** SETTINGS_HEADER_TABLE_SIZE as we announced it; 4096 if we did not. */
   readonly tableBytesMax: number;
@@ -45,13 +45,13 @@ const UNPACKED_BYTES = 1024;
 export class HpackDecoder {
   readonly #limits: DecoderLimits;
   /**
-   * @NOTE It has its default size until the peer says otherwise, whatever we announced: the peer's
-   * first blocks may have been sent before it knew.
+   * @NOTE The table has its default size until the peer updates it, regardless of our settings,
+   * because the peer may have sent its first blocks before it received them.
    */
   readonly #table = new DynamicTable();
   #block: Uint8Array = NONE;
   #at = 0;
-  /** Something did not make sense; everything read since is worthless. */
+  /** Set by the first error. All values read after it are meaningless. */
   #problem: string | undefined;
   readonly #unpacked = new Uint8Array(UNPACKED_BYTES);
 

@@ -1,7 +1,7 @@
-// The dynamic table (RFC 7541 sections 2.3.2 and 4): the fields that one side of a connection said
-// last, the newest being number 1 (after the static table). Both sides keep the same one.
+// The dynamic table (RFC 7541 sections 2.3.2 and 4): the fields that one side of a connection has
+// sent most recently, the newest being number 1 (after the static table). Both sides keep a copy.
 
-/** What a field counts beside its text (section 4.1). */
+/** The bytes that a field counts for in addition to its text (section 4.1). */
 export const FIELD_OVERHEAD_BYTES = 32;
 
 /** The table's size before anyone speaks of it (RFC 9113 section 6.5.2). */
@@ -10,7 +10,7 @@ export const TABLE_BYTES_DEFAULT = 4096;
 /** Evicted places before the fields that are left move up; so a move is rare and pays. */
 const FREE_PLACES_MAX = 64;
 
-/** Never larger than it was last told to be; what is too much goes, the oldest first. */
+/** A table with a maximum size, which evicts its oldest fields first. */
 export class DynamicTable {
   /** The newest is the last; those before `#oldest` were evicted. */
   readonly #names: string[] = [];

@@ -48,9 +48,9 @@ function writeWithoutTable(writer: BlockWriter, name: string, value: string): vo
 }
 
 /**
- * One direction of one connection. Blocks must be sent in the order in which they were encoded, and
- * all of them. A field that was said before costs one or two bytes, unless its name is `volatile`:
- * those, whose values rarely come again, are written as {@link encodeFields} does.
+ * Encodes the fields of one direction of one connection. All blocks must be sent, in the order in
+ * which they were encoded. A repeated field costs one or two bytes. Fields with a `volatile` name
+ * rarely repeat, and are written as by {@link encodeFields}.
  */
 export class HpackEncoder {
   readonly #volatile: ReadonlySet<string>;
@@ -65,8 +65,8 @@ export class HpackEncoder {
   }
 
   /**
-   * The peer's SETTINGS_HEADER_TABLE_SIZE, to be told when we acknowledge it. The table is never
-   * larger than 4096 bytes, even if the peer would allow it.
+   * The peer's SETTINGS_HEADER_TABLE_SIZE, which must be set when we acknowledge it. The table is
+   * never larger than 4096 bytes, even if the peer would allow it.
    */
   setPeerTableSize(bytes: number): void {
     this.#nextBytesMax = Math.min(bytes, TABLE_BYTES_DEFAULT);
@@ -85,7 +85,7 @@ export class HpackEncoder {
     return this.#writer.take();
   }
 
-  /** Section 4.2: if the size went down and up again, the peer must hear of both. */
+  /** Section 4.2: if the size went down and up again, both changes must be signalled. */
   #writeSizeUpdates(): void {
     if (this.#smallestBytesMax < this.#table.bytesMax) this.#resize(this.#smallestBytesMax);
     if (this.#nextBytesMax !== this.#table.bytesMax) this.#resize(this.#nextBytesMax);

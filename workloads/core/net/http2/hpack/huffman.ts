@@ -17,7 +17,7 @@ const CODE_BITS: readonly number[] = [
 ];
 const EOS = 256;
 const NODE_COUNT = 256;
-/** Where EOS leads, and what follows it; never left. */
+/** The error state, which EOS leads to and which is never left. */
 const DEAD = NODE_COUNT;
 /** Padding is the beginning of EOS, which is all ones, and shorter than a byte. */
 const PADDING_BITS_MAX = 7;
@@ -85,7 +85,7 @@ const TREE = growTree();
 const STEPS = tabulateSteps(TREE);
 const ENDS = tabulateEnds(TREE);
 
-/** What so many bytes in Huffman code can become at most; a character has five bits or more. */
+/** The maximum decoded size of `length` bytes of Huffman code, at five bits per character. */
 export function huffmanBytesMax(length: number): number {
   return Math.ceil((length * 8) / 5);
 }
@@ -103,7 +103,7 @@ export function decodeHuffman(
 ): number {
   let node = 0;
   let length = 0;
-  // Without branches: where no character ended, the next one overwrites what was written.
+  // Branch-free: if no character has ended, the next one overwrites the written byte.
   for (let at = start; at < end; at += 1) {
     const byte = source[at] ?? 0;
     const high = STEPS[node | (byte >>> 4)] ?? 0;

@@ -2,7 +2,7 @@
 // this layer; for fields of usual length this is as fast.
 import { utf8Decode } from "#api/base/index.ts";
 
-/** From here on the runtime's own decoder is faster, if there is nothing beyond ASCII. */
+/** From this length on, the runtime's own decoder is faster for pure ASCII. */
 const LONG = 64;
 const ASCII_MAX = 0x7f;
 
