@@ -1,4 +1,4 @@
-// Frames as a peer sends them, right or wrong, and what a connection has written, in words.
+// Builds valid and invalid frames as a peer sends them, and describes a connection's output.
 import { uint32 } from "../frame-reader.ts";
 import type { FieldList } from "../hpack/index.ts";
 import { encodeFields, HpackDecoder } from "../hpack/index.ts";
@@ -62,7 +62,7 @@ export function goaway(lastId: number, code: number = Http2Code.noError): Uint8A
   return frame(FrameType.goaway, Flag.none, 0, [...bytes32(lastId), ...bytes32(code)]);
 }
 
-/** Tells what was written: `["HEADERS 1 :status=200", "DATA 1 5 end"]`. One for each connection. */
+/** Describes one connection's output, such as `["HEADERS 1 :status=200", "DATA 1 5 end"]`. */
 export class FrameTeller {
   readonly #decoder = new HpackDecoder({ tableBytesMax: 4096, listBytesMax: 1_000_000 });
 

@@ -7,7 +7,7 @@ import { codeName, concat, FrameTeller, settings } from "./frames.ts";
 /** A connection under test, with a peer that is the test itself. */
 export class Subject {
   readonly connection: Connection;
-  /** What its listeners were told: `["1 opened /", "1 data 5", "1 end"]`. */
+  /** The events of its listeners, such as `["1 opened /", "1 data 5", "1 end"]`. */
   readonly heard: string[] = [];
   /** Streams by id. */
   readonly streams = new Map<number, Stream>();
@@ -41,13 +41,13 @@ export class Subject {
     return subject;
   }
 
-  /** Takes frames, or parts of them; answers what it says since the last time. */
+  /** Feeds in frames or parts of them, and returns the output since the last call. */
   receive(...parts: readonly Uint8Array[]): readonly string[] {
     this.connection.receive(concat(parts));
     return this.said();
   }
 
-  /** What it says since the last time. */
+  /** Describes the connection's output since the last call. */
   said(): readonly string[] {
     const bytes = concat(this.connection.take());
     const isClient = bytes[0] === PREFACE.charCodeAt(0) && bytes[1] === PREFACE.charCodeAt(1);
