@@ -6,7 +6,7 @@ import { MemoryDiskError, Power } from "./memory-disk.ts";
 const EMPTY = new Uint8Array(0);
 const EVERYTHING = { reverse: false, limit: Number.MAX_SAFE_INTEGER };
 
-/** What it does on purpose. */
+/** The faults that the checkpoint injects. */
 export interface CheckpointFaults {
   /** Bytes of keys and values; for more there is no room. */
   capacityBytes?: number;
@@ -18,8 +18,8 @@ export interface CheckpointFaults {
 }
 
 /**
- * An ordered file of sealed values in memory: what is committed is durable, everything else is lost
- * with the process. Fails, fills and rots on command.
+ * An in-memory checkpoint. Only committed data survives a crash. On request it fails, fills up or
+ * corrupts values.
  */
 export class MemoryCheckpoint implements Checkpoint {
   readonly faults: CheckpointFaults = {};
@@ -81,7 +81,7 @@ export class MemoryCheckpoint implements Checkpoint {
     return Promise.resolve();
   }
 
-  /** What a power failure leaves: every commit whole or not at all. This one is off for good. */
+  /** Returns the state after a power failure, with atomic commits. This instance stops working. */
   crash(power: Power): MemoryCheckpoint {
     this.power.left = 0;
     const next = new MemoryCheckpoint(power);

@@ -3,7 +3,7 @@ import type { Rng } from "#api/base/index.ts";
 
 import type { Disk, DiskFile } from "../backend.ts";
 
-/** What the disk does on purpose. All may be changed while it is used. */
+/** The faults that the disk injects. They may be changed while it is in use. */
 export interface DiskFaults {
   /** Bytes of all files; more is FILES_NO_SPACE. */
   capacityBytes?: number;
@@ -17,7 +17,7 @@ export interface DiskFaults {
   beforeInlineSync?: () => void;
 }
 
-/** The power of a machine: it fails after so many operations, for all disks at once. */
+/** The power supply of a machine. It fails after a set number of operations, for all its disks. */
 export class Power {
   /** Operations until it fails. */
   left = Number.POSITIVE_INFINITY;
@@ -64,9 +64,9 @@ interface NameChange {
 const SECTOR_BYTES = 512;
 
 /**
- * A disk in memory that loses, tears, rots and fills up on command. What was not synced is lost when
- * it crashes: every write apart is kept, dropped or torn in sectors, which also reorders them; names
- * that were not synced survive as a prefix.
+ * An in-memory disk that loses, tears or corrupts data and fills up on request. In a crash, each
+ * unsynced write is independently kept, dropped or torn in sectors, which also reorders them. A
+ * prefix of the unsynced name changes survives.
  */
 export class MemoryDisk implements Disk {
   readonly faults: DiskFaults = {};
@@ -122,8 +122,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * What a power failure leaves, on a disk of its own: what was durable and any part of the rest.
-   * This one is off for good.
+   * Returns a new disk with the state after a power failure: the durable data and any part of the
+   * rest. This instance stops working.
    */
   crash(rng: Rng, power: Power): MemoryDisk {
     this.power.left = 0;
