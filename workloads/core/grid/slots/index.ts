@@ -23,8 +23,8 @@ export function slotOf(hasher: Hasher, id: string): number {
 export type SlotTable = Uint32Array;
 
 /**
- * The table of these ranges, or what is wrong with them: they must be disjoint, cover 0..4095 and
- * name partitions below `partitions`.
+ * Builds the table of these ranges, or reports why they are invalid. They must be disjoint, cover
+ * 0..4095 and name partitions below `partitions`.
  */
 export function makeSlotTable(
   ranges: readonly SlotRange[],
