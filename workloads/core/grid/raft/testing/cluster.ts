@@ -41,17 +41,17 @@ export interface ClusterClients {
   applied(member: MemberId, index: LogIndex): void;
   /** The member is about to read. */
   reads(id: RequestId, member: MemberId): void;
-  /** It read the state after `index`; without one it did not. */
+  /** Reports a read of the state after `index`; undefined if the read failed. */
   read(id: RequestId, index: LogIndex | undefined): void;
   /** The member forgot everything that it had not written. */
   crashed(member: MemberId): void;
 }
 
-/** What a cluster may be given beside its members. */
+/** The options of a cluster other than its members. */
 export interface ClusterOptions {
   readonly settings?: Partial<RaftSettings>;
   readonly clients?: ClusterClients;
-  /** Hears of everything that happens, as lines. */
+  /** Receives a line for every event. */
   readonly trace?: (line: string) => void;
 }
 
@@ -64,17 +64,17 @@ interface Node {
   writes: Persist[];
   applies: (readonly Entry[])[];
   state: AppliedState;
-  /** What a restart begins with. */
+  /** The applied state from which a restart begins. */
   checkpoint: AppliedState;
   tickedAtMs: number;
-  /** Its event loop stands still so long. */
+  /** The time until which the node's event loop is stalled. */
   stalledUntilMs: number;
   reads: Map<number, LogIndex>;
 }
 
 interface Flight {
   readonly message: Message;
-  /** The member that must hear what became of the snapshot in this message. */
+  /** The member that must be notified whether this message's snapshot was delivered. */
   readonly report: MemberId | undefined;
 }
 
@@ -101,7 +101,7 @@ const START: AppliedState = { index: 1, digest: 1 };
  * A group of up to five members in one process, with a network that loses, repeats, reorders and
  * cuts, disks that lag behind, crashes that keep some of the unfinished writes, damaged logs, and
  * clocks that tick unevenly. Every step is checked against the promises of Raft; a broken promise
- * throws. What happens is decided by the caller's numbers alone.
+ * throws. The caller's numbers alone determine the run.
  */
 export class Cluster {
   private readonly nodes = new Map<MemberId, Node>();
@@ -115,9 +115,9 @@ export class Cluster {
   private readonly settings: RaftSettings;
   private readonly clients: ClusterClients | undefined;
   private readonly trace: ((line: string) => void) | undefined;
-  /** Highest index that any member applied: what a client may have been told. */
+  /** The highest index that any member has applied, and so may have acknowledged to a client. */
   acknowledged = 1;
-  /** Counts of what happened, so that a test can see that it did. */
+  /** Counts of each kind of event, so that a test can check that they occurred. */
   readonly seen = {
     elections: 0,
     applied: 0,
@@ -181,7 +181,7 @@ export class Cluster {
     this.work(node);
   }
 
-  /** One action, chosen and aimed by three numbers; what is impossible does nothing. Its name. */
+  /** Performs the action that three numbers select, if it is possible, and returns its name. */
   act(what: number, a: number, b: number): string {
     const node = this.node(pick(UNIVERSE, a));
     const kinds: readonly [number, string, () => void][] = [
@@ -217,7 +217,7 @@ export class Cluster {
     node.raft?.step({ kind: "transfer", target });
   }
 
-  /** Its event loop stands still: no tick, no message, no end of a write until it is over. */
+  /** Stalls the node's event loop: it gets no tick, message or write completion meanwhile. */
   private stall(node: Node, b: number): void {
     node.stalledUntilMs = this.nowMs + (b % STALL_MS_MAX);
   }
@@ -311,7 +311,7 @@ export class Cluster {
     node.raft.step({ kind: "propose", id, data: data ?? new Uint8Array([id & 255, id >> 8]) });
   }
 
-  /** Tells the clients what a member has applied, as if it were a read; deliberately wrong. */
+  /** A deliberately wrong read, which returns a member's applied state without any check. */
   readLocally(a: number): void {
     const node = this.node(pick(UNIVERSE, a));
     if (node.raft === undefined) return;
@@ -331,8 +331,8 @@ export class Cluster {
   }
 
   /**
-   * A change that one member has in its log and another does not know to be committed, or that is
-   * on its way to the leader.
+   * Whether a membership change is in flight to the leader, or is in one member's log and not known
+   * to be committed by another.
    */
   private isChangeUnderWay(voters: readonly MemberId[]): boolean {
     const isAsked = this.flights.some(
@@ -377,7 +377,7 @@ export class Cluster {
     node.raft.step({ kind: "compact", index: node.state.index });
   }
 
-  /** Everything in memory is gone; of the writes under way the first few may have been done. */
+  /** Crashes the node. It loses its memory, and only a prefix of its pending writes survives. */
   private crash(node: Node, b: number): void {
     if (node.raft === undefined) return;
     for (const write of node.writes.slice(0, b % 4)) this.write(node, write);
@@ -474,7 +474,7 @@ export class Cluster {
     this.trace?.(`  ${node.id} applies ${entry.index}@${entry.term}: ${node.state.digest}`);
   }
 
-  /** Takes what follows and checks it. */
+  /** Takes the node's effects and checks them. */
   private work(node: Node): void {
     const { raft } = node;
     if (raft === undefined) return;
@@ -539,8 +539,8 @@ export class Cluster {
   }
 
   /**
-   * Everything works again: a leader is found, a new entry is applied by every member, nothing that
-   * was ever applied is missing, and a suspect member has healed.
+   * Ends all faults, and checks that a leader is elected, every member applies a new entry, no
+   * applied entry is missing, and suspect members heal.
    */
   recover(): void {
     this.cuts.clear();

@@ -1,6 +1,6 @@
-// Plays a written scenario on groups in memory and tells, line by line, what they did. A scenario
-// is a text: lines that begin with "> " are commands, the lines below each are what followed.
-// `testdata/README.md` explains the commands. Nothing happens that no command asked for.
+// Plays a scenario on groups in memory and reports their effects line by line. In a scenario, lines
+// that begin with "> " are commands, and the lines below each are its effects. `testdata/README.md`
+// explains the commands. Only commands cause events.
 import type { Rng } from "#api/base/index.ts";
 import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 
@@ -40,7 +40,9 @@ interface Node {
 /** The lowest election timeout always: scenarios name every tick. */
 const NO_RANDOMNESS: Rng = { next: () => 0, bytes: (count) => new Uint8Array(count) };
 
-/** Plays a whole scenario: its text with what was seen instead of what was expected. */
+/**
+ * Plays a whole scenario, and returns its text with the actual effects in place of the expected.
+ */
 export function playScenario(text: string): string {
   const play = new Interaction();
   const out: string[] = [];

@@ -1,4 +1,4 @@
-// What Raft promises, checked while a cluster runs. A broken promise throws.
+// Checks the safety properties of Raft while a cluster runs, and throws on a violation.
 import { assert } from "#api/base/index.ts";
 
 import type { Entry, LogIndex, MemberId, MemoryLog, Term } from "../index.ts";
@@ -30,7 +30,7 @@ export class Promises {
     return chosen === undefined;
   }
 
-  /** Election safety and leader completeness: a member leads; `log` with what is being written. */
+  /** Checks election safety and leader completeness for a leader. `log` includes pending writes. */
   leads({ id, log }: NamedLog, term: Term): void {
     const other = this.leaders.get(term);
     assert(other === undefined || other === id, `election safety: two leaders in term ${term}`);

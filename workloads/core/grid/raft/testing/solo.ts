@@ -1,4 +1,4 @@
-// One replica with a disk that is as fast as asked, for tests that look at what it says.
+// A single replica with a controllable disk, for tests that inspect its messages.
 import { utf8Encode } from "#api/base/index.ts";
 
 import type {
@@ -42,7 +42,7 @@ export const PLAIN: RaftSettings = {
   supports: 1,
 };
 
-/** A message without what is the same everywhere. */
+/** A message without its sender, receiver and kind. */
 export type Said<Kind extends Message["kind"]> = Omit<MessageOf<Kind>, "from" | "to" | "kind">;
 
 /** The standing of a member that has nothing to tell. */
@@ -50,7 +50,7 @@ export const SOUND = { logEpoch: 0, suspect: false, supports: 1 };
 /** A vote that knows nothing of commits. */
 export const NO_COMMIT = { commitIndex: 0, commitTerm: 0 };
 
-/** A replica n1. Everything it says is kept until it is taken with {@link Solo.said}. */
+/** The replica n1. Its outgoing messages are kept until {@link Solo.said} takes them. */
 export class Solo {
   readonly log: MemoryLog;
   readonly group: RaftGroup;
@@ -125,7 +125,7 @@ export class Solo {
     return this;
   }
 
-  /** Something arrives. */
+  /** Delivers a message to the replica. */
   hear<Kind extends Message["kind"]>(from: MemberId, kind: Kind, said: Said<Kind>): this {
     // The parts of one kind, put together again.
     const message = { from, to: N1, kind, ...said } as unknown as Message;
@@ -157,14 +157,14 @@ export class Solo {
     return this.step({ kind: "persisted", id: write.id });
   }
 
-  /** What was said since the last call. */
+  /** Takes the messages that the replica has sent since the last call. */
   said(): readonly Message[] {
     const { messages } = this;
     this.messages = [];
     return messages;
   }
 
-  /** What was said of one kind since the last call of either; the rest is dropped. */
+  /** Like {@link Solo.said}, but returns only the messages of one kind and drops the rest. */
   saidOf<Kind extends Message["kind"]>(kind: Kind): readonly MessageOf<Kind>[] {
     return this.said().filter((message): message is MessageOf<Kind> => message.kind === kind);
   }

@@ -1,7 +1,7 @@
 // The state machine of the tests: a number that depends on every entry and on their order.
 import type { Entry, LogIndex } from "../index.ts";
 
-/** What was applied so far. */
+/** The index and digest of the entries applied so far. */
 export interface AppliedState {
   readonly index: LogIndex;
   readonly digest: number;
