@@ -6,7 +6,7 @@ import type { Group } from "./group.ts";
 
 const KINDS = ["register", "counter", "map", "document"] as const;
 
-/** Whatever ends by itself does within this time. */
+/** The longest time to live of any object or entry. */
 const TTL_MS = 40_000;
 
 /** `ends`: every object ends by itself, and some entries before it. */
@@ -36,7 +36,7 @@ function anyWrite(random: () => number, ends: boolean): MergeWrite {
   };
 }
 
-/** So many random events in a group, decided by its own dice. */
+/** Performs `steps` random events in a group, using the group's random source. */
 export function chaos(group: Group, steps: number, ends = false): void {
   const { random } = group;
   for (let step = 0; step < steps; step += 1) {

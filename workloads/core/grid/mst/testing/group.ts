@@ -35,7 +35,7 @@ interface Pending {
   readonly stamp: Stamp;
 }
 
-/** One member: what survives a restart, and the replica that does not. */
+/** One member: its durable state, and its replica, which a restart replaces. */
 export interface Member {
   readonly node: string;
   readonly disk: Map<string, Uint8Array>;
@@ -45,7 +45,7 @@ export interface Member {
   pending: Pending[];
 }
 
-/** A message on its way. */
+/** A message in flight. */
 interface Flight {
   readonly from: string;
   readonly to: string;
@@ -112,7 +112,7 @@ export class Group {
     return true;
   }
 
-  /** Everything that a member has written becomes durable and is acknowledged. */
+  /** Makes all pending writes of a member durable and acknowledges them. */
   commit(node: string): void {
     const member = this.#member(node);
     for (const { id, state, stamp } of member.pending) {
@@ -124,7 +124,7 @@ export class Group {
     member.pending = [];
   }
 
-  /** Ends and begins again; what was not committed is lost, what was persisted is not. */
+  /** Restarts a member. It loses its uncommitted writes and keeps its persisted state. */
   restart(node: string): void {
     const member = this.#member(node);
     member.pending = [];
@@ -176,13 +176,13 @@ export class Group {
     this.isCalm = false;
   }
 
-  /** What a reader sees at a member. */
+  /** The objects that a reader sees at a member. */
   view(node: string): ReadonlyMap<string, string> {
     const member = this.#member(node);
     return this.#viewOf([...member.disk.keys()].map((id) => [id, this.#read(member, id)] as const));
   }
 
-  /** What a reader must see once everything is known everywhere. */
+  /** The objects that a reader must see once all members have converged. */
   idealView(): ReadonlyMap<string, string> {
     return this.#viewOf([...this.ideal]);
   }
@@ -228,7 +228,7 @@ export class Group {
     return bytes === undefined ? undefined : decodeObject(bytes);
   }
 
-  /** Joined with what is there, as a merge may have come between planning and commit. */
+  /** Merges with the stored state, which a pull may have changed between planning and commit. */
   #store(member: Member, id: string, state: ObjectState): void {
     const stored = this.#read(member, id);
     const joined = stored === undefined ? state : mergeObjects(stored, state, wordDocuments);
@@ -253,10 +253,10 @@ export class Group {
           member.replica.persisted(member.replica.wanted);
           break;
         case "purge":
-          // Nothing that was planned before the purge may be stored after it.
+          // Commit first: a write planned before the purge must not be stored after it.
           this.commit(member.node);
           this.#purge(member, effect.cut);
-          // A purge takes time: what was ordered with it is done before it has ended.
+          // A purge takes time, so the effects issued with it run before it ends.
           queue.push(...member.replica.purged(effect.cut));
           break;
         case "reserve":
