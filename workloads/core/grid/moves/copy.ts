@@ -37,8 +37,8 @@ export interface CopyRules {
   /** Kinds of which no record is sent after the cut-over. The last scan does not read them. */
   readonly earlyKinds: readonly number[];
   /**
-   * These records are mirrored, whatever `slotOfRecord` says about them. The target must have
-   * deleted those of earlier attempts. Undefined if the move cannot mirror.
+   * These records are mirrored, regardless of `slotOfRecord`. The target must have deleted those of
+   * earlier attempts. Undefined if the move cannot mirror.
    */
   readonly mirrored: MirroredRecords | undefined;
 }
@@ -93,7 +93,7 @@ export class SlotCopy {
   private isOverrun = false;
   /** Objects written since the last `queueChanges`. Their new values may not be readable yet. */
   private readonly changedIds = new Map<string, ChangedEntries>();
-  /** The same for bookkeeping records, each key as its `byteText`. */
+  /** The keys of the changed bookkeeping records, each as its `byteText`. */
   private readonly changedKeys = new Set<string>();
   /** Objects to resend. `queueChanges` adds them; `resendChanged` removes each when it is done. */
   private readonly resendIds: (readonly [string, ChangedEntries])[] = [];
@@ -278,7 +278,7 @@ export class SlotCopy {
     }
   }
 
-  /** Begins to resend only what has changed of an object. False if it is to be resent whole. */
+  /** Begins to resend only the changed records of an object. False if it must be resent whole. */
   private resendEntries(
     reader: RecordReader,
     [id, keys]: readonly [string, ChangedEntries],

@@ -114,7 +114,7 @@ export class SlotLedger {
   /** The ids of completed incoming moves. `arrive` moves an id here from `incomingById`. */
   private readonly arrivedIds = new Set<number>();
 
-  /** True if no slot has a mark, so the collection's generation alone decides what is served. */
+  /** True if no slot has a mark, so the collection's generation alone decides which are served. */
   get isPlain(): boolean {
     return this.markedCount === 0;
   }

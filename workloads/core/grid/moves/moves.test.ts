@@ -1,6 +1,6 @@
-// A move between two partitions in one process: writes go on, attempts are given up at any step,
-// parts come late or twice. What was acknowledged is there in the end, once, and every slot has at
-// most one partition that serves it at any time.
+// Tests a move between two partitions in one process, while writes continue, attempts are abandoned
+// at any step, and parts arrive late or twice. In the end every acknowledged write exists once, and
+// at no time do two partitions serve one slot.
 import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
@@ -69,7 +69,7 @@ class Partition implements RecordWriter {
     return new SlotMoves(xxh3, { swept: SWEPT, adopt: () => false, beside: () => [] });
   }
 
-  /** As after a restart: what is in memory is made anew from the records. */
+  /** Simulates a restart: the state in memory is rebuilt from the records. */
   restart(): void {
     this.machine = this.newMachine();
     this.machine.load(this);
@@ -189,13 +189,13 @@ class World {
     if (this.#attempt.next().done === true) this.#attempt = undefined;
   }
 
-  /** The leader of the source is lost: another one begins anew, from what is there. */
+  /** Simulates the loss of the source's leader: a new one starts over from the stored state. */
   again(): void {
     this.#attempt = undefined;
     this.#copy = undefined;
   }
 
-  /** Something that was sent before comes once more. */
+  /** Delivers an earlier command once more. */
   late(at: number): void {
     const command = this.#sent[at % Math.max(1, this.#sent.length)];
     if (command !== undefined) this.target.run(command);
@@ -258,7 +258,7 @@ class World {
     this.isOver = true;
   }
 
-  /** Everything is where it belongs, once, as it was written last. */
+  /** Checks that every object is only in its own partition, with its last written value. */
   check(): void {
     for (const [partition, isHere] of [
       [this.source, (id: string) => !moves(id)],
@@ -392,7 +392,7 @@ describe("a move of slots", () => {
       const head = { id: 7, from: 0, spans: SPANS, chain: 1, part: at + 1 };
       expect(target.run({ kind: "take", ...head, changes })).toEqual({ kind: "done" });
     }
-    // Not by toEqual, which takes many seconds for so many bytes.
+    // Avoid toEqual, which takes many seconds for this many bytes.
     const arrived = target.get(entryKey(1, id, "blob"))?.value ?? new Uint8Array(0);
     expect(compareBytes(arrived, value)).toBe(0);
   });
