@@ -1,5 +1,5 @@
-// What the generation of a grid may say, and what may follow it. The generation of each class is
-// checked by the rules for a collection (rules.ts), which the caller passes in.
+// Validates the generation of a grid and its transitions. The generation of each class is checked
+// by the rules for a collection (rules.ts), which the caller passes in.
 import type { CollectionSpec, Grid } from "#api/gen/oaas-admin_pb.ts";
 import { GRID_POSITIONS_MAX } from "#api/workload/oaas/programs/odgm.ts";
 

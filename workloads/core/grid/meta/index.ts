@@ -1,4 +1,4 @@
-// Public face: what a meta group agrees on, and what may be proposed to it.
+// Public face: the state of a meta group, and the validation of proposals to it.
 export {
   decodeCommand,
   decodeOutcome,

@@ -1,7 +1,7 @@
-// What a generation may say about slots on their way, and how a move goes on from one generation to
-// the next: Copying, CutOver, Activated, and then it is not named any more. The slot map follows
-// the last step but one, never by itself. Whether a step is due is the proposer's to know: a step
-// that comes early only makes callers ask twice, because the partitions judge by their own states.
+// Validates the slot moves of a generation. From one generation to the next, a move goes through
+// Copying, CutOver and Activated, and is then removed. The slot map changes only as a step of a
+// move. The proposer decides when a step is due: an early step only makes callers retry, because
+// the partitions decide by their own states.
 import type { CollectionSpec, SlotMove } from "#api/gen/oaas-admin_pb.ts";
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
@@ -13,13 +13,13 @@ import { invalid, unsupported } from "./problem.ts";
 
 const { COPYING, CUT_OVER, ACTIVATED } = SlotMoveState;
 
-/** What may follow a move in the next generation, beside itself. */
+/** The state that may follow each state of a move, other than itself. */
 const NEXT: ReadonlyMap<SlotMoveState, SlotMoveState> = new Map([
   [COPYING, CUT_OVER],
   [CUT_OVER, ACTIVATED],
 ]);
 
-/** undefined if the moves fit to each other and to the map of the same generation. */
+/** Checks that the moves are consistent with each other and with the generation's slot map. */
 export function checkMoves(spec: CollectionSpec, table: SlotTable): SpecProblem | undefined {
   const seen = new Map<number, bigint>();
   const ids = new Set<bigint>();
@@ -72,7 +72,7 @@ function checkSpans(
   return undefined;
 }
 
-/** undefined if every move goes on by at most one step, and the map changes by moves alone. */
+/** Checks that every move advances by at most one step, and that only moves change the map. */
 export function checkMoveSteps(
   current: CollectionSpec,
   wanted: CollectionSpec,

@@ -4,12 +4,12 @@ export interface SpecProblem {
   readonly message: string;
 }
 
-/** It contradicts itself, or what was agreed on before. */
+/** The problem of a generation that contradicts itself or an earlier one. */
 export function invalid(message: string): SpecProblem {
   return { reason: "INVALID_SPEC", message };
 }
 
-/** It makes sense, and this release cannot do it. */
+/** The problem of a valid generation that this release cannot serve. */
 export function unsupported(what: string): SpecProblem {
   return { reason: "UNSUPPORTED", message: `${what} is not served` };
 }

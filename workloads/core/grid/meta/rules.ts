@@ -1,5 +1,5 @@
-// What a generation may say, and what may follow what: the content of a proposal, judged before it
-// is logged. What is refused here was never served, so nothing that holds data can be lost by it.
+// Validates a proposed generation, and its transition from the current one, before it is logged. A
+// refused generation was never served, so a refusal cannot lose data.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 import { siteOf } from "#api/workload/oaas/programs/odgm-sites.ts";
@@ -18,7 +18,7 @@ export const PARTITIONS_MAX = 1 << 20;
 
 const SHARD_TYPES: ReadonlySet<string> = new Set(["Basic", "Mst", "Raft"]);
 
-/** undefined if this program can serve it. */
+/** Returns why this program cannot serve the generation; undefined if it can. */
 export function checkSpec(spec: CollectionSpec): SpecProblem | undefined {
   const count = spec.partitions.length;
   if (spec.collection === "") return invalid("collection is empty");
@@ -45,8 +45,8 @@ export function checkSpec(spec: CollectionSpec): SpecProblem | undefined {
 }
 
 /**
- * undefined if nothing of the data of `current` is lost under `wanted`: replicas stay or learn from
- * those that do, and slots change their partition by a move alone, step by step (moves.ts).
+ * Checks that `wanted` loses no data of `current`: replicas either stay or copy from those that do,
+ * and slots change their partition only by the steps of a move (moves.ts).
  */
 export function checkTransition(
   current: CollectionSpec,
@@ -95,7 +95,7 @@ function lostReplica(current: CollectionSpec, wanted: CollectionSpec): SpecProbl
       const ordinal = ordinalOf(current, id);
       // Another store in its place: the loss of this one was accepted.
       const isReplaced = wanted.members.some((one) => one.ordinal === ordinal && one.id !== id);
-      // Its whole site has left the generation: an administrator has given the site up.
+      // The member's whole site has left the generation, because an administrator gave it up.
       const isGivenUp = wanted.sites.length > 0 && siteOf(wanted, ordinal ?? 0) === undefined;
       if (kept.has(id) || isReplaced || isGivenUp) continue;
       return unsupported(`taking partition ${partition} from member ${ordinal} at once`);

@@ -1,4 +1,4 @@
-// What a generation may say about its sites, and how they may change; see docs/design/sites.md.
+// Validates the sites of a generation and their changes; see docs/design/sites.md.
 import type { CollectionSite, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import {
   SITE_NUMBER_MAX,

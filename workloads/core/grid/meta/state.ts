@@ -1,12 +1,12 @@
-// The state machine of a meta group: one generation follows another. It compares numbers and keeps
-// bytes; what a generation may say is judged before it is proposed (rules.ts), because releases
-// that judge differently must still apply alike.
+// The state machine of a meta group, in which one generation follows another. It only compares
+// numbers and stores bytes. Content is validated before it is proposed (rules.ts), because releases
+// that validate differently must still apply the log alike.
 
-/** What the group has agreed on. */
+/** The generation that the group has agreed on. */
 export interface MetaState {
   /** Number of the newest generation; 0 = the collection was never bootstrapped. */
   readonly generation: bigint;
-  /** Its content, encoded; empty for generation 0. Never modified. */
+  /** The encoded content of the generation; empty for generation 0. Never modified. */
   readonly content: Uint8Array;
 }
 
@@ -20,7 +20,7 @@ export interface MetaCommand {
   readonly content: Uint8Array;
 }
 
-/** What became of a command. */
+/** The outcome of a command. */
 export type MetaOutcome =
   | { readonly kind: "committed"; readonly generation: bigint }
   | { readonly kind: "conflict"; readonly current: bigint };
