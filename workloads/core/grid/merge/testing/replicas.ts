@@ -21,7 +21,7 @@ function words(document: Uint8Array): ReadonlySet<string> {
   return new Set(text.split(",").filter((word) => word !== ""));
 }
 
-/** What happens to one object: a write at a replica, or one replica learning from another. */
+/** One step in an object's history: a write at a replica, or a merge from another replica. */
 export type Step =
   | { readonly kind: "write"; readonly replica: number; readonly write: MergeWrite }
   | { readonly kind: "learn"; readonly replica: number; readonly from: number };
