@@ -33,7 +33,7 @@ const NO_BYTES = new Uint8Array(0);
 /** A call that was given up. */
 export interface DeadCall {
   readonly id: string;
-  /** Its record during the last attempt, with the request that a retry sends. */
+  /** The call's record during its last attempt, with the request that a retry sends. */
   readonly call: Invocation;
   readonly steps: readonly RecordedStep[];
   /** The last error, as "CODE: message". */

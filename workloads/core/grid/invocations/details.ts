@@ -9,7 +9,7 @@ const WHY_MAX = 4_096;
 /** A longer report is left out, because a part of it could not be parsed. */
 const REPORT_MAX = 16 * 1024;
 
-/** What has made a call. Only a client can read an error as the result. */
+/** The origin of a call. Only a client can read an error as the result. */
 export type CallOrigin = (typeof ORIGINS)[number];
 
 /** Why an attempt has failed. */
@@ -33,7 +33,7 @@ export interface StoredError {
   readonly count: number;
 }
 
-/** What a dead letter needs beside the stored call and its steps. */
+/** The fields of a dead letter other than the stored call and its steps. */
 export interface LetterTerms {
   /** The last error, as "CODE: message". */
   readonly why: string;

@@ -1,4 +1,4 @@
-// Public face: what a partition remembers of invocations.
+// Public face of the invocations that a partition stores.
 export { runInvocation } from "./state-machine.ts";
 export { findByKey, keyOfId, storedIdOf } from "./call-ids.ts";
 export { refusalOfCommit } from "./commits.ts";

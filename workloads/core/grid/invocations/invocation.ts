@@ -63,7 +63,7 @@ export interface InvocationHead {
   readonly owner?: string | undefined;
 }
 
-/** What every attempt of a durable function's call needs beside its request. */
+/** The data that every attempt of a durable call needs in addition to its request. */
 export interface DurableOrigin {
   /** When the call was first stored. Epoch milliseconds. */
   readonly acceptedAtMs: number;

@@ -1,6 +1,5 @@
-// Calls that a write queues for later, in the same record as what it changes: to another object, or
-// to its own when a time has come. Each has a name in its object; a new one takes the place of that
-// with the same name.
+// Delayed calls that a write queues atomically with its changes: to another object, or to its own
+// at a later time. Each has a name within its object, and replaces an earlier one with that name.
 import { escapeId } from "#api/workload/oaas/classes/object-ids.ts";
 import { ALARM_NAME_PREFIX } from "#api/workload/oaas/calls/write-limits.ts";
 import type { RecordWriter } from "#workloads/core/grid/moves/index.ts";
@@ -14,7 +13,10 @@ import { PRINCIPAL_MARK_MS } from "./stored-principal.ts";
 export const SEND_FUNCTION = "~send";
 /** The ids of all such calls begin with this. */
 export const LATER_PREFIX = "later ";
-/** Its result is never read. The time is also the mark of a record that may hold a principal. */
+/**
+ * The time to live of a result that is never read. It also marks a record that may hold a
+ * principal.
+ */
 const RESULT_MS = PRINCIPAL_MARK_MS;
 
 /** Queues the calls of a write to this object, or takes them back. */

@@ -19,8 +19,8 @@ interface Change {
 }
 
 /**
- * Changes over records that others hold, read as one with them: what is decided and not durable
- * yet, or what an exclusive call has written and others do not see yet.
+ * An overlay of changes on other records, read as one with them. It holds writes that are decided
+ * but not durable yet, or those of an exclusive call that others cannot see yet.
  */
 export class RecordLayer implements RecordWriter {
   readonly number: number;

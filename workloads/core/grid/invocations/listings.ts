@@ -60,7 +60,7 @@ export function* dueDurableCalls(reader: RecordReader, nowMs: number): Iterable<
   }
 }
 
-/** Whether any record has expired, so that a `sweep` command would delete something. */
+/** Whether any record has expired, so that a `sweep` command has work to do. */
 export function hasExpired(reader: RecordReader, nowMs: number): boolean {
   return expiredKeys(reader, nowMs, 1).length > 0;
 }

@@ -11,7 +11,7 @@ import { deleteSteps } from "./steps.ts";
 
 /**
  * Returns the invocation with this id, or undefined if there is none or it has expired. A receipt
- * is found until it is deleted, whatever the time.
+ * is found until it is deleted, regardless of the time.
  */
 export function findInvocation(
   reader: RecordReader,
@@ -95,7 +95,7 @@ export function deleteInvocation(writer: RecordWriter, id: string, call: Invocat
   writer.set(recordKeyOf(writer.number, KIND.invocation, id), undefined);
 }
 
-/** Ends an invocation. Its result is kept for its time to live, and a receipt at least so long. */
+/** Ends an invocation. Its result is kept for its time to live, and a receipt at least as long. */
 export function storeResult(
   { id, result }: { readonly id: string; readonly result: InvocationResult },
   existing: Invocation,

@@ -1,4 +1,4 @@
-// Decides what follows an attempt of a durable call.
+// Decides the next step after an attempt of a durable call.
 import type { Rng } from "#api/base/index.ts";
 import { backoffMs } from "#api/base/index.ts";
 import { ResponseStatus } from "#api/gen/oprc-invoke_pb.ts";

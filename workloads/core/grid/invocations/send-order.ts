@@ -88,7 +88,7 @@ export class SendMarks {
     this.#ids.set(prefix, id);
   }
 
-  /** Must hear of every send that becomes pending, because a retried letter keeps its place. */
+  /** Must be called for every send that becomes pending, as a retried letter keeps its place. */
   note(id: string): void {
     const [, queue, due] = ORDERED_ID.exec(id) ?? [];
     if (queue === undefined) return;
@@ -99,7 +99,7 @@ export class SendMarks {
 
 /**
  * The only send of a queue that may be delivered. A delayed send stands behind those that were
- * stored before it became due. A send that was attempted stays first, whatever the clock does.
+ * stored before it became due. A send that was attempted stays first, even if the clock changes.
  */
 export function firstSend(
   reader: RecordReader,

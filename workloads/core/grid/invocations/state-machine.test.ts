@@ -1,4 +1,4 @@
-// What a partition remembers of invocations, command by command.
+// Tests the stored invocations of a partition, command by command.
 import { describe, expect, it } from "@jest/globals";
 
 import type { RecordReader } from "#workloads/core/grid/moves/index.ts";
