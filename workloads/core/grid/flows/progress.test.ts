@@ -1,4 +1,4 @@
-// Flows step by step: what is called when, under which key, and what comes of failures.
+// Tests flows step by step: the order and keys of their calls, and the handling of failures.
 import { describe, expect, it } from "@jest/globals";
 
 import type { Macro, MacroStep } from "#api/oaas/v1alpha1/index.ts";

@@ -3,9 +3,9 @@ import type { Flow, FlowStep } from "#api/workload/oaas/flow/index.ts";
 import { evaluate } from "#api/workload/oaas/flow/index.ts";
 import { backoffMs, errorMessage } from "#api/base/index.ts";
 
-/** What a flow runs on. */
+/** The inputs with which a flow starts. */
 export interface FlowStart {
-  /** Its id: keys of its calls begin with it. */
+  /** The flow's id, which prefixes the keys of its calls. */
   readonly id: string;
   /** Wire id of its class. */
   readonly cls: string;
@@ -28,7 +28,7 @@ export interface FlowCall {
   readonly fn: string;
   /** JSON; undefined: there is none. */
   readonly payload: string | undefined;
-  /** By which the call is recognised when it is made again. */
+  /** The idempotency key, which identifies a repetition of the call. */
   readonly key: string;
   readonly timeoutMs: number | undefined;
   /** To be waited before. */
@@ -46,9 +46,9 @@ export type FlowEnd =
   | { readonly kind: "failed"; readonly message: string };
 
 /**
- * How far a flow has come: which calls are to be made now, and what it answers in the end. The data
- * pod makes the calls and reports their results. A flow that starts again under the same id makes
- * the same calls under the same keys.
+ * The progress of a flow: the calls to make now, and its final answer. The data pod makes the calls
+ * and reports their results. A flow that starts again under the same id makes the same calls under
+ * the same keys.
  */
 export class FlowProgress {
   readonly #flow: Flow;
@@ -81,7 +81,7 @@ export class FlowProgress {
     return this.#fault === undefined ? calls : this.#giveBack(calls);
   }
 
-  /** Takes the end of a call; answers the same call if it is to be tried again. */
+  /** Records the end of a call. Returns the same call if it must be retried. */
   ended(call: FlowCall, end: StepEnd): FlowCall | undefined {
     this.#running -= 1;
     if (end.ok) {
