@@ -1,5 +1,5 @@
-// What a write changes, entry by entry, and the events that come of it. To be asked before it is
-// carried out, and only where there may be listeners: the object is read again.
+// Computes the changes of a write, entry by entry, and the events that they fire. Call it before
+// the write is applied, and only if there may be listeners, because it reads the object again.
 import type { ObjectChange, ObjectReader, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { hasEnded, recordAsOf } from "#workloads/core/grid/store/index.ts";
 
@@ -7,7 +7,7 @@ import type { EventKind, EventTarget, GridEvent } from "./event.ts";
 import type { EventRule, EventRules } from "./rules.ts";
 import { objectRules, targetsOf } from "./rules.ts";
 
-/** An entry and what a write does to it. */
+/** The change that a write makes to one entry. */
 export interface EntryChange {
   readonly key: string;
   readonly kind: Extract<EventKind, "Created" | "Updated" | "Deleted">;
@@ -19,10 +19,10 @@ export interface EntriesBefore {
   keys(): Iterable<string>;
 }
 
-/** Where and why something happened. */
+/** The object, depth and time of an event's cause. */
 export interface EventCause {
   readonly object: string | undefined;
-  /** Of the event that led here; 0: a client did. */
+  /** The depth of the event that caused the change; 0 if a client did. */
   readonly depth: number;
   readonly atMs: number;
 }
@@ -37,7 +37,7 @@ export function hasTriggers(change: ObjectChange): boolean {
   return change.kind === "event" || (change.kind === "record" && change.record.hasEvent);
 }
 
-/** The object's entries as a shard's records have them, without what has ended by now. */
+/** The object's entries from a shard's records, without those that have expired by now. */
 export function entriesBefore(reader: ObjectReader, id: string, nowMs: number): EntriesBefore {
   const stored = reader.record(id);
   const record = stored && recordAsOf(stored, nowMs);
@@ -56,7 +56,7 @@ export function entriesBefore(reader: ObjectReader, id: string, nowMs: number): 
   };
 }
 
-/** What a write that is carried out does to each entry that it names, or to all. */
+/** The change that a write makes to each entry it names, or for a delete to all entries. */
 export function changesOf(before: EntriesBefore, write: ObjectWrite): readonly EntryChange[] {
   if (write.kind === "delete") {
     return [...before.keys()].map((key) => ({ key, kind: "Deleted" }));
@@ -109,7 +109,7 @@ export interface FunctionEnd {
   readonly failed: boolean;
   /** About the failure. */
   readonly context: Readonly<Record<string, string>>;
-  /** What it answered. */
+  /** The function's answer. */
   readonly payload: Uint8Array | undefined;
 }
 

@@ -1,6 +1,6 @@
-// What is done to an outbox beside the writes that fill it, as it lies in logs and goes over links.
-// A form once released keeps its number. Replicas of which each has events of its own
-// (`EventId.replica`) carry commands out by themselves and write none.
+// Encodes the commands that change an outbox, for logs and links. A released form keeps its number.
+// Replicas that each have their own events (`EventId.replica`) run commands locally and encode
+// none.
 import { assertNever } from "#api/base/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
@@ -30,7 +30,7 @@ export interface DeadEvent {
   readonly why: string;
 }
 
-/** What is decided where writes are. */
+/** A command that is decided in the partition's order of writes. */
 export type OutboxCommand =
   /** Writes are judged by these rules from here on; see rules.ts. */
   | { readonly kind: "rules"; readonly text: string }
@@ -58,7 +58,7 @@ export type OutboxCommand =
       readonly dueMs: number;
       readonly target: EventTarget | undefined;
     }
-  /** There is no such timer any more. */
+  /** Removes a timer that no longer exists. */
   | { readonly kind: "no-timer"; readonly name: string }
   /** A durable call was given up. Occurs only with the command that ends that call. */
   | { readonly kind: "dead-call"; readonly event: GridEvent; readonly why: string }
@@ -70,7 +70,7 @@ const HAS_OBJECT = 1;
 const HAS_PAYLOAD = 2;
 const HAS_FAILED = 4;
 
-/** These events in as few ranges as there are. */
+/** Groups the event ids into the fewest possible ranges. */
 export function eventRanges(ids: readonly EventId[]): readonly EventRange[] {
   const sorted = [...ids].sort((a, b) => {
     const isOther = a.order - b.order || a.partition - b.partition;

@@ -1,5 +1,5 @@
-// What has happened in a partition and what it calls, as it waits in the partition's outbox. One
-// record per call, so that each is tried, acknowledged and given up by itself.
+// An event and the call that it causes, as stored in the partition's outbox. Each call has its own
+// record, so that it is retried, acknowledged and given up independently.
 //
 //   key    | u32 shard | 0x00 | kind u8 | u64 order | u32 partition | u32 n | replica |
 //   value  | kind u8 | depth | at ms | object | key | function | context | payload | target |
@@ -11,10 +11,10 @@ import { assert, utf8Decode, utf8Encode } from "#api/base/index.ts";
 import { ByteReader, ByteWriter } from "#workloads/core/grid/raft/index.ts";
 import { slotOf } from "#workloads/core/grid/slots/index.ts";
 
-/** What may happen. */
+/** The kinds of events. */
 export type EventKind = "Created" | "Updated" | "Deleted" | "Completed" | "Failed" | "Timer";
 
-/** What an event calls. */
+/** The function and object that an event calls. */
 export interface EventTarget {
   /** Wire id of the class. */
   readonly cls: string;
@@ -25,10 +25,10 @@ export interface EventTarget {
   readonly options: Readonly<Record<string, string>>;
 }
 
-/** Something that happened and calls a function. */
+/** An event that calls a function. */
 export interface GridEvent {
   readonly kind: EventKind;
-  /** Events before it in the chain that led to it, itself included: 1 for what a client did. */
+  /** The event's position in its chain of causes; 1 if a client caused it. */
   readonly depth: number;
   /** Milliseconds since the epoch. */
   readonly atMs: number;

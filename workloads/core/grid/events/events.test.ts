@@ -1,5 +1,4 @@
-// Which events come of which changes, what an outbox keeps of them, and that its forms are read as
-// they were written.
+// Tests which changes fire which events, their storage in an outbox, and their encoding.
 import { describe, expect, it } from "@jest/globals";
 import { create, toBinary } from "@bufbuild/protobuf";
 
@@ -196,7 +195,7 @@ describe("an outbox", () => {
     const settle = { kind: "settle", acknowledged: eventRanges([b, a]), evicted: [] } as const;
     outbox.run({ ...settle, dead: [{ id: c, why: "no" }] }, at, records, none);
     expect(readEvents(records, undefined, 3)).toEqual([]);
-    // Whoever handed out before has the same to say.
+    // A repeated settlement by an earlier deliverer changes nothing.
     outbox.run({ ...settle, dead: [{ id: c, why: "again" }] }, at, records, none);
     expect(readDeadLetters(records, undefined, 3)).toMatchObject([{ id: c, why: "no" }]);
     const forget = { ...settle, acknowledged: [], dead: [], evicted: eventRanges([c]) };

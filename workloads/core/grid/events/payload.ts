@@ -1,4 +1,4 @@
-// What a called function is given: oprc.TriggerPayload as JSON with upstream's names (bytes as
+// The payload of a triggered function: oprc.TriggerPayload as JSON with upstream's names (bytes as
 // base64, enums as numbers) or as protobuf.
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
@@ -49,8 +49,8 @@ const TYPES: Readonly<Record<EventKind, EventType>> = {
 };
 
 /**
- * The id of an event among all of its class: what its target knows a repetition by. With the time,
- * because a partition whose only copy was lost counts anew.
+ * An event's id within its class, by which the target recognises a repetition. It includes the
+ * time, because a partition that has lost its only copy restarts its count.
  */
 function eventKeyText({ cls, replica }: EventSource, { id, event }: StoredEvent): string {
   const origin = replica === undefined || id.replica !== undefined ? "" : `${replica}-`;

@@ -1,4 +1,4 @@
-// Order and pauses of what is handed out.
+// Tests the order of event deliveries and the pauses between them.
 import { describe, expect, it } from "@jest/globals";
 
 import type { StoredEvent } from "./event.ts";

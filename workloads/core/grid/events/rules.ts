@@ -9,7 +9,7 @@ import { effectiveEvents } from "#api/oaas/v1alpha1/index.ts";
 
 import type { EventKind, EventTarget } from "./event.ts";
 
-/** One target and what calls it. */
+/** One target and the events that call it. */
 export interface EventRule {
   /** Entry or function. */
   readonly source: string;
@@ -59,7 +59,7 @@ export function parseRules(text: string): EventRules | undefined {
   return { data, functions };
 }
 
-/** What a trigger or timer of this class calls. */
+/** The target that a trigger or timer of this class calls. */
 export function eventTarget(cls: string, target: TriggerTarget): EventTarget {
   return {
     cls: target.class ?? cls,

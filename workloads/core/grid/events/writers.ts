@@ -47,7 +47,7 @@ export function withTriggerWriter(
   return { ...write, event: toBinary(ObjectEventSchema, triggers) };
 }
 
-/** Who wrote the trigger that has this target. An unknown value counts as "outside". */
+/** The writer of the trigger that has this target. An unknown value counts as "outside". */
 export function writerOf({ options }: EventTarget): TriggerWriter {
   const writer = options[WRITER_OPTION];
   if (writer === undefined) return "class";
