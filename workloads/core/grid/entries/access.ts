@@ -60,7 +60,7 @@ export function hiddenAccess(key: string, hidden: HiddenEntries): Access | undef
   return hidden.get(table === undefined ? key : rowsName(table));
 }
 
-/** What is left to see, in the same order. */
+/** The entries that are not hidden, in the same order. */
 export function withoutHidden(entries: readonly Entry[], hidden: HiddenEntries): readonly Entry[] {
   if (hidden.size === 0) return entries;
   return entries.filter(({ key }) => hiddenAccess(key, hidden) === undefined);

@@ -1,5 +1,6 @@
-// Whether a write keeps to what its class says. What depends on the object as it is goes with the
-// write as its terms: only where the write takes effect is known whether the object exists.
+// Checks a write against the rules of its class. Rules that depend on the object's state travel
+// with the write as its terms, because only the shard that applies it knows whether the object
+// exists.
 import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 import type { KeyType } from "#api/oaas/v1alpha1/index.ts";
 import { MEMBER_PREFIX } from "#api/workload/oaas/classes/collections.ts";
@@ -110,7 +111,7 @@ export function partsOf(value: Uint8Array): {
   return { data, valueType };
 }
 
-/** What came, in words, if it is not of the type. */
+/** Describes a value that does not have the type; undefined if it does. */
 function misfit(type: KeyType, value: Uint8Array): string | undefined {
   const { data, valueType } = partsOf(value);
   if (valueType === CRDT_MAP) return "a CRDT map";

@@ -1,5 +1,5 @@
-// Reads of objects that lack entries with a default. Defaults are not stored: what a reader sees is
-// put together when it is answered, so a changed default counts at once and for all objects.
+// Adds default values to reads of objects that lack those entries. Defaults are not stored but
+// added to each response, so a changed default applies at once to all objects.
 import type { Entry, EntryBounds } from "#workloads/core/grid/store/index.ts";
 import { isInBounds, mergeEntries } from "#workloads/core/grid/store/index.ts";
 
@@ -14,7 +14,7 @@ export function withDefaults(
 /** A page of entries as `Shard.listValues` gives it. */
 export interface EntryPage {
   readonly entries: readonly Entry[];
-  /** There may be entries after the last one. */
+  /** Whether more entries may follow the last one. */
   readonly more: boolean;
 }
 

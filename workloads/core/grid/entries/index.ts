@@ -1,4 +1,4 @@
-// Public face of what a class says about the entries of its objects.
+// Public face of a class's rules for the entries of its objects.
 export {
   hiddenAccess,
   hiddenFrom,
