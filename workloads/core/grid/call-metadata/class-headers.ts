@@ -1,4 +1,4 @@
-// Headers that only a class may set, because they make members store or keep something.
+// Headers that only a class may set, because they make members store or keep records.
 import { FORMER_KEY_HEADER } from "#api/workload/oaas/calls/call-format.ts";
 import {
   ORIGIN_HEADER,

@@ -1,8 +1,8 @@
-// What a read has to see. A class says it for all its reads; a request may ask for more and never
-// for less, so both hold together.
+// The consistency that a read demands. A class sets it for all its reads, and a request may ask for
+// more but never for less, so both demands apply.
 import type { SessionMark } from "./session-token.ts";
 
-/** What a class or a request may say; the words of the resource's field `consistency`. */
+/** The consistency levels of a class or request, as in the resource's field `consistency`. */
 export const CONSISTENCIES = ["None", "ReadYourWrites", "BoundedStaleness", "Strong"] as const;
 
 /** One of {@link CONSISTENCIES}. */
@@ -17,16 +17,16 @@ export function isConsistency(text: string): text is Consistency {
 export interface ReadDemand {
   /** The read sees every write that was answered before the read began. */
   readonly strong: boolean;
-  /** What is read was right at most this long ago; undefined: any age will do. */
+  /** The maximum staleness of the data; undefined if any age is acceptable. */
   readonly boundMs: number | undefined;
   /** The read sees the writes that brought these marks back. */
   readonly marks: readonly SessionMark[];
 }
 
-/** Whatever is there will do. */
+/** The demand of a read that accepts any state. */
 export const NO_DEMAND: ReadDemand = { strong: false, boundMs: undefined, marks: [] };
 
-/** What a class or request says. Without a bound BoundedStaleness says nothing. */
+/** The demand for a consistency level. BoundedStaleness without a bound demands nothing. */
 export function demandOf(
   consistency: Consistency | undefined,
   boundMs: number | undefined,

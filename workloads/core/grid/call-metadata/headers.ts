@@ -1,5 +1,4 @@
-// How a call over REST or gRPC says what comes beside its request: HTTP headers, or gRPC metadata
-// of the same names.
+// The metadata of a call: HTTP headers over REST, or gRPC metadata of the same names.
 import { isNamespace, NAMESPACE_HEADER } from "#api/workload/oaas/classes/class-address.ts";
 import type { Retrier } from "#api/workload/oaas/calls/durable.ts";
 import { parseRetrier, RETRIED_BY_HEADER } from "#api/workload/oaas/calls/durable.ts";
@@ -15,7 +14,7 @@ import { decodeSessionToken } from "./session-token.ts";
 
 /** Makes a write or invocation safe to repeat (draft-ietf-httpapi-idempotency-key-header). */
 export const IDEMPOTENCY_HEADER = "idempotency-key";
-/** With "respond-async" an invocation is answered before it was carried out (RFC 7240). */
+/** The value "respond-async" asks for an answer before the invocation has run (RFC 7240). */
 export const PREFER_HEADER = "prefer";
 /**
  * The preference of sends and triggers: a call of a durable function is answered once it is stored,
@@ -28,24 +27,24 @@ export const CONSISTENCY_HEADER = "x-oprc-consistency";
 export const STALENESS_HEADER = "x-oprc-max-staleness-ms";
 /** The session token: on the answer of a write, and handed back with reads. Empty begins one. */
 export const SESSION_HEADER = "x-oprc-session";
-/** What an Exclusive or Reentrant function is given, and gives back with its writes. */
+/** The token that an Exclusive or Reentrant function receives and passes with its writes. */
 export const EXCLUSIVE_HEADER = "x-oprc-exclusive";
 
-/** What every function is given, and hands on with its calls: a credential that names its class. */
+/** The credential that names a function's class. The function passes it on with its calls. */
 export const CALLER_HEADER = "x-oprc-caller";
 
-/** With any value: the call has the credential of a class, but may reach only Public functions. */
+/** If present, the call may reach only Public functions, although it has a class's credential. */
 export const PUBLIC_ONLY_HEADER = "x-oprc-public-only";
 
 /** The W3C trace context. */
 const TRACE_HEADERS = ["traceparent", "tracestate"] as const;
 
-/** What the headers of a call say. */
+/** The parsed headers of a call. */
 export interface CallHeaders {
   readonly idempotencyKey: string | undefined;
   /** Without the marks, which are `session`. */
   readonly demand: ReadDemand;
-  /** undefined = the caller keeps no session. */
+  /** The marks of the caller's session; undefined if it keeps none. */
   readonly session: readonly PlacedMark[] | undefined;
   readonly token: HeldToken | undefined;
   /** The caller of a function does not wait for its answer. */
@@ -54,7 +53,7 @@ export interface CallHeaders {
   readonly isAsyncIfDurable?: true;
   /** See {@link RETRIED_BY_HEADER}. It is read only beside an idempotency key. */
   readonly retriedBy?: Retrier | undefined;
-  /** Its owner, origin and seal, by header name. They count only if a class calls. */
+  /** The call's owner, origin and seal, by header name. They count only if a class calls. */
   readonly ofClass?: Readonly<Record<string, string>> | undefined;
   /** The namespace whose class is meant. */
   readonly namespace?: string | undefined;
@@ -140,7 +139,7 @@ function readTrace(
   return trace;
 }
 
-/** One of the preferences, which are separated by commas; others are not ours to keep. */
+/** Finds "respond-async" in the comma-separated preferences. All others are ignored. */
 const RESPOND_ASYNC = /(^|,)\s*respond-async\s*(;[^,]*)?(,|$)/i;
 
 function readDemand(

@@ -1,5 +1,5 @@
-// By what a repeated write is recognised, and by what an exclusive call proves that it is still the
-// newest one of its object.
+// The identity by which a repeated write is recognised, and the token by which an exclusive call
+// proves that it is still the newest one of its object.
 import { escapeId, unescapeId } from "#api/workload/oaas/classes/object-ids.ts";
 
 import type { SessionIdentity } from "../raft/index.ts";
@@ -24,8 +24,8 @@ export function isIdempotencyKey(text: string): boolean {
 }
 
 /**
- * What is hashed to tell two requests under one key apart: the same for the same write however its
- * maps were ordered on the wire, different for any other.
+ * The text that is hashed to tell two requests with one key apart. It is equal for equal writes,
+ * regardless of the order of their maps on the wire, and differs otherwise.
  */
 export function requestFingerprintInput(write: ObjectWrite): string {
   const expected = write.expectedVersion ?? null;
@@ -61,8 +61,8 @@ export interface HeldToken extends ExclusiveToken {
   readonly cls: string;
   readonly object: string;
   /**
-   * What the call writes is there for others when it has ended, all of it or nothing; until then
-   * only reads with this token see it. Without that call the token is worth nothing.
+   * If set, the call's writes become visible atomically when it ends, and until then only to reads
+   * with this token. The token is valid only while that call runs.
    */
   readonly staged?: boolean;
 }

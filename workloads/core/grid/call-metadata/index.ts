@@ -1,4 +1,4 @@
-// Public face of what comes with a call beside its request.
+// Public face of the metadata that accompanies a call's request.
 export { mayCall, packageOf } from "./access.ts";
 export { CONSISTENCIES, demandOf, isConsistency, NO_DEMAND, strongerDemand } from "./demand.ts";
 export type { Consistency, ReadDemand } from "./demand.ts";

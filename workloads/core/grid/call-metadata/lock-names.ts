@@ -3,7 +3,9 @@
 // recognised. Names are secrets of the member that holds the lock; a made-up one does nothing.
 import { TraceMember } from "./trace-member.ts";
 
-/** What a value of tracestate has room for (W3C Trace Context 3.3.1.3.2: 256 characters). */
+/**
+ * The number of names that fit a tracestate value (W3C Trace Context 3.3.1.3.2: 256 characters).
+ */
 export const LOCK_NAMES_MAX = 15;
 
 const LOCKS = new TraceMember("oaas-turns", "[\\w.-]*");
@@ -14,8 +16,8 @@ export function lockNames(headers: Readonly<Record<string, string>>): readonly s
 }
 
 /**
- * The headers of what is called under one lock more. The name has at most 16 characters, letters,
- * digits, "-" and "_"; beyond {@link LOCK_NAMES_MAX} the oldest are left out.
+ * Adds a lock's name to the headers of the calls that are made under it. The name has at most 16
+ * characters, letters, digits, "-" and "_"; beyond {@link LOCK_NAMES_MAX} the oldest are left out.
  */
 export function withLockName(
   headers: Readonly<Record<string, string>>,

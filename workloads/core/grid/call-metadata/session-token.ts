@@ -8,7 +8,7 @@ import { utf8Decode, utf8Encode } from "#api/base/index.ts";
 
 /** A point in the history of a partition. */
 export interface SessionMark {
-  /** Whose indexes these are. Of another incarnation of the partition they say nothing. */
+  /** The incarnation of the partition. The index has no meaning in another incarnation. */
   readonly incarnation: string;
   /** Below 2^53. */
   readonly index: number;

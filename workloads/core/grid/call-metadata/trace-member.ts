@@ -13,7 +13,7 @@ export class TraceMember {
     this.#pattern = new RegExp(`(?:^|,)\\s*${name}=(${value})\\s*(?=,|$)`);
   }
 
-  /** Its value; undefined if there is none. */
+  /** Returns the member's value in the tracestate header; undefined if it is absent. */
   read(headers: Headers): string | undefined {
     return this.#pattern.exec(headers["tracestate"] ?? "")?.[1];
   }

@@ -1,6 +1,6 @@
 // The W3C header traceparent: https://www.w3.org/TR/trace-context/#traceparent-header
 
-/** What a traceparent says. */
+/** The fields of a traceparent header. */
 export interface TraceParent {
   readonly traceId: string;
   readonly spanId: string;
