@@ -78,7 +78,7 @@ export function byHistory(
   return histories;
 }
 
-/** Lists the histories of these backups with what a user needs to choose one. */
+/** Lists the histories of these backups with the details that a user needs to choose one. */
 export function describeHistories(backups: readonly BackupManifest[], max = LISTED_MAX): string {
   const lines = [...byHistory(backups)].flatMap(([name, all]) =>
     all.slice(0, 1).map((newest) => {

@@ -1,4 +1,4 @@
-// Public face: what a backup consists of.
+// Public face of the backup format.
 export {
   callRanges,
   isPendingCall,

@@ -1,4 +1,4 @@
-// The manifest of a backup: what is in it, and by which checksums its files are known.
+// The manifest of a backup: its content, and the checksums of its files.
 import type { BackupOwner } from "#api/workload/oaas/programs/backup.ts";
 import { hasCallFormat } from "#api/workload/oaas/calls/call-format.ts";
 
@@ -39,7 +39,7 @@ export interface BackupFile {
 
 /** One collection. */
 export interface BackupCollection {
-  /** Of the OdgmCollection. */
+  /** The name of the OdgmCollection. */
   readonly name: string;
   /** Wire name. */
   readonly collection: string;
@@ -153,7 +153,7 @@ export function chooseBackup(ids: readonly string[], atMs: number | undefined): 
     .at(-1);
 }
 
-/** Which of these good backups go when so many stay. */
+/** The ids of the good backups to delete, so that the newest `keep` remain. */
 export function outdatedBackups(ids: readonly string[], keep: number): readonly string[] {
   return ids.toSorted().slice(0, -Math.max(1, keep));
 }
