@@ -4,7 +4,11 @@ import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
-import { jsonHasRules } from "#api/workload/oaas/access/class-access.ts";
+import {
+  encodeClassSettings,
+  hasAllowRules,
+  parseClassSettings,
+} from "#api/workload/oaas/classes/class-settings.ts";
 import { memberAddresses } from "#api/workload/oaas/programs/odgm-names.ts";
 
 import type { FormattedMember, WantedCollection } from "./assignment.ts";
@@ -191,11 +195,11 @@ function wantedCollection(
     moving: slotsSeen(observed, meta.committed),
     handovers: handoversSeen(observed, meta.committed, groups),
     lost: new Set(lost.map(({ incarnation }) => incarnation)),
-    resolvedClassJson: JSON.stringify(spec.resolvedClass ?? {}),
+    resolvedClassJson: encodeClassSettings(spec.resolvedClass),
   };
 }
 
 /** Whether the class of this generation has rules. Never throws: a tenant's pod reported it. */
 export function hasRules({ resolvedClassJson }: CollectionSpec): boolean {
-  return jsonHasRules(resolvedClassJson);
+  return hasAllowRules(parseClassSettings(resolvedClassJson));
 }

@@ -3,8 +3,8 @@ import { ANONYMOUS, OBJECT_TRIGGER } from "#api/workload/oaas/access/principal.t
 import type { StoredEvent } from "#workloads/core/grid/events/index.ts";
 import { isDeclaredTarget } from "#workloads/core/grid/events/index.ts";
 
+import { isProtected } from "../meta/class-settings.ts";
 import { ownPrincipal } from "../meta/principals.ts";
-import { isProtected } from "../meta/protection.ts";
 import type { ClassEvents } from "../shards/class-events.ts";
 import type { DeliveryRoutes } from "./deliver.ts";
 

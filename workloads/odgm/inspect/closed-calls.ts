@@ -6,7 +6,7 @@ import { mayCall } from "#workloads/core/grid/call-metadata/index.ts";
 
 import { refuse } from "../base/errors.ts";
 import { callerIn } from "../invoke/function-call.ts";
-import { isProtected } from "../meta/protection.ts";
+import { isProtected } from "../meta/class-settings.ts";
 import type { Inquiry } from "./at-leader.ts";
 import type { Listed } from "./call-ids.ts";
 

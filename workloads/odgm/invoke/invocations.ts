@@ -28,7 +28,7 @@ import { nodeTime } from "../base/timers.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { forward, toLeader } from "../member/forward.ts";
-import { isProtected } from "../meta/protection.ts";
+import { isProtected } from "../meta/class-settings.ts";
 import type { StoredObject } from "../shards/shard.ts";
 import type { DurableHost, NewDurableCall } from "./durable/durable-call.ts";
 import { findStored, newDurableCall } from "./durable/durable-call.ts";

@@ -1,6 +1,5 @@
 // Decides on whose behalf a call of a protected class runs. A principal is handled as the text of
 // its header, which members trust once a call has been admitted. Open classes have no principals.
-import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import {
   ANONYMOUS,
   classPrincipal,
@@ -15,12 +14,10 @@ import {
 import type { LaterCall, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 
 import type { DataCall } from "../base/call.ts";
-import { isProtected } from "./protection.ts";
+import type { ClassSpec } from "./class-settings.ts";
+import { isProtected } from "./class-settings.ts";
 
 type Headers = DataCall["headers"];
-
-/** The part of a collection's spec that names its class and says whether it is protected. */
-type ClassSpec = Pick<CollectionSpec, "collection" | "resolvedClassJson">;
 
 /**
  * Returns the principal of a call; undefined if the class is open. A call without one was admitted

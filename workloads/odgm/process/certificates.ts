@@ -13,7 +13,7 @@ import { CredentialReader } from "#workloads/platform/tls/index.ts";
 
 import type { Callers } from "../invoke/function-call.ts";
 import type { Member } from "../member/member.ts";
-import { isProtected } from "../meta/protection.ts";
+import { isProtected } from "../meta/class-settings.ts";
 import type { Membership } from "./membership.ts";
 
 /** A member's own certificate, and the identities that it admits. */

@@ -26,6 +26,7 @@ import type { Responder } from "#workloads/platform/index.ts";
 
 import { refuse, toFailure } from "../base/errors.ts";
 import type { ServedCollection } from "../member/collection.ts";
+import { classState } from "../meta/class-settings.ts";
 import { readTables, tooManyRows } from "../shards/objects.ts";
 import type {
   ObjectView,
@@ -35,7 +36,7 @@ import type {
   WriteOptions,
   WriteOutcome,
 } from "../shards/shard.ts";
-import { classState, refuseHidden } from "./class-state.ts";
+import { refuseHidden } from "./class-state.ts";
 import type { ObjectRead } from "./decode.ts";
 
 /** Objects as one caller sees them. */

@@ -26,7 +26,7 @@ import { refuse } from "../base/errors.ts";
 import type { Callers } from "../invoke/function-call.ts";
 import { callerIn } from "../invoke/function-call.ts";
 import type { ServedCollection } from "../member/collection.ts";
-import { isProtected } from "../meta/protection.ts";
+import { isProtected } from "../meta/class-settings.ts";
 
 /**
  * What a method needs on the link if the class is protected. On port 8080 every method needs a

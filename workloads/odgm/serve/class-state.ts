@@ -1,11 +1,10 @@
-// What the class of a collection says about its entries, read once per generation.
+// Applies the declarations of a class to a call: hidden entries, entry types and Singletons.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { SYSTEM_ENTRY } from "#api/workload/oaas/classes/code.ts";
 import { CALLER_HEADER } from "#workloads/core/grid/call-metadata/index.ts";
-import type { ClassState, HiddenEntries } from "#workloads/core/grid/entries/index.ts";
+import type { HiddenEntries } from "#workloads/core/grid/entries/index.ts";
 import {
   checkWrite,
-  classStateOf,
   hiddenAccess,
   hiddenFrom,
   hiddenIn,
@@ -19,20 +18,9 @@ import type { DataCall } from "../base/call.ts";
 import { refuse } from "../base/errors.ts";
 import type { Callers } from "../invoke/function-call.ts";
 import { callerIn } from "../invoke/function-call.ts";
-import { isProtected } from "../meta/protection.ts";
-
-const states = new WeakMap<CollectionSpec, { readonly state: ClassState | undefined }>();
+import { classState, isProtected } from "../meta/class-settings.ts";
 
 const SYSTEM_HIDDEN: HiddenEntries = new Map([[SYSTEM_ENTRY, "Private"]]);
-
-/** Undefined: the class has no rules for its entries. */
-export function classState(spec: CollectionSpec): ClassState | undefined {
-  const known = states.get(spec);
-  if (known !== undefined) return known.state;
-  const state = classStateOf(spec.collection, spec.resolvedClassJson);
-  states.set(spec, { state });
-  return state;
-}
 
 /**
  * The entries that the caller may neither read nor write. Without certificates callers cannot be

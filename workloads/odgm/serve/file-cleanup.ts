@@ -12,7 +12,7 @@ import { scanReferences } from "../files/references.ts";
 import { clearUnused } from "../files/unused-blobs.ts";
 import type { CallingHost } from "../invoke/function-call.ts";
 import type { ServedCollection } from "../member/collection.ts";
-import { classState } from "./class-state.ts";
+import { classState } from "../meta/class-settings.ts";
 import type { FolderHost } from "./file-sharing.ts";
 import { announceClasses, leadsFirstPartition } from "./file-sharing.ts";
 

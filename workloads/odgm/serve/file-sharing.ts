@@ -13,7 +13,7 @@ import { announceSharer } from "../files/folder-survey.ts";
 import type { FileSecrets } from "../files/secrets.ts";
 import type { CallingHost } from "../invoke/function-call.ts";
 import type { ServedCollection } from "../member/collection.ts";
-import { classState } from "./class-state.ts";
+import { classState } from "../meta/class-settings.ts";
 
 /** What a member needs to reach the folders of its classes. */
 export interface FolderHost extends Pick<CallingHost, "member"> {

@@ -45,8 +45,9 @@ import type { Callers } from "../invoke/function-call.ts";
 import { calledCollection } from "../member/called-collection.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
+import { classState } from "../meta/class-settings.ts";
 import type { ObjectView } from "../shards/shard.ts";
-import { classState, hiddenFromCaller, refuseHidden } from "./class-state.ts";
+import { hiddenFromCaller, refuseHidden } from "./class-state.ts";
 
 /** What signing needs of its member. */
 export interface FileHost {

@@ -22,7 +22,7 @@ import { refuse, toFailure } from "../base/errors.ts";
 import { nodeTimers } from "../base/timers.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import type { Member } from "../member/member.ts";
-import { isProtected } from "../meta/protection.ts";
+import { isProtected } from "../meta/class-settings.ts";
 import type { ObjectPage, PageOf, ReadWish, Shard } from "../shards/shard.ts";
 import { stillMoving } from "../shards/slots.ts";
 import type { Page } from "./decode.ts";

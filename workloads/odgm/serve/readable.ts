@@ -1,9 +1,8 @@
 // When a partition may be read: what the read has to see, as class and caller say, and the wait
 // until the replica has it. A partition of several Raft replicas is read as one object store unless
 // the class says less: that is what the type is for.
-import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { Consistency, ReadDemand } from "#workloads/core/grid/call-metadata/index.ts";
+import type { ReadDemand } from "#workloads/core/grid/call-metadata/index.ts";
 import {
   CALLER_HEADER,
   demandOf,
@@ -17,6 +16,7 @@ import type { DataCall } from "../base/call.ts";
 import { demandHere } from "../base/call.ts";
 import { toFailure } from "../base/errors.ts";
 import type { ServedCollection } from "../member/collection.ts";
+import { classSettings } from "../meta/class-settings.ts";
 import type { ReadWish, Shard } from "../shards/shard.ts";
 import type { ObjectRead } from "./decode.ts";
 
@@ -31,10 +31,9 @@ export interface PartitionRead {
 
 /** What a read has to see: what the class says, and what the caller asks for beyond. */
 export function wishOf({ call, collection, partition, read }: PartitionRead): ReadWish {
-  const { ofClient, ofFunction } = classDemands(collection.spec);
   const isOfFunction =
     (read?.kind === "object" && read.withoutRows) || CALLER_HEADER in call.headers;
-  const said = isOfFunction ? ofFunction : ofClient;
+  const said = classDemand(collection.spec, isOfFunction);
   const asked = demandHere(call, collection.name, partition);
   const demand = asked === NO_DEMAND ? said : strongerDemand(said, asked);
   return { ...demand, waitMs: call.timeoutMs };
@@ -62,38 +61,14 @@ export function whenReadable(
   });
 }
 
-/** What of the resolved class matters here; the operator writes it, a newer one may write more. */
-interface ClassPart {
-  readonly consistency?: string;
-  readonly stalenessBoundSeconds?: number;
-}
-
-/** What every read of a class has to see. */
-interface ClassDemands {
-  readonly ofClient: ReadDemand;
-  /** A function lacks the session of its caller, so ReadYourWrites needs a strong read. */
-  readonly ofFunction: ReadDemand;
-}
-
-const demands = new WeakMap<CollectionSpec, ClassDemands>();
-
-function classDemands(spec: CollectionSpec): ClassDemands {
-  const known = demands.get(spec);
-  if (known !== undefined) return known;
-  const demand = parseDemands(spec);
-  demands.set(spec, demand);
-  return demand;
-}
-
-function parseDemands(spec: CollectionSpec): ClassDemands {
-  const json = spec.resolvedClassJson === "" ? "{}" : spec.resolvedClassJson;
-  const parsed: unknown = JSON.parse(json);
-  assert(typeof parsed === "object" && parsed !== null, "the operator sends a class");
-  const { consistency = "", stalenessBoundSeconds } = parsed as ClassPart;
-  const said: Consistency | undefined = isConsistency(consistency) ? consistency : undefined;
-  const otherwise = spec.shardType === "Raft" ? "Strong" : undefined;
+/** The consistency that the class requires of every read by a function, or by a client. */
+function classDemand(spec: CollectionSpec, isOfFunction: boolean): ReadDemand {
+  const { consistency = "", stalenessBoundSeconds } = classSettings(spec);
+  const isRaft = spec.shardType === "Raft";
+  const fallback = isRaft ? "Strong" : undefined;
   const boundMs = stalenessBoundSeconds === undefined ? undefined : stalenessBoundSeconds * 1000;
-  const ofClient = demandOf(said ?? otherwise, boundMs);
-  const needsSession = said === "ReadYourWrites" && spec.shardType === "Raft";
-  return { ofClient, ofFunction: needsSession ? { ...ofClient, strong: true } : ofClient };
+  const demand = demandOf(isConsistency(consistency) ? consistency : fallback, boundMs);
+  // A function lacks the session of its caller, so ReadYourWrites needs a strong read.
+  const lacksSession = isOfFunction && isRaft && consistency === "ReadYourWrites";
+  return lacksSession ? { ...demand, strong: true } : demand;
 }

@@ -1,11 +1,12 @@
 // What the class of a collection says about its events, read once per generation.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { ClassBody, EffectiveEvents, Timer } from "#api/oaas/v1alpha1/index.ts";
+import type { EffectiveEvents, Timer } from "#api/oaas/v1alpha1/index.ts";
 import { effectiveEvents } from "#api/oaas/v1alpha1/index.ts";
 import type { OdgmConfig } from "#api/workload/oaas/programs/odgm.ts";
 import type { EventSource, EventTarget } from "#workloads/core/grid/events/index.ts";
 import { eventTarget, rulesText } from "#workloads/core/grid/events/index.ts";
 
+import { classSettings } from "../meta/class-settings.ts";
 import type { Shard } from "./shard.ts";
 
 /** The events of a class. */
@@ -30,20 +31,17 @@ const known = new WeakMap<CollectionSpec, ClassEvents>();
 export function classEvents(spec: CollectionSpec, defaults: EventDefaults): ClassEvents {
   const found = known.get(spec);
   if (found !== undefined) return found;
-  // The operator writes a class; a newer one may write more.
-  const body = JSON.parse(
-    spec.resolvedClassJson === "" ? "{}" : spec.resolvedClassJson,
-  ) as ClassBody;
-  const isOn = defaults.enabled && body.events?.enabled !== false;
-  const events = { ...defaults, ...body.events, enabled: isOn };
+  const settings = classSettings(spec);
+  const isOn = defaults.enabled && settings.events?.enabled !== false;
+  const events = { ...defaults, ...settings.events, enabled: isOn };
   const policy = effectiveEvents(events);
-  const ends = (body.triggers ?? []).map(({ source }) => source.function);
+  const ends = (settings.triggers ?? []).map(({ source }) => source.function);
   const made = {
     policy,
-    rules: rulesText(spec.collection, { ...body, events }),
-    targets: (body.triggers ?? []).map(({ target }) => eventTarget(spec.collection, target)),
+    rules: rulesText(spec.collection, { ...settings, events }),
+    targets: (settings.triggers ?? []).map(({ target }) => eventTarget(spec.collection, target)),
     ends: new Set(policy.enabled ? ends.filter((fn) => fn !== undefined) : []),
-    timers: policy.enabled ? (body.timers ?? []).filter(({ suspend }) => suspend !== true) : [],
+    timers: policy.enabled ? (settings.timers ?? []).filter(({ suspend }) => suspend !== true) : [],
   };
   known.set(spec, made);
   return made;

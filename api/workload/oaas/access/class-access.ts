@@ -54,18 +54,6 @@ export function rulesDigest(
   return sha256Hex(utf8Encode(JSON.stringify(parts))).slice(0, 32);
 }
 
-/** Whether the JSON of a ResolvedClass has rules. Text that cannot be read counts as protected. */
-export function jsonHasRules(json: string): boolean {
-  if (json === "") return false;
-  let cls: unknown;
-  try {
-    cls = JSON.parse(json);
-  } catch {
-    return true;
-  }
-  return typeof cls !== "object" || cls === null || Array.isArray(cls) || "allow" in cls;
-}
-
 /** The report in this JSON value; undefined if it is none. */
 export function parseRulesReport(value: unknown): RulesReport | undefined {
   const { digests } = (value ?? {}) as Readonly<Record<string, unknown>>;

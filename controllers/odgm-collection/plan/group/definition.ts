@@ -5,6 +5,7 @@ import { create } from "@bufbuild/protobuf";
 import type { CollectionMember, CollectionSite, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSiteSchema } from "#api/gen/oaas-admin_pb.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
+import { encodeClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
 import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
@@ -53,7 +54,7 @@ export function planDefinition(
     partitioning,
     persistent,
     options: Object.fromEntries((spec.options ?? []).map(({ name, value }) => [name, value])),
-    resolvedClassJson: JSON.stringify(spec.resolvedClass ?? {}),
+    resolvedClassJson: encodeClassSettings(spec.resolvedClass),
     ...planObjectIds(seen, isExact ? { objectIds: "Exact" } : {}, current, groups),
   };
 }

@@ -1,12 +1,5 @@
-import { assert } from "#api/base/index.ts";
-import type {
-  Access,
-  FileStore,
-  KeyType,
-  ReferenceSpec,
-  RelatedClass,
-  StateType,
-} from "#api/oaas/v1alpha1/index.ts";
+import type { Access, FileStore, KeyType } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import { MEMBERS } from "#api/workload/oaas/classes/collections.ts";
 import { entryValueOfJson } from "#api/workload/oaas/classes/entry-values.ts";
 import type { Entry } from "#workloads/core/grid/store/index.ts";
@@ -19,9 +12,7 @@ import { qualified, relatedClassesOf } from "./references.ts";
 /** Id of the one object of a Singleton class. */
 export const SINGLETON_ID = "singleton";
 
-/**
- * What a class says about the entries of its objects, read from the class that the operator sends.
- */
+/** The declarations of a class about the entries of its objects, derived from its settings. */
 export interface ClassState {
   /** Name of the class, for messages. */
   readonly cls: string;
@@ -50,34 +41,12 @@ export interface ClassState {
   readonly related: RelatedClasses;
 }
 
-/** What of the resolved class matters here; the operator writes it, a newer one may write more. */
-interface ClassPart {
-  readonly stateType?: StateType;
-  readonly ttlSeconds?: number;
-  readonly files?: FileStore;
-  readonly hasTables?: boolean;
-  readonly references?: readonly ReferenceSpec[];
-  readonly relatedClasses?: readonly RelatedClass[];
-  readonly keys?: readonly {
-    readonly name: string;
-    readonly type?: KeyType;
-    readonly required?: boolean;
-    readonly default?: string;
-    readonly access?: Access;
-    readonly ttlSeconds?: number;
-  }[];
-}
-
 /** Types of which the shards themselves check what is written, as they merge it. */
 const MERGED: ReadonlySet<KeyType> = new Set(["Counter", "Map", "CrdtMap"]);
 
-/** Of a class as JSON, empty if there is none; undefined if it leaves entries to their writers. */
-export function classStateOf(cls: string, json: string): ClassState | undefined {
-  if (json === "") return undefined;
-  const parsed: unknown = JSON.parse(json);
-  assert(typeof parsed === "object" && parsed !== null, "the operator sends a class");
-  const part = parsed as ClassPart;
-  const { keys = [], ttlSeconds, stateType, hasTables = false } = part;
+/** Collects the declarations of a class. Returns undefined if its entries need no checks. */
+export function classStateOf(cls: string, settings: ClassSettings): ClassState | undefined {
+  const { keys = [], ttlSeconds, stateType, hasTables = false } = settings;
   const isSingleton = stateType === "Singleton";
   const types = new Map<string, KeyType>();
   const required = new Set<string>();
@@ -94,14 +63,14 @@ export function classStateOf(cls: string, json: string): ClassState | undefined 
     if (key.ttlSeconds !== undefined) entryTtls.set(name, key.ttlSeconds * 1000);
   }
   const references = new Map<string, string>();
-  for (const { name, class: target, access = "Public" } of part.references ?? []) {
+  for (const { name, class: target, access = "Public" } of settings.references ?? []) {
     if (access !== "Public") closed.set(name, access);
     references.set(name, qualified(cls, target));
   }
   const members = stateType === "Collection" ? { cls: references.get(MEMBERS) } : undefined;
   // In a Collection this reference is about the members. The entry itself may mark their table.
   if (members !== undefined) references.delete(MEMBERS);
-  const related = relatedClassesOf(cls, part.relatedClasses ?? []);
+  const related = relatedClassesOf(cls, settings.relatedClasses ?? []);
   const namesObjects = references.size + related.size > 0 || members !== undefined;
   const ttlMs = ttlSeconds === undefined ? undefined : ttlSeconds * 1000;
   const said = types.size + required.size + defaults.length + entryTtls.size + closed.size;
@@ -116,7 +85,7 @@ export function classStateOf(cls: string, json: string): ClassState | undefined 
     ttlMs,
     entryTtls,
     access: closed,
-    files: [...types.values()].includes("File") ? part.files : undefined,
+    files: [...types.values()].includes("File") ? settings.files : undefined,
     hasTables,
     references,
     members,

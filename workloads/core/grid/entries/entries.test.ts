@@ -2,6 +2,8 @@ import { describe, expect, it } from "@jest/globals";
 import fc from "fast-check";
 
 import { utf8Encode } from "#api/base/index.ts";
+import type { KeySpec } from "#api/oaas/v1alpha1/index.ts";
+import type { ClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import type { Entry, ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import { WireWriter } from "#workloads/core/net/protobuf/index.ts";
 import { compareText } from "#workloads/core/grid/store/index.ts";
@@ -21,8 +23,8 @@ function val(data: Uint8Array, type = 0): Uint8Array {
   return new WireWriter().bytes(1, data).varint(2, type).finish().slice();
 }
 
-function stateOf(...keys: readonly object[]) {
-  const state = classStateOf("shop.Cart", JSON.stringify({ keys }));
+function stateOf(...keys: readonly KeySpec[]) {
+  const state = classStateOf("shop.Cart", { keys });
   if (state === undefined) throw new Error("the class says something");
   return state;
 }
@@ -33,10 +35,10 @@ function write(sets: Record<string, Uint8Array>, deletes: readonly string[] = []
 }
 
 describe("classStateOf", () => {
-  it.each(["", "{}", '{"keys":[{"name":"a"},{"name":"b","type":"Counter"}]}'])(
-    "is undefined for a class that leaves entries to their writers: %s",
-    (json) => {
-      expect(classStateOf("shop.Cart", json)).toBeUndefined();
+  it.each<ClassSettings>([{}, { keys: [{ name: "a" }, { name: "b", type: "Counter" }] }])(
+    "is undefined for a class whose entries need no checks: %j",
+    (settings) => {
+      expect(classStateOf("shop.Cart", settings)).toBeUndefined();
     },
   );
 });

@@ -20,7 +20,7 @@ const CLUB: ResolvedClass = {
 };
 
 function stateOf(cls: ResolvedClass) {
-  const state = classStateOf("lib.Book", JSON.stringify(cls));
+  const state = classStateOf("lib.Book", cls);
   if (state === undefined) throw new Error("the class declares something");
   return state;
 }

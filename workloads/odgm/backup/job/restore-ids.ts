@@ -4,7 +4,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
-import type { ResolvedClass } from "#api/oaas/v1alpha1/index.ts";
+import { parseClassSettings } from "#api/workload/oaas/classes/class-settings.ts";
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
 import { objectIdsOf } from "#api/workload/oaas/classes/object-ids.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
@@ -28,8 +28,9 @@ export async function checkObjectIds(
   const present = objectIdsOf(spec.objectIds);
   if (present === wanted) return;
   const differ = `collection ${name}: its objectIds is ${present}, that of the backup ${wanted}`;
-  const written = JSON.parse(spec.resolvedClassJson || "{}") as ResolvedClass;
-  if (written.objectIds !== undefined) {
+  const settings = parseClassSettings(spec.resolvedClassJson);
+  if (settings === undefined) throw new Error(`collection ${name}: its class is not a JSON object`);
+  if (settings.objectIds !== undefined) {
     throw new RefusedError("Invalid", `${differ}; set objectIds: ${wanted} in the class`);
   }
   try {

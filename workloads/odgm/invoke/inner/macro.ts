@@ -29,7 +29,7 @@ import { refuse } from "../../base/errors.ts";
 import { statusName } from "../../events/deliver.ts";
 import type { OwnOutcome } from "../../events/invoker.ts";
 import type { ServedCollection } from "../../member/collection.ts";
-import { isProtected } from "../../meta/protection.ts";
+import { isProtected } from "../../meta/class-settings.ts";
 import { readTables } from "../../shards/objects.ts";
 import type { ObjectView, StoredObject } from "../../shards/shard.ts";
 import type { CallEnded } from "../function-call.ts";

@@ -9,8 +9,9 @@ import { MEMBER_PREFIX } from "#api/workload/oaas/classes/collections.ts";
 import { notAName, parseName } from "#workloads/core/grid/entries/index.ts";
 
 import { refuse } from "../../base/errors.ts";
+import { classState } from "../../meta/class-settings.ts";
 import { parsePayload } from "./answer.ts";
-import { relatedClasses, stateOfClass } from "./entry-types.ts";
+import { relatedClasses } from "./entry-types.ts";
 
 const LIMIT = 100;
 const LIMIT_MAX = 1_000;
@@ -21,7 +22,7 @@ export function addedEntries(
   spec: CollectionSpec,
   payload: Uint8Array,
 ): Record<string, typeof PRESENT> {
-  const keys = memberKeys(spec, payload, stateOfClass(spec)?.members?.cls);
+  const keys = memberKeys(spec, payload, classState(spec)?.members?.cls);
   return Object.fromEntries(keys.map((key) => [key, PRESENT]));
 }
 

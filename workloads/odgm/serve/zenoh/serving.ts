@@ -16,7 +16,7 @@ import { nodeTimers } from "../../base/timers.ts";
 import { findActive, findFirst } from "../../invoke/standby.ts";
 import type { ServedCollection } from "../../member/collection.ts";
 import type { Member } from "../../member/member.ts";
-import { isProtected } from "../../meta/protection.ts";
+import { isProtected } from "../../meta/class-settings.ts";
 import type { Shard } from "../../shards/shard.ts";
 import type { ServiceContext } from "../services.ts";
 import { CountedCall } from "../services.ts";

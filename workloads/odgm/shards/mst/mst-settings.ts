@@ -1,11 +1,11 @@
 // What an Mst shard is made of, and what its class says about it, read from the generation.
 import type { Logger } from "#api/base/index.ts";
-import { assert } from "#api/base/index.ts";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { CellKind } from "#workloads/core/grid/merge/index.ts";
 import type { Store } from "#workloads/core/grid/store/index.ts";
 
 import type { Time } from "../../base/timers.ts";
+import { classSettings } from "../../meta/class-settings.ts";
 import type { Committer } from "../../storage/committer.ts";
 import type { ReplicaGroup } from "./replica-group.ts";
 
@@ -64,19 +64,9 @@ const KINDS: Readonly<Record<string, CellKind>> = {
   CrdtMap: "document",
 };
 
-/** What of the resolved class matters here; the operator writes it, a newer one may write more. */
-interface ClassPart {
-  readonly consistency?: string;
-  readonly stalenessBoundSeconds?: number;
-  readonly keys?: readonly { readonly name: string; readonly type?: string }[];
-}
-
 /** Settings of the shards of a generation. `cas: Local` is an option of the collection. */
 export function mstSettings(spec: CollectionSpec): MstSettings {
-  const json = spec.resolvedClassJson === "" ? "{}" : spec.resolvedClassJson;
-  const parsed: unknown = JSON.parse(json);
-  assert(typeof parsed === "object" && parsed !== null, "the operator sends a class");
-  const { consistency, stalenessBoundSeconds, keys } = parsed as ClassPart;
+  const { consistency, stalenessBoundSeconds, keys } = classSettings(spec);
   const kinds = (keys ?? []).flatMap(({ name, type }): (readonly [string, CellKind])[] => {
     const kind = KINDS[type ?? ""];
     return kind === undefined ? [] : [[name, kind]];
