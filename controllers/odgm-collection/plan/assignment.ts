@@ -1,4 +1,4 @@
-// Computes the next generation of a collection from the current one and what is wanted: its
+// Computes the next generation of a collection from the current one and the desired state: its
 // members, the placement of replicas (placement.ts), the voters of the meta group, and the routes.
 import { clone, create, equals } from "@bufbuild/protobuf";
 
@@ -36,12 +36,12 @@ export interface FormattedMember {
   readonly dataUrl: string;
 }
 
-/** What the collection's spec asks for. */
+/** The desired state of a collection, and the observations needed to move towards it. */
 export interface WantedCollection {
   readonly collection: string;
   readonly package: string;
   readonly partitioning: "Hashed" | "Explicit";
-  /** Default Folded. */
+  /** Default: Folded. */
   readonly objectIds?: "Exact" | "Folded";
   /** Default: that of the current generation. */
   readonly callFormat?: number;
@@ -49,33 +49,33 @@ export interface WantedCollection {
   readonly shardType: "Basic" | "Mst" | "Raft";
   /** The next step while Basic data is converted to Raft. Default: wait. */
   readonly conversion?: ConversionStep | undefined;
-  /** Of each partition; 1 for Basic. */
+  /** Replicas of each partition; 1 for Basic. */
   readonly replicas: number;
   readonly persistent: boolean;
-  /** Stores go with their pods. */
+  /** Stores are in memory, and are lost with their pods. */
   readonly inMemory: boolean;
   readonly disabled: boolean;
   readonly options: Readonly<Record<string, string>>;
   readonly functions: readonly RoutedFunction[];
   readonly members: readonly FormattedMember[];
-  /** Ordinals that shall hold nothing any more, so that they can go. */
+  /** Ordinals of the members that must give up all their data so that they can be removed. */
   readonly leaving: ReadonlySet<number>;
-  /** Partitions whose replicas are where the current generation wants them. */
+  /** Partitions whose replicas match the current generation. */
   readonly settled: ReadonlySet<number>;
   /** Every replica of every partition has caught up, and every member answers. */
   readonly isWell: boolean;
   readonly resolvedClassJson: string;
-  /** How far moves of slots are. */
+  /** The progress of slot moves. */
   readonly moving: SlotsSeen;
-  /** How far replicas of Mst are that are to go. */
+  /** The progress of the handovers of retiring Mst replicas. */
   readonly handovers: HandoversSeen;
-  /** Incarnations that are given up: the store that came after one takes its place. */
+  /** Incarnations whose data is given up. The next store of the same ordinal replaces each one. */
   readonly lost: ReadonlySet<string>;
   /** Set for a collection with sites. */
   readonly sites?: WantedSites;
 }
 
-/** What an OdgmGroup decides beyond {@link WantedCollection}. */
+/** The settings that an OdgmGroup adds to {@link WantedCollection}. */
 export interface WantedSites extends SitePlacement {
   /** The fields of the generation that depend on the sites, once its members have their ids. */
   readonly fieldsFor: (members: readonly CollectionMember[]) => SiteFields;
@@ -87,7 +87,7 @@ export type SiteFields = Pick<
   "sites" | "nextSite" | "founder" | "metaVoters" | "functions"
 >;
 
-/** The answer: as it is, a next generation, or why not. `path` is below `.spec`. */
+/** The generation to keep or to propose, or a refusal whose `path` is relative to `.spec`. */
 export type NextGeneration =
   | { readonly kind: "current"; readonly spec: CollectionSpec }
   | { readonly kind: "propose"; readonly spec: CollectionSpec }
@@ -110,7 +110,7 @@ function placeMembers(
     });
 }
 
-/** How many voters a meta group of so many members has: 1, 3 or 5. */
+/** The number of voters in the meta group of a collection with this many members: 1, 3 or 5. */
 export function metaVoterCount(members: number): number {
   return members >= 5 ? 5 : members >= 3 ? 3 : 1;
 }
@@ -139,7 +139,7 @@ function placeVoters(
   return voters.sort((a, b) => a.ordinal - b.ordinal).map(({ id }) => id);
 }
 
-/** What the next generation shall be: Basic until every partition is converted to Raft. */
+/** The desired state during a conversion: the type stays Basic until every partition is Raft. */
 function whileConverting(
   current: CollectionSpec | undefined,
   wanted: WantedCollection,
@@ -203,7 +203,8 @@ function refusedLoss(
       `set it to at least ${last + 1}`;
     return { kind: "refused", path: "nodes", message };
   }
-  // Of Raft a store is replaced only while its groups live without it, or if a person accepted it.
+  // Raft is exempt: its stores are replaced only if their groups survive the loss, or if a user has
+  // accepted it (members.ts).
   const replaced = owners.find(
     (owner) =>
       wanted.shardType !== "Raft" &&
@@ -273,7 +274,10 @@ export function nextGeneration(
   return { kind: "propose", spec: next };
 }
 
-/** `mayBegin`: no replica is about to go, from which the other end of a move would learn. */
+/**
+ * `mayBegin` is false while a replica is retiring, because the other end of a new move would depend
+ * on that replica.
+ */
 function nextSlots(
   current: CollectionSpec | undefined,
   wanted: WantedCollection,
@@ -287,7 +291,7 @@ function nextSlots(
   return planSlots(current, wanted.moving, isQuiet);
 }
 
-/** The functions as a generation lists them. */
+/** The functions in the form that a generation has, sorted by name. */
 export function sortedFunctions(
   functions: readonly RoutedFunction[],
   members: readonly CollectionMember[],

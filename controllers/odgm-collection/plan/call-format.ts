@@ -1,5 +1,5 @@
-// When the data of a collection takes the newest format of stored calls. The step ends rollback, so
-// existing data takes it only if its spec asks for it and every member confirms its support.
+// Decides when a collection switches to the newest format of stored calls. The switch rules out a
+// rollback, so existing data switches only if its spec asks for it and every member supports it.
 import type { CollectionFunction, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import {
   CALL_FORMAT,
@@ -37,8 +37,8 @@ export function planCallFormat(
 }
 
 /**
- * The generation without the fields that its call format lacks. An older meta group would take a
- * proposal that differs only in them for its current generation, and never commit it.
+ * Removes the fields that the generation's call format lacks. An older meta group would consider a
+ * proposal that differs only in those fields equal to its current generation, and never commit it.
  */
 export function withinCallFormat(spec: CollectionSpec): CollectionSpec {
   if (hasCallFormat(spec)) return spec;

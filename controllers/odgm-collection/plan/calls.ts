@@ -1,4 +1,4 @@
-// What a plan has done besides server-side apply.
+// The actions that a plan requests in addition to server-side apply.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 
 import type { AskedTurn, SeenTarget } from "./observed.ts";
@@ -9,7 +9,7 @@ export type CollectionCall =
       readonly kind: "issue-certificate";
       readonly secretName: string;
       readonly identity: string;
-      /** More entries of the Secret. */
+      /** Additional entries of the Secret. */
       readonly extra?: Readonly<Record<string, string>>;
     }
   | {

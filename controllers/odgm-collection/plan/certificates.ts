@@ -1,4 +1,4 @@
-// The certificates of a collection: that of its members, and that of a private one's clients.
+// The certificates of a collection: one for its members and, if it is private, one for its clients.
 import {
   clientIdentity,
   collectionIdentity,
@@ -9,7 +9,9 @@ import {
 import type { CollectionCall } from "./calls.ts";
 import type { Observed } from "./observed.ts";
 
-/** Issues each certificate that is absent, due or of another CA; wakes when the next one is due. */
+/**
+ * Issues each certificate that is missing, due or from another CA, and schedules the next renewal.
+ */
 export function planCertificates(
   observed: Observed,
   now: Date,

@@ -19,7 +19,7 @@ import type { Observed } from "./observed.ts";
 type Definition = Pick<WantedCollection, "functions" | "resolvedClassJson">;
 type Fn = { readonly outputClass: string; readonly builtin: string };
 
-/** What a generation has in place of the wanted class, and the progress to report meanwhile. */
+/** The definition that stands in for the wanted class, and the progress to report meanwhile. */
 export interface HeldClass {
   readonly definition: Definition;
   readonly progress: { readonly reason: string; readonly message: string };
@@ -66,7 +66,7 @@ function featuresOf(of: {
   return Object.entries(uses).flatMap(([feature, isUsed]) => (isUsed ? [feature] : []));
 }
 
-/** What is wrong with the references, files, output classes and collection functions of a spec. */
+/** Validates the references, files, output classes and collection functions of a spec. */
 export function classModelProblems(spec: OdgmCollectionSpec): readonly Problem[] {
   const { collection, resolvedClass: cls, routes = [] } = spec;
   const misplaced = routes.flatMap(({ builtin }, index) =>

@@ -14,7 +14,9 @@ import type { IdentityRecord, Observed } from "./observed.ts";
 import type { PlacedPartition } from "./placement.ts";
 import { slotsLeft } from "./slots.ts";
 
-/** The partition that the next generation marks, or whether it keeps or changes the shard type. */
+/**
+ * The partition that the next generation marks; "wait" marks none, and "finish" changes the type.
+ */
 export type ConversionStep = number | "wait" | "finish";
 
 /** The state of a conversion, and its next step. */
@@ -26,7 +28,7 @@ export interface ConversionPlan {
   readonly message: string;
 }
 
-/** What the collection's spec asks for. */
+/** The fields of the collection's spec that a conversion depends on. */
 export interface ConversionGoal {
   readonly shardType: string;
   readonly nodes: number;
@@ -40,7 +42,7 @@ export function hasBegunConversion({ shardType, partitions }: CollectionSpec): b
   return shardType === "Basic" && partitions.some(({ founders }) => founders.length > 0);
 }
 
-/** Annotation with which a user has retained Basic data converted by a new Raft collection. */
+/** Annotation with which a user lets a new Raft collection convert retained Basic data. */
 export const CONVERT_TO_RAFT = "oaas.io/convert-to-raft";
 
 /**
@@ -102,7 +104,7 @@ export function planConversion(
   return planned(next.partition, true, `partition ${next.partition} is next`);
 }
 
-/** What each partition's owner reports about it. */
+/** The status of each partition, as reported by its owner. */
 function ownerReports(
   { members }: Seen,
   committed: CollectionSpec,
@@ -163,7 +165,8 @@ export function withConversionMarks(
   return partitions.map((entry) => {
     const owner = ownerOf(entry, members);
     if (entry.partition === step && owner !== undefined) {
-      // It has all its slots. Its ledger may not say so: the moves may have gone to a lost store.
+      // The partition owns all its slots, although its ledger may lack moves that went to a lost
+      // store.
       return { ...entry, founders: [owner], unslotted: false };
     }
     return { ...entry, founders: entry.founders.filter((founder) => founder === owner) };

@@ -1,4 +1,4 @@
-// Which pod may stop, by a restart or by an eviction.
+// Decides which pod may be restarted, and whether one may be evicted.
 import type { GroupSeen } from "./groups.ts";
 import { isWhole } from "./groups.ts";
 import type { MetaSeen } from "./meta.ts";
@@ -6,13 +6,13 @@ import type { Observed } from "./observed.ts";
 import type { RestartPlan } from "./restart.ts";
 import { planRestart } from "./restart.ts";
 
-/** What the rest of the plan has found. */
+/** The results of the other steps of the plan. */
 export interface DisruptionInput {
   readonly meta: MetaSeen;
   readonly groups: readonly GroupSeen[];
-  /** Ordinals whose store is not the one on record. */
+  /** Ordinals whose store differs from the recorded one. */
   readonly inTrouble: ReadonlySet<number>;
-  /** Stores are being formatted or converted, or a generation is being handed out. */
+  /** Stores are being formatted or converted, or a generation is being distributed. */
   readonly isBusy: boolean;
   /** A member is being removed. */
   readonly isShrinking: boolean;
@@ -26,7 +26,7 @@ export interface DisruptionPlan extends RestartPlan {
   readonly waiting?: { readonly reason: string; readonly message: string };
 }
 
-/** For a collection that has all its members to itself. */
+/** Plans restarts and evictions for a collection that has no other sites. */
 export function planDisruptions(observed: Observed, input: DisruptionInput): DisruptionPlan {
   const { meta, groups, inTrouble } = input;
   const isIdle = !input.isBusy && !input.isShrinking;

@@ -1,4 +1,5 @@
-// Whether a drain may take pods that run but are not ready, though the budget forbids any other.
+// Decides whether a drain may evict running pods that are not ready, even if the disruption budget
+// allows no other eviction.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 
@@ -7,8 +8,8 @@ import type { IdentityRecord, Observed } from "./observed.ts";
 import { isOwnOrdinal } from "./ordinals.ts";
 
 /**
- * False if one of them serves the last good copy of a partition, or may have it in its memory. What
- * one that serves nothing has on its volume stays there.
+ * False if an unready pod serves, or may hold in memory, a replica that its partition cannot do
+ * without. A pod that serves nothing may be evicted, because its data stays on its volume.
  */
 export function maySpareUnready(
   observed: Observed,
@@ -18,10 +19,10 @@ export function maySpareUnready(
 ): boolean {
   const { shardType, inMemory } = effectiveOdgmCollection(observed.collection.spec);
   const hasData = [...(record?.members.values() ?? [])].some(({ kind }) => kind === "formatted");
-  // No member reports which replicas it holds.
+  // Without a committed generation, the placement of replicas is unknown.
   if (committed === undefined) return !inMemory || !hasData;
   const ready = new Set(observed.pods.filter((pod) => pod.ready).map((pod) => pod.ordinal));
-  // The pods of other sites are not at stake; whether they have caught up is judged below.
+  // This drain evicts no pods of other sites. Whether they have caught up is checked below.
   for (const { ordinal } of committed.members) {
     if (!isOwnOrdinal(observed, ordinal)) ready.add(ordinal);
   }

@@ -9,61 +9,61 @@ import { effectiveBinding, effectiveRoute } from "#api/oaas/v1alpha1/index.ts";
 import type { Problem } from "#controllers/objects/index.ts";
 import { classIdIn, invalid, unsupported } from "#controllers/objects/index.ts";
 
-/** One function: its route, and what its binding says. */
+/** One function: its route combined with the settings of its binding. */
 export interface RoutedFunction {
   readonly name: string;
-  /** Empty: it has no workload. */
+  /** Empty if the function has no workload. */
   readonly url: string;
-  /** JSON of a macro that the members carry out; empty: it is none. */
+  /** JSON of the macro that the members run; empty if the function is not a macro. */
   readonly macro: string;
-  /** What the members do themselves; empty: nothing. */
+  /** Name of the builtin that the members run; empty if the function is not a builtin. */
   readonly builtin: string;
-  /** Wire id of the class in which its answer becomes an object; empty: none. */
+  /** Wire id of the class in which the result is stored as an object; empty if it is not stored. */
   readonly outputClass: string;
   /** "Http"; empty for gRPC, as in generations without it. */
   readonly protocol: string;
-  /** It gets no credential. */
+  /** The function is external, and receives no credential. */
   readonly external: boolean;
   /** A method of a class, which its runner serves. */
   readonly method: boolean;
-  /** The gateway calls it by itself. */
+  /** The gateway calls the function directly, without a data pod. */
   readonly stateless: boolean;
   /** Every call is stored before it starts, and retried until it ends. */
   readonly durable: boolean;
   /** A durable call keeps its object between attempts. */
   readonly hold: boolean;
-  /** Most attempts of a durable call; 0 = no limit. */
+  /** Maximum number of attempts of a durable call; 0 means no limit. */
   readonly attempts: number;
-  /** One replica of a partition calls it at a time. */
+  /** Only one replica of a partition calls the function at a time. */
   readonly standby: boolean;
-  /** Ordinals of the members that call it before the others. */
+  /** Ordinals of the members that are preferred for calling a standby function. */
   readonly activeOrdinals: readonly number[];
   readonly disabled: boolean;
   readonly access: Access;
   readonly timeoutMs: number;
-  /** Calls at the same time from one caller; 0 = no limit. */
+  /** Maximum number of concurrent calls from one caller; 0 means no limit. */
   readonly maxConcurrency: number;
-  /** Time beyond `timeoutMs` for waiting for a first pod; 0 = calls do not wait. */
+  /** Time in addition to `timeoutMs` that a call waits for a first pod; 0 means no waiting. */
   readonly wakeTimeoutMs: number;
   readonly immutable: boolean;
   readonly concurrency: Concurrency;
   readonly defaultRoute: boolean;
-  /** CEL that must be true of a call; empty: any. */
+  /** A CEL expression that a call must satisfy; empty if there is no condition. */
   readonly condition: string;
-  /** Options of the request that the caller left out. */
+  /** Defaults for the request options that the caller omits. */
   readonly defaultArgs: Readonly<Record<string, string>>;
   /** Arguments without which a call is refused. */
   readonly requiredVariables: string[];
-  /** 0 = the member's default. */
+  /** How long the result of a stored call is kept; 0 means the member's default. */
   readonly resultTtlSeconds: number;
 }
 
-/** As routes say it to the programs that call. */
+/** The protocol as generations and routes encode it: empty for gRPC. */
 export function routedProtocol(protocol: FunctionProtocol): string {
   return protocol === "Grpc" ? "" : protocol;
 }
 
-/** Those with a route, in its order. */
+/** The functions that have a route, in the order of `routes`. */
 export function routedFunctions({
   collection,
   routes,
@@ -74,7 +74,8 @@ export function routedFunctions({
     const { name, url = "", stateless, standby, disabled, ...route } = effectiveRoute(given);
     const found = functions.find((binding) => binding.name === name);
     const binding = effectiveBinding(found ?? { name }, undefined);
-    // Of what gateways call by themselves the grid hears no end, and no replica stands by.
+    // Data pods never see a call that a gateway makes directly, so a function with a trigger or a
+    // standby replica cannot be stateless.
     const isHeard = triggers.some(({ source }) => source.function === name);
     const macro = given.macro === undefined ? "" : JSON.stringify(given.macro);
     const builtin = given.builtin ?? "";
@@ -108,13 +109,13 @@ export function routedFunctions({
       condition: binding.condition,
       defaultArgs: binding.defaultArgs,
       requiredVariables: [...(given.requiredVariables ?? [])],
-      // Unset stays unset, so that members keep the generation that they have.
+      // No default is filled in, because that would change the generation of existing collections.
       resultTtlSeconds: given.asyncResultTtlSeconds ?? 0,
     };
   });
 }
 
-/** The durable routes that the members cannot serve. */
+/** Returns a problem for each route whose durable settings the members cannot serve. */
 export function durableProblems(spec: OdgmCollectionSpec): readonly Problem[] {
   return (spec.routes ?? []).flatMap((route, at): readonly Problem[] => {
     const { name, durable, stateless, hold, attempts } = route;

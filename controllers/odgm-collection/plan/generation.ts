@@ -1,5 +1,5 @@
-// Which generation the collection should use, and which members have yet to receive it. The meta
-// group decides; this only asks.
+// Decides which generation the collection should use, and which members have yet to receive it. The
+// plan only proposes a generation; the meta group commits it.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
@@ -27,24 +27,28 @@ import { knowsExactIds, planObjectIds } from "./object-ids.ts";
 import type { IdentityRecord, Observed } from "./observed.ts";
 import { slotsSeen } from "./slots.ts";
 
-/** Annotation with which a user accepts that a member's data is gone: its recorded incarnation. */
+/**
+ * Annotation with which a user accepts the loss of a member's data. Its value is the incarnation.
+ */
 export const ACCEPT_DATA_LOSS = "oaas.io/accept-data-loss";
 
-/** What {@link planGeneration} builds upon. */
+/** The results of earlier steps that {@link planGeneration} needs. */
 export interface GenerationInput {
   readonly record: IdentityRecord;
   /** Every wanted ordinal has its incarnation on record. */
   readonly settled: boolean;
-  /** Ordinals whose store is not the one on record: asked for nothing and told nothing. */
+  /**
+   * Ordinals whose store differs from the recorded one. They get no proposals and no generations.
+   */
   readonly inTrouble: ReadonlySet<number>;
-  /** Ordinals that shall hold nothing any more. */
+  /** Ordinals of the members that must give up all their data. */
   readonly leaving: ReadonlySet<number>;
   readonly meta: MetaSeen;
   readonly groups: readonly GroupSeen[];
   readonly conversion: ConversionPlan | undefined;
 }
 
-/** What is proposed and handed out, or why not. */
+/** The calls that propose and distribute a generation, or the reason why there are none. */
 export interface GenerationPlan {
   readonly calls: readonly CollectionCall[];
   readonly refusal?: { readonly reason: string; readonly path?: string; readonly message: string };
@@ -53,7 +57,7 @@ export interface GenerationPlan {
   readonly waiting?: { readonly reason: string; readonly message: string };
 }
 
-/** Brings the next generation to the meta group and the committed one to every member. */
+/** Proposes the next generation to the meta group, and sends the committed one to every member. */
 export function planGeneration(observed: Observed, input: GenerationInput): GenerationPlan {
   const wanted = wantedCollection(observed, input);
   const held = heldClass(observed, wanted, input.meta.committed);
@@ -122,7 +126,7 @@ function outdatedMember({ members }: Observed): number | undefined {
   return [...members].find(([, seen]) => seen.kind === "known" && !knowsExactIds(seen.status))?.[0];
 }
 
-/** Hands this generation to its members that serve an older one. */
+/** The calls that apply this generation to those of its members that serve an older one. */
 export function behind(
   observed: Observed,
   { record, inTrouble }: GenerationInput,
@@ -141,8 +145,8 @@ export function behind(
 }
 
 /**
- * The members: every formatted store, and where one is being replaced the one that it was, because
- * its groups have not let go of it yet.
+ * The members of the next generation: every formatted store. While a store is being replaced, its
+ * predecessor stays listed, because the Raft groups have not removed it yet.
  */
 function wantedMembers(
   observed: Observed,
@@ -178,7 +182,7 @@ function wantedCollection(
     collection: spec.collection,
     package: dot < 0 ? "" : spec.collection.slice(0, dot),
     partitioning: effective.partitioning,
-    // New partitions wait for new members, because those of Basic never move afterwards.
+    // New partitions wait for new members, because Basic partitions never move afterwards.
     partitions: settled ? effective.partitions : Math.min(effective.partitions, placed),
     shardType: effective.shardType,
     conversion: input.conversion?.step,

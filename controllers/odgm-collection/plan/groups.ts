@@ -1,6 +1,6 @@
-// What the members say about every partition, seen against the committed generation: its leader,
-// whether the replicas are where they should be, and whether each has caught up. Plan (is it safe
-// to go on?) and status (is it well?) read the same picture.
+// Compares the members' reports on each partition with the committed generation: its leader,
+// whether the replicas are in the right places, and whether each has caught up. The plan uses the
+// result to decide whether a step is safe, and the status uses it to report health.
 import { create } from "@bufbuild/protobuf";
 
 import type {
@@ -14,45 +14,51 @@ import { CollectionSpecSchema, RaftRole, ShardState, StoreState } from "#api/gen
 import type { MemberSeen, Observed } from "./observed.ts";
 import { isEmptyPartition } from "./slots.ts";
 
-/** One wanted replica. */
+/** The observed state of one replica that the generation assigns. */
 export interface ReplicaSeen {
   readonly ordinal: number;
   readonly incarnation: string;
-  /** It answers, as a leader or as one that follows a leader. */
+  /** The replica answers calls, as the leader or as the follower of a leader. */
   readonly serves: boolean;
   readonly full: boolean;
-  /** It serves, belongs to the group, and lacks nothing that was committed a moment ago. */
+  /** The replica serves, belongs to the group, and has all but the most recent committed writes. */
   readonly caughtUp: boolean;
   readonly objects: number;
   readonly bytes: number;
   readonly lagEntries: number;
   readonly lagMs: number;
-  /** Why it does not serve or has not caught up. */
+  /** The reason why the replica does not serve or has not caught up. */
   readonly message: string;
 }
 
-/** One partition. */
+/** The observed state of one partition. */
 export interface GroupSeen {
   readonly partition: number;
-  /** As the committed generation wants them, the primary first. */
+  /** The replicas that the committed generation assigns, the primary first. */
   readonly replicas: readonly ReplicaSeen[];
-  /** Ordinal of the member that leads; of Basic and Mst the primary. Undefined: no leader. */
+  /**
+   * Ordinal of the leader, or of the primary for Basic and Mst. Undefined if there is no leader.
+   */
   readonly leader: number | undefined;
-  /** Calls are answered. */
+  /** The partition answers calls. */
   readonly serving: boolean;
-  /** It was made for slots that others still serve: nothing is missing while it does not answer. */
+  /**
+   * The partition is new and has no slots yet, so no data is unavailable while it does not serve.
+   */
   readonly empty: boolean;
-  /** It takes no new data. */
+  /** The partition accepts no new data, because disks are full. */
   readonly full: boolean;
-  /** Its replicas are exactly the wanted ones: nothing of it moves. */
+  /** The actual replicas are exactly the assigned ones, and none is moving. */
   readonly settled: boolean;
-  /** Why there is no leader, or what moves; empty otherwise. */
+  /**
+   * The reason why there is no leader, or a description of the moving replicas; otherwise empty.
+   */
   readonly message: string;
 }
 
 type PlainSeen = Omit<GroupSeen, "empty">;
 
-/** True if every wanted replica is there and has caught up: one of them may go for a while. */
+/** True if every assigned replica is present and has caught up, so that one of them may restart. */
 export function isWhole(group: GroupSeen): boolean {
   const { serving, settled, replicas } = group;
   return serving && settled && replicas.every((replica) => replica.caughtUp);
@@ -63,7 +69,7 @@ interface Report {
   readonly shard: ShardStatus;
 }
 
-/** Every partition from 0 to `total`. */
+/** Returns the observed state of the partitions 0 to `total` - 1. */
 export function groupsSeen(
   observed: Pick<Observed, "members">,
   committed: CollectionSpec | undefined,
@@ -75,7 +81,7 @@ export function groupsSeen(
   return Array.from({ length: total }, (_, partition) => {
     const wanted = (assigned.get(partition) ?? []).flatMap((id) => members.get(id) ?? []);
     const told = reports.get(partition) ?? [];
-    // Of a collection that serves, one that is not placed yet is one more.
+    // In an existing Hashed collection, a partition that is not placed yet is an added one.
     const isMore = committed?.partitioning === "Hashed" && !assigned.has(partition);
     const empty = isMore || (committed !== undefined && isEmptyPartition(committed, partition));
     if (committed === undefined || wanted.length === 0) return { ...notPlaced(partition), empty };
@@ -86,8 +92,9 @@ export function groupsSeen(
 }
 
 /**
- * The same from what members say alone, for people: no member that answers knows the generation, so
- * which members hold a partition is not known either. Undefined if no member serves any.
+ * Like {@link groupsSeen}, but from the members' reports alone, for display in the status. Used
+ * when no reachable member knows the committed generation, so that the assignment of replicas is
+ * unknown. Returns undefined if no member reports a partition.
  */
 export function groupsTold(
   observed: Observed,
@@ -122,7 +129,7 @@ function isServing(seen: MemberSeen): boolean {
   return seen.kind === "known" && seen.status.storeState === StoreState.READY;
 }
 
-/** What formatted members of this collection say, by partition. */
+/** The shard reports of all reachable members, by partition. */
 function reportsOf({ members }: Pick<Observed, "members">): ReadonlyMap<number, readonly Report[]> {
   const reports = new Map<number, Report[]>();
   for (const [ordinal, seen] of members) {
@@ -149,7 +156,7 @@ interface Context {
   readonly told: readonly Report[];
 }
 
-/** How one member is, in a few words. */
+/** A short phrase that explains why a member reports no replica, to follow "member N". */
 export function memberWord(seen: MemberSeen | undefined): string {
   switch (seen?.kind) {
     case undefined:
@@ -192,18 +199,18 @@ function replicaSeen(context: Context, member: CollectionMember): ReplicaSeen {
   };
 }
 
-/** Whose disk it is that has no room. */
+/** The message for a member whose disk is full. */
 export function diskFull(ordinal: number): string {
   return `the disk of member ${ordinal} is full`;
 }
 
-/** What is to be said of a replica, the worst alone. */
+/** The message for the most serious problem of a replica. */
 function replicaWord(
   { state, message }: ShardStatus,
   ordinal: number,
   unheard: readonly CollectionMember[],
 ): string {
-  // The member's own words do not say whose disk it is.
+  // The member's own message does not name the member.
   if (state === ShardState.STORAGE_FULL) return diskFull(ordinal);
   if (unheard.length > 0) {
     const others = unheard.map((other) => other.ordinal).join(" and ");
@@ -212,7 +219,7 @@ function replicaWord(
   return message === "" ? `member ${ordinal} is starting it` : message;
 }
 
-/** Why a replica of Mst that is to go is still there; empty if none is. */
+/** The reason why a retiring Mst replica still exists; empty if no replica is retiring. */
 function handoverWord({ observed, committed, partition, told }: Context): string {
   const entry = committed.partitions.find((one) => one.partition === partition);
   const going = committed.members.find(({ id }) => entry?.retiring.includes(id));
@@ -231,7 +238,7 @@ function handoverWord({ observed, committed, partition, told }: Context): string
   return `member ${ordinal} ${own.retired ? "leaves" : "has events to hand out"}`;
 }
 
-/** Basic and Mst: every replica answers by itself. */
+/** The state of a Basic or Mst partition, in which each replica serves independently. */
 function plainGroup(context: Context): PlainSeen {
   const replicas = context.wanted.map((member) => replicaSeen(context, member));
   const open = replicas.find((replica) => replica.serves && !replica.full);
@@ -271,7 +278,7 @@ function raftGroup(context: Context): PlainSeen {
   const settled = hasReached(raft, committed, wanted);
   const { state } = leading.shard;
   const serving = state === ShardState.STORAGE_FULL || state === ShardState.READY;
-  // The leader speaks for the partition: it knows which disks stand in the way of more data.
+  // The leader reports for the whole partition, because it knows which full disks block writes.
   const full = state === ShardState.STORAGE_FULL;
   return {
     partition,
@@ -316,7 +323,8 @@ function raftReplica(
   const { ordinal, incarnation } = seen;
   const isVoter = raft.voters.includes(incarnation);
   if (ordinal === leading?.ordinal) {
-    // Others say it of their own disks; it may have had room for all of them.
+    // The leader reports STORAGE_FULL for the partition. If other replicas report full disks, its
+    // own disk may still have room.
     const isOthers = othersFull(context, ordinal);
     const own = isOthers ? { ...seen, full: false, message: "" } : seen;
     return { ...own, caughtUp: seen.serves && isVoter };

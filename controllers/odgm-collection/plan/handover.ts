@@ -1,12 +1,12 @@
-// Replicas of Mst that are to go. Each may have acknowledged writes that no other replica has, so
-// it is released only when the remaining ones report that they have all of them. Raft groups do
-// that by themselves; here the members tell, and the next generation follows from what they say.
+// The handover of retiring Mst replicas. Such a replica may have acknowledged writes that no other
+// replica has, so it is released only when the remaining ones report that they have all of them.
+// Raft groups ensure this themselves; for Mst, the operator decides from the members' reports.
 import type { CollectionMember, CollectionSpec, ShardStatus } from "#api/gen/oaas-admin_pb.ts";
 
 import type { GroupSeen } from "./groups.ts";
 import type { Observed } from "./observed.ts";
 
-/** What members say about replicas of Mst. Ids of members, by partition. */
+/** The members' reports on Mst replicas, as sets of member ids by partition. */
 export interface HandoversSeen {
   /** Replicas that serve. */
   readonly serving: ReadonlyMap<number, ReadonlySet<bigint>>;
@@ -14,13 +14,13 @@ export interface HandoversSeen {
   readonly over: ReadonlyMap<number, ReadonlySet<bigint>>;
 }
 
-/** Nothing is known. */
+/** The value for a collection without reports on Mst replicas. */
 export const NO_HANDOVERS_SEEN: HandoversSeen = {
   serving: new Map(),
   over: new Map(),
 };
 
-/** Reads it out of what members say. */
+/** Derives the state of the handovers from the members' reports. */
 export function handoversSeen(
   observed: Pick<Observed, "members">,
   committed: CollectionSpec | undefined,
@@ -48,7 +48,9 @@ export function handoversSeen(
   return { serving: new Map(serving), over: new Map(over) };
 }
 
-/** What the member says of its replica, if it serves by the committed generation. */
+/**
+ * A member's report on its replica; undefined unless the member serves the committed generation.
+ */
 function shardAt(
   observed: Pick<Observed, "members">,
   committed: CollectionSpec,
@@ -61,7 +63,9 @@ function shardAt(
   return seen.status.shards.find((shard) => shard.partition === partition);
 }
 
-/** No reachable member would still look for a replica where it was before. */
+/**
+ * True if every reachable member has the committed generation, and so uses no outdated placement.
+ */
 function isToldToAll({ members }: Pick<Observed, "members">, committed: CollectionSpec): boolean {
   return committed.members.every(({ ordinal, incarnation }) => {
     const seen = members.get(ordinal);

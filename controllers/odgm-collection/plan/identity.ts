@@ -1,6 +1,7 @@
-// The identity record of a collection: which data is its own. A store is formatted only after the
-// intent was recorded, and what it answered is recorded too; so an empty or foreign store is never
-// taken for the real one, whichever program restarts in between.
+// The identity record of a collection, which identifies the stores that belong to it. A store is
+// formatted only after the intent has been recorded, and the resulting incarnation is recorded too.
+// So an empty or foreign store is never mistaken for the real one, even if a program restarts in
+// between.
 import type { IdentityRecord, MemberRecord } from "./observed.ts";
 
 const INTENT = "intent";
@@ -42,7 +43,9 @@ export function parseClassOwner(
   return data?.["grid"] === undefined ? undefined : data["identity"];
 }
 
-/** Reads the data of a ConfigMap; says what is wrong with it otherwise. */
+/**
+ * Parses the data of a ConfigMap. Returns the reason in `malformed` if it is not a valid record.
+ */
 export function parseIdentity(
   data: Readonly<Record<string, string>> | undefined,
 ): IdentityRecord | { readonly malformed: string } {
@@ -78,7 +81,7 @@ export function parseIdentity(
   };
 }
 
-/** The record of this site, or of a collection without a group. */
+/** Returns the record with this site number, or without one for a collection outside a group. */
 export function withSite(record: IdentityRecord, site: number | undefined): IdentityRecord {
   const { site: _before, ...rest } = record;
   return site === undefined ? rest : { ...rest, site };

@@ -1,20 +1,20 @@
-// Collections whose stores are in the memory of their pods (`storage.provider: Memory`): a store
-// goes with its pod, without a confirmation. Why: docs/design/collections.md
+// Collections whose stores are in the memory of their pods (`storage.provider: Memory`). Such a
+// store is lost with its pod, and the loss needs no confirmation; see docs/design/collections.md.
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 
 import type { IdentityRecord, Observed, ObservedPod } from "./observed.ts";
 
-/** A store, by the member that it was. */
+/** Identifies a store by its member's ordinal and its incarnation. */
 interface MemberStore {
   readonly ordinal: number;
   readonly incarnation: string;
 }
 
 /**
- * True if this store was in the memory of a pod that is gone. One that does not answer may still
- * have it.
+ * True if this store was in the memory of a pod that is gone. A pod that merely does not answer may
+ * still have its store.
  */
 export function wentWithItsPod(
   observed: Observed,
@@ -27,19 +27,19 @@ export function wentWithItsPod(
   const seen = observed.members.get(ordinal);
   if (seen?.kind === "known") return seen.status.incarnation !== incarnation;
   const pod = observed.pods.find((one) => one.ordinal === ordinal);
-  // A pod without an address has not run yet, or has ended for good.
+  // A pod without an address has not started yet, or has terminated permanently.
   return pod === undefined || (!pod.deleting && !observed.targets.has(ordinal));
 }
 
-/** The pod of this member, if its store ends with it. */
+/** The pod of this member; undefined unless the collection is in memory. */
 export function podInMemory(observed: Observed, ordinal: number): ObservedPod | undefined {
   if (!effectiveOdgmCollection(observed.collection.spec).inMemory) return undefined;
   return observed.pods.find((pod) => pod.ordinal === ordinal);
 }
 
 /**
- * Claims of an earlier collection of this name, which kept its data: their record would be
- * overwritten by that of stores that come and go.
+ * Refuses an in-memory collection while claims of an earlier collection of the same name exist. The
+ * in-memory stores would overwrite the identity record of that data.
  */
 export function keptClaimsRefusal(
   observed: Observed,

@@ -1,6 +1,6 @@
-// Which identity record holds, and how a lost one comes back: an administrator requests it, and the
-// stores report their identity. Only a pod can say what is behind a claim, so every claim has one
-// until then; an unrecorded ordinal beyond `nodes` loses its pod afterwards.
+// Chooses the identity record, and rebuilds a lost one: an administrator requests it, and the
+// stores report their identity. Only a pod can read the store on a claim, so every claim gets a pod
+// until the record is rebuilt. An unrecorded ordinal beyond `nodes` loses its pod afterwards.
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
@@ -11,12 +11,12 @@ import type { IdentityRecord, MemberRecord, Observed, ObservedClaim } from "./ob
 import { firstOrdinal, isOwnOrdinal } from "./ordinals.ts";
 
 /**
- * Annotation with which a user has a lost identity record rebuilt: `true` from the formatted
- * stores, `empty` if there is none any more and the data is to begin anew.
+ * Annotation with which a user asks for a lost identity record to be rebuilt: `true` rebuilds it
+ * from the formatted stores, and `empty` starts without data if no store is formatted any more.
  */
 export const ADOPT_IDENTITY = "oaas.io/adopt-identity";
 
-/** Why nothing may be touched: the record is lost, damaged or of another collection. */
+/** Refuses all changes if the record is lost, is malformed, or belongs to another collection. */
 export function identityRefusal(
   observed: Observed,
 ): { readonly reason: string; readonly message: string; readonly path?: string } | undefined {
@@ -48,7 +48,9 @@ export function identityRefusal(
   return { reason: REASONS.NameConflict, message, path: "spec.collection" };
 }
 
-/** The record as it is, the first one, or one rebuilt; undefined until enough stores were heard. */
+/**
+ * The stored, a new or a rebuilt record; undefined until enough stores have answered to rebuild it.
+ */
 export function presentRecord(observed: Observed): IdentityRecord | undefined {
   const { identity: stored, collection } = observed;
   if (stored !== undefined && !("malformed" in stored)) return stored;
@@ -72,14 +74,14 @@ export function presentRecord(observed: Observed): IdentityRecord | undefined {
   return withObjectIds({ identity, collection: name, members: new Map(members) }, rule?.objectIds);
 }
 
-/** How many pods it takes to ask the store behind every claim. */
+/** The number of pods needed to query the store on every claim. */
 export function nodesToAsk(observed: Observed): number {
   const { nodes } = effectiveOdgmCollection(observed.collection.spec);
   const first = firstOrdinal(observed);
   return Math.max(nodes, ...keptClaims(observed).map(({ ordinal }) => ordinal - first + 1));
 }
 
-/** What a record that is to be rebuilt waits for. */
+/** The progress to report while the rebuilding of the record waits for stores. */
 export function storesProgress(observed: Observed): {
   readonly reason: string;
   readonly message: string;
@@ -103,7 +105,7 @@ function keptClaims({ claims }: Observed): readonly ObservedClaim[] {
   return claims.filter(({ deleting }) => !deleting);
 }
 
-/** Every store behind a claim was asked and has never been formatted, or is another disk now. */
+/** True if the store on every claim has answered and is unformatted. */
 function areAllEmpty(observed: Observed): boolean {
   return keptClaims(observed).every(({ ordinal }) => {
     const seen = observed.members.get(ordinal);
@@ -127,7 +129,10 @@ function formattedStores(observed: Observed): readonly FormattedStore[] {
   });
 }
 
-/** Any formatted store says whose data it is; those beyond the nodes are all asked for theirs. */
+/**
+ * The claims whose stores must still answer. One formatted store suffices to learn the identity,
+ * but every store beyond `nodes` must answer, because it loses its pod unless it is recorded.
+ */
 function awaitedClaims(observed: Observed): readonly ObservedClaim[] {
   const { nodes } = effectiveOdgmCollection(observed.collection.spec);
   const isKnown = formattedStores(observed).length > 0;

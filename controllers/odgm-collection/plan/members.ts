@@ -1,7 +1,6 @@
-// What happens to the store of each member: it is formatted once, on record, and after that either
-// it is the one on record or the member is in trouble. A store of a Raft collection that was lost
-// while its groups live on without it is replaced, and so is one that was in memory; every other
-// loss has to be accepted by a person.
+// Plans the store of each member. A store is formatted once and recorded; afterwards, any other
+// store at that ordinal is reported as a problem. A lost store is replaced automatically if it was
+// in memory, or if its Raft groups survive without it. A user must accept every other loss.
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
@@ -22,7 +21,7 @@ export interface MemberTrouble {
   readonly message: string;
 }
 
-/** What is to be done about stores. */
+/** The updated record, and the calls and problems that concern stores. */
 export interface MembersPlan {
   readonly record: IdentityRecord;
   readonly calls: readonly CollectionCall[];
@@ -32,13 +31,15 @@ export interface MembersPlan {
   readonly progress?: { readonly reason: string; readonly message: string };
 }
 
-/** What members' groups say, for judging whether a lost store can be done without. */
+/**
+ * The state of the Raft groups, from which the plan decides whether a lost store is dispensable.
+ */
 export interface StoreContext {
   readonly meta: MetaSeen;
   readonly groups: readonly GroupSeen[];
 }
 
-/** The record with what the stores of the wanted ordinals add to it, and what to do next. */
+/** Updates the record from the stores of the wanted ordinals, and plans the next step for each. */
 export function planMembers(
   observed: Observed,
   record: IdentityRecord,
@@ -54,7 +55,7 @@ export function planMembers(
     if (step.record !== undefined) members.set(ordinal, step.record);
     if (step.call !== undefined) calls.push(step.call);
     const pod = step.trouble && podInMemory(observed, ordinal);
-    // Whatever is wrong with a store in memory ends with its pod.
+    // Restarting the pod resolves any problem of an in-memory store.
     if (pod !== undefined) calls.push({ kind: "restart-pod", name: pod.name, uid: pod.uid });
     else if (step.trouble !== undefined) troubles.push({ ordinal, ...step.trouble });
   }

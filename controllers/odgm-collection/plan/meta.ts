@@ -7,24 +7,24 @@ import { hasReached } from "./groups.ts";
 import { wentWithItsPod } from "./in-memory.ts";
 import type { IdentityRecord, Observed, SeenTarget } from "./observed.ts";
 
-/** Founds the meta group: its first voter. */
+/** Ordinal of the member that founds the meta group as its first voter. */
 const FOUNDER = 0;
 
-/** What is known of the meta group. */
+/** The observed state of the meta group. */
 export interface MetaSeen {
-  /** The newest generation that any voter has told. */
+  /** The newest committed generation that any voter reports. */
   readonly committed: CollectionSpec | undefined;
-  /** The member to propose the next one to. Undefined: no leader is known. */
+  /** The member that receives the next proposal. Undefined if no leader is known. */
   readonly target: SeenTarget | undefined;
-  /** No generation was ever committed, and every store that could know was asked. */
+  /** No generation was ever committed, and every store that could have one has answered. */
   readonly isNew: boolean;
-  /** No voter holds anything, but members serve a generation: the group goes on from there. */
+  /** Set if no voter has a generation but members serve one. The group is restored from `from`. */
   readonly adopt: { readonly from: SeenTarget; readonly to: SeenTarget } | undefined;
-  /** Its voters are those of the committed generation and have caught up. */
+  /** The actual voters are those of the committed generation, and all have caught up. */
   readonly isWhole: boolean;
 }
 
-/** A member that answers from the right store. */
+/** A reachable member whose store matches the record. */
 export interface Known {
   readonly ordinal: number;
   readonly status: MemberStatus;
@@ -39,7 +39,7 @@ const NOTHING: MetaSeen = {
   isWhole: false,
 };
 
-/** Looks at the members whose store is the one on record. */
+/** Derives the state of the meta group from the members whose store matches the record. */
 export function metaSeen(observed: Observed, record: IdentityRecord | undefined): MetaSeen {
   if (record === undefined) return NOTHING;
   const known = knownMembers(observed, record);
@@ -52,7 +52,7 @@ export function metaSeen(observed: Observed, record: IdentityRecord | undefined)
       wentWithItsPod(observed, record, { ordinal, incarnation: member.incarnation }),
   );
   const founder = known.find(({ ordinal }) => ordinal === FOUNDER)?.target;
-  // A follower may know less than its log: only a leader has all of it.
+  // A follower may report less than its log contains. Only a leader's report is complete.
   const isFollowed = known.some(
     ({ status: { meta } }) => meta !== undefined && meta.role !== RaftRole.LEADER,
   );
@@ -79,12 +79,13 @@ function knownMembers(observed: Observed, record: IdentityRecord): readonly Know
 export function ofVoters(voters: readonly Known[]): MetaSeen {
   const telling = voters.filter(({ status }) => status.committed !== undefined);
   const committed = newest(telling, ({ status }) => status.metaGeneration)?.status.committed;
-  // A program from before the group says nothing about it: its log has one voter, which leads.
+  // A release without a meta group reports no `meta`. Its log has one voter, which is the leader.
   const leading = voters.filter(
     ({ status: { meta } }) => meta === undefined || meta.role === RaftRole.LEADER,
   );
   const leader = newest(leading, ({ status }) => status.meta?.term ?? 0n);
-  // What is not told was committed all the same: nothing may be proposed without knowing it.
+  // These voters have committed a generation even if none reports it. No proposal is safe until
+  // that generation is known.
   if (committed === undefined || leader === undefined) return { ...NOTHING, committed };
   const { meta } = leader.status;
   const whole = meta === undefined || isWhole(meta, committed);

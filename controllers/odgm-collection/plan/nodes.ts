@@ -9,25 +9,25 @@ import type { MetaSeen } from "./meta.ts";
 import type { IdentityRecord, MemberRecord, Observed, ObservedClaim } from "./observed.ts";
 import { firstOrdinal } from "./ordinals.ts";
 
-/** What {@link planNodes} decides. */
+/** The result of {@link planNodes}. */
 export interface NodesPlan {
   /** Replicas of the StatefulSet. */
   readonly nodes: number;
   /** The record with removable members marked and removed members left out. */
   readonly record: IdentityRecord;
-  /** Ordinals that shall hold nothing any more and still do, as far as is known. */
+  /** Ordinals of the members that are to be removed and may still hold data or a vote. */
   readonly leaving: ReadonlySet<number>;
-  /** Claims of members that are gone. */
+  /** The calls that delete the claims of removed members. */
   readonly calls: readonly CollectionCall[];
   readonly refusal?: { readonly reason: string; readonly path: string; readonly message: string };
   readonly progress?: { readonly reason: string; readonly message: string };
 }
 
 /**
- * How many data pods there shall be, and how members go: their partitions move away, the record
- * says that nothing is left, then the pod goes, then its claim. Every step rests on the stored
- * record, so an operator that starts in between goes on; a step back (more nodes again) is possible
- * at each.
+ * Decides the number of data pods, and removes members in steps: their partitions move away, the
+ * record marks them as evacuated, the pod is deleted, and then the claim. Every step depends only
+ * on the stored record, so a restarted operator resumes the work. Raising `nodes` again is possible
+ * at every step.
  */
 export function planNodes(
   observed: Observed,
@@ -69,8 +69,8 @@ export function planNodes(
 }
 
 /**
- * No partition and no vote is at this member, by the committed generation, by what the leaders of
- * all groups have reached, and by its own words if it can be asked.
+ * True if this member has no partition and no vote, according to the committed generation, the
+ * leaders of all groups, and the member's own report if it is reachable.
  */
 function holdsNothing(
   observed: Observed,
@@ -95,7 +95,7 @@ function holds(committed: CollectionSpec, ordinal: number): boolean {
   return committed.partitions.some((entry) => isHeldBy(entry, ids));
 }
 
-/** Also while it only hands over what it has. */
+/** True if one of these members holds the partition, even as a retiring replica. */
 function isHeldBy({ members, retiring }: PartitionAssignment, ids: readonly bigint[]): boolean {
   return [...members, ...retiring].some((id) => ids.includes(id));
 }
@@ -120,12 +120,14 @@ function markRecord(
   return { ...record, members };
 }
 
-/** Its pod and claim are gone: there is nothing left to know about it. */
+/**
+ * True once the pod and claim of an evacuated member are gone, so that its entry can be deleted.
+ */
 function mayForget(observed: Observed, ordinal: number, member: MemberRecord): boolean {
   return member.kind === "evacuated" && isDown(observed, ordinal) && !hasClaim(observed, ordinal);
 }
 
-/** The StatefulSet does not want its pod, and there is none. */
+/** True if the StatefulSet excludes this ordinal and its pod no longer exists. */
 function isDown(observed: Observed, ordinal: number): boolean {
   if ((observed.set?.replicas ?? 0) > ordinal - firstOrdinal(observed)) return false;
   return observed.pods.every((pod) => pod.ordinal !== ordinal);
@@ -135,7 +137,7 @@ function hasClaim(observed: Observed, ordinal: number): boolean {
   return observed.claims.some((claim) => claim.ordinal === ordinal);
 }
 
-/** True for the claim of a member that is to go: its volume needs no keeping. */
+/** True for the claim of an evacuated member, whose volume need not be retained. */
 export function isEvacuated(
   observed: Observed,
   record: IdentityRecord,
@@ -146,13 +148,14 @@ export function isEvacuated(
   return record.members.get(claim.ordinal)?.kind === "evacuated";
 }
 
-/** Deletes claims of members that are gone; volumes get their own reclaim policy back before. */
+/** Deletes the claims of removed members, once their volumes have the original reclaim policy. */
 function planClaims(
   observed: Observed,
   record: IdentityRecord,
   { committed, isWhole }: MetaSeen,
 ): readonly CollectionCall[] {
-  // The hub may have placed a replica there before it saw the record, so it must let go first.
+  // The hub may have placed a replica on the member before it saw the record, so the claim stays
+  // until the generation no longer lists the member.
   const isAwaited = (ordinal: number): boolean =>
     observed.collection.spec.group !== undefined &&
     (committed === undefined || !isWhole || idsOf(committed, ordinal).length > 0);

@@ -14,7 +14,7 @@ interface Seen extends Pick<Observed, "members"> {
   readonly collection: Pick<Observed["collection"], "spec">;
 }
 
-/** What the next generation says about object ids. */
+/** The rule for object ids in the next generation. */
 export interface ObjectIdsPlan {
   readonly objectIds: ObjectIds;
   /** The collection serves no calls while its rule changes. */
@@ -22,7 +22,7 @@ export interface ObjectIdsPlan {
   readonly refusal?: { readonly reason: string; readonly path: string; readonly message: string };
 }
 
-/** The rule that the spec asks for, or else a restore that is waiting at a member. */
+/** The rule that the spec requests, or else the rule that a waiting restore requests. */
 function askedObjectIds({ collection, members }: Seen): ObjectIds | undefined {
   const [restored] = [...members.values()].flatMap((seen) =>
     seen.kind === "known" && seen.status.wantedObjectIds !== ""
@@ -43,7 +43,9 @@ export function knowsExactIds(status: MemberStatus): boolean {
   return status.objectIds !== "";
 }
 
-/** Decides from the committed generation, or from the record before the first one. */
+/**
+ * Plans the rule from the committed generation, or from the record if there is no generation yet.
+ */
 export function planObjectIds(
   observed: Seen,
   record: Partial<IdentityRecord>,

@@ -1,8 +1,8 @@
-// What the OdgmCollection controller has seen, as plain data: input of plan, render and status.
+// The observations of the OdgmCollection controller, as plain data for plan, render and status.
 import type { MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/odgm-collection.ts";
 
-/** The collection with what the API server filled in. */
+/** The collection, with the metadata that the API server has filled in. */
 export type ObservedCollection = OdgmCollection & {
   readonly metadata: {
     readonly name: string;
@@ -18,16 +18,16 @@ export interface ObservedPod {
   readonly uid: string;
   readonly ordinal: number;
   readonly ready: boolean;
-  /** Hash of the StatefulSet's revision that it was made from. */
+  /** Hash of the StatefulSet revision from which the pod was created. */
   readonly revision: string;
   readonly deleting: boolean;
-  /** Its node takes no new pods. Observed only for a site of a group. */
+  /** The pod's node accepts no new pods. Observed only for a site of a group. */
   readonly isCordoned?: true;
-  /** Why it does not run, in the kubelet's or scheduler's words. */
+  /** The reason why the pod is not running, as reported by the kubelet or the scheduler. */
   readonly trouble?: {
     readonly reason: string;
     readonly message: string;
-    /** It has crashed for longer than a rollout may take. */
+    /** The pod has been crashing for longer than a rollout may take. */
     readonly isLasting?: true;
   };
 }
@@ -37,13 +37,13 @@ export interface ObservedSet {
   readonly replicas: number;
   /** `ordinals.start` as the API server has stored it; absent: 0. */
   readonly firstOrdinal?: number;
-  /** Size that the StatefulSet gives to new claims; cannot be changed there. */
+  /** Size in the claim template, which is immutable. */
   readonly claimSize?: string;
   /** StorageClass of new claims; undefined for the cluster's default. */
   readonly claimClass?: string;
-  /** Revision that pods shall have; undefined until its controller has seen the newest spec. */
+  /** The desired revision of pods; undefined until the StatefulSet controller has seen the spec. */
   readonly updateRevision?: string;
-  /** It is of an earlier collection of this name, and goes with that one. */
+  /** The StatefulSet belongs to an earlier collection of this name, and is deleted with it. */
   readonly isPredecessors?: true;
 }
 
@@ -52,14 +52,14 @@ export interface ObservedClaim {
   readonly name: string;
   readonly uid: string;
   readonly ordinal: number;
-  /** Requested size, as it stands in the claim. */
+  /** The size that the claim requests. */
   readonly size: string;
-  /** What it has, once it is bound. */
+  /** The actual size, once the claim is bound. */
   readonly capacity?: string;
-  /** Its StorageClass, and whether claims of it may grow. */
+  /** The claim's StorageClass, and whether that allows volume expansion. */
   readonly storageClass?: string;
   readonly expandable?: boolean;
-  /** Why it does not grow, in the storage driver's or the kubelet's words. */
+  /** The reason why the claim has not grown, as reported by the storage driver or the kubelet. */
   readonly resizing?: string;
   readonly deleting: boolean;
   readonly volume?: ObservedVolume;
@@ -69,14 +69,14 @@ export interface ObservedClaim {
 export interface ObservedVolume {
   readonly name: string;
   readonly reclaimPolicy: string;
-  /** What the policy was before we changed it. */
+  /** The reclaim policy before the operator changed it. */
   readonly originalReclaimPolicy?: string;
 }
 
 /** A volume with the data of an earlier collection of the same name. */
 export interface RetainedVolume {
   readonly name: string;
-  /** Name of the claim that it had. */
+  /** Name of the claim to which the volume was bound. */
   readonly claim: string;
 }
 
@@ -87,22 +87,23 @@ export interface ObservedRetained {
   readonly hasRecord: boolean;
 }
 
-/** The identity record: what lives in ConfigMap `<name>-identity`. */
+/** The identity record, which is stored in ConfigMap `<name>-identity`. */
 export interface IdentityRecord {
-  /** Drawn once for a set of data; stores are formatted with it. */
+  /** Identifies the collection's data. It is chosen once, and every store is formatted with it. */
   readonly identity: string;
   readonly collection: string;
   /** Absent: Folded. */
   readonly objectIds?: "Exact";
-  /** Its number, once the collection is a site of a group. */
+  /** The site number, once the collection is a site of a group. */
   readonly site?: number;
-  /** Per ordinal: an incarnation, that formatting was intended, or that it may go. */
+  /** The recorded state of each store, by ordinal. */
   readonly members: ReadonlyMap<number, MemberRecord>;
 }
 
 /**
- * What is on record about the store of one ordinal. `evacuated`: it holds nothing that is not
- * elsewhere, its pod and claim may go.
+ * The recorded state of one ordinal's store. `intent`: the store may be formatted. `formatted`: it
+ * has this incarnation. `evacuated`: all its data exists elsewhere, so its pod and claim may be
+ * deleted.
  */
 export type MemberRecord =
   | { readonly kind: "intent" }
@@ -116,7 +117,7 @@ export interface ObservedCertificate {
   readonly issuer: string;
 }
 
-/** What a member last said, or why it says nothing. */
+/** The last status of a member, or the reason why there is none. */
 export type MemberSeen =
   | { readonly kind: "absent" }
   | { readonly kind: "connecting" }
@@ -140,32 +141,32 @@ export interface AskedTurn {
   readonly beganAtMs: number;
   /** A moment before the member last resigned. */
   readonly askedAtMs: number;
-  /** What all members said after that; absent if the resignation was not confirmed. */
+  /** The members' reports after the resignation; absent if the resignation was not confirmed. */
   readonly answers?: ReadonlyMap<number, MemberSeen>;
 }
 
 /** A turn, or the pause after one. */
 export type Turn = AskedTurn | { readonly kind: "paused"; readonly untilMs: number };
 
-/** Everything that was seen in one pass. */
+/** All observations of one reconciliation pass. */
 export interface Observed {
-  /** The operator keeps new data in the former format too, unless its spec names one. */
+  /** New data also uses the former format, unless its spec names a format. */
   readonly deferNewFormats?: boolean | undefined;
-  /** It is open and written by hand, and the operator serves no such collection. */
+  /** The collection is hand-written and has no rules, and the operator requires rules. */
   readonly needsRules?: boolean;
   /** The operator creates no empty stores beside retained volumes. */
   readonly protectRetainedData?: boolean | undefined;
   readonly collection: ObservedCollection;
   readonly set?: ObservedSet;
   readonly pods: readonly ObservedPod[];
-  /** Pods are missing because they are refused: why, and since when. */
+  /** The message with which the creation of pods is refused, and the time when that began. */
   readonly refusal?: { readonly message: string; readonly sinceMs: number };
   readonly claims: readonly ObservedClaim[];
   readonly retained?: ObservedRetained | undefined;
   /** Undefined: there is no record. `malformed`: it cannot be parsed. */
   readonly identity?: IdentityRecord | { readonly malformed: string };
   readonly certificate?: ObservedCertificate;
-  /** That of the clients of a private collection. */
+  /** The certificate for the clients of a private collection. */
   readonly clientCertificate?: ObservedCertificate;
   /** Undefined until the operator's CA is known. */
   readonly trust?: {
@@ -173,7 +174,9 @@ export interface Observed {
     readonly bundle: string;
     readonly issuer: string;
   };
-  /** Of a site, also the members of the other sites. */
+  /**
+   * The members by ordinal. For a site of a group, this includes the members of the other sites.
+   */
   readonly members: ReadonlyMap<number, MemberSeen>;
   readonly targets: ReadonlyMap<number, SeenTarget>;
   readonly turn?: Turn;

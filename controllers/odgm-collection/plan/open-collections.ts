@@ -9,13 +9,13 @@ import { ADD_RULES } from "#controllers/objects/index.ts";
 import type { Observed } from "./observed.ts";
 
 /**
- * - `allowed`: it has rules, has no route anyway, or its class was accepted without rules.
- * - `undecided`: its class has rules, or an edit that is not accepted. The route stays as it is.
- * - `refused`: it is open and written by hand.
+ * Whether gateways may serve a collection. It is `allowed` if it has rules, has no route, or its
+ * class was accepted without rules. It is `refused` if it is open and hand-written. It is
+ * `undecided` if its class has rules or an unaccepted edit; the route then stays unchanged.
  */
 export type OpenAccess = "allowed" | "undecided" | "refused";
 
-/** `runtimes` are those of the collection's namespace and class. */
+/** Classifies a collection. `runtimes` are the ClassRuntimes of its namespace and class. */
 export function openAccessOf(
   { spec }: OdgmCollection,
   runtimes: readonly ClassRuntime[],

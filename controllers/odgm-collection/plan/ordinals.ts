@@ -12,7 +12,7 @@ export function ownSite({ collection }: HasSpec): number {
   return collection.spec.group?.site ?? 0;
 }
 
-/** The ordinal of its first pod. */
+/** The ordinal of the collection's first pod. */
 export function firstOrdinal(observed: HasSpec): number {
   return firstOrdinalOf(ownSite(observed));
 }

@@ -1,8 +1,8 @@
-// Which members shall hold each partition. Every decision that was taken before stands unless
-// something forces it: a partition or replica that is missing, a member that shall go, a store that
-// was replaced, or (Raft only, and only while all is well) members that hold much more than others.
-// Data of Basic stays where it is. A replica of Mst that is to go hands over first (handover.ts).
-// What moves is bounded, so that copies do not drown calls.
+// Decides which members hold each partition. The existing placement changes only if a partition or
+// replica is missing, a member is leaving, a store was replaced, or (only in a healthy Raft
+// collection) the load is uneven. Basic data never moves. A retiring Mst replica first hands over
+// its data (handover.ts). The number of concurrent moves is bounded, so that copying does not
+// starve calls.
 import type {
   CollectionMember,
   CollectionSpec,
@@ -13,12 +13,14 @@ import type { HandoversSeen } from "./handover.ts";
 import type { SitePlacement } from "./site-placement.ts";
 import { mayTakeOver, membersInSites } from "./site-placement.ts";
 
-/** Partitions of one collection that may be on their way at the same time. */
+/** Maximum number of partitions of one collection whose replicas move at the same time. */
 export const MOVING_MAX = 8;
-/** A session's mark names the replica that it wrote to; sessions are short. */
+/**
+ * The number of retired replicas that are remembered for the marks of sessions, which are short.
+ */
 const RETIRED_MAX = 16;
 
-/** What placement has to go by. */
+/** The input of {@link placePartitions}. */
 export interface PlacementInput {
   readonly current: CollectionSpec | undefined;
   readonly members: readonly CollectionMember[];
@@ -26,14 +28,14 @@ export interface PlacementInput {
   readonly replicas: number;
   readonly shardType: "Basic" | "Mst" | "Raft";
   readonly partitioning: "Hashed" | "Explicit";
-  /** Ordinals that shall hold nothing any more. */
+  /** Ordinals of the members that must give up all their data. */
   readonly leaving: ReadonlySet<number>;
-  /** Partitions whose replicas are where the current generation wants them. */
+  /** Partitions whose replicas match the current generation. */
   readonly settled: ReadonlySet<number>;
   /** Every replica of every partition has caught up, and every member answers. */
   readonly isWell: boolean;
   readonly handovers: HandoversSeen;
-  /** Incarnations that are given up. */
+  /** Incarnations whose data is given up. */
   readonly lost: ReadonlySet<string>;
   /** Set for a collection with sites. */
   readonly sites?: SitePlacement;
@@ -45,20 +47,22 @@ export interface PlacedPartition {
   readonly members: readonly bigint[];
   readonly founded: bigint;
   readonly founders: readonly string[];
-  /** Made for slots that others hold. */
+  /** The partition was added later, and gets its slots from other partitions. */
   readonly unslotted: boolean;
-  /** Replicas of Mst that hand over what they have, and those that have: their incarnations. */
+  /**
+   * Ids of the Mst replicas that are handing over, and incarnations of those that have finished.
+   */
   readonly retiring: readonly bigint[];
   readonly retired: readonly string[];
-  /** By id of a member of Mst the generation that gave it its replica, if not `founded`. */
+  /** By member id, the generation that assigned its Mst replica, if that is not `founded`. */
   readonly since: Readonly<Record<string, bigint>>;
 }
 
 interface Work extends PlacementInput {
-  /** Members that may get something, in the order of ordinals. */
+  /** Members that may receive replicas, in the order of their ordinals. */
   readonly stay: readonly CollectionMember[];
   readonly load: Map<bigint, number>;
-  /** By partition. */
+  /** Ids of the retiring replicas, by partition. */
   readonly retiring: Map<number, readonly bigint[]>;
 }
 
@@ -100,7 +104,7 @@ export function placePartitions(input: PlacementInput): readonly PlacedPartition
   return owners.map((ids, partition) => foundation(work, partition, ids));
 }
 
-/** Ids that take the place of members whose store was replaced, by ordinal. */
+/** Maps the id of each current member to the id of the next member with the same ordinal. */
 function successors(
   current: CollectionSpec | undefined,
   members: readonly CollectionMember[],
@@ -126,7 +130,9 @@ function stillRetiring(input: PlacementInput): Map<number, readonly bigint[]> {
   );
 }
 
-/** Brings one partition to the wanted count, on members that stay. True if that changed it. */
+/**
+ * Adjusts one partition to the wanted number of replicas, on members that stay. True if changed.
+ */
 function reshape(work: Work, partition: number, owners: bigint[]): boolean {
   const before = owners.join();
   if (work.sites !== undefined) {
@@ -158,9 +164,9 @@ function reshape(work: Work, partition: number, owners: bigint[]): boolean {
 }
 
 /**
- * Adds replicas on members that stay; once all of these serve, those that are too many or on
- * members that go begin to hand over. Not while slots move: their other end learns from every
- * replica.
+ * Adds Mst replicas on members that stay. Once all of those serve, the surplus replicas and those
+ * on leaving members begin to hand over. No handover begins while slots move, because the other end
+ * of a move gets data from every replica.
  */
 function letGo(work: Work, partition: number, owners: bigint[]): void {
   const { replicas } = work;
@@ -185,7 +191,7 @@ function letGo(work: Work, partition: number, owners: bigint[]): void {
   for (const id of going) count(work, id, -1);
 }
 
-/** The replicas that stay serve, and no slot of the partition moves. */
+/** True if the remaining replicas serve, and no slot is moving into or out of the partition. */
 function mayHandOver(
   { current, handovers }: Work,
   partition: number,
@@ -203,7 +209,9 @@ function found(work: Work, partition: number, owners: bigint[]): void {
   replace(work, owners, ids.slice(0, work.replicas));
 }
 
-/** The next step towards the wanted sites. No copy goes before every wanted one has a member. */
+/**
+ * The next step towards the wanted sites. No replica is removed until every wanted one is placed.
+ */
 function ownersInSites(
   work: Work,
   sites: SitePlacement,
@@ -240,7 +248,7 @@ function fill(work: Work, owners: bigint[]): void {
   }
 }
 
-/** Moves replicas from the member with the most to the one with the fewest, while that helps. */
+/** Moves replicas from the most to the least loaded member, while they differ by at least two. */
 function spread(work: Work, owners: readonly bigint[][]): void {
   for (let moved = 0; moved < MOVING_MAX; moved += 1) {
     const byLoad = [...work.stay].sort((a, b) => loadOf(work, a.id) - loadOf(work, b.id));
@@ -256,7 +264,7 @@ function spread(work: Work, owners: readonly bigint[][]): void {
   }
 }
 
-/** Puts another member first where the first one leads at least two more than that. */
+/** Makes another replica the primary if its member leads at least two partitions fewer. */
 function balancePrimaries(work: Work, owners: readonly bigint[][], free: Free): void {
   const { stay } = work;
   const leads = new Map(stay.map((member) => [member.id, 0]));
@@ -280,7 +288,9 @@ function leadsOf(leads: ReadonlyMap<bigint, number>, id: bigint): number {
   return leads.get(id) ?? 0;
 }
 
-/** The founders of a partition's group; a Raft group that lost all its stores starts over. */
+/**
+ * Builds a partition's entry with its founders. A Raft group that lost all stores is founded anew.
+ */
 function foundation(work: Work, partition: number, ids: readonly bigint[]): PlacedPartition {
   const { current, members, shardType } = work;
   const before = current?.partitions.find((entry) => entry.partition === partition);
@@ -302,7 +312,10 @@ function foundation(work: Work, partition: number, ids: readonly bigint[]): Plac
   return { partition, members: ids, founded, founders, unslotted, ...handing };
 }
 
-/** A member that held its replica all along keeps it; a member that comes back starts over. */
+/**
+ * Computes `since`. A member keeps its value while it holds the replica, and gets a new one if it
+ * returns.
+ */
 function sinceWhen(
   { current, shardType, retiring }: Work,
   partition: number,
@@ -320,7 +333,7 @@ function sinceWhen(
   );
 }
 
-/** Replicas that have handed over, so that sessions which wrote there go on; the last ones. */
+/** The latest replicas that have handed over, kept so that sessions that wrote to them continue. */
 function retiredBy(
   { members, handovers }: Work,
   before: PartitionAssignment | undefined,
@@ -346,7 +359,7 @@ function leastLoaded(work: Work, owners: readonly bigint[]): bigint | undefined 
   return least;
 }
 
-/** The one of these with the most replicas; the last of equals. */
+/** The member with the most replicas among these ids; the last one if there is a tie. */
 function mostLoaded(work: Work, ids: readonly bigint[]): bigint | undefined {
   let most: bigint | undefined;
   for (const id of ids) {

@@ -1,10 +1,10 @@
-// What happens next to a collection. Pure: the same picture gives the same plan, and every step may
-// be cut short and is found again by looking.
+// Plans the next steps for a collection. The plan is pure: the same observations give the same
+// plan, and an interrupted step is planned again from the next observations.
 //
-// Bring-up runs: record the intent to format -> Format -> record the incarnation -> Propose the
-// first generation to the meta group -> Apply it to every member. Afterwards a change of routes or
-// shape is only the last two; the leaders of Raft groups bring their members there by themselves,
-// and what comes next waits for their reports.
+// Bring-up has these steps: record the intent to format, Format, record the incarnation, Propose
+// the first generation to the meta group, and Apply it to every member. A later change of routes or
+// shape needs only the last two. The leaders of Raft groups reconfigure their groups themselves,
+// and the next step waits for their reports.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
@@ -46,30 +46,30 @@ import { growthProgress, planGrowth, planVolumes, sizeRefusal } from "./storage.
 
 const RESOLVED = "spec.resolvedClass";
 
-/** The plan. */
+/** The decisions of one reconciliation pass. */
 export interface CollectionPlan {
-  /** Nothing is touched: why, at which field of spec. */
+  /** Set if the collection must not be changed: the reason, and the spec field that causes it. */
   readonly refusal?: { readonly reason: string; readonly message: string; readonly path?: string };
   /** Paused by the user. */
   readonly suspended: boolean;
   readonly nodes: number;
-  /** The identity record as it shall be stored; undefined while a lost one is being rebuilt. */
+  /** The identity record to store; undefined while a lost one is being rebuilt. */
   readonly identity?: IdentityRecord;
   readonly calls: readonly CollectionCall[];
   readonly troubles: readonly MemberTrouble[];
-  /** What is under way, for people; undefined when settled. */
+  /** The work in progress, for the status; undefined if there is none. */
   readonly progress?: { readonly reason: string; readonly message: string };
-  /** Newest committed generation, if a voter told it. */
+  /** The newest committed generation, if a voter has reported it. */
   readonly committed?: CollectionSpec;
   /** Set while Basic data is converted to Raft. */
   readonly conversion?: ConversionPlan | undefined;
-  /** Every partition as its members tell of it. */
+  /** The state of every partition, as its members report it. */
   readonly groups: readonly GroupSeen[];
-  /** Nothing is under way and no group lacks a replica: one pod may be evicted. */
+  /** No work is in progress and no group lacks a replica, so one pod may be evicted. */
   readonly mayLoseOne: boolean;
-  /** Pods that are not ready may go all the same: no copy is lost with them. */
+  /** Pods that are not ready may be evicted in any case, because no needed replica is lost. */
   readonly maySpareUnready: boolean;
-  /** When a certificate falls due. */
+  /** The time of the next pass: when a certificate is due, or when a wait must be polled. */
   readonly wakeAtMs?: number;
 }
 
@@ -86,7 +86,7 @@ export interface PlanSteps {
 /** The steps for a collection with data pods of its own. */
 export const OWN_STEPS: PlanSteps = { metaSeen, groupsSeen, planGeneration, planDisruptions };
 
-/** Decides what happens next. */
+/** Plans the next steps for a collection. */
 export function plan(observed: Observed, now: Date, steps = OWN_STEPS): CollectionPlan {
   const { metaSeen, groupsSeen, planGeneration } = steps;
   const effective = effectiveOdgmCollection(observed.collection.spec);
@@ -140,7 +140,7 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
   ];
   const wakeAfterMs = isPolled(observed, calls) ? LOOK_AGAIN_MS : restarts.wakeAfterMs;
   const wakeAtMs = earliest(certificate.wakeAtMs, now, wakeAfterMs);
-  // Disks that grow hold up nothing else.
+  // The growth of claims is reported, but blocks no other step.
   const waiting = generation.waiting ?? restarts.waiting ?? growthProgress(observed, record);
   const told = busy ?? nodes.progress ?? waiting;
   return {
@@ -154,7 +154,7 @@ export function plan(observed: Observed, now: Date, steps = OWN_STEPS): Collecti
   };
 }
 
-/** What is wrong with the spec, or with the stores that exist under its name. */
+/** The first problem with the spec, or with the stores that exist under the collection's name. */
 function firstRefusal(
   observed: Observed,
   committed: CollectionSpec | undefined,
@@ -178,12 +178,14 @@ function wantedRecord(
   return withSite(withObjectIds(stored, (committed ?? stored).objectIds), site);
 }
 
-/** A spec with too few partitions is refused, and all that exist go on serving. */
+/**
+ * A spec with too few partitions is refused, but all existing ones keep serving and are observed.
+ */
 function partitionsToSee(wanted: number, committed: CollectionSpec | undefined): number {
   return Math.max(wanted, committed?.partitions.length ?? 0);
 }
 
-/** No event that wakes a controller tells why pods are refused. */
+/** True if pods are missing. This needs polling, because no watched event reports refused pods. */
 function lacksPods({ set, pods }: Observed): boolean {
   return set !== undefined && pods.length < set.replicas;
 }
@@ -212,7 +214,7 @@ function earliest(
   return atMs === undefined ? soon : Math.min(atMs, soon);
 }
 
-/** How often Mst replicas ask each other; upstream's name. */
+/** The option, named as upstream does, for the interval at which Mst replicas synchronize. */
 const SYNC_INTERVAL = "mst_sync_interval";
 const INTERVAL_MIN_MS = 50;
 const INTERVAL_MAX_MS = 3_600_000;
@@ -222,7 +224,9 @@ function isInterval(value: string): boolean {
   return ms >= INTERVAL_MIN_MS && ms <= INTERVAL_MAX_MS;
 }
 
-/** Values (not fields) that are part of the API but not served yet, and what cannot be changed. */
+/**
+ * Refuses values that are invalid, that the API allows but are not served, or that cannot change.
+ */
 function unsupportedValue(observed: Observed): Refusal | undefined {
   const effective = effectiveOdgmCollection(observed.collection.spec);
   const refuse = (path: string, message: string): Refusal => ({

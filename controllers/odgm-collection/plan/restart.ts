@@ -4,26 +4,27 @@ import { RaftRole } from "#api/gen/oaas-admin_pb.ts";
 import type { CollectionCall } from "./calls.ts";
 import type { Observed, ObservedPod } from "./observed.ts";
 
-/** How long a member leads nothing once it was asked: its pod is gone by then. */
+/** How long a resigned member refuses leadership. Its pod is expected to be gone by then. */
 export const RESIGN_SECONDS = 60;
-/** How soon it is looked at again whether a member still leads, or a pod is still there. */
+/** Interval for polling whether a member still leads, or a pod still exists. */
 export const LOOK_AGAIN_MS = 5_000;
 
-/** What is done next about pods of an old revision. */
+/** The next step for the pods of an old revision. */
 export interface RestartPlan {
   readonly calls: readonly CollectionCall[];
-  /** Look again after this time, whatever is heard. */
+  /** Reconcile again after this time, even if no event arrives. */
   readonly wakeAfterMs?: number;
 }
 
 /**
- * Which pod restarts next. The StatefulSet never does it itself (OnDelete): a pod of an old
- * revision that does not serve anyway goes first; a serving one only while all others are there,
- * serve and have caught up, nothing else is under way, and it leads nothing any more. A pod of the
- * new revision serves once its member has said so: what the new program breaks stays at one pod. Of
- * an old one that is not asked, it may be what is to be mended.
+ * Chooses the next pod to restart; the StatefulSet restarts none (OnDelete). An outdated pod that
+ * does not serve is restarted first. A serving pod is restarted only if all others exist and serve,
+ * `isQuiet` is true, and the pod has given up its leaderships.
  *
- * `isQuiet`: nothing is under way, and every group is whole.
+ * An updated pod counts as serving only once its member has answered, so that a faulty release
+ * stops at one pod. An outdated pod need not answer, because the update may be the fix for that.
+ *
+ * `isQuiet` means that no other work is in progress and every group is whole.
  */
 export function planRestart(
   observed: Observed,
@@ -55,13 +56,13 @@ export function restart({ name, uid }: ObservedPod): CollectionCall {
   return { kind: "restart-pod", name, uid };
 }
 
-/** Its member says that it takes no leadership now. */
+/** True if the pod's member reports that it currently refuses leadership. */
 export function hasResigned(observed: Observed, pod: ObservedPod): boolean {
   const seen = observed.members.get(pod.ordinal);
   return seen?.kind === "known" && seen.status.resigned;
 }
 
-/** It leads a group that another member could lead. */
+/** True if the pod's member leads a Raft group that has other voters. */
 export function leads(observed: Observed, pod: ObservedPod): boolean {
   const seen = observed.members.get(pod.ordinal);
   if (seen?.kind !== "known") return false;

@@ -1,6 +1,6 @@
-// What a collection does beside the retained volumes of an earlier one of its name. It always
-// reports them. With the operator's flag --protect-retained-data, it also creates no empty stores,
-// so that no second history of the objects begins before a user has decided.
+// Handles the retained volumes of an earlier collection of the same name. They are always reported.
+// With the operator's flag --protect-retained-data, no empty stores are created either, so that no
+// second history of the objects begins before a user has decided.
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 

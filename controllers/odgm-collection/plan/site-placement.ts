@@ -1,8 +1,8 @@
-// Which members hold a partition whose sites are decided (group/layout.ts).
+// Chooses the members that hold a partition, once its sites are decided (group/layout.ts).
 import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
 import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
-/** What placement needs to know about sites. */
+/** The information about sites that placement needs. */
 export interface SitePlacement {
   /**
    * By partition, the site number of each wanted replica, the leader's first. Undefined stands for
@@ -16,7 +16,7 @@ export interface SitePlacement {
 interface Candidates {
   /** Members that may hold replicas, in the order of ordinals. */
   readonly stay: readonly CollectionMember[];
-  /** Replicas by member id. */
+  /** The number of replicas, by member id. */
   readonly load: ReadonlyMap<bigint, number>;
 }
 

@@ -1,7 +1,7 @@
-// Which slots are on their way and where to. More partitions of a Hashed collection begin without
-// slots; each takes an equal share from those that have more, and nothing else moves. A move goes
-// on by one generation per step, as its source reports it: it copies, gives the slots up once all
-// members know of the move, deletes what it had once they are served elsewhere.
+// Plans the moves of slots. A partition that is added to a Hashed collection begins without slots
+// and takes an equal share from the partitions that have more; no other slots move. A move advances
+// by one generation per step, as its source reports progress: the source copies the data, gives up
+// the slots once all members know of the move, and deletes its copy once the target serves them.
 import { create } from "@bufbuild/protobuf";
 
 import type { CollectionSpec, SlotAssignment, SlotMove, SlotSpan } from "#api/gen/oaas-admin_pb.ts";
@@ -12,27 +12,27 @@ import type { Observed } from "./observed.ts";
 
 const { COPYING, CUT_OVER, ACTIVATED } = SlotMoveState;
 
-/** Moves of one collection that may be on their way at the same time. */
+/** Maximum number of concurrent slot moves in one collection. */
 export const SLOT_MOVES_MAX = 8;
 
-/** What the members say about moves. */
+/** The members' reports on slot moves. */
 export interface SlotsSeen {
-  /** How far each move is, by its id, as its source knows. */
+  /** The progress of each move, by its id. */
   readonly progress: ReadonlyMap<bigint, number>;
-  /** Every member of the committed generation answers and serves by it. */
+  /** Every member of the committed generation is reachable and serves that generation. */
   readonly isKnownToAll: boolean;
 }
 
-/** A new collection, or one of which nothing is known. */
+/** The value for a collection whose committed generation is absent or unknown. */
 export const NO_SLOTS_SEEN: SlotsSeen = { progress: new Map(), isKnownToAll: false };
 
-/** What a generation says about slots. */
+/** The slot assignment and the moves of a generation. */
 export interface PlannedSlots {
   readonly slots: readonly Pick<SlotAssignment, "first" | "last" | "partition">[];
   readonly moves: readonly Pick<SlotMove, "id" | "from" | "to" | "slots" | "state">[];
 }
 
-/** Reads the moves out of what members say. */
+/** Derives the progress of the moves from the members' reports. */
 export function slotsSeen(
   observed: Pick<Observed, "members">,
   committed: CollectionSpec | undefined,
@@ -42,7 +42,7 @@ export function slotsSeen(
   for (const seen of observed.members.values()) {
     if (seen.kind !== "known") continue;
     for (const move of seen.status.shards.flatMap((shard) => shard.moves)) {
-      // From giving the slots up on it is in the state of every replica; before, the leader knows.
+      // Takes the maximum: until the slots are given up, only the leader knows the progress.
       progress.set(move.id, Math.max(move.progress, progress.get(move.id) ?? 0));
     }
   }
@@ -88,8 +88,8 @@ export function initialSlots(partitions: number): PlannedSlots["slots"] {
 }
 
 /**
- * The map and the moves of the next generation. `isSettled`: every partition is placed, leads and
- * is whole, so that new moves may begin.
+ * Returns the slot assignment and the moves of the next generation. New moves begin only if
+ * `isSettled` is true, which means that every partition is placed, has a leader and is whole.
  */
 export function planSlots(
   current: CollectionSpec,
@@ -107,7 +107,7 @@ export function planSlots(
   return { slots, moves: mayBegin ? newMoves(current, owners) : moves };
 }
 
-/** The same move, one step further if that is due; none once it is over. */
+/** Returns the move, advanced by one step if that is due, or no move once it has finished. */
 function nextStep(move: SlotMove, { progress, isKnownToAll }: SlotsSeen): readonly SlotMove[] {
   const reached = progress.get(move.id) ?? SlotMoveProgress.UNSPECIFIED;
   const at = (state: SlotMoveState): readonly SlotMove[] => [{ ...move, state }];
@@ -123,7 +123,7 @@ function nextStep(move: SlotMove, { progress, isKnownToAll }: SlotsSeen): readon
   }
 }
 
-/** Moves from partitions above their share to added partitions below theirs. */
+/** Creates moves from partitions with more than their share to added partitions with less. */
 function newMoves(current: CollectionSpec, owners: readonly number[]): PlannedSlots["moves"] {
   const held = heldBy(owners, current.partitions.length);
   const shares = sharesOf(current);
@@ -138,7 +138,7 @@ function newMoves(current: CollectionSpec, owners: readonly number[]): PlannedSl
       lacking -= count;
     }
   }
-  // A number is used once: generations only count up.
+  // Ids are unique, because they derive from the generation number, which only increases.
   const first = (current.generation + 1n) * BigInt(ODGM_SLOTS.count);
   return moved.slice(0, SLOT_MOVES_MAX).map(({ from, to, slots }, at) => ({
     id: first + BigInt(at),
@@ -149,7 +149,7 @@ function newMoves(current: CollectionSpec, owners: readonly number[]): PlannedSl
   }));
 }
 
-/** Equal shares; what cannot be shared stays with the oldest. */
+/** The number of slots that each partition should have. The remainder goes to the oldest ones. */
 function sharesOf({ partitions }: CollectionSpec): ReadonlyMap<number, number> {
   const order = [
     ...partitions.filter(({ unslotted }) => !unslotted),
@@ -160,7 +160,7 @@ function sharesOf({ partitions }: CollectionSpec): ReadonlyMap<number, number> {
   return new Map(order.map(({ partition }, rank) => [partition, least + (rank < rest ? 1 : 0)]));
 }
 
-/** Slots that are still to move, those under way included. */
+/** The number of slots that have yet to move, including those that are moving now. */
 export function slotsLeft(spec: CollectionSpec): number {
   const held = heldBy(ownersOf(spec.slots), spec.partitions.length);
   const shares = sharesOf(spec);
@@ -171,14 +171,14 @@ export function slotsLeft(spec: CollectionSpec): number {
   return lacking.reduce((sum, count) => sum + count, 0);
 }
 
-/** Slots of all partitions that were made for slots of others. */
+/** The total number of slots that the added partitions are to receive. */
 export function slotsToMove(spec: CollectionSpec): number {
   const shares = sharesOf(spec);
   const made = spec.partitions.filter(({ unslotted }) => unslotted);
   return made.reduce((sum, { partition }) => sum + (shares.get(partition) ?? 0), 0);
 }
 
-/** Whether the partition was made for slots of others and has none yet. */
+/** Whether the partition was added later and has not received any slots yet. */
 export function isEmptyPartition(spec: CollectionSpec, partition: number): boolean {
   const entry = spec.partitions.find((one) => one.partition === partition);
   return entry?.unslotted === true && !spec.slots.some((slot) => slot.partition === partition);
@@ -206,7 +206,7 @@ function rangesOf(owners: readonly number[]): PlannedSlots["slots"] {
   return ranges;
 }
 
-/** Of sorted slots. */
+/** Groups sorted slots into contiguous spans. */
 function spansOf(slots: readonly number[]): SlotSpan[] {
   const spans: { first: number; last: number }[] = [];
   for (const slot of slots) {

@@ -1,6 +1,6 @@
-// Claims and volumes of the members: how big they are and what becomes of them. The claim template
-// of a StatefulSet cannot be changed, so it keeps the size that it began with and claims grow one
-// by one, new ones as well (`docs/design/collections.md`).
+// Plans the size of the members' claims and the reclaim policy of their volumes. The claim template
+// of a StatefulSet is immutable, so it keeps its first size, and each claim is expanded separately,
+// including new ones (`docs/design/collections.md`).
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { canonicalQuantity, parseQuantity } from "#controllers/objects/index.ts";
@@ -9,7 +9,7 @@ import type { CollectionCall } from "./calls.ts";
 import { isEvacuated } from "./nodes.ts";
 import type { IdentityRecord, Observed, ObservedClaim } from "./observed.ts";
 
-/** Why `spec.storage.size` cannot be had; undefined if it can. */
+/** Refuses a `spec.storage.size` that would shrink a claim, or grow one that cannot be expanded. */
 export function sizeRefusal(
   observed: Observed,
 ): { readonly reason: string; readonly path: string; readonly message: string } | undefined {
@@ -36,7 +36,7 @@ export function sizeRefusal(
   return undefined;
 }
 
-/** Asks for more room where a bound claim is smaller than wanted. */
+/** Expands each bound claim that is smaller than the wanted size. */
 export function planGrowth(
   observed: Observed,
   record: IdentityRecord | undefined,
@@ -65,8 +65,8 @@ export function growthProgress(
 }
 
 /**
- * Under Retain a volume must outlive its claim; under Delete, and where nothing is left on it, it
- * goes back to what it was.
+ * Sets the reclaim policy of volumes. Under Retain, a volume must outlive its claim. Under Delete,
+ * or once its member is evacuated, the volume gets its original policy back.
  */
 export function planVolumes(
   observed: Observed,
@@ -100,7 +100,7 @@ function wantedSize({ collection }: Observed): string {
   return canonicalQuantity(effectiveOdgmCollection(collection.spec).storage.size);
 }
 
-/** Below 0 if `a` is less, above 0 if it is more, 0 if they are equal or one is no quantity. */
+/** Compares two quantities like a sort function. Returns 0 if either is not a valid quantity. */
 function compare(a: string, b: string): number {
   const [left, right] = [parseQuantity(a)?.nano, parseQuantity(b)?.nano];
   if (left === undefined || right === undefined || left === right) return 0;

@@ -1,4 +1,5 @@
-// oaas.OdgmAdmin: what the operator asks of this member. Every rpc is idempotent.
+// The service oaas.OdgmAdmin, through which the operator manages this member. Every RPC is
+// idempotent.
 import { create } from "@bufbuild/protobuf";
 
 import { assertNever } from "#api/base/index.ts";
@@ -34,12 +35,12 @@ import type { CallCensus } from "../inspect/census.ts";
 import type { Shard } from "../shards/shard.ts";
 import { FORMAT_VERSION } from "../storage/data-dir.ts";
 
-/** How often WatchStatus looks, and the most often it tells. */
+/** WatchStatus checks the status at this interval, and whenever the member signals a change. */
 const WATCH_MS = 1000;
-/** Counters alone are news at most this often. */
+/** Minimum time before WatchStatus sends a status in which only the counters have changed. */
 const COUNTS_MS = 15_000;
 
-/** What the status reports beside the state of the member. */
+/** The parts of the status that come from the program, not from the member. */
 interface Program {
   readonly version: string;
   readonly census: Pick<CallCensus, "healthOf">;
@@ -47,7 +48,7 @@ interface Program {
   readonly connections?: Pick<ConnectionChecks, "failing"> | undefined;
 }
 
-/** Adds the service. */
+/** Registers oaas.OdgmAdmin. */
 export function addAdmin(services: GrpcServices, member: Member, program: Program): void {
   addService(services, OdgmAdmin, {
     getStatus: () => Promise.resolve(statusOf(member, program)),
@@ -83,7 +84,7 @@ export function addAdmin(services: GrpcServices, member: Member, program: Progra
   });
 }
 
-/** The committed generation; throws the refusal otherwise. */
+/** Returns the committed generation, or throws the reason why the proposal was refused. */
 function committed(outcome: ProposeOutcome): bigint {
   switch (outcome.kind) {
     case "committed":
@@ -103,7 +104,7 @@ function committed(outcome: ProposeOutcome): bigint {
   }
 }
 
-/** The member as the operator sees it. */
+/** Builds the status that this member reports to the operator. */
 export function statusOf(member: Member, program: Program): MemberStatus {
   const { version, census, connections } = program;
   const view = member.storeView;
@@ -221,7 +222,7 @@ function storeStateOf(view: StoreView): StoreState {
   }
 }
 
-/** The status now, then whenever generation, store or a shard's state differ from the last one. */
+/** Yields the current status, and a new one whenever its fingerprint or its counters change. */
 async function* watchStatus(
   member: Member,
   options: Program & { readonly signal: AbortSignal },
@@ -244,7 +245,7 @@ async function* watchStatus(
   }
 }
 
-/** The counters, which are told at most every {@link COUNTS_MS}. */
+/** The counters as text. A change in them alone is sent at most every {@link COUNTS_MS}. */
 function countsOf({ shards }: MemberStatus): string {
   return shards
     .map(({ partition, objects, bytes, calls }) =>
@@ -253,7 +254,7 @@ function countsOf({ shards }: MemberStatus): string {
     .join();
 }
 
-/** What WatchStatus tells of at once: states, generations and groups, not the counters. */
+/** The states, generations and Raft groups as text. WatchStatus sends a change in them at once. */
 function fingerprint(status: MemberStatus): string {
   const { generation, metaGeneration, resigned, meta, shards } = status;
   return JSON.stringify([
@@ -273,7 +274,7 @@ function fingerprint(status: MemberStatus): string {
   ]);
 }
 
-/** A group without its indexes: its members, its leader, and which replicas are caught up. */
+/** The state of a Raft group without its log indexes: members, leader, and which have caught up. */
 function groupPrint(raft: RaftStatus | undefined): readonly unknown[] {
   if (raft === undefined) return [];
   const { role, term, leader, voters, learners, outgoing, members, reachedGeneration } = raft;

@@ -39,14 +39,14 @@ import type {
 import { refuseHidden } from "./class-state.ts";
 import type { ObjectRead } from "./decode.ts";
 
-/** Objects as one caller sees them. */
+/** The objects of a shard, together with the entries that are hidden from one caller. */
 export interface ObjectAccess<View = ObjectView> {
   readonly collection: ServedCollection;
   readonly shard: View;
   readonly hidden: HiddenEntries;
 }
 
-/** The responses of a read. Throws NO_OBJECT, ACCESS_DENIED, TOO_MANY_ROWS. */
+/** Returns the responses to a read. Throws NO_OBJECT, ACCESS_DENIED or TOO_MANY_ROWS. */
 export function answerRead(given: ObjectAccess, read: ObjectRead): readonly Uint8Array[] {
   const { collection, shard } = given;
   const hidden = withHiddenRows(given.hidden, () => readTables(shard, read.id));
@@ -66,7 +66,7 @@ export function answerRead(given: ObjectAccess, read: ObjectRead): readonly Uint
   }
 }
 
-/** Answers whose object says its numbers, too, if the caller has asked for one by its number. */
+/** If the caller named the object by a numeric id, adds the numeric fields to the responses. */
 export function forCaller({ id, isNumbered }: Addressed, respond: Responder): Responder {
   if (isNumbered === undefined || id === undefined) return respond;
   return {
@@ -79,13 +79,13 @@ export function forCaller({ id, isNumbered }: Addressed, respond: Responder): Re
   };
 }
 
-/** A write on its shard. */
+/** A write, with the shard that executes it. */
 export interface ShardWrite extends ObjectAccess<Shard> {
   readonly write: ObjectWrite;
   readonly options: WriteOptions;
 }
 
-/** Answers once the write is durable. May throw what the store throws. */
+/** Executes the write and answers once it is durable. May throw the errors of the store. */
 export function answerWrite(work: ShardWrite, respond: Responder): void {
   const { collection, shard, hidden, write, options } = work;
   shard.write(write, options, (outcome) => {
@@ -99,7 +99,7 @@ export function answerWrite(work: ShardWrite, respond: Responder): void {
   });
 }
 
-/** The response to a write of this object. Throws the refusal. */
+/** Encodes the response to a successful write. Throws the refusal for any other outcome. */
 export function responseOf(
   at: ObjectAccess<Pick<Shard, "partition">> & { readonly id: string },
   outcome: WriteOutcome,
@@ -156,13 +156,15 @@ function defaultsOf(collection: ServedCollection): readonly Entry[] {
 
 const NONE: readonly Entry[] = [];
 
-/** Without reading all of a large object; one that was made empty has version 0. */
+/**
+ * Checks that an object exists without reading all of it. An object created empty has version 0.
+ */
 function exists(shard: ObjectView, id: string): boolean {
   const { version } = shard.listValues(id, { prefix: "", after: undefined, limit: 1 });
   return version > 0 || shard.get(id) !== undefined;
 }
 
-/** An entry; the default is that of an object which exists without it. */
+/** Reads one entry. If the object exists but lacks the entry, returns the entry's default. */
 function readValue(
   { collection, shard, hidden }: ObjectAccess,
   { id, key }: Extract<ObjectRead, { kind: "value" }>,
@@ -171,7 +173,7 @@ function readValue(
   const found = shard.getValue(id, key);
   if (found.value !== undefined || found.version === undefined) return found;
   const value = defaultsOf(collection).find((entry) => entry.key === key)?.value;
-  // A tombstone has a version, too.
+  // A deleted object has a version too, so the version alone does not prove that it exists.
   return value === undefined || !exists(shard, id) ? found : { ...found, value };
 }
 
@@ -187,7 +189,7 @@ function listValues(
   const { entries, more } = isPlain ? stored : pageWithDefaults(stored, defaults, page);
   const seen = withoutHidden(entries, hidden);
   const after = entries.at(-1)?.key;
-  // An empty page has no cursor: it would be the last one.
+  // All entries are hidden. An empty page has no cursor and would end the listing, so read on.
   if (seen.length === 0 && more && after !== undefined) {
     return listValues(access, { ...read, page: pageAfterHidden(page, after) });
   }

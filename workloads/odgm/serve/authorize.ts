@@ -109,10 +109,10 @@ export function admit(
   return { ...call, headers: { ...headers, [PRINCIPAL_HEADER]: principal } };
 }
 
-/** The latest header and its normal form. The requests of one call all have the same. */
+/** Caches the last header and its normal form, because all requests of one call carry the same. */
 let latest: { readonly given?: string; readonly normalized?: string | undefined } = {};
 
-/** The header as this program writes it; undefined if it is absent or invalid. */
+/** Returns the header in its normal form; undefined if it is absent or invalid. */
 function normalizedPrincipal(given: string | undefined): string | undefined {
   if (given === undefined) return undefined;
   if (given !== latest.given) {
@@ -144,8 +144,8 @@ export function checkOutsideWrite(
 }
 
 /**
- * The write with its caller recorded in the triggers that it sets. Without certificates callers
- * cannot be told apart, and no function is closed to any of them.
+ * Records the caller in the triggers that the write sets. Without certificates, callers cannot be
+ * identified and may call every function, so the write is returned unchanged.
  */
 export function withWriter(
   write: ObjectWrite,
@@ -162,7 +162,8 @@ function checkLinkCall(cls: string, callers: Callers | undefined, { headers }: D
     const text = "the gateway or member that passed this call on has not received them yet";
     throw refuse("RULES_PENDING", `class ${cls} has rules, but ${text}`);
   }
-  // Served as an outside call, a function would miss its private entries and alarms unnoticed.
+  // Refuses an invalid credential. If the call were served as an outside call, the function would
+  // miss its private entries and alarms without noticing.
   if (callers === undefined || headers[CALLER_HEADER] === undefined) return;
   if (callerIn(callers, headers) !== undefined) return;
   throw refuse("UNAUTHENTICATED", `class ${cls} has rules: ${CALLER_HEADER} is invalid or expired`);

@@ -1,6 +1,6 @@
-// Every call of the data plane, whatever it came over: decode as far as needed, find the partition,
-// answer it here or hand it to the member that owns it. A call that was handed on once is answered
-// or refused, never handed on again.
+// Handles every data call, on any transport: decodes it as far as needed, finds its partition, and
+// answers it here or forwards it to the owning member. A forwarded call is answered or refused, but
+// never forwarded again.
 import type { Logger } from "#api/base/index.ts";
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { withHiddenRows } from "#workloads/core/grid/entries/index.ts";
@@ -61,10 +61,10 @@ import { answerStaged, stagingToken } from "./staged-data.ts";
 import { answerSteps } from "./steps.ts";
 import { handleTraced } from "./traced-calls.ts";
 
-/** How often a call looks whether the member's clock has been checked. */
+/** Interval at which a waiting call tests whether the check of the member's clock has finished. */
 const CLOCK_WAIT_MS = 20;
 
-/** What is done on a replica here. */
+/** The local replica on which a call runs, with its collection. */
 interface LocalWork {
   readonly collection: ServedCollection;
   readonly shard: Shard;
@@ -72,7 +72,7 @@ interface LocalWork {
 
 interface CallParts extends Omit<CallingHost, "member" | "data">, Pick<QueueHost, "isHeld"> {
   readonly log: Logger;
-  /** The time by which unused files are deleted. */
+  /** The clock and timers for the deletion of unused files. */
   readonly cleanupTime: Time;
   /** The identity in this member's certificate; empty without one. */
   readonly issuer: string;
@@ -94,7 +94,7 @@ export class Calls {
   readonly #inspection: CallInspection;
   readonly #turns: Turns;
   readonly #waits = new RetryWaits();
-  /** For calls that this member makes by itself. */
+  /** Makes the calls that originate in this member. */
   readonly invoker: Invoker;
   readonly census: CallCensus;
   readonly leaders: Leaders;
@@ -128,7 +128,7 @@ export class Calls {
     );
   }
 
-  /** Begins nothing more by itself; calls that wait for something are tried once more. */
+  /** Stops the background work. Calls that are waiting for a retry get one last attempt. */
   close(): void {
     this.#waits.close();
     this.#polls.close();
@@ -138,7 +138,7 @@ export class Calls {
     this.#turns.close();
   }
 
-  /** Answers through `respond`; returns what cancels it. Never throws. */
+  /** Answers through `respond`, and returns a function that cancels the call. Never throws. */
   handle(call: DataCall, respond: Responder): Cancel {
     return isTracing() ? handleTraced(call, respond, this.#answer) : this.#answer(call, respond);
   }
@@ -156,7 +156,8 @@ export class Calls {
     if (this.#member.clockCheck?.isImminent !== true) {
       return withRetries(this.#waits, call, respond, (now, one) => run(this.#admit(now), one));
     }
-    // By a wrong clock, a call would miss objects and keys that have not expired.
+    // Waits for the clock check. With a wrong clock, a call would take live objects and keys for
+    // expired ones.
     const timeoutMs = call.timeoutMs - CLOCK_WAIT_MS;
     let cancel: Cancel;
     const again = (): void => void (cancel = this.#answer({ ...call, timeoutMs }, respond));
@@ -254,7 +255,7 @@ export class Calls {
       return answerStaged(staged, token, respond);
     }
     const wished = wishOf({ call, collection, partition: shard.partition, read });
-    // A replica that is behind may not know yet that the slot was given up and written elsewhere.
+    // A lagging replica may not know yet that the slot has moved and was written at its new owner.
     const wish = collection.isMoving(read.id) ? { ...wished, strong: true } : wished;
     const work = { collection, shard, hidden, read, wish };
     return this.#orAtLeader(call, work, respond, readHere);
@@ -318,7 +319,10 @@ export class Calls {
     return this.#orAtLeader(call, work, queues ? written : respond, answerWrite);
   };
 
-  /** What is queued is called on behalf of the class, and remembered until then. */
+  /**
+   * Only the class itself may queue calls, because they run on its behalf, and only on a shard that
+   * stores calls. Throws ACCESS_DENIED or UNSUPPORTED otherwise.
+   */
   #refuseQueueing({ name }: ServedCollection, { invocations }: Shard, call: DataCall): void {
     const callers = this.#callers;
     if (callers !== undefined && callerIn(callers, call.headers) !== name) {
@@ -333,7 +337,7 @@ export class Calls {
     return { member: this.#member, durable: this.#invocations.durable };
   }
 
-  /** Runs it here; if this replica says that another leads by now, the call goes there. */
+  /** Runs the work locally. If that fails with NOT_LEADER, forwards the call to the leader. */
   #orAtLeader<Work extends LocalWork>(
     call: DataCall,
     work: Work,
@@ -341,7 +345,7 @@ export class Calls {
     run: (work: Work, answer: Responder) => void,
   ): Cancel {
     const { collection, shard } = work;
-    // It has one replica.
+    // A Basic partition has one replica, so its leader cannot change.
     if (collection.spec.shardType === "Basic") {
       run(work, respond);
       return undefined;
@@ -405,7 +409,10 @@ export class Calls {
   }
 }
 
-/** Other shard types, class rules, staged writes and idempotency keys all ignore conditions. */
+/**
+ * Refuses a conditional batch wherever its conditions would be ignored: on other shard types, in a
+ * class that declares entries, in a staged write, and with an idempotency key.
+ */
 function checkConditional({ spec }: ServedCollection, shard: Shard, call: DataCall): void {
   const isPlainCall = call.token === undefined && call.identity?.kind !== "key";
   if (shard.checksConditions === true && classState(spec) === undefined && isPlainCall) return;

@@ -46,7 +46,7 @@ export function hiddenFromCaller(
   return declared.size === 0 ? SYSTEM_HIDDEN : new Map([...declared, ...SYSTEM_HIDDEN]);
 }
 
-/** The refusal of an entry that is {@link hiddenFromCaller}. */
+/** Returns the ACCESS_DENIED failure for an entry that is {@link hiddenFromCaller}. */
 export function refuseHidden(cls: string, key: string, hidden: HiddenEntries): GrpcFailure {
   const access = hiddenAccess(key, hidden) ?? "Private";
   const only = access === "Internal" ? "package" : "class";
@@ -55,8 +55,8 @@ export function refuseHidden(cls: string, key: string, hidden: HiddenEntries): G
 }
 
 /**
- * The write with what its class has to say about it. Throws INVALID_OBJECT_ID, ACCESS_DENIED or
- * INVALID_ENTRY.
+ * Checks a write against the declarations of its class, and adds the terms that the shard must
+ * apply. Throws INVALID_OBJECT_ID, ACCESS_DENIED or INVALID_ENTRY.
  */
 export function withClassRules(
   spec: CollectionSpec,
@@ -64,7 +64,7 @@ export function withClassRules(
   hidden: HiddenEntries,
 ): ObjectWrite {
   const state = classState(spec);
-  // One from before the class was a Singleton can still be deleted.
+  // An object created before the class became a Singleton can still be deleted.
   if (state?.isSingleton === true && write.id !== SINGLETON_ID && write.kind !== "delete") {
     const text = `class ${spec.collection} is a Singleton: its one object is "${SINGLETON_ID}"`;
     throw refuse("INVALID_OBJECT_ID", text);

@@ -1,5 +1,5 @@
-// Requests, decoded and checked: what is refused here is the caller's mistake and has touched
-// nothing. Entry keys are taken as they are; ids follow the rule of their class.
+// Decodes and validates requests. A refusal here is the caller's error, and no data has been
+// touched. Entry keys are used unchanged; object ids follow the rule of their class.
 import { Method } from "#api/gen/oaas-stream_pb.ts";
 import { ODGM_SLOTS } from "#api/workload/oaas/programs/odgm.ts";
 import type { ObjectIds } from "#api/workload/oaas/classes/object-ids.ts";
@@ -37,13 +37,13 @@ import type { ValuesPage } from "../shards/shard.ts";
 
 const NO_KEYS: readonly string[] = [];
 
-/** How the names in one request are treated. */
+/** The settings for validating the object ids and entry keys of a request. */
 export interface DecodeSettings extends NameSettings {
   /** Throws the refusal if the class is not served. */
   readonly objectIdsOf: (cls: string) => ObjectIds;
 }
 
-/** One page of a listing. */
+/** The range and size of one page of a listing. */
 export interface Page {
   readonly prefix: string;
   readonly after: string | undefined;
@@ -52,14 +52,14 @@ export interface Page {
   readonly mayBeShort?: boolean;
 }
 
-/** A read of one object. `id` is checked, `request` as it came. */
+/** A read of one object. `id` is the validated id; `request` is the request as received. */
 export type ObjectRead = { readonly request: Addressed; readonly id: string } & (
   | { readonly kind: "object"; readonly withoutRows: boolean }
   | { readonly kind: "value"; readonly key: string }
   | { readonly kind: "values"; readonly page: ValuesPage }
 );
 
-/** A write to one object; `view` = the answer holds the object afterwards. */
+/** A write to one object. If `view` is true, the response contains the object after the write. */
 export interface ObjectWriteRequest {
   readonly request: Addressed;
   readonly write: ObjectWrite;
@@ -100,7 +100,7 @@ function valuesPageOf(request: ValuesRequest, id: string, settings: DecodeSettin
 export function decodeObjectList(bytes: Uint8Array): {
   readonly request: Addressed;
   readonly page: Page;
-  /** Exactly the objects in these slots are asked for. */
+  /** If set, the listing covers only the objects in these slots. */
   readonly spans: readonly SlotSpan[] | undefined;
 } {
   const request = wellFormed(decodeListObjectsRequest(bytes));
@@ -109,7 +109,7 @@ export function decodeObjectList(bytes: Uint8Array): {
   return { request, page: { ...pageOf(request, { kind: "objects" }), mayBeShort }, spans };
 }
 
-/** The packed form of field `slots` of ListObjectsRequest. */
+/** Encodes slot ranges for the packed field `slots` of ListObjectsRequest. */
 export function encodeSpans(spans: readonly SlotSpan[]): Uint8Array {
   const writer = new ByteWriter();
   for (const { first, last } of spans) {
@@ -277,7 +277,7 @@ function requireEntryKeys(settings: DecodeSettings): void {
   throw refuse("STRING_KEYS_DISABLED", "string entry keys feature disabled");
 }
 
-/** What the object must be. Throws INVALID_REQUEST. */
+/** The version and digest that a write expects the object to have. Throws INVALID_REQUEST. */
 function expectedOf({ expectedVersion, expectedDigest }: ObjectRequest) {
   if (expectedVersion === undefined && expectedDigest !== undefined) {
     throw refuse("INVALID_REQUEST", "a digest is expected together with a version");

@@ -1,5 +1,5 @@
-// Clears away the unused blobs of each class that asks for it (`files.deleteUnusedAfterDays`), once
-// a day. The leader of partition 0 does it. Two members that do it at once only repeat each other.
+// Deletes the unused blobs of each class that sets `files.deleteUnusedAfterDays`, once a day. The
+// leader of partition 0 runs the cleanup. If two members run it at once, they only duplicate work.
 import type { CancelTimer, Clock } from "#api/base/index.ts";
 import { errorReasons } from "#api/base/index.ts";
 import type { Method } from "#api/gen/oaas-stream_pb.ts";
@@ -16,23 +16,23 @@ import { classState } from "../meta/class-settings.ts";
 import type { FolderHost } from "./file-sharing.ts";
 import { announceClasses, leadsFirstPartition } from "./file-sharing.ts";
 
-/** What the cleanup works with. */
+/** The parts of a member that the cleanup needs. */
 export type CleanupHost = FolderHost & Pick<CallingHost, "data" | "callers">;
 
 const DAY_MS = 86_400_000;
-/** How often it is checked whether a class is due. A failed pass is repeated after this time. */
+/** Interval of the checks for classes that are due. A failed pass is retried at the next check. */
 const LOOK_MS = 3_600_000;
 const LOOKS_PER_PASS = DAY_MS / LOOK_MS;
 const READ_MS = 30_000;
 const STRONG = { ...NO_DEMAND, strong: true };
 
-/** Also runs {@link announceClasses}, both until the returned function is called. */
+/** Starts the cleanup and {@link announceClasses}. The returned function stops both. */
 export function cleanUpFiles(host: CleanupHost): () => void {
   const { member, time, log } = host;
   const closing = new AbortController();
   announceClasses(host, closing.signal);
   let looks = 0;
-  /** By class: the number of the look that made its last pass. */
+  /** For each class, the number of the check in which its last pass succeeded. */
   const lastPass = new Map<string, number>();
   let stop: CancelTimer;
   const look = async (): Promise<void> => {
@@ -56,7 +56,7 @@ export function cleanUpFiles(host: CleanupHost): () => void {
   };
 }
 
-/** False if this member has nothing to do for the class. */
+/** Runs one pass for a class. Returns false if this member has no cleanup to do for it. */
 async function cleanUp(
   host: CleanupHost,
   collection: ServedCollection,
@@ -87,15 +87,15 @@ async function cleanUp(
 }
 
 /**
- * The time of one pass, which no step of the clock changes. It also signs the requests to the
- * bucket, so a pass that began with a wrong time is refused there and changes nothing.
+ * Returns a clock for one pass that ignores later steps of the wall clock. Requests to the bucket
+ * are signed with it, so the bucket refuses a pass that began with a wrong time.
  */
 function steadyTime(clock: Clock): () => number {
   const offsetMs = clock.nowMs() - clock.monotonicMs();
   return () => Math.floor(offsetMs + clock.monotonicMs());
 }
 
-/** The credential of the class opens its Private entries. */
+/** Makes a strong read with the credential of the class, which gives access to Private entries. */
 function read(
   { data, callers }: CleanupHost,
   cls: string,

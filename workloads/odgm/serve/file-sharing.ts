@@ -15,7 +15,7 @@ import type { CallingHost } from "../invoke/function-call.ts";
 import type { ServedCollection } from "../member/collection.ts";
 import { classState } from "../meta/class-settings.ts";
 
-/** What a member needs to reach the folders of its classes. */
+/** The parts of a member that are needed to access the blob folders of its classes. */
 export interface FolderHost extends Pick<CallingHost, "member"> {
   readonly secrets: FileSecrets;
   /** See `blobOwnerOf`. */
@@ -24,12 +24,14 @@ export interface FolderHost extends Pick<CallingHost, "member"> {
   readonly log: Logger;
 }
 
-/** The last attempt for a class. */
+/** The last attempt to announce a class. */
 interface Attempt {
-  /** A changed class may have another folder, so it is announced at the next look. */
+  /**
+   * The settings at that attempt. If they change, the folder may too, so the class is announced.
+   */
   readonly classJson: string;
   readonly hasFailed: boolean;
-  /** Each look counts it down, and the one that reaches 0 tries again. */
+  /** Checks left until the next attempt. Each check decrements it, and the attempt is made at 0. */
   looksLeft: number;
 }
 
@@ -37,12 +39,12 @@ const LOOK_MS = 20_000;
 const LOOKS_AFTER_SUCCESS = 86_400_000 / LOOK_MS;
 const LOOKS_AFTER_FAILURE = 300_000 / LOOK_MS;
 
-/** Whether this member looks after the folder of the class. */
+/** Whether this member leads partition 0, and is therefore responsible for the class's folder. */
 export function leadsFirstPartition({ owners: [first] }: ServedCollection): boolean {
   return first?.kind === "local" && first.shard.lead.kind === "here";
 }
 
-/** Runs until `signal` is aborted. */
+/** Announces each class whenever it is due, until `signal` is aborted. */
 export function announceClasses(host: FolderHost, signal: AbortSignal): void {
   const { member, time } = host;
   const attempts = new Map<string, Attempt>();
@@ -58,7 +60,7 @@ export function announceClasses(host: FolderHost, signal: AbortSignal): void {
   signal.addEventListener("abort", () => stop(), { once: true });
 }
 
-/** Undefined if no attempt was made. Of failures in a row, only the first is logged. */
+/** Returns undefined if no attempt was made. Logs only the first of consecutive failures. */
 async function announceIfDue(
   { member, secrets, issuer, time, log }: FolderHost,
   collection: ServedCollection,

@@ -1,6 +1,6 @@
 // Entries of type File (api/proto/oaas-files.proto). Data pods sign the URLs, because they are the
-// only programs of a class that mount its Secret. Every member signs for every partition, and none
-// of them contacts the bucket for it.
+// only programs of a class that mount its Secret. Any member can sign for any partition, and
+// signing needs no request to the bucket.
 import { randomBytes } from "node:crypto";
 
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
@@ -49,7 +49,7 @@ import { classState } from "../meta/class-settings.ts";
 import type { ObjectView } from "../shards/shard.ts";
 import { hiddenFromCaller, refuseHidden } from "./class-state.ts";
 
-/** What signing needs of its member. */
+/** The parts of a member that are needed to sign URLs. */
 export interface FileHost {
   readonly member: Member;
   readonly settings: NameSettings;
@@ -87,7 +87,7 @@ export function answerFile(host: FileHost, call: DataCall, respond: Responder): 
   return undefined;
 }
 
-/** Throws INVALID_ENTRY if the write gives a File entry a name that it must not have. */
+/** Throws INVALID_ENTRY if the write sets a File entry to a blob name that is not valid for it. */
 export function checkFileWrite(
   collection: ServedCollection,
   shard: ObjectView,
@@ -136,7 +136,9 @@ function locate(
   return { entry, store: state.files };
 }
 
-/** `If-None-Match` keeps the holder of the URL from replacing a file that an entry names. */
+/**
+ * The headers of an upload. `If-None-Match` keeps the holder of the URL from replacing the blob.
+ */
 function uploadHeadersOf(
   { entry, store }: Located,
   { size, contentType }: SignUploadRequest,
@@ -163,7 +165,7 @@ function answerDownload(
   const located = locate(host, call, request);
   const { id, key } = located.entry;
   const answer = (name: string | undefined): void => {
-    // The entry may be older than its declaration as a File, and then no write has checked it.
+    // The entry may predate its declaration as a File, in which case no write has validated it.
     if (name === undefined || !isBlobOf(located.entry, name)) {
       respond.fail(refuse("NO_ENTRY", `object "${id}" has no file "${key}"`));
       return;
@@ -192,7 +194,7 @@ function answerDownload(
   );
 }
 
-/** The encoded SignedRequest that reads the blob, or with `upload` creates it. */
+/** Encodes a SignedRequest that reads the blob, or that creates it if `upload` is given. */
 function signed(
   { secrets }: FileHost,
   { entry, store }: Located,

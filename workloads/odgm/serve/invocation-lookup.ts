@@ -1,4 +1,4 @@
-// What became of an invocation, asked for by its id at any member.
+// Looks up the status of an invocation by its id. Any member can be asked.
 import { fromBinary } from "@bufbuild/protobuf";
 
 import { errorMessage } from "#api/base/index.ts";
@@ -39,7 +39,7 @@ export function answerLookup(
     const { shardType } = collection.spec;
     throw refuse("UNSUPPORTED", `class ${clsId} is ${shardType}: it does not record invocations`);
   }
-  // Only the leader knows of a method that still runs.
+  // Only the leader knows about a method that is still running.
   const { partition, lead } = shard;
   if (lead.kind === "elsewhere" && objectId !== "" && invocations.hasCallFormat()) {
     return toLeader(member, { call, collection, partition, lead }, respond);

@@ -1,7 +1,7 @@
-// ListObjects of a hashed collection: a page in one order over all its partitions. Each partition
-// is asked for exactly the slots that it serves as far as known here; one that does not serve them
-// all refuses. So an object whose slot moves meanwhile is neither lost nor listed twice: the page
-// is asked for again, with the slots where they are.
+// ListObjects of a Hashed collection: one sorted page across all its partitions. Each partition is
+// asked for exactly the slots that this member believes it serves, and refuses unless it serves
+// them all. The page is then requested again from the new owners, so an object whose slot moves
+// during the listing is neither missed nor listed twice.
 import { utf8Encode } from "#api/base/index.ts";
 import { SlotMoveState } from "#api/gen/oaas-admin_pb.ts";
 import type { CollectionMember } from "#api/gen/oaas-admin_pb.ts";
@@ -23,7 +23,7 @@ import type { Page } from "./decode.ts";
 import { encodeSpans } from "./decode.ts";
 import { decodePage, encodePage, listHere } from "./listings.ts";
 
-/** Slots are on their way for a few round trips. */
+/** Delay before a retry. A moving slot is unavailable for only a few round trips. */
 const AGAIN_MS = 20;
 
 /** A listing over all partitions. */
@@ -33,7 +33,7 @@ export interface Everywhere {
   readonly page: Page;
 }
 
-/** Answers the page, or the failure: never a part. */
+/** Answers with the page of all partitions or with a failure, never with a partial result. */
 export function answerEverywhere(member: Member, wanted: Everywhere, respond: Responder): Cancel {
   const abort = new AbortController();
   new EveryPartition(member, wanted, abort.signal)
@@ -51,7 +51,7 @@ class EveryPartition {
   readonly #wanted: Everywhere;
   readonly #signal: AbortSignal;
   readonly #endsAtMs: number;
-  /** Moves that are over, although the generation does not say so yet. */
+  /** Ids of the moves that a partition has reported as finished, ahead of the generation. */
   readonly #over = new Set<bigint>();
 
   constructor(member: Member, wanted: Everywhere, signal: AbortSignal) {
@@ -61,7 +61,7 @@ class EveryPartition {
     this.#endsAtMs = performance.now() + wanted.call.timeoutMs;
   }
 
-  /** Lists of all partitions, together all slots once. */
+  /** Returns a page from each partition that has slots. Together they cover every slot once. */
   async run(): Promise<readonly ObjectPage[]> {
     for (;;) {
       const { owners } = this.#wanted.collection;
@@ -81,7 +81,7 @@ class EveryPartition {
     }
   }
 
-  /** The slots of each partition: as the generation says, and as partitions have said since. */
+  /** The slots of each partition according to the generation, corrected by the finished moves. */
   #spans(): readonly (readonly SlotSpan[])[] {
     const { spec, slotSpans = [] } = this.#wanted.collection;
     const over = spec.moves.filter(
@@ -104,7 +104,7 @@ class EveryPartition {
     return spans;
   }
 
-  /** A page, or a failure after which asking again may help. Rejects with any other. */
+  /** Resolves to a page, or to a failure that a retry may cure. Rejects with any other failure. */
   async #list(owner: Owner, spans: readonly SlotSpan[]): Promise<ObjectPage | GrpcFailure> {
     const partition = owner.kind === "local" ? owner.shard.partition : owner.partition;
     try {
@@ -119,7 +119,7 @@ class EveryPartition {
     }
   }
 
-  /** The partition says where slots have gone: false if no move that is known here says so too. */
+  /** Records the moves that a redirect shows to be finished. False if no known move matches it. */
   #noteMoved(from: number, { rightPartition }: GrpcFailure): boolean {
     const moved = this.#wanted.collection.spec.moves.filter(
       (move) => move.from === from && move.to === rightPartition,
@@ -137,7 +137,7 @@ class EveryPartition {
     });
   }
 
-  /** From the first replica that answers. */
+  /** Asks the replicas of a remote partition in turn, until one answers. */
   async #listRemote(
     { member, others, partition }: Extract<Owner, { kind: "remote" }>,
     spans: readonly SlotSpan[],

@@ -1,5 +1,6 @@
-// Pages of ListObjects (of all partitions of a hashed collection: list-everywhere.ts), and Stats.
-// If a member cannot be asked the answer is a failure, never a part.
+// Answers ListObjects for one partition, and Stats. `list-everywhere.ts` lists all partitions of a
+// Hashed collection. If a member cannot be reached, the call fails instead of giving a partial
+// result.
 import { fromBinary } from "@bufbuild/protobuf";
 
 import { assert } from "#api/base/index.ts";
@@ -28,20 +29,20 @@ import { stillMoving } from "../shards/slots.ts";
 import type { Page } from "./decode.ts";
 import { wishOf } from "./readable.ts";
 
-/** The last message of a short page. */
+/** The placeholder that carries the cursor in the last message of a short page. */
 const NO_OBJECT: ObjectItem = { id: "", version: 0, entryCount: 0 };
 
-/** A page of one partition that is here. */
+/** A request for one page of a local partition. */
 export interface ObjectListing {
   readonly call: DataCall;
   readonly collection: ServedCollection;
   readonly page: Page;
   readonly shard: Shard;
-  /** Exactly the objects in these slots; undefined: all that the partition serves. */
+  /** If set, only objects in these slots are listed; otherwise all objects of the partition. */
   readonly spans: readonly SlotSpan[] | undefined;
 }
 
-/** The first `limit` objects of the partition in byte order of their ids. */
+/** Answers with the first `limit` objects of the partition, in byte order of their ids. */
 export function answerObjectList(listing: ObjectListing, respond: Responder): void {
   listHere(listing, (found) => {
     if (found instanceof GrpcFailure) respond.fail(found);
@@ -50,10 +51,10 @@ export function answerObjectList(listing: ObjectListing, respond: Responder): vo
 }
 
 /**
- * Reads a page, and calls `done` once. A page behind many deleted objects takes one step per turn
- * of the event loop, until the call's deadline. One that may be short ends after half of that time,
- * and has `resumeAfter`. Only the first step waits for other replicas: the state that it has read
- * is recent enough, and so is every later one.
+ * Reads a page, and calls `done` once. If many deleted objects must be skipped, the read takes one
+ * step per turn of the event loop, until the call's deadline. A page that may be short ends after
+ * half of that time, and has `resumeAfter`. Only the first step waits for other replicas, because
+ * every later step reads a state that is at least as recent.
  */
 export function listHere(
   listing: ObjectListing,
@@ -94,13 +95,15 @@ export function listHere(
   step(page.after);
 }
 
-/** As a read; a replica that is behind may not know yet which slots were given up. */
+/** The consistency of a read. Strong while slots move, which a lagging replica may not know. */
 function listWish(listing: ObjectListing): ReadWish {
   const wish = wishOf({ ...listing, partition: listing.shard.partition });
   return { ...wish, strong: wish.strong || listing.collection.isRebalancing };
 }
 
-/** To be called when the shard may be read. Fails if it does not serve these slots. */
+/**
+ * Lists one step, once the shard is readable. Fails unless the shard serves the requested slots.
+ */
 function listStep(
   { collection, shard, page, spans }: ObjectListing,
   rest: Pick<PageOf, "after" | "limit">,
@@ -116,7 +119,10 @@ function listStep(
   }
 }
 
-/** A partition that only receives lists nothing, and would look through everything for it. */
+/**
+ * Refuses to list a whole partition while slots are moving into it. The listing would scan all
+ * incoming objects without returning any of them.
+ */
 function refusalWhileFilling(
   shard: Shard,
   spans: readonly SlotSpan[] | undefined,
@@ -127,8 +133,8 @@ function refusalWhileFilling(
 }
 
 /**
- * Objects per partition: of this member, and of all members unless the call came from one.
- * Protected classes are left out unless the call has a principal.
+ * Answers with the object count of each partition: on all members, or only on this one if the call
+ * was forwarded. Protected classes are left out unless the call has a principal.
  */
 export function answerStats(member: Member, call: DataCall, respond: Responder): Cancel {
   const isAuthorized = call.headers[PRINCIPAL_HEADER] !== undefined;
@@ -147,7 +153,7 @@ export function answerStats(member: Member, call: DataCall, respond: Responder):
   const { method, request, timeoutMs, headers } = call;
   const ask = { method, request, timeoutMs, headers, forwarded: true };
   Promise.all(peers.map((peer) => member.peers.linkTo(peer).request(ask, abort.signal)))
-    // Field 1 is repeated: the concatenation of messages is the message of all shards.
+    // Field 1 is repeated, so the concatenated messages form one message with all shards.
     .then((more) => respond.ok([Buffer.concat([local, ...more.flat()])]))
     .catch((cause: unknown) => {
       abort.abort();
@@ -157,8 +163,8 @@ export function answerStats(member: Member, call: DataCall, respond: Responder):
 }
 
 /**
- * A page of these pages in one order, with the cursor that goes on after it. It ends where the
- * first short one does, because that partition may have further objects from there on.
+ * Merges pages into one sorted page with the cursor for the next one. The result ends where the
+ * first short page ends, because that partition may have further objects from there on.
  */
 export function encodePage(pages: readonly ObjectPage[], page: Page): readonly Uint8Array[] {
   const [end] = pages.flatMap(({ resumeAfter }) => resumeAfter ?? []).sort(compareText);

@@ -1,6 +1,5 @@
-// When a partition may be read: what the read has to see, as class and caller say, and the wait
-// until the replica has it. A partition of several Raft replicas is read as one object store unless
-// the class says less: that is what the type is for.
+// Computes the consistency that a read needs, from its class and its caller, and waits until the
+// replica can provide it. Reads of Raft partitions are linearizable unless the class asks for less.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { ReadDemand } from "#workloads/core/grid/call-metadata/index.ts";
 import {
@@ -25,11 +24,11 @@ export interface PartitionRead {
   readonly call: DataCall;
   readonly collection: ServedCollection;
   readonly partition: number;
-  /** What is read. An object without its rows is the state of a method. */
+  /** Absent for listings. A read of an object without its rows loads the state for a method. */
   readonly read?: ObjectRead;
 }
 
-/** What a read has to see: what the class says, and what the caller asks for beyond. */
+/** The consistency that a read needs: that of its class, or more if the caller asks for more. */
 export function wishOf({ call, collection, partition, read }: PartitionRead): ReadWish {
   const isOfFunction =
     (read?.kind === "object" && read.withoutRows) || CALLER_HEADER in call.headers;
@@ -39,7 +38,7 @@ export function wishOf({ call, collection, partition, read }: PartitionRead): Re
   return { ...demand, waitMs: call.timeoutMs };
 }
 
-/** Answers with what `read` says once the shard may be read, or with why not. */
+/** Waits until the shard is readable and answers with the result of `read`, or with the failure. */
 export function whenReadable(
   shard: Shard,
   wish: ReadWish,

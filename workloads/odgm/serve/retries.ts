@@ -1,7 +1,7 @@
-// Calls of callers that know nothing of partitions: a call that meets a slot that has moved is
-// taken to its new owner, and waits while the slot is on its way, a member starts or a leader is
-// elected. Nothing of such a call was done, so every kind of call may be asked again. Members and
-// gateways route by themselves and are told instead.
+// Retries the calls of callers that do not route by partition. A call follows a moved slot to its
+// new owner, and waits while a slot is moving, a member is starting or a leader is being elected.
+// Such a call has had no effect, so any kind of call can be retried. Members and gateways do their
+// own routing, and get the failure instead.
 import { isPassing } from "#api/workload/reasons.ts";
 import type { ReplyExtras, Responder } from "#workloads/platform/index.ts";
 import { GrpcFailure } from "#workloads/platform/index.ts";
@@ -11,15 +11,15 @@ import type { Cancel, DataCall } from "../base/call.ts";
 import { refuse, toFailure } from "../base/errors.ts";
 import type { RetryWaits } from "./retry-waits.ts";
 
-/** A slot is on its way for a few round trips; a member that starts takes seconds. */
+/** First and longest retry delay. A slot moves in a few round trips; a member starts in seconds. */
 const AGAIN_MS = 20;
 const AGAIN_MS_MAX = 250;
-/** Many callers name no deadline: they, too, are told why nothing happens. */
+/** Upper limit of all waiting, so that callers without a deadline also get the failure. */
 const WAIT_MS_MAX = 30_000;
-/** Moves that one call runs into. */
+/** Maximum number of redirects to another partition that one call follows. */
 const MOVED_MAX = 8;
 
-/** Runs a call here or where it is handed on. Throws what `run` throws. */
+/** Runs a call, with retries unless it came over the link. Throws if the first `run` throws. */
 export function withRetries(
   waits: RetryWaits,
   call: DataCall,
@@ -46,7 +46,7 @@ class RetriedCall implements Responder {
   readonly #run: (call: DataCall, answer: Responder) => Cancel;
   readonly #endsAtMs: number;
   readonly #waitsUntilMs: number;
-  /** What is tried now; undefined: it has failed. */
+  /** The current attempt. Set by `start` and cleared by `fail`. */
   #call: DataCall | undefined;
   #cancel: Cancel;
   #endWait: Cancel;
@@ -117,13 +117,14 @@ class RetriedCall implements Responder {
 }
 
 /**
- * Calls that members make by themselves have their own way to wait. LINK_LOST is said only where a
- * repetition is safe: see `forward.ts`.
+ * Whether a call is retried after this failure. A member's own calls have their own retry logic,
+ * and wait here only for moving slots. LINK_LOST is reported only if a retry is safe
+ * (`forward.ts`).
  */
 function mayComeAgain({ isOwn, respondAsync, identity }: DataCall, reason: string): boolean {
   if (isOwn === true) return reason === "SLOT_MOVING";
-  // Without a key of its caller each attempt would be accepted as another invocation.
+  // Without an idempotency key, each attempt of an asynchronous call would be a new invocation.
   if (reason === "LINK_LOST") return respondAsync !== true || identity !== undefined;
-  // Another member has rules that this one is about to receive.
+  // RULES_PENDING means that another member has rules that this one is about to receive.
   return isPassing(reason) || reason === "RULES_PENDING";
 }

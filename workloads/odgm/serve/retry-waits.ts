@@ -1,8 +1,9 @@
-// Calls that wait to be tried again: bounded in memory, and over at once when the member ends.
+// The calls that wait for a retry. Their memory is bounded, and all waits end when the member
+// stops.
 import { ByteBudget } from "#workloads/platform/bytes/index.ts";
 
 const BYTES_MAX = 32 * 1024 * 1024;
-/** What a call costs beside its request. */
+/** The memory that is counted for a waiting call in addition to its request. */
 const CALL_BYTES = 4_096;
 
 /** The waits of one member's calls. */
@@ -11,7 +12,10 @@ export class RetryWaits {
   readonly #ends = new Set<() => void>();
   #isClosed = false;
 
-  /** Runs `next` after the wait; returns what gives it up. Undefined: too much waits already. */
+  /**
+   * Runs `next` after `ms`, and returns a function that cancels the wait. Returns undefined if the
+   * memory budget is exhausted or the member is stopping.
+   */
   begin(ms: number, requestBytes: number, next: () => void): (() => void) | undefined {
     const free = this.#isClosed ? undefined : this.#budget.take(requestBytes + CALL_BYTES);
     if (free === undefined) return undefined;
@@ -29,7 +33,7 @@ export class RetryWaits {
     return giveUp;
   }
 
-  /** Ends every wait now; no other begins. */
+  /** Ends every wait at once, which runs its `next`, and refuses new waits. */
   close(): void {
     this.#isClosed = true;
     for (const end of [...this.#ends]) end();

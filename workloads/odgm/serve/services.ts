@@ -1,6 +1,6 @@
-// The plain gRPC face on 8080: oprc.DataService and oprc.OprcFunction, request and response bytes
-// passed through, and oaas.DataStream for callers with many calls. The link on 8081 is the same
-// calls for members and gateways.
+// The gRPC services on port 8080: oprc.DataService and oprc.OprcFunction, whose request and
+// response bytes are passed through, and oaas.DataStream for callers with many calls. The link on
+// port 8081 offers the same calls to members and gateways.
 import type { DescMethod } from "@bufbuild/protobuf";
 
 import { StoredCalls } from "#api/gen/oaas-calls_pb.ts";
@@ -43,18 +43,18 @@ import type { Callers } from "../invoke/function-call.ts";
 import { callerIn } from "../invoke/function-call.ts";
 import type { Calls } from "./calls.ts";
 
-/** Time of a call whose caller names none. */
+/** Timeout of a call on a stream whose caller sets no deadline. */
 const DEFAULT_TIMEOUT_MS = 30_000;
-/** Longest time that is counted; setTimeout takes no more than 2^31 - 1. */
+/** Upper limit of a call's timeout, because setTimeout accepts at most 2^31 - 1 ms. */
 const TIMEOUT_MS_MAX = 86_400_000;
 
 /** Counts calls, for metrics. */
 export interface CallObserver {
-  /** A call has ended. */
+  /** Called when a call ends, with its gRPC status code. */
   called(method: Method, code: number): void;
 }
 
-/** What the services answer with. */
+/** The dependencies of the services. */
 export interface ServiceContext {
   readonly calls: Calls;
   readonly metrics: CallObserver;
@@ -90,11 +90,11 @@ const METHODS: readonly (readonly [DescMethod, Method])[] = [
   [StoredCalls.method.retryCall, Method.RETRY_CALL],
 ];
 
-/** Any other answers exactly one message. */
+/** The methods that stream their results. Every other method answers with exactly one message. */
 const LISTINGS: ReadonlySet<Method> = new Set([Method.LIST_OBJECTS, Method.LIST_VALUES]);
 const NOTHING = new Uint8Array(0);
 
-/** Adds everything that 8080 serves, health and reflection apart. */
+/** Registers all services of port 8080 except health and reflection. */
 export function addDataServices(services: GrpcServices, context: ServiceContext): void {
   for (const [descriptor, method] of METHODS) {
     services.add(methodPath(descriptor), served(context, method));
@@ -102,7 +102,7 @@ export function addDataServices(services: GrpcServices, context: ServiceContext)
   addExchange(services, "DataStream", exchange(context, false));
 }
 
-/** Adds what 8081 serves. See {@link addExchange} for `refusalOf`. */
+/** Registers the link service of port 8081. See {@link addExchange} for `refusalOf`. */
 export function addLink(
   services: GrpcServices,
   context: ServiceContext,
@@ -129,7 +129,10 @@ function exchange(context: ServiceContext, isFromMember: boolean): StreamHandler
   };
 }
 
-/** A call on port 8080. Only a class may name a parent, an owner or an origin, or seal a key. */
+/**
+ * Removes from a call on port 8080 the headers that only a class may set: the parent, the owner,
+ * the origin and the seal of a key.
+ */
 function fromOutside(received: DataCall, callers: Callers | undefined): DataCall {
   const call = withOwnCredential(received, callers);
   const isInvocation = call.method === Method.INVOKE_OBJ || call.method === Method.INVOKE_FN;
@@ -140,8 +143,8 @@ function fromOutside(received: DataCall, callers: Callers | undefined): DataCall
 }
 
 /**
- * Another cluster's credential counts only on the link. On port 8080 it is replaced with an invalid
- * one, so that neither this member nor the one that the call is forwarded to believes it.
+ * A credential of another cluster is valid only on the link. On port 8080 it is replaced with an
+ * invalid one, so that neither this member nor the target of a forward accepts it.
  */
 function withOwnCredential(call: DataCall, callers: Callers | undefined): DataCall {
   const credential = call.headers[CALLER_HEADER];
@@ -149,7 +152,7 @@ function withOwnCredential(call: DataCall, callers: Callers | undefined): DataCa
   return { ...call, headers: { ...call.headers, [CALLER_HEADER]: "unverified" } };
 }
 
-/** One request; the answer is one message, or one for each entry of a listing. */
+/** A method with one request. It answers with one message, or with one per item of a listing. */
 function served({ calls, metrics, callers }: ServiceContext, method: Method): GrpcMethod {
   return unaryMethod((request, call) => {
     const read = dataCall(request, call, method);
@@ -185,7 +188,7 @@ class CallResponder implements Responder {
   }
 }
 
-/** A call, or what is wrong with its metadata. */
+/** A call, or the failure that its invalid metadata causes. */
 type Read = DataCall | GrpcFailure;
 
 function dataCall(request: Buffer, call: ServerCall, method: Method): Read {
@@ -216,7 +219,7 @@ function dataCall(request: Buffer, call: ServerCall, method: Method): Read {
   };
 }
 
-/** The session token of a caller that keeps one, with the mark of what it wrote. */
+/** The trailer with the caller's session token, extended by this write. Empty without a session. */
 function trailersOf(read: Read, extras: ReplyExtras | undefined): readonly string[] {
   const mark = extras?.mark;
   if (read instanceof GrpcFailure || read.session === undefined) return [];
@@ -225,7 +228,7 @@ function trailersOf(read: Read, extras: ReplyExtras | undefined): readonly strin
   return token === undefined ? [] : [SESSION_HEADER, token];
 }
 
-/** Counts how a call ends. */
+/** A responder that records the result of a call in the metrics. */
 export class CountedCall implements Responder {
   readonly #respond: Responder;
   readonly #metrics: CallObserver;

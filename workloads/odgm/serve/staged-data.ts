@@ -1,5 +1,5 @@
-// Reads and writes under a staged token. They see and change what the exclusive call has staged of
-// its object, at the member where it runs.
+// Reads and writes that carry a staged token. They operate on the uncommitted state that an
+// exclusive call has staged for its object, on the member where that call runs.
 import type { HeldToken } from "#workloads/core/grid/call-metadata/index.ts";
 import type { ObjectWrite } from "#workloads/core/grid/store/index.ts";
 import type { GrpcFailure, Responder } from "#workloads/platform/index.ts";
@@ -16,7 +16,7 @@ import type { ObjectAccess } from "./answers.ts";
 import { answerRead, responseOf } from "./answers.ts";
 import type { ObjectRead } from "./decode.ts";
 
-/** A read or write of an object whose partition is here. */
+/** A staged read or write of an object in a local partition. */
 export interface StagedData extends ObjectAccess<Shard> {
   readonly member: Member;
   readonly durable: DurableInvocations;
@@ -30,13 +30,16 @@ export interface StagedData extends ObjectAccess<Shard> {
       };
 }
 
-/** The token under which this call of this object is staged; undefined: it is like any other. */
+/** Returns the staged token that the call holds for this object; undefined for an ordinary call. */
 export function stagingToken(call: DataCall, cls: string, id: string): HeldToken | undefined {
   const held = tokenOf(call, cls, id);
   return held !== undefined && call.token?.staged === true ? call.token : undefined;
 }
 
-/** Answers it, or hands it to where the exclusive call runs. Throws the refusal. */
+/**
+ * Answers the call, or forwards it to the leader, where the exclusive call runs. Throws the
+ * refusal.
+ */
 export function answerStaged(
   { member, durable, call, collection, shard, hidden, asked }: StagedData,
   token: HeldToken,
@@ -63,7 +66,8 @@ export function answerStaged(
     answer();
     return undefined;
   }
-  // A runner waits at the barrier with a write that cannot succeed. No retry can pass a failed one.
+  // A runner waits for the barrier by sending a write that cannot succeed. A failed barrier is
+  // reported as TOKEN_STALE, because no retry can pass it.
   const onConfirmed = (cause?: GrpcFailure): void => {
     if (cause !== undefined) throw refuse("TOKEN_STALE", cause.message, { cause });
     answer();

@@ -79,7 +79,7 @@ export function answerSteps(
   const { attempt: running, notes } = durable.findStage(token) ?? {};
   if (notes !== undefined) {
     const onAdded = (failure?: GrpcFailure): void => {
-      // A run that has begun meanwhile has not seen the note.
+      // If this run has ended meanwhile, a later run may have started without the note.
       if (failure === undefined && durable.findStage(token) !== undefined)
         respond.ok([EMPTY_RESPONSE]);
       else respond.fail(failure ?? staleAttempt(id));
@@ -112,9 +112,7 @@ export function answerSteps(
   return undefined;
 }
 
-/**
- * Answers when the call is being cancelled, when its function ends, or in time for the deadline.
- */
+/** Answers when the call is cancelled, when its function ends, or shortly before the deadline. */
 function awaitCancel(running: RunningAttempt, timeoutMs: number, respond: Responder): Cancel {
   if (running.polls.size >= POLLS_MAX)
     throw refuse(

@@ -23,7 +23,7 @@ const DATA_METHODS: ReadonlySet<number> = new Set([
 ]);
 const NOTHING = new Uint8Array(0);
 
-/** Runs `handle` with the call in its span. Only while tracing is on. */
+/** Runs `handle` inside a new span for the call. To be used only while tracing is on. */
 export function handleTraced(
   call: DataCall,
   respond: Responder,

@@ -11,18 +11,21 @@ import { planGrid } from "./grid.ts";
 import type { ObservedShared } from "./observed.ts";
 import { gridSeen } from "./view.ts";
 
-/** A plan, with the picture from which its object is rendered and reported. */
+/** A plan, with the view of the observations from which its object and its status are rendered. */
 export interface SharedPlan extends CollectionPlan {
   readonly view: Observed;
 }
 
-/** Annotations that accept a loss concern all classes, so they count only on the grid. */
+/**
+ * Names the grid in a message about an annotation. An annotation that accepts a loss affects all
+ * classes, so it counts only on the grid.
+ */
 function pointingTo<Told extends { readonly message: string }>(grid: string, told: Told): Told {
   if (!told.message.includes("annotation ")) return told;
   return { ...told, message: `${told.message}; annotate OdgmCollection ${grid}` };
 }
 
-/** Decides what happens next to any OdgmCollection. */
+/** Plans the next steps for any kind of OdgmCollection. */
 export function planShared(observed: ObservedShared, now: Date): SharedPlan {
   const planned = planByShape(observed, now);
   const refusal = openRefusal(observed);

@@ -1,5 +1,5 @@
-// The plan of one class of a grid. Its own pass reports this plan, and the pass of the grid carries
-// it out, so only one controller pass ever proposes to a meta group.
+// The plan of one class of a grid. The class's reconciliation reports this plan, and the grid's
+// reconciliation executes it, so that only one of them ever proposes to the meta group.
 import type { CollectionSpec, GridClass } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import type { OdgmCollection } from "#api/oaas/v1alpha1/index.ts";
@@ -20,19 +20,20 @@ import { classMeta, classView } from "./view.ts";
 type Refusal = NonNullable<CollectionPlan["refusal"]>;
 type Progress = NonNullable<CollectionPlan["progress"]>;
 
-/** What {@link planClass} decides. */
+/** The result of {@link planClass}. */
 export interface ClassPlan {
   readonly view: Observed;
-  /** It has no calls. */
+  /** The plan for the status. Its list of calls is always empty. */
   readonly plan: CollectionPlan;
-  /** The generation that its spec leads to; undefined if that cannot be proposed now. */
+  /** The generation that the class's spec leads to; undefined if that cannot be proposed now. */
   readonly next: CollectionSpec | undefined;
 }
 
 /**
- * The entry that holds the data of this object. Under Delete, the data of an earlier object is not
- * inherited: it is only left if the grid was stopped or gone when that object was deleted. Stores
- * that a user has adopted keep all data, because their objects may have been lost with a cluster.
+ * The grid's entry with the data of this OdgmCollection. Under Delete, the data of an earlier
+ * OdgmCollection is not inherited: it remains only because the grid was stopped or gone at the
+ * deletion. Stores that a user has adopted keep all data, because their OdgmCollections may have
+ * been lost with a cluster.
  */
 export function entryOf({ observed, meta }: GridSeen, self: ObservedClass): GridClass | undefined {
   const entry = gridClassOf(meta.committed, self.collection.spec.collection);
@@ -41,7 +42,7 @@ export function entryOf({ observed, meta }: GridSeen, self: ObservedClass): Grid
   return !isAdopted && mayBeLeftOver(entry, self.collection) ? undefined : entry;
 }
 
-/** Whether the entry may hold the data of a deleted object, which the grid will erase. */
+/** Whether the entry may hold the data of a deleted OdgmCollection, which the grid will erase. */
 export function mayBeLeftOver(
   { deletedWithOwner }: GridClass,
   { spec, status }: Pick<OdgmCollection, "spec" | "status">,
@@ -148,7 +149,7 @@ function awaited(
   return { reason: REASONS.WaitingForPods, message };
 }
 
-/** True while the grid can and must still erase the data of this object, which is being deleted. */
+/** True while the grid must and can still erase the data of this deleted OdgmCollection. */
 export function awaitsErasure(grid: GridSeen, self: ObservedClass): boolean {
   const { metadata, spec } = grid.observed.collection;
   const isRunning =

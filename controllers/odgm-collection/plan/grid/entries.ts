@@ -1,6 +1,6 @@
-// The list of classes in the next generation of a grid. Data is only dropped on positive evidence:
-// an object that is being deleted under Delete, or its successor. A class that is merely not seen
-// rests, because a cache may lag.
+// The list of classes in the next generation of a grid. Data is dropped only on positive evidence:
+// an OdgmCollection that is being deleted under Delete, or its successor. A class that is merely
+// missing from the observations is set to rest, because a cache may lag.
 import { create, equals } from "@bufbuild/protobuf";
 
 import type { CollectionSpec, Grid, GridClass } from "#api/gen/oaas-admin_pb.ts";
@@ -27,7 +27,8 @@ export function planEntries(grid: GridSeen, classes: readonly ObservedClass[], n
       .filter(({ rival }) => rival === undefined)
       .map((one) => [one.collection.spec.collection, one]),
   );
-  // The classes that grow in this generation share its room; the others are refused in the next.
+  // The classes that grow share the room left in this generation. Those that do not fit are refused
+  // in the next pass.
   let room = roomBytes(grid.meta.committed);
   const planWithinRoom: PlanEntry = (self) => {
     const planned = plannedEntry(grid, self, now);
@@ -59,7 +60,9 @@ export function isAccepted({ collection, owner }: ObservedClass): boolean {
   return isCurrent && metadata.deletionTimestamp === undefined && spec.suspend !== true;
 }
 
-/** Undefined: the class is deleted with its data. */
+/**
+ * The entry of an existing class in the next generation; undefined if its data is to be deleted.
+ */
 function nextEntry(
   grid: GridSeen,
   entry: GridClass,

@@ -23,7 +23,7 @@ import { retainedClasses } from "./observed.ts";
 import type { GridSeen } from "./view.ts";
 import { classView, withStatuses } from "./view.ts";
 
-/** Fields that describe objects, of which a grid has none. */
+/** Spec fields that describe OaaS objects. A grid has no objects of its own, so it refuses them. */
 const CLASS_FIELDS = [
   "defaultObjectIds",
   "options",
@@ -35,7 +35,7 @@ const CLASS_FIELDS = [
   "shardType",
 ] as const;
 
-/** The plan, and the picture from which the grid is rendered and reported. */
+/** The plan, and the view of the observations from which the grid and its status are rendered. */
 export function planGrid(
   grid: GridSeen,
   classes: readonly ObservedClass[],
@@ -165,7 +165,10 @@ function allGroups(grid: GridSeen): readonly GroupSeen[] {
   });
 }
 
-/** Members and voters are those of a collection without partitions. */
+/**
+ * Plans the generation of a grid. Its members and voters are planned as for a collection without
+ * partitions, and the entries of the classes are added to that.
+ */
 function planGridGeneration(
   grid: GridSeen,
   classes: readonly ObservedClass[],

@@ -1,12 +1,13 @@
-// What is seen of a grid and of its classes, in addition to what is seen of every collection.
+// The observations of a grid and its classes, in addition to those of every collection.
 import type { Observed, ObservedCollection } from "../observed.ts";
 
 /** An OdgmCollection that names a grid. */
 export interface ObservedClass {
   readonly collection: ObservedCollection;
   /**
-   * What its identity record holds: the uid of the first object that the record belonged to.
-   * A restored object has a new uid but the same owner. Undefined until the record is written.
+   * The owner in its identity record: the uid of the first OdgmCollection that had the record. A
+   * restored OdgmCollection has a new uid but the same owner. Undefined until the record is
+   * written.
    */
   readonly owner: string | undefined;
   /** Another namespace owns the short address of the class, and with it the Zenoh keys. */
@@ -15,7 +16,7 @@ export interface ObservedClass {
   readonly rival?: string;
 }
 
-/** Everything that one pass sees. Neither field is set for a collection with pods of its own. */
+/** All observations of one pass. Neither field is set for a collection with pods of its own. */
 export interface ObservedShared extends Observed {
   /** For a grid: the collections that name it. */
   readonly classes?: readonly ObservedClass[];

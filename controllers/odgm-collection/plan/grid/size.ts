@@ -5,7 +5,9 @@ import { toBinary } from "@bufbuild/protobuf";
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { CollectionSpecSchema } from "#api/gen/oaas-admin_pb.ts";
 
-/** The specs of classes may fill this much. The rest is kept for changes of the members. */
+/**
+ * Size limit for the specs of all classes. The rest of the entry is reserved for member changes.
+ */
 const SPECS_BYTES_MAX = 768 * 1024;
 
 /** How many bytes the specs of classes may add to this generation of a grid. */

@@ -17,7 +17,7 @@ export interface GridSeen {
   readonly meta: MetaSeen;
 }
 
-/** Members whose image knows no grids count as refused stores: nothing is asked of them. */
+/** Observes a grid. Members whose image lacks grids count as refused stores, and get no calls. */
 export function gridSeen(found: Observed): GridSeen {
   const storeMessage = "its image does not support grids";
   const observed = withStatuses(found, (status) =>
@@ -26,7 +26,7 @@ export function gridSeen(found: Observed): GridSeen {
   return { observed, meta: metaSeen(observed, presentRecord(observed)) };
 }
 
-/** The same picture with every member's status replaced. */
+/** The same observations, with `change` applied to the status of every member. */
 export function withStatuses(
   observed: Observed,
   change: (status: MemberStatus) => MemberStatus,
@@ -65,13 +65,16 @@ export function classView(
   };
 }
 
-/** The meta group as a class sees it: it is new as soon as the grid is known not to list it. */
+/** The meta group as a class sees it. The class is new once the grid is known not to list it. */
 export function classMeta({ meta }: GridSeen, committed: CollectionSpec | undefined): MetaSeen {
   const isKnown = meta.committed !== undefined || meta.isNew;
   return { ...meta, committed, isNew: isKnown && committed === undefined };
 }
 
-/** A member may still hold a deleted class of the same name, at another position. */
+/**
+ * A member's status, reduced to one class. The class is found by its position, because the member
+ * may still hold a deleted class of the same name.
+ */
 function classStatus(status: MemberStatus, entry: GridClass | undefined): MemberStatus {
   const held = status.classes.find(({ position }) => position === entry?.position);
   return {

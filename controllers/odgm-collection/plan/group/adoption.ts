@@ -1,5 +1,6 @@
-// Restores the meta group from the generation that members serve, after all its voters were lost.
-// A site that was given up may still run, so no remaining member may be able to hear it.
+// Restores the meta group from the generation that members serve, after all its voters were lost. A
+// site that was given up may still be running, so the restoration waits until no remaining member
+// can receive its messages.
 import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
@@ -11,7 +12,7 @@ import type { NumberedSite } from "./numbers.ts";
 import type { ObservedGroup } from "./observed.ts";
 import { publishedStores } from "./roster.ts";
 
-/** The member that founds the meta group again, or what that waits for. */
+/** The member that founds the meta group again, or the reason why the restoration waits. */
 export type Adoption = { readonly target: SeenTarget } | { readonly obstacle: string };
 
 /** `served` is the newest generation that a member serves while no voter reports one. */
@@ -33,7 +34,7 @@ export function planAdoption(
     const state = memberWord(observed.members.get(ordinal));
     return { obstacle: `no voter answers, and member ${ordinal} in ${environment} ${state}` };
   }
-  // A voter that still has its store may lead already, and its report be late.
+  // A voter that still has its store may already be the leader, with a report that is delayed.
   const named = remaining.filter(({ id }) => served.metaVoters.includes(id));
   const voter = known.find(
     ({ status }) =>
@@ -58,7 +59,7 @@ export function planAdoption(
   return target === undefined ? { obstacle: "no member remains" } : { target };
 }
 
-/** It answers, or its site has replaced its store with the one that answers. */
+/** True if the member answers, or if its site has recorded the store that answers in its place. */
 function isAccountedFor(
   { ordinal, incarnation }: CollectionMember,
   known: readonly Known[],
@@ -70,7 +71,10 @@ function isAccountedFor(
   return running === incarnation || running === recorded;
 }
 
-/** Its site has removed its pod, so it never answers, and only a new generation can drop it. */
+/**
+ * True if the member's site has evacuated it and it is no voter. It will never answer again, and
+ * only a new generation can remove it.
+ */
 function isReleased(
   { id, ordinal }: CollectionMember,
   { metaVoters }: CollectionSpec,

@@ -1,5 +1,5 @@
-// The class as the next generation describes it. Each site resolves its own functions. A site that
-// cannot be read, or has not yet accepted the current revision, keeps what the generation has.
+// The definition of the class in the next generation. Each site resolves its own functions. A site
+// that cannot be read, or has not yet accepted the current revision, keeps its current definition.
 import { create } from "@bufbuild/protobuf";
 
 import type { CollectionMember, CollectionSite, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
@@ -26,7 +26,10 @@ import { publishedStores } from "./roster.ts";
 export type Definition = ObjectIdsPlan &
   Pick<WantedCollection, "partitioning" | "persistent" | "options" | "resolvedClassJson">;
 
-/** From an active site that has the group's revision; undefined if nothing is known. */
+/**
+ * Takes the shared settings from an active site that has accepted the group's revision, or else
+ * from the current generation. Returns undefined if neither exists.
+ */
 export function planDefinition(
   observed: ObservedGroup,
   sites: readonly NumberedSite[],

@@ -9,15 +9,15 @@ import { ofVoters } from "../meta.ts";
 import type { SeenTarget } from "../observed.ts";
 import type { ObservedGroup } from "./observed.ts";
 
-/** What the members of this group's history report. */
+/** The reports of the members that belong to this group's history. */
 export interface History {
-  /** Empty if no member serves a generation. */
+  /** Identifies the history. Empty if no member serves a generation. */
   readonly founder: string;
   /** Members with a formatted store that serves this history or none. */
   readonly known: readonly Known[];
   /** The newest generation that a voter reports. */
   readonly committed: CollectionSpec | undefined;
-  /** Where the next generation is proposed. Undefined: no leader is known to be up to date. */
+  /** The member that receives the next proposal. Undefined if no up-to-date leader is known. */
   readonly leader: SeenTarget | undefined;
   /** The voters are those of the committed generation and have caught up. */
   readonly isWhole: boolean;
@@ -25,7 +25,7 @@ export interface History {
 
 type Heard = Omit<ObservedGroup, "served">;
 
-/** Reads the members' reports. */
+/** Determines the group's history and its committed generation from the members' reports. */
 export function historyOf(observed: Heard): History {
   const formatted = [...observed.members].flatMap(([ordinal, seen]): readonly Known[] =>
     seen.kind === "known" && seen.status.storeState === StoreState.READY

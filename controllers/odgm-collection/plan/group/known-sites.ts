@@ -1,5 +1,5 @@
-// Which sites each site can route to. Its gateways ignore a site that its OdgmCollection does not
-// list, and that list stays behind while the hub cannot update the site's spec.
+// Tracks the sites to which each site can route. A site's gateways ignore any site that its
+// OdgmCollection does not list, and that list is outdated while the hub cannot update the spec.
 import type { NumberedSite } from "./numbers.ts";
 import type { ObservedSites } from "./observed.ts";
 import { collectionOf } from "./observed.ts";

@@ -17,7 +17,7 @@ export type LayoutSite = Pick<NumberedSite, "spec" | "index" | "number">;
 /** By partition, the site of each replica, the leader's first. */
 export type Layout = readonly (readonly LayoutSite[])[];
 
-/** The layout; it must not be used if there are problems. */
+/** Plans the layout. It must not be used if `problems` is not empty. */
 export function planLayout(
   spec: OdgmGroupSpec,
   sites: readonly LayoutSite[],
@@ -145,9 +145,9 @@ function sharesOf(
 }
 
 /**
- * Deals the shares out. A site's share gives every partition the same number of replicas, and some
- * partitions one more. A site that has as many of those left as there are partitions left must take
- * one now; after it come the sites that already hold the replica.
+ * Distributes the shares over the partitions. A site's share gives every partition the same number
+ * of replicas, and some partitions an extra one. A site that has as many extra replicas left as
+ * there are partitions left must take one now. Next come the sites that already hold the replica.
  */
 function spread(
   { partitions, replicas }: EffectiveOdgmGroup,

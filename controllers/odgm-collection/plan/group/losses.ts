@@ -1,4 +1,4 @@
-// What is lost with sites, as the data is placed now.
+// Computes which data would be lost with a set of sites, given the current placement.
 import type {
   CollectionMember,
   CollectionSpec,
@@ -12,8 +12,8 @@ import type { Known } from "../meta.ts";
 import type { ObservedGroup } from "./observed.ts";
 
 /**
- * The cost of losing these sites together. A Raft group that is moving counts with the wanted
- * voters and with those that its leader reports.
+ * The loss if all these sites fail together. A Raft group whose replicas are moving is judged both
+ * by its assigned voters and by those that its leader reports.
  */
 export function lossOf(
   generation: CollectionSpec,
@@ -35,7 +35,7 @@ export function lossOf(
   return isFatal ? "Data" : "Nothing";
 }
 
-/** The cost of losing these sites now: replicas that are known to hold no data count as gone. */
+/** Like {@link lossOf}, but replicas that are known to hold no data count as lost, too. */
 export function presentLossOf(
   observed: ObservedGroup,
   generation: CollectionSpec,
@@ -92,7 +92,7 @@ function reportedVoters(known: readonly Known[]): readonly (readonly string[])[]
     .flatMap(({ raft }) => (raft?.role === RaftRole.LEADER ? [raft.voters, raft.outgoing] : []));
 }
 
-/** The member answers, and does not serve the partition. A silent one may still have its copy. */
+/** True if the member answers but lacks the partition. A silent member may still have its copy. */
 function lacksCopy(
   { members }: ObservedGroup,
   { ordinal }: CollectionMember,

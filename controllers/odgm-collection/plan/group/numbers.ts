@@ -1,5 +1,5 @@
-// The number of each site. The generation is the authority; while it is unknown, the group's status
-// remembers it. A new site gets a number only when it is certain which numbers were ever used.
+// Assigns a number to each site. The generation is authoritative; while it is unknown, the numbers
+// come from the group's status. A new site gets a number only once all used numbers are known.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { collectionNames } from "#api/workload/oaas/programs/odgm-names.ts";
 
@@ -12,9 +12,9 @@ const IF_NOT_NEEDED = "if their data is not needed any more";
 
 /** A site with its place in the group. */
 export interface NumberedSite extends ObservedSite {
-  /** Its position in the spec. */
+  /** The site's position in the spec. */
   readonly index: number;
-  /** Undefined while it waits for one, and if it cannot have one. */
+  /** The site number; undefined while the site waits for one, or if it cannot have one. */
   readonly number: number | undefined;
   /** Why the OdgmCollection that exists there cannot be a site of this group. */
   readonly objection?: string;
@@ -33,7 +33,7 @@ interface Taken {
   readonly nextSite: number;
 }
 
-/** The sites, and their members once those were asked. */
+/** The observed sites, and their members once those have been queried. */
 type Seen = ObservedSites & Partial<Pick<ObservedGroup, "members">>;
 
 /** Numbers the sites. `generation` is the newest one that is known. */
@@ -46,7 +46,8 @@ export function numberSites(observed: Seen, generation: CollectionSpec | undefin
   const taken = takenBy(observed, generation, told);
   const owners = new Map([...taken.numbers].map(([environment, number]) => [number, environment]));
   const claimed = new Map<ObservedSite, Pick<NumberedSite, "number" | "objection">>();
-  // Existing stores come before a number that was only promised, and a history before empty stores.
+  // If several sites claim a number, existing stores win over a number that was only promised, and
+  // stores with a history win over empty ones.
   for (const site of observed.sites.toSorted((a, b) => weightOf(b) - weightOf(a))) {
     const { environment } = site.spec;
     const claim = claimOf(site);
@@ -91,7 +92,10 @@ export function claimOf(site: ObservedSite): number | undefined {
   return collection.status?.site?.number ?? collection.spec.group?.site ?? 0;
 }
 
-/** Stores that have served weigh most, then those that an earlier collection has left behind. */
+/**
+ * The priority of a site's claim to a number: highest if its stores have served a generation, then
+ * if an earlier collection has left them behind.
+ */
 function weightOf(site: ObservedSite): number {
   const collection = collectionOf(site);
   if (collection === undefined) return 0;
@@ -100,7 +104,10 @@ function weightOf(site: ObservedSite): number {
   return status?.site !== undefined && status.site.identity !== metadata.uid ? 2 : 1;
 }
 
-/** Until a generation reserves numbers, an unread site may have one from an earlier hub. */
+/**
+ * True if all used numbers are known. Until a generation lists sites, an unreadable site may have a
+ * number from an earlier hub.
+ */
 function areNumbersKnown(
   observed: Seen,
   generation: CollectionSpec | undefined,
@@ -147,12 +154,12 @@ function objection(
   return `its stores belong to site ${claim}, ${why}: ${emptyItAdvice(namespace, spec.collection)}`;
 }
 
-/** How a site whose stores cannot join starts again with a new number. */
+/** The advice for a site whose stores cannot join: start again, empty and with a new number. */
 export function emptyItAdvice(namespace: string, collection: string): string {
   return `${IF_NOT_NEEDED}, remove the site, ${deletion(namespace, collection)}, and add it again`;
 }
 
-/** How a site that already has its new number gets empty stores. */
+/** The advice for a site that already has its new number but still has its old stores. */
 export function discardAdvice(namespace: string, collection: string): string {
   return `${IF_NOT_NEEDED}, ${deletion(namespace, collection)}`;
 }

@@ -1,10 +1,10 @@
-// What the OdgmGroup controller has seen, as plain data.
+// The observations of the OdgmGroup controller, as plain data.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { GroupSite, OdgmGroup } from "#api/oaas/v1alpha1/index.ts";
 
 import type { MemberSeen, ObservedCollection, SeenTarget } from "../observed.ts";
 
-/** A site's OdgmCollection. `absent` also means that it has no pods, where the hub can see them. */
+/** A site's OdgmCollection. If the hub can see the site's pods, `absent` also means it has none. */
 export type SiteView =
   | { readonly kind: "unknown"; readonly message: string }
   | { readonly kind: "absent" }
@@ -13,7 +13,7 @@ export type SiteView =
 /** One site of the spec. */
 export interface ObservedSite {
   readonly spec: GroupSite;
-  /** UID of its cluster. */
+  /** UID of the site's cluster. */
   readonly cluster: string;
   readonly view: SiteView;
 }
@@ -22,13 +22,13 @@ export interface ObservedSite {
 export interface ObservedSites {
   readonly group: OdgmGroup;
   readonly namespace: string;
-  /** In the order of the spec. */
+  /** The sites in the order of the spec. */
   readonly sites: readonly ObservedSite[];
 }
 
-/** Everything that was seen in one pass. */
+/** All observations of one reconciliation pass. */
 export interface ObservedGroup extends ObservedSites {
-  /** By ordinal. Members of a site that was given up are never asked. */
+  /** The members by ordinal. Members of a site that was given up are never queried. */
   readonly members: ReadonlyMap<number, MemberSeen>;
   readonly targets: ReadonlyMap<number, SeenTarget>;
   /** The newest generation that a member serves; read only while no voter reports one. */

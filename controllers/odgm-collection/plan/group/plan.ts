@@ -1,6 +1,6 @@
-// What happens next to an OdgmGroup, the only proposer of generations for a collection with sites
-// (docs/design/sites.md). It reads the generation before it writes, so a new hub continues where
-// the last one stopped.
+// Plans the next steps for an OdgmGroup, the only proposer of generations for a collection with
+// sites (docs/design/sites.md). The plan reads the generation before it writes one, so a new hub
+// continues where the last one stopped.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmGroup } from "#api/oaas/v1alpha1/index.ts";
@@ -39,30 +39,30 @@ export interface Told {
   readonly message: string;
 }
 
-/** What is done to the generation. */
+/** The calls that change or distribute the generation, or the reason why there are none. */
 interface Step {
   readonly calls: readonly GroupCall[];
-  /** Nothing is called until the spec is edited. */
+  /** If set, no calls are made until the spec is edited. */
   readonly refusal?: FieldRefusal;
-  /** What is under way; undefined when settled. */
+  /** The work in progress; undefined if there is none. */
   readonly progress?: Told | undefined;
 }
 
-/** What was derived from the observation. */
+/** The state of the group, as derived from the observations. */
 interface Picture extends RosterInput {
   readonly sites: readonly PlannedSite[];
   readonly nextSite: number;
   readonly layout: Layout;
-  /** Sites that were given up and cannot leave, because data would go with them. */
+  /** Sites that were given up but cannot be removed, because data would be lost with them. */
   readonly irreplaceable: readonly NumberedSite[];
   /** Every site was asked, and no store serves a generation. */
   readonly isNew: boolean;
 }
 
-/** The plan. */
+/** The decisions of one reconciliation pass. */
 export type GroupPlan = Picture & Step;
 
-/** Decides what happens next. */
+/** Plans the next steps for a group. */
 export function planGroup(observed: ObservedGroup): GroupPlan {
   const { spec } = observed.group;
   const history = historyOf(observed);
@@ -101,7 +101,7 @@ function groupsOf(
   return groupsSeen({ members: new Map(counted) }, current, total);
 }
 
-/** A hub that does not know a site with members must not decide about it. */
+/** Refuses a spec that omits a site with members, or that moves a site to another place. */
 function unlistedSites(
   current: CollectionSpec | undefined,
   sites: readonly NumberedSite[],
@@ -123,8 +123,9 @@ function unlistedSites(
 }
 
 /**
- * A site whose row says `Data` never leaves. Leaving cannot be undone, so unlike `ifLost` this does
- * not count on a silent Mst replica, which may have been copying when it stopped.
+ * The given-up sites, if removing them would lose data. A removal cannot be undone, so unlike
+ * `ifLost` in the status this does not rely on a silent Mst replica, which may have been copying
+ * when it stopped.
  */
 function irreplaceableSites(
   { observed, current, history }: RosterInput,
@@ -139,7 +140,7 @@ function irreplaceableSites(
   return isNeeded ? lost : [];
 }
 
-/** Every store that any site has recorded answers, and serves nothing. */
+/** True if every store that any site has recorded answers, and none has a generation. */
 function isUnused({ known }: History, sites: readonly NumberedSite[]): boolean {
   const isBlank = (ordinal: number, incarnation: string | undefined): boolean => {
     const status = known.find((one) => one.ordinal === ordinal)?.status;
@@ -162,7 +163,7 @@ function planStep(picture: Picture): Step {
   const { observed, history, current, sites } = picture;
   if (current === undefined) return planFirst(picture);
   if (history.committed === undefined) {
-    // Such a site is expected back, and would bring its own meta group.
+    // An irreplaceable site is expected to return, and would bring its own meta group.
     const [awaited] = picture.irreplaceable;
     if (awaited !== undefined) {
       const message = `the generation cannot change until ${awaited.spec.environment} returns`;
@@ -193,7 +194,7 @@ function planStep(picture: Picture): Step {
   return { calls: [...step.calls, ...behind], progress: step.progress ?? applying };
 }
 
-/** No voter's store was replaced or given up, so their volumes may return with the meta group. */
+/** True if no voter's store was replaced or given up, so that the meta group may still return. */
 function areVotersExpected(sites: readonly PlannedSite[], served: CollectionSpec): boolean {
   const kept = sites.flatMap(({ roster }) => roster.members).map(({ incarnation }) => incarnation);
   const voters = served.members.filter(({ id }) => served.metaVoters.includes(id));
@@ -228,7 +229,8 @@ function handoverObstacle(
   if (home === undefined || publishedStores(home) === undefined) {
     return "waiting for the existing OdgmCollection to become a site";
   }
-  // An earlier hub may have given it a number, which a generation without it would retire.
+  // An earlier hub may have numbered an unreadable site. A generation without that site would
+  // retire its number.
   const unread = sites.find(
     (site) => isActive(site) && site.number === undefined && site.view.kind === "unknown",
   );
@@ -271,7 +273,9 @@ function planProposal(picture: Picture, founder: string, target: SeenTarget | un
   return { calls: [call], progress: conversion ?? proposing };
 }
 
-/** Hands the committed generation to its members that serve an older one. */
+/**
+ * The calls that apply the committed generation to those of its members that serve an older one.
+ */
 function planApply({ known }: History, spec: CollectionSpec): readonly GroupCall[] {
   return known.flatMap(({ ordinal, status, target }): readonly GroupCall[] => {
     const member = spec.members.find((one) => one.ordinal === ordinal);

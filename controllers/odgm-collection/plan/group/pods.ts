@@ -11,9 +11,10 @@ import type { RosterInput } from "./roster.ts";
 import { membersOf } from "./roster.ts";
 
 /**
- * One pod for each replica that the site has of one partition, and at least one. A site that
- * spreads its partitions over more pods keeps them, because one volume may be too small for all. No
- * count falls while the generation or the layout is unknown, or while the site leaves.
+ * The number of data pods of a site: the most replicas that it has of any one partition, and at
+ * least one. A site that spreads its partitions over more pods keeps those, because one volume may
+ * be too small for all. The number never falls while the generation or the layout is unknown, or
+ * while the site is leaving.
  */
 export function podsOf(
   { observed: { group }, current }: RosterInput,
@@ -49,7 +50,7 @@ function widthOf(current: CollectionSpec, { number }: NumberedSite): number {
   return Math.max(...counts);
 }
 
-/** Basic data cannot leave its pod. */
+/** The number of pods that must stay because they hold Basic data, which cannot move. */
 function pinnedPods(current: CollectionSpec, { number }: NumberedSite): number {
   const holders = current.shardType === "Basic" ? holdersOf(current) : [];
   const own = holders.filter((ordinal) => siteNumberOf(ordinal) === number);

@@ -21,14 +21,14 @@ import type { RosterInput, SiteRoster } from "./roster.ts";
 import { membersOf } from "./roster.ts";
 import { votersInSites } from "./voters.ts";
 
-/** A site with everything that was decided about it. */
+/** A site with its planned pods and members. */
 export interface PlannedSite extends NumberedSite {
-  /** Data pods that it needs. */
+  /** The number of data pods that the site needs. */
   readonly nodes: number;
   readonly roster: SiteRoster;
 }
 
-/** What a proposal is made from. */
+/** The input of {@link nextGroupGeneration}. */
 export interface ProposalInput extends RosterInput {
   readonly sites: readonly PlannedSite[];
   readonly nextSite: number;
@@ -64,7 +64,7 @@ export function nextGroupGeneration(input: ProposalInput): NextGeneration {
     ...definition,
     collection,
     package: dot < 0 ? "" : collection.slice(0, dot),
-    // A new partition is founded with all its replicas.
+    // New partitions wait until every site has its members, so that they start with all replicas.
     partitions: isComplete ? partitions : Math.min(partitions, placed),
     shardType,
     conversion: conversion?.step,

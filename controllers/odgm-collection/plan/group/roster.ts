@@ -1,6 +1,6 @@
-// Which stores are members of the next generation. A store joins only if its site has published it
-// and it says the same itself. A member leaves only if it holds nothing and its site is drained or
-// has released it, or if its site was given up. Silence changes nothing.
+// Decides which stores are members of the next generation. A store joins only if its site has
+// published it and its own report agrees. A member leaves only if its site was given up, or if it
+// holds no data and its site is drained or has released it. An unreachable member stays.
 import type { CollectionMember, CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { SiteStore } from "#api/oaas/v1alpha1/index.ts";
 import { memberAddresses } from "#api/workload/oaas/programs/odgm-names.ts";
@@ -18,7 +18,7 @@ import { claimOf, discardAdvice, emptyItAdvice } from "./numbers.ts";
 import type { ObservedGroup } from "./observed.ts";
 import { collectionOf, isActive } from "./observed.ts";
 
-/** What a roster is planned from. */
+/** The input of {@link planRoster}. */
 export interface RosterInput {
   readonly observed: ObservedGroup;
   readonly history: History;
@@ -30,13 +30,13 @@ export interface RosterInput {
 /** The stores of one site. */
 export interface SiteRoster {
   readonly members: readonly FormattedMember[];
-  /** Ordinals of members that shall hold nothing. */
+  /** Ordinals of the members that must give up all their data. */
   readonly leaving: readonly number[];
   /** Incarnations whose loss was accepted. */
   readonly lost: readonly string[];
   /** Why a store cannot join until an administrator acts. */
   readonly objection?: string | undefined;
-  /** What a missing member waits for. */
+  /** The reason why a wanted member has not joined yet. */
   readonly awaited?: string | undefined;
 }
 
@@ -156,8 +156,8 @@ function judge(input: RosterInput, site: NumberedSite, { ordinal, before, store 
 }
 
 /**
- * True if data goes with this member's store. A Raft partition does without it while a majority of
- * its stores remains; a site that has lost its record has lost all its stores at once.
+ * True if data would be lost with this member's store. A Raft partition survives while a majority
+ * of its stores remains. A site that has lost its record has lost all its stores at once.
  */
 function isNeeded(input: RosterInput, site: NumberedSite, member: CollectionMember): boolean {
   const { observed, current } = input;
@@ -173,7 +173,7 @@ function isNeeded(input: RosterInput, site: NumberedSite, member: CollectionMemb
   );
 }
 
-/** The annotation counts on the OdgmGroup and on the site's OdgmCollection. */
+/** True if the OdgmGroup or the site's OdgmCollection has the annotation that accepts this loss. */
 function isLossAccepted(
   { observed }: RosterInput,
   site: NumberedSite,
@@ -191,7 +191,7 @@ function holds({ current }: RosterInput, { id }: CollectionMember): boolean {
   return partitions.some(({ members, retiring }) => members.includes(id) || retiring.includes(id));
 }
 
-/** By the generation, and by what the leaders of all groups have reached. */
+/** True if the member has no partition and no vote, and all groups have reached that generation. */
 function holdsNothing(input: RosterInput, member: CollectionMember | undefined): boolean {
   if (member === undefined) return true;
   const { history, groups, current } = input;

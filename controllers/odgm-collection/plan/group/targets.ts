@@ -1,4 +1,4 @@
-// Which members the group asks, before it knows the generation.
+// Chooses the members that the group queries, which it must do before it knows the generation.
 import { firstOrdinalOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 
 import type { NumberedSite } from "./numbers.ts";
@@ -6,15 +6,15 @@ import { numberSites } from "./numbers.ts";
 import type { ObservedSites } from "./observed.ts";
 import { publishedStores } from "./roster.ts";
 
-/** A member to ask. */
+/** A member to query. */
 export interface AskedMember {
   readonly site: NumberedSite;
   readonly ordinal: number;
 }
 
 /**
- * The stores that each site has published, and the members that the status remembers. A site of
- * which neither is known is asked at its first ordinal, unless it has no collection.
+ * Returns the stores that each site has published, and the members that the group's status lists. A
+ * site that has neither is queried at its first ordinal, unless it has no collection.
  */
 export function membersToAsk(observed: ObservedSites): readonly AskedMember[] {
   const rows = observed.group.status?.sites ?? [];

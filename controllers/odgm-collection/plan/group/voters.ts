@@ -6,7 +6,7 @@ import { siteNumberOf } from "#api/workload/oaas/programs/odgm-sites.ts";
 import { metaVoterCount } from "../assignment.ts";
 import { mayTakeOver } from "../site-placement.ts";
 
-/** What the voters are chosen from. */
+/** The input of {@link votersInSites}. */
 export interface VoterInput {
   readonly current: CollectionSpec | undefined;
   /** Site numbers in the order of the spec. */

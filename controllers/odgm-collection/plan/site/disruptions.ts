@@ -1,5 +1,6 @@
-// Restarts and evictions at one site. Raft needs a majority over all sites, so such a site takes
-// turns. Mst and Basic sites judge only their own pods: an absent site blocks no patch or drain.
+// Restarts and evictions at one site. Raft needs a majority across all sites, so Raft sites take
+// turns. Mst and Basic sites consider only their own pods, so that an unreachable site blocks no
+// update or drain.
 import type { MemberStatus, ShardStatus } from "#api/gen/oaas-admin_pb.ts";
 import { ShardState } from "#api/gen/oaas-admin_pb.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
@@ -29,14 +30,14 @@ export function planSiteDisruptions(observed: Observed, input: DisruptionInput):
   };
 }
 
-/** Its replicas serve, and lack nothing that another member of this site has. */
+/** True if the member's replicas serve, and have all writes of the other members of this site. */
 function isWell(status: MemberStatus, own: readonly MemberStatus[]): boolean {
   const isOwn = (incarnation: string): boolean =>
     own.some((one) => one.incarnation === incarnation);
   const isCutOff = status.sites.some(({ reachable }) => !reachable);
   const serves = ({ state, partition }: ShardStatus): boolean => {
     if (state === ShardState.READY || state === ShardState.STORAGE_FULL) return true;
-    // A new Mst replica waits for every other one, also for those of an absent site.
+    // A new Mst replica waits for all other replicas, including those of an unreachable site.
     const holders = own.filter(({ shards }) => shards.some((one) => one.partition === partition));
     return state === ShardState.STARTING && isCutOff && holders.length === 1;
   };

@@ -1,5 +1,6 @@
-// Which members of other sites a site believes. Each site formats its stores with an identity of
-// its own, so the founder of the generation tells whether two members serve the same data.
+// Decides which members of other sites a site trusts for reports. Each site formats its stores with
+// its own identity, so only the founder of the generation shows whether two members serve the same
+// data.
 import type { MemberStatus } from "#api/gen/oaas-admin_pb.ts";
 import { StoreState } from "#api/gen/oaas-admin_pb.ts";
 
@@ -9,10 +10,10 @@ import type { IdentityRecord, MemberSeen, Observed } from "../observed.ts";
 import { isOwnOrdinal } from "../ordinals.ts";
 import { storedRecord } from "./refusal.ts";
 
-/** Why a site does not know the committed generation. */
+/** The message for a site that does not know the committed generation. */
 export const NO_VOTER = "no voter of the meta group answers";
 
-/** The same picture, in which foreign members of another history count as unreachable. */
+/** The same observations, with other sites' members of another history marked as unreachable. */
 export function withOwnHistory(observed: Observed): Observed {
   const founder = founderOf(observed);
   const message =
@@ -33,7 +34,10 @@ function historyOf({ founder, committed }: MemberStatus): string {
   return founder === "" ? (committed?.founder ?? "") : founder;
 }
 
-/** As a recorded store says, or else a generation that names one. */
+/**
+ * The founder of this site's history, as reported by one of its recorded stores, or else by a
+ * member whose committed generation names such a store.
+ */
 function founderOf(observed: Observed): string | undefined {
   const record = storedRecord(observed);
   const isRecorded = (store: { readonly ordinal: number; readonly incarnation: string }) => {
@@ -50,8 +54,8 @@ function founderOf(observed: Observed): string | undefined {
 }
 
 /**
- * The meta group over all sites, for a picture from {@link withOwnHistory}. Founding and restoring
- * it is left to the OdgmGroup.
+ * The meta group across all sites, from observations that have passed {@link withOwnHistory}. Only
+ * the OdgmGroup founds or restores the meta group.
  */
 export function siteMetaSeen(observed: Observed, record: IdentityRecord | undefined): MetaSeen {
   const members = [...observed.members].map(([ordinal, seen]): [number, MemberSeen] => {
@@ -66,7 +70,7 @@ export function siteMetaSeen(observed: Observed, record: IdentityRecord | undefi
   return { ...meta, target, isNew: false, adopt: undefined };
 }
 
-/** What the site's own members with a usable store say. */
+/** The reports of the site's own members that have a usable store. */
 export function ownStatuses(observed: Observed): readonly MemberStatus[] {
   return [...observed.members].flatMap(([ordinal, seen]) =>
     seen.kind === "known" &&

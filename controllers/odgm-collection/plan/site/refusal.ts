@@ -1,4 +1,4 @@
-// What a site of a group cannot be, and data that belongs to another site than the spec says.
+// Refuses specs that are invalid for a site of a group, and stores that belong to another site.
 import type { CollectionSpec } from "#api/gen/oaas-admin_pb.ts";
 import type { FieldProblem } from "#api/meta/index.ts";
 import { REASONS } from "#api/meta/index.ts";
@@ -40,7 +40,7 @@ export function withholdsPods(observed: Observed): boolean {
   return awaitsOrdinals(observed) && !hasOrphans;
 }
 
-/** Why nothing may be touched, as far as sites are concerned. */
+/** Returns the first problem with the collection's role as a site, which blocks all changes. */
 export function siteRefusal(
   observed: Observed,
   committed: CollectionSpec | undefined,
@@ -56,7 +56,10 @@ export function siteRefusal(
   );
 }
 
-/** Two sites of one cluster would otherwise take each other's pods for their own. */
+/**
+ * The site's own entry in `group.members` must name this collection, and no other entry may.
+ * Otherwise two sites of one cluster would mistake each other's pods for their own.
+ */
 function namesRefusal(
   { collection, trust }: Observed,
   { members }: ReplicationGroup,
@@ -77,7 +80,10 @@ function namesRefusal(
   return invalid(`spec.group.members[${at}]`, message);
 }
 
-/** A site that is listed again has a new number, and Retain has kept the stores of its old one. */
+/**
+ * Refuses stores of another site number. This happens when a site is removed and listed again: it
+ * gets a new number, while Retain has kept its old stores.
+ */
 function movedRefusal(observed: Observed, { members }: ReplicationGroup): FieldProblem | undefined {
   const site = siteOfStores(observed);
   if (site === undefined || site === ownSite(observed)) return undefined;
@@ -93,8 +99,9 @@ function movedRefusal(observed: Observed, { members }: ReplicationGroup): FieldP
 }
 
 /**
- * Alone, a collection would propose a generation without the other sites. The record says so while
- * no member answers; only a committed generation without sites overrules it.
+ * Refuses a spec without `group` if the stores belong to a group, because the collection would
+ * propose a generation without the other sites. While no member answers, the record shows the
+ * membership; only a committed generation without sites overrules the record.
  */
 function ungroupedRefusal(
   observed: Observed,

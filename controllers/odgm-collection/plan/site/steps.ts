@@ -11,7 +11,7 @@ import type { PlanSteps } from "../plan.ts";
 import { planSiteDisruptions } from "./disruptions.ts";
 import { NO_VOTER, ownStatuses, siteMetaSeen } from "./history.ts";
 
-/** The steps, for a picture from `withOwnHistory`. */
+/** The steps for a site. They expect observations that have passed `withOwnHistory`. */
 export const SITE_STEPS: PlanSteps = {
   metaSeen: siteMetaSeen,
   groupsSeen,

@@ -1,12 +1,13 @@
-// Turns: how the sites of a Raft collection stop one pod at a time without a coordinator.
+// Turns let the sites of a Raft collection stop one pod at a time without a coordinator.
 //
-// A site first makes the member resign, and then reads every member afresh. Of two sites that do so
-// at once, at least one sees the other's resignation. A site that has seen none, and whole groups,
-// may stop the pod for TURN_MS; the resignation lasts three times as long, and after that the
-// missing pod keeps the others back. Of two rivals, the one with the higher ordinal withdraws.
+// A site first makes the pod's member resign, and then reads the status of every member again. If
+// two sites do so at once, at least one sees the other's resignation. A site that sees no other
+// resignation, and only whole groups, may stop the pod within TURN_MS. The resignation lasts three
+// times as long, and after that the missing pod holds the other sites back. If two sites compete,
+// the one with the higher ordinal withdraws.
 //
-// The answers are only in the operator's memory. An operator that starts has no turn, so its first
-// pass closes the budget, and a resignation of its predecessor ends by itself.
+// The answers are kept only in the operator's memory. A restarted operator has no turn, so its
+// first pass closes the disruption budget, and a resignation from before the restart expires.
 import { REASONS } from "#api/meta/index.ts";
 import { effectiveOdgmCollection } from "#api/oaas/v1alpha1/index.ts";
 
@@ -18,7 +19,7 @@ import { hasResigned, leads, LOOK_AGAIN_MS, RESIGN_SECONDS, restart } from "../r
 import { NO_VOTER, siteMetaSeen, withOwnHistory } from "./history.ts";
 import { storedRecord } from "./refusal.ts";
 
-/** How long the answers allow a pod to stop. */
+/** The time after asking for a turn within which the pod may be stopped. */
 export const TURN_MS = 20_000;
 /** Time from closing the budget to withdrawing, in which a last eviction becomes visible. */
 const CLOSING_MS = 5_000;
@@ -30,7 +31,7 @@ const UNUSED_PAUSE_MS = 30_000;
 
 const WAIT: DisruptionPlan = { calls: [], mayLoseOne: false, wakeAfterMs: LOOK_AGAIN_MS };
 
-/** Why no pod may stop now. `isPassing`: it may end while the member stays resigned. */
+/** The reason why no pod may stop now. If `isPassing`, it may clear while the site keeps asking. */
 interface Obstacle {
   readonly message: string;
   readonly isPassing: boolean;
@@ -69,7 +70,7 @@ function continueTurn(observed: Observed, input: DisruptionInput, turn: AskedTur
   return ask(observed, pod, { beganAtMs: turn.beganAtMs, askedAtMs: nowMs });
 }
 
-/** The answers allowed it, but what was heard since then counts, too. */
+/** Uses a turn that the answers have granted, unless later reports show an obstacle. */
 function useTurn(
   observed: Observed,
   input: DisruptionInput,
@@ -106,7 +107,7 @@ function ask(
   return { calls: [call], mayLoseOne: false, wakeAfterMs: ASK_AGAIN_MS };
 }
 
-/** Calls are made after the closed budget is applied. */
+/** Ends the turn and the resignation. These calls run after the closed budget has been applied. */
 function withdraw(observed: Observed, { ordinal }: AskedTurn, untilMs: number): DisruptionPlan {
   const isKnown = observed.members.get(ordinal)?.kind === "known";
   const target = isKnown ? observed.targets.get(ordinal) : undefined;
@@ -141,7 +142,7 @@ function groupObstacle(observed: Observed, ordinal: number): Obstacle | undefine
   return { message: `it is the turn of member ${first}`, isPassing: ordinal < first };
 }
 
-/** Every member of the generation answers, and every group has all its replicas. */
+/** Undefined if every member of the generation answers and every group has all its replicas. */
 function wholenessObstacle(observed: Observed): Obstacle | undefined {
   const meta = siteMetaSeen(observed, storedRecord(observed));
   const { committed } = meta;
@@ -182,7 +183,7 @@ function waitingFor(observed: Observed, pod: ObservedPod, why: string): Disrupti
   return { ...WAIT, waiting: { reason: REASONS.Progressing, message } };
 }
 
-/** A member that answers may vote before its pod counts as ready. */
+/** True if the pod may be part of a quorum. A member that answers may vote before it is ready. */
 function takesPart(observed: Observed, { inTrouble }: DisruptionInput, pod: ObservedPod): boolean {
   const doesAnswer = observed.members.get(pod.ordinal)?.kind === "known";
   return (pod.ready || doesAnswer) && !inTrouble.has(pod.ordinal);

@@ -1,9 +1,9 @@
-// Upstream's key expressions: what is served under which, and what one of them asks for.
-// An object id in a key is percent-encoded.
+// Upstream's Zenoh key expressions: the keys that a partition declares, and the operation that each
+// key stands for. An object id in a key is percent-encoded.
 import { unescapeId } from "#api/workload/oaas/classes/object-ids.ts";
 import type { ZenohDeclaration } from "#workloads/platform/zenoh/index.ts";
 
-/** What a key names: an operation on an object, or without `object` on a partition of a class. */
+/** The target of a key: an operation on an object, or on a partition if `object` is undefined. */
 export type Target = {
   readonly cls: string;
   readonly partition: number;
@@ -17,7 +17,7 @@ type Operation =
   /** `id` names the invocation. */
   | { readonly op: "invoke-async" | "result"; readonly fn: string; readonly id: string };
 
-/** What is served of one partition. */
+/** The queryables and subscribers that are declared for one partition. */
 export function declarationsOf(cls: string, partition: number): readonly ZenohDeclaration[] {
   const root = `oprc/${cls}/${partition}`;
   const queryables = ["objects/**", "invokes/*", "results/*/async/*"];
@@ -28,7 +28,7 @@ export function declarationsOf(cls: string, partition: number): readonly ZenohDe
   ];
 }
 
-/** What this key names; undefined: nothing that is served, or by wildcards more than one thing. */
+/** Returns the target of a key; undefined if the key is not served or contains a wildcard. */
 export function parseKey(key: string): Target | undefined {
   const [root, cls = "", partition = "", ...path] = key.split("/");
   const isPartition = /^\d{1,9}$/.test(partition);

@@ -1,5 +1,5 @@
-// Upstream's payloads over Zenoh as requests of the services, and the services' responses as its
-// replies. What the key says counts; fields of the payload that say it again are not looked at.
+// Converts upstream's Zenoh payloads to requests of the gRPC services, and the responses to Zenoh
+// replies. The key determines the target; payload fields that repeat it are ignored.
 import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 
@@ -33,7 +33,7 @@ type Asked = Pick<DataCall, "method" | "request">;
 
 const NOTHING = new Uint8Array(0);
 
-/** What the services are asked for. Throws INVALID_REQUEST. */
+/** Builds the service request for a target and its payload. Throws INVALID_REQUEST. */
 export function requestOf(target: Target, payload: Uint8Array = NOTHING): Asked {
   const { cls: clsId, partition: partitionId, object: objectId } = target;
   const place = { clsId, partitionId, ...(objectId === undefined ? {} : { objectId }) };
@@ -96,7 +96,9 @@ function decode<D extends DescMessage>(schema: D, payload: Uint8Array): MessageS
   }
 }
 
-/** What upstream's clients are replied with. Throws NO_ENTRY, NO_INVOCATION. */
+/**
+ * Converts responses to the replies that upstream's clients expect. Throws NO_ENTRY, NO_INVOCATION.
+ */
 export function repliesOf(target: Target, responses: readonly Uint8Array[]): readonly Uint8Array[] {
   const [response = NOTHING] = responses;
   switch (target.op) {
@@ -126,7 +128,9 @@ export function repliesOf(target: Target, responses: readonly Uint8Array[]): rea
   }
 }
 
-/** A failed invocation as upstream's clients know it: an ordinary reply that says what failed. */
+/**
+ * Encodes a failed invocation as upstream's clients expect it: a normal reply with an error status.
+ */
 export function failedInvocation(failure: GrpcFailure): Uint8Array {
   const response = create(InvocationResponseSchema, {
     status: STATUSES[failure.code] ?? ResponseStatus.SYSTEM_ERROR,

@@ -25,7 +25,7 @@ import { declarationsOf, parseKey } from "./keys.ts";
 import { deletionOf, failedInvocation, repliesOf, requestOf } from "./messages.ts";
 import { takersOf } from "./takers.ts";
 
-/** What it stands on. */
+/** The dependencies of {@link ZenohServing}. */
 export interface ZenohHost {
   readonly routers: readonly HostPort[];
   readonly member: Member;
@@ -33,20 +33,20 @@ export interface ZenohHost {
   readonly log: Logger;
 }
 
-/** How often it is looked what is served here. */
+/** Interval at which the declared keys are updated to match the served partitions. */
 const LOOK_MS = 1_000;
-/** Zenoh's own, for askers that name no time. */
+/** Timeout of a query that sets none. This is Zenoh's default. */
 const TIMEOUT_MS = 10_000;
-/** The longest that is counted. */
+/** Upper limit of a query's timeout, and the timeout of publications. */
 const TIMEOUT_MS_MAX = 86_400_000;
 
 type Asked = Pick<DataCall, "method" | "request" | "timeoutMs"> & Partial<DataCall>;
 
 /**
- * Objects and functions over Zenoh: what comes under upstream's keys is handed to the services that
- * gRPC callers use, as a call from outside. Every replica of a partition replies to queries, and
- * the network picks one. Publications reach all of them, so one of them carries them out.
- * With several sites that holds for each network; see takers.ts.
+ * Serves objects and functions over Zenoh. A request under one of upstream's keys is passed to the
+ * gRPC services as an outside call. Every replica of a partition can reply to queries, and the
+ * network picks one. Publications reach all replicas, and only one of them executes each. With
+ * several sites, this holds for each network; see takers.ts.
  */
 export class ZenohServing {
   readonly #host: ZenohHost;
@@ -68,7 +68,7 @@ export class ZenohServing {
     this.#stopLooking = nodeTimers.every(LOOK_MS, () => this.#declare());
   }
 
-  /** Takes nothing new, gives what runs up to `drainMs`, and leaves the network. */
+  /** Stops accepting requests, waits up to `drainMs` for running ones, and leaves the network. */
   close(drainMs: number): Promise<void> {
     this.#stopLooking();
     return this.#client.close(drainMs);
@@ -141,7 +141,7 @@ export class ZenohServing {
     }
   }
 
-  /** What a publication asks for. Throws INVALID_REQUEST. */
+  /** Builds the call for a publication. Throws INVALID_REQUEST. */
   #published(target: Target, payload: Uint8Array | undefined): Asked {
     const timeoutMs = TIMEOUT_MS_MAX;
     if (target.op === "object") {
@@ -154,12 +154,12 @@ export class ZenohServing {
     }
     const call = { ...requestOf(target, payload), timeoutMs };
     const { spec } = this.#host.member.collection(target.cls);
-    // Replicas that merge remember no invocations: the function is called, and that is all.
+    // Mst shards store no invocations, so the function is called directly and leaves no result.
     if (spec.shardType === "Mst") return call;
     return { ...call, respondAsync: true, identity: { kind: "key", key: target.id } };
   }
 
-  /** Calls back with whether this replica carries out what all of the partition hear. */
+  /** Calls back with whether this member executes a publication that all replicas have received. */
   #whenOurs({ cls, partition }: Target, done: (isOurs: boolean) => void): void {
     const { member } = this.#host;
     const collection = member.collections.find(({ name }) => name === cls);
@@ -172,7 +172,8 @@ export class ZenohServing {
       const lead = isRaft && owner?.kind === "local" ? owner.shard.lead : undefined;
       const isLeader = ({ incarnation }: CollectionMember): boolean =>
         lead?.kind === "elsewhere" && lead.incarnation === incarnation;
-      // A leader in this network takes it, which saves a question and a hop.
+      // If the leader is in this network, it executes the publication, which saves a probe and a
+      // hop.
       if (at < 0 || takers.some(isLeader)) done(false);
       else if (lead?.kind === "here") done(true);
       else findFirst(member.peers, takers.slice(0, at), (first) => done(first === undefined));
@@ -187,14 +188,14 @@ export class ZenohServing {
   }
 }
 
-/** Who serves a class with several sites in this member's network. */
+/** The members in this member's Zenoh network that serve a class with several sites. */
 interface Network {
   /** This member, as the generation names it. */
   readonly self: CollectionMember;
   readonly takers: ReturnType<typeof takersOf>;
 }
 
-/** By generation, because every publication needs it. */
+/** Caches the network of each generation, because every publication needs it. */
 const networks = new WeakMap<CollectionSpec, Network>();
 
 /** Undefined unless the class has several sites. */
@@ -217,7 +218,7 @@ function declaredBy(collection: ServedCollection): readonly ZenohDeclaration[] {
   return owners.flatMap((owner, partition) => {
     const takers = network.takers.get(partition) ?? [];
     if (!takers.includes(network.self)) return [];
-    // A replica that is behind still takes publications, because the others leave them to it.
+    // A lagging replica still subscribes to publications, because the others rely on it for them.
     const leavesQueries = owner.kind === "local" && !isUpToDate(owner.shard) && takers.length > 1;
     const all = declarationsOf(name, partition);
     return leavesQueries ? all.filter(({ what }) => what === "subscriber") : all;
@@ -225,8 +226,8 @@ function declaredBy(collection: ServedCollection): readonly ZenohDeclaration[] {
 }
 
 /**
- * A replica that is behind leaves questions to the others. Without a leader it still replies, with
- * an error: no reply at all would look as if the object did not exist.
+ * Whether the replica should answer queries. A lagging one leaves them to the others. Without a
+ * leader it still replies, with an error, because silence would look like a missing object.
  */
 function isUpToDate({ standing, lead }: Shard): boolean {
   return standing.kind === "ready" || lead.kind === "nobody";
